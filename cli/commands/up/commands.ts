@@ -1,4 +1,4 @@
-/** `palisade up` and `palisade shell`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `up` and `shell` commands. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { ENVIRONMENT } from "../../lib/options";

@@ -1,6 +1,7 @@
 /**
- * Gives Pulumi credentials that outlast a session. If they expired during an update, Pulumi could not even save its
- * state. Every AWS SDK and the AWS CLI fetch and renew credentials from such an endpoint, as they do in a container.
+ * Serves the deploy role's credentials to Pulumi from a local HTTP endpoint, and renews them, so that a run can outlast
+ * one session. If the credentials expired during an update, Pulumi could not even save its state. Every AWS SDK and the
+ * AWS CLI can fetch and renew credentials from such an endpoint, as they do in a container.
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
@@ -11,10 +12,13 @@ import { messageOf } from "../../../operations/step-error";
 import { tell } from "../../lib/terminal";
 import type { RoleSession } from "./role-session";
 
-/** Early, so that the user has time to sign in again if a renewal fails. */
+/**
+ * How long before its expiry a session is renewed. This is early, so that the user has time to sign in again if a
+ * renewal fails.
+ */
 const RENEW_MILLISECONDS = 30 * 60_000;
 
-/** SDKs prefer all of these to the endpoint. */
+/** The environment variables, without their `AWS_` prefix, that SDKs would prefer to the credential endpoint. */
 const OTHER_SOURCES = [
   ...["PROFILE", "DEFAULT_PROFILE", "ACCESS_KEY_ID", "ACCESS_KEY", "SECRET_ACCESS_KEY", "SECRET_KEY", "SESSION_TOKEN"],
   ...[
@@ -25,12 +29,16 @@ const OTHER_SOURCES = [
   ],
 ];
 
+/** A running local endpoint from which child processes fetch the deploy role's credentials. */
 export interface CredentialServer {
-  /** For a child process. Undefined removes a variable. */
+  /** The environment variables that make a child process use the endpoint. An undefined value removes a variable. */
   readonly variables: NodeJS.ProcessEnv;
   close(): void;
 }
 
+/**
+ * Starts the credential endpoint on a free port of the loopback interface, and renews the session until it is closed.
+ */
 export async function serveCredentials({ first, renew }: Omit<RoleSession, "role">): Promise<CredentialServer> {
   let current = first;
   let warned: unknown;
@@ -46,7 +54,7 @@ export async function serveCredentials({ first, renew }: Omit<RoleSession, "role
       );
     }
   };
-  // Other users of this machine can connect to the port.
+  // Requests need a random token, because other users of this machine can connect to the port.
   const token = randomBytes(32).toString("hex");
   const server = createServer(({ headers }, response) => {
     const given = Buffer.from(headers.authorization ?? "");
@@ -54,7 +62,8 @@ export async function serveCredentials({ first, renew }: Omit<RoleSession, "role
       response.writeHead(403).end();
       return;
     }
-    // Clients wait a second or two, so the timer renews ahead of them. This is for a machine that has slept.
+    // The timer normally renews the session ahead of requests, because clients wait only a second or two. This renewal
+    // is for a machine that has slept past the timer.
     void renewIfDue(60_000).then(() => {
       const { accessKeyId, secretAccessKey, sessionToken, expiration } = current;
       const body = {
@@ -71,7 +80,7 @@ export async function serveCredentials({ first, renew }: Omit<RoleSession, "role
   return {
     variables: {
       ...Object.fromEntries(OTHER_SOURCES.map((name) => [`AWS_${name}`, undefined])),
-      // A default profile would win too.
+      // The AWS configuration files are hidden, because SDKs would also prefer a default profile to the endpoint.
       AWS_CONFIG_FILE: devNull,
       AWS_SHARED_CREDENTIALS_FILE: devNull,
       AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,

@@ -1,4 +1,4 @@
-/** Stops `up` before its first change if the deploy role is older than this version of Palisade. */
+/** Stops `up` before its first change if the deploy role lacks a permission that this version of Palisade needs. */
 import { CloudWatch } from "@aws-sdk/client-cloudwatch";
 import type { Plan } from "../../../model/plan";
 import type { Credentials } from "../../../operations/aws-client";
@@ -8,9 +8,9 @@ import { ExpectedError } from "../../lib/exit";
 import { describeUnfinished } from "../bootstrap/backend";
 
 /**
- * Tries the newest permission that every environment needs, which is that for its dashboard. A preview doesn't call AWS
- * for a resource that is new, so the denial would otherwise come in the middle of the update. Errors other than a
- * denial are left to Pulumi, and a dashboard that doesn't exist yet is one of them.
+ * Throws if the deploy role is outdated. It tries the newest permission that every environment needs, which is to read
+ * its CloudWatch dashboard. A preview doesn't call AWS for a new resource, so the denial would otherwise come in the
+ * middle of the update. Errors other than a denial, such as a dashboard that doesn't exist yet, are left to Pulumi.
  */
 export async function requireCurrentRole(
   { account, environment, prefix }: Pick<Plan, "account" | "environment" | "prefix">,

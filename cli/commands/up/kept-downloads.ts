@@ -1,4 +1,7 @@
-/** Keeps the pinned downloads in the state bucket, so that a fresh checkout deploys without their publishers. */
+/**
+ * Caches the pinned downloads, such as Helm charts, in the state bucket, so that a fresh checkout can deploy even if
+ * their publishers are unreachable.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Chart, chartFiles } from "../../../model/add-ons/release";
@@ -9,8 +12,8 @@ import { digestOf, isThere, save } from "../charts/charts";
 import { warn } from "./warning";
 
 /**
- * Writes the missing files from the bucket, and returns the downloads of which it has no good copy. A failure only
- * warns, because the program downloads what is still missing.
+ * Restores missing downloads from the state bucket to the project folder, and returns the downloads of which the bucket
+ * has no good copy. A failure is only a warning, because the Pulumi program downloads what is still missing.
  */
 export async function restoreDownloads(
   backend: Backend,
@@ -39,7 +42,9 @@ export async function restoreDownloads(
   return downloads.filter((_, index) => !restored[index]);
 }
 
-/** Uploads those that this machine has with their pinned digest. A failure only warns. */
+/**
+ * Copies downloads to the state bucket, if this machine has them with their pinned digest. A failure is only a warning.
+ */
 export async function keepDownloads(
   backend: Backend,
   downloads: readonly Chart[],

@@ -1,4 +1,4 @@
-/** Lets the first deployment continue after a failure, and names the optional parts that failed. */
+/** Decides whether a first deployment may continue after an error, and reports the optional parts that failed. */
 
 import { describeSwitch, findPart, listDependents, OPTIONAL_PARTS } from "../../../config/schema/optional-parts";
 import { readDeployed } from "../../../model/change/deployed";
@@ -9,19 +9,28 @@ import { shellLine, tell } from "../../lib/terminal";
 import type { Backend } from "../bootstrap/backend";
 
 /**
- * Only while no node can be replaced. If the deletion before a replacement fails, Pulumi 3.259 never answers the
- * program (executeChain in pkg/resource/deploy/step_executor.go). A roll must also stop at its first failure.
+ * Returns whether `pulumi up` may run with `--continue-on-error`, which is only while there is no node to replace. If
+ * the deletion before a replacement fails, Pulumi 3.259 never answers the program (executeChain in
+ * pkg/resource/deploy/step_executor.go). A rolling replacement must also stop at its first failure.
  */
 export function mayContinueOnError(state: readonly StateResource[]): boolean {
   return !readDeployed(state).hasCluster && !state.some(({ urn }) => urn.includes("ControlPlane$aws:ec2/instance:"));
 }
 
-/** The guard depends on every resource, so a run that fails skips it. */
+/**
+ * Returns whether `up` has succeeded at least once, which the destroy guard in the state shows. The guard depends on
+ * every resource, so a run that fails skips it.
+ */
 function hasSucceeded(state: readonly StateResource[]): boolean {
   return state.some(({ type }) => type === "palisade:index:DestroyGuard");
 }
 
-/** `before`: the state before this run. A part that has been in use gets no advice that would delete its data. */
+/**
+ * Prints the optional parts that failed in this run, and how to turn each off. A part that has been in use is left out,
+ * because turning it off would delete its data.
+ *
+ * @param before The resources in the state before this run.
+ */
 export async function reportFailedParts(
   environment: string,
   errors: readonly RunError[],

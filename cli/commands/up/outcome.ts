@@ -1,4 +1,6 @@
-/** What `up` does after Pulumi has ended: it diagnoses a failure, or checks the add-ons. */
+/**
+ * Reports the outcome of `up` after Pulumi has ended. It diagnoses a failure, or checks the add-ons after a success.
+ */
 
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
@@ -17,10 +19,16 @@ import { reportFailedParts } from "./optional-parts";
 import { adoptCredentials, type RoleSession } from "./role-session";
 
 const ADD_ON_SECONDS = SETTLING_SECONDS + 30;
-/** With --continue-on-error, the SDK reports each failed resource again, as an exception of the program. */
+/**
+ * Matches the duplicate errors of a run with `--continue-on-error`, in which Pulumi's SDK reports each failed resource
+ * again as an exception of the program.
+ */
 const REPETITION = /: resource .* failed to register/;
 
-/** Prints on standard error, because Pulumi's --json has standard output. */
+/**
+ * Prints a diagnosis after a failed `pulumi up`, or the state of the add-ons after a successful update. It prints on
+ * standard error, because Pulumi's `--json` uses standard output.
+ */
 export async function reportOutcome(
   loaded: LoadedEnvironment,
   session: RoleSession | undefined,
@@ -29,7 +37,8 @@ export async function reportOutcome(
   before?: readonly StateResource[],
 ): Promise<void> {
   const { environment } = loaded.config;
-  // A declined prompt has no error. Pulumi's own output explains a violation and what stopped it before the preview.
+  // Only a run with error events is diagnosed, which excludes a declined prompt. Pulumi's own output already explains a
+  // policy violation, and a failure before the preview.
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   if (isCancelled || (code === 0 ? isPreview : !hasFailed)) return;
   const run = hasFailed
@@ -41,7 +50,8 @@ export async function reportOutcome(
   const results = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
   tell(`For a bug report: ${spellCommand("diagnose", environment, "--out")} diagnosis.json`);
-  // A switch leads to another up, which needs a complete state.
+  // Turning an optional part off leads to another `up`, which needs a complete state. So that advice is left out if the
+  // state was unreadable or must be recovered first.
   if (before === undefined || findFirstProblem(results)?.next?.includes(adviseRecovery(environment))) return;
   await reportFailedParts(environment, errors, before, new Backend(loaded.config));
 }
@@ -57,7 +67,7 @@ async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
     return;
   }
   const title = problem.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
-  // Shows in the run's summary, although the job succeeds.
+  // This annotation shows the warning in the summary of the GitHub Actions run, although the job succeeds.
   if (process.env["GITHUB_ACTIONS"] === "true") process.stderr.write(`::warning::${title} in ${environment}\n`);
   process.stderr.write(`\n${renderProblem("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`);
   tell(`Pulumi has succeeded. To check again: ${spellCommand("diagnose", environment)}`);

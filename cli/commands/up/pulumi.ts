@@ -1,4 +1,4 @@
-/** Runs the user's Pulumi CLI. */
+/** Checks the version of the user's Pulumi CLI, builds its environment variables, and creates stacks with it. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -10,14 +10,16 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { codeOf } from "../../lib/system";
 import type { Backend } from "../bootstrap/backend";
 
-/** As `requiredPulumiVersion` in Pulumi.yaml. */
+/** The oldest supported minor version of Pulumi 3. It matches `requiredPulumiVersion` in Pulumi.yaml. */
 const OLDEST_MINOR = 215;
-/** The release that the tests run (dev/tools/pulumi), and whose rules the offline preview follows. */
+/**
+ * The minor version of Pulumi 3 that the tests run (dev/tools/pulumi), and whose behavior the offline preview follows.
+ */
 export const TESTED_MINOR = 280;
 
 const execute = promisify(execFile);
 
-/** Returns the version. Rejects with ExpectedError if the CLI is missing or too old. */
+/** Returns the version of the Pulumi CLI on PATH. Throws `ExpectedError` if the CLI is missing or too old. */
 export async function requirePulumi(): Promise<string> {
   requireVisibleSdk(PROJECT_FOLDER);
   const version = await execute("pulumi", ["version"], {
@@ -33,15 +35,21 @@ export async function requirePulumi(): Promise<string> {
   );
 }
 
-/** Returns a warning if the offline preview may differ from what this version of the CLI deploys. */
+/**
+ * Returns a warning if the Pulumi CLI is newer than the tested version, because the offline preview may then differ
+ * from what the CLI deploys.
+ */
 export function describeUntestedPulumi(version: string): string | undefined {
   if (Number(version.split(".")[1]) <= TESTED_MINOR) return undefined;
   return `pulumi ${version} is newer than the tested 3.${TESTED_MINOR}, and may deploy something else than the preview shows`;
 }
 
-/** The environment of a short Pulumi command that uses the backend's credentials. */
+/**
+ * Builds the environment variables for a short Pulumi command, which uses the backend's credentials without renewal.
+ */
 export async function buildPulumiVariables(backend: Backend): Promise<NodeJS.ProcessEnv> {
-  // The credentials whose account was checked. Go's SDK chooses between a profile and variables in another order.
+  // Pulumi gets exactly the credentials whose account was checked. Its AWS SDK for Go could otherwise pick others,
+  // because it chooses between a profile and variables in another order.
   const { accessKeyId, secretAccessKey, sessionToken } = await backend.s3.config.credentials();
   return {
     ...process.env,
@@ -53,14 +61,17 @@ export async function buildPulumiVariables(backend: Backend): Promise<NodeJS.Pro
   };
 }
 
-/** As the administrator: Pulumi writes the bucket's layout file then, which the deploy role may only read. */
+/**
+ * Creates the environment's stack with `pulumi stack init`. It must run as the administrator, because Pulumi then
+ * writes the bucket's layout file, which the deploy role may only read.
+ */
 export async function initializeStack({ environment }: StackConfig, backend: Backend, provider: string): Promise<void> {
   const env = await buildPulumiVariables(backend);
   const args = ["stack", "init", environment, "--secrets-provider", provider, "--no-select", "--non-interactive"];
   const isEarly = (error: unknown) => /NotFoundException|NoSuchBucket|AccessDeniedException/.test(messageOf(error));
   await retryUntilVisible(() => execute("pulumi", args, { env }), isEarly, 60).catch((error: unknown) => {
     const message = messageOf(error);
-    // How the AWS SDK for Go words its errors.
+    // This pattern extracts the service, the operation and the error code from an error message of the AWS SDK for Go.
     const [, service, call, name] =
       /operation error (\w+): (\w+),.*RequestID: .*?, (?:HostID: .*?, )?(?:api error )?(\w+):/.exec(message) ?? [];
     const failure = new AwsError(`${service?.toLowerCase()}:${call}`, { name, message });

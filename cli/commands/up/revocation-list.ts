@@ -1,4 +1,7 @@
-/** Client VPN's certificate revocation list. The AWS provider has no resource or property for it, so `up` imports it. */
+/**
+ * Validates and imports the certificate revocation list of Client VPN. The AWS provider has no resource or property for
+ * the list, so `up` imports it through the EC2 API.
+ */
 import { EC2, paginateDescribeClientVpnEndpoints } from "@aws-sdk/client-ec2";
 import type { X509Crl } from "@peculiar/x509";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -14,13 +17,13 @@ import { ExpectedError } from "../../lib/exit";
 import { tell } from "../../lib/terminal";
 
 const KEY = "access.clientVpn.revocationList";
-/** A quota of AWS that can't be raised. */
+/** The maximum number of entries in a Client VPN revocation list. This AWS quota can't be raised. */
 const MOST_ENTRIES = 20_000;
 
 function parseList(pem: string): X509Crl | undefined {
   try {
     const der = Buffer.from(pem.replaceAll(/-----.*?-----/g, ""), "base64");
-    // The parser's default limit allows only about 3,000 entries.
+    // The parser's limit on ASN.1 nodes is raised, because its default allows only about 3,000 entries.
     return new (loadX509().X509Crl)(der, { berOptions: { maxNodes: der.length } });
   } catch {
     return undefined;
@@ -32,6 +35,7 @@ interface ListProblem {
   readonly message: string;
 }
 
+/** Returns the problem of a revocation list that cannot be parsed, is too long, has expired or expires soon. */
 export function findListProblem(pem: string, now = Date.now()): ListProblem | undefined {
   const describe = (status: ListProblem["status"], what: string) => ({
     status,
@@ -50,6 +54,7 @@ export function findListProblem(pem: string, now = Date.now()): ListProblem | un
     : undefined;
 }
 
+/** Throws if the stack file's revocation list is invalid or has expired, and warns if it expires soon. */
 export function requireValidList({ access }: StackConfig): void {
   const pem = access.clientVpn?.revocationList;
   const problem = pem === undefined ? undefined : findListProblem(pem);
@@ -59,11 +64,14 @@ export function requireValidList({ access }: StackConfig): void {
 
 interface Comparison {
   readonly ClientVpnEndpointId: string | undefined;
-  /** Of the endpoint's list. "outdated" includes none. */
+  /** How the endpoint's list compares with the stack file's. An endpoint without a list counts as "outdated". */
   readonly state: "current" | "outdated" | "newer";
 }
 
-/** An environment has two endpoints while one replaces the other. */
+/**
+ * Compares the stack file's revocation list with that of each of the environment's Client VPN endpoints. An environment
+ * has two endpoints while one replaces the other.
+ */
 export async function compareLists(ec2: EC2, config: StackConfig, pem: string): Promise<readonly Comparison[]> {
   const wanted = parseList(pem);
   const name = physicalName(config, "client-vpn");
@@ -88,7 +96,11 @@ export async function compareLists(ec2: EC2, config: StackConfig, pem: string): 
 
 export const KEEPS_NEWER = "the endpoint has a newer list, and keeps it; put your CA's latest into the stack file";
 
-/** Only if it has changed, because an import resets every connection. An older list would undo revocations. */
+/**
+ * Imports the revocation list into each Client VPN endpoint whose list is outdated. An unchanged list is skipped,
+ * because an import resets every connection. An endpoint keeps a newer list, because an older list would undo
+ * revocations.
+ */
 export async function importList(config: StackConfig, pem: string, credentials?: Credentials): Promise<void> {
   const ec2 = connect(EC2, { region: config.account.region, credentials });
   try {

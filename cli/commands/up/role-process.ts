@@ -1,4 +1,4 @@
-/** Runs a program as the deploy role, and renews its session until the program ends. */
+/** Runs a program as the deploy role, and renews the role's session until the program ends. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
@@ -11,26 +11,33 @@ import type { RoleSession } from "./role-session";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
+/** The program that `runAsDeployRole` starts, with its session and environment variables. */
 export interface RoleProcess {
   readonly command: readonly [string, ...string[]];
-  /** Undefined if the caller's own credentials are the deploy role's. */
+  /** The deploy role's session. It is undefined if the caller's own credentials are already the deploy role's. */
   readonly session: RoleSession | undefined;
-  /** Unless a variable names one: the program doesn't see the profile's region. */
+  /**
+   * The region for the program, unless an environment variable names one. The program needs it because it doesn't see
+   * the region of the user's AWS profile.
+   */
   readonly region: string;
   readonly variables: NodeJS.ProcessEnv;
   readonly cwd?: string;
+  /** The signal that the program gets when this process is told to stop. The default is SIGINT. */
   readonly stopSignal?: NodeJS.Signals;
   readonly onSignal?: () => void;
 }
 
 /**
- * Returns the exit code. Pulumi finishes its operations and saves the state after one signal, and abandons them after
- * a second. So it must get each signal exactly once, and this process must outlive it.
+ * Runs a program as the deploy role, and returns its exit code. Pulumi finishes its operations and saves the state
+ * after one signal, and abandons them after a second. So the program must get each signal exactly once, and this
+ * process must outlive it.
  */
 export async function runAsRole(options: RoleProcess): Promise<number> {
   const { command, session, region, variables, cwd, stopSignal = "SIGINT", onSignal } = options;
   const hasTerminal = process.stdin.isTTY === true;
-  // Pulumi runs the Node on PATH. If this one isn't there, cli/start.mjs has found that one too old.
+  // Pulumi runs the `node` on PATH, so this process's Node is put first if PATH lacks its folder. That happens when
+  // cli/start.mjs has found the Node on PATH too old.
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const own = dirname(process.execPath);
   const PATH = (folders.includes(own) ? folders : [own, ...folders]).join(delimiter);
@@ -46,7 +53,8 @@ export async function runAsRole(options: RoleProcess): Promise<number> {
       process.removeAllListeners(signal).on(signal, () => {
         isSignalled = true;
         onSignal?.();
-        // A terminal sends Ctrl-C to the program itself. npm and cli/start.mjs each repeat a signal to the process group.
+        // Duplicate signals are not forwarded. A terminal sends Ctrl-C to the program itself, and npm and cli/start.mjs
+        // each repeat a signal to the process group.
         if ((hasTerminal && signal === "SIGINT") || Date.now() - last < 2000) return;
         last = Date.now();
         child.kill(stopSignal);
@@ -58,7 +66,8 @@ export async function runAsRole(options: RoleProcess): Promise<number> {
     throw new ExpectedError(`cannot run ${render(command[0])} (${codeOf(error)}); install it, or check PATH`);
   } finally {
     server?.close();
-    // A signal ends what the caller does next. The late repetition of one must not replace the program's exit code.
+    // The earlier signal listeners are restored, so that a signal ends what the caller does next. After a signal they
+    // are not restored, because a late repetition of that signal must not replace the program's exit code.
     for (const [signal, listeners] of isSignalled ? [] : former) {
       process.removeAllListeners(signal);
       for (const listener of listeners) process.on(signal, listener);

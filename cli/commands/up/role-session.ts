@@ -1,4 +1,7 @@
-/** Sessions of the deploy role. Each lasts an hour, the most that AWS gives a role that another role has assumed. */
+/**
+ * Assumes the deploy role, with MFA if necessary, and renews its sessions. Each session lasts an hour, which is the
+ * most that AWS allows when one role assumes another.
+ */
 import { IAM } from "@aws-sdk/client-iam";
 import { STS, type Credentials as StsCredentials } from "@aws-sdk/client-sts";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -13,19 +16,21 @@ import { ask } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
 import { describeUnfinished } from "../bootstrap/backend";
 
+/** The command line options with which an IAM user gives an MFA code and device. */
 export interface MfaOptions {
   readonly mfaCode?: string;
   readonly mfaDevice?: string;
 }
 
+/** An assumed deploy role: its ARN, its first credentials, and a function that gets new ones. */
 export interface RoleSession {
   readonly role: string;
   readonly first: Credentials;
-  /** Asks the user nothing. */
+  /** Assumes the role again and returns the new credentials. It never prompts the user. */
   readonly renew: () => Promise<Credentials>;
 }
 
-/** How long a denial may only mean that IAM doesn't know yet what `bootstrap` has just written. */
+/** How long a denied call is retried, because IAM may not yet have propagated what `bootstrap` has just written. */
 export const PROPAGATION_SECONDS = 15;
 
 const RENEWAL_MILLISECONDS = 10 * 60_000;
@@ -34,11 +39,18 @@ export function isDeployRole(config: StackConfig, { type, name }: Caller): boole
   return type === "assumed-role" && deployRoleArns(config).some((arn) => arn.endsWith(`/${name}`));
 }
 
+/**
+ * Throws unless the caller is an IAM user or an assumed role, because other identities cannot assume the deploy role.
+ */
 export function requireRoleCapable({ type, arn }: Caller): void {
   if (type === "user" || type === "assumed-role") return;
   throw new ExpectedError(`${arn} cannot assume the deploy role; sign in with IAM Identity Center or as an IAM user`);
 }
 
+/**
+ * Assumes the environment's deploy role. Unless an MFA code is given, it first tries without MFA. Throws
+ * `ExpectedError` if the role doesn't exist, or if the caller may not assume it.
+ */
 export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa: MfaOptions): Promise<RoleSession> {
   requireRoleCapable(caller);
   const { environment, account } = config;
@@ -50,7 +62,8 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
     const session = await withProgress(assumeAny(sts, roles, caller)).catch(ignoreDenied);
     if (session !== undefined) return session;
   }
-  // STS denies a missing role too. IAM tells the difference to those who may ask.
+  // STS also answers with a denial if the role doesn't exist. IAM's GetRole shows the difference, if the caller is
+  // allowed to call it.
   const iam = connect(IAM, account);
   const RoleName = roles[0]?.split("/").at(-1);
   if (
@@ -72,9 +85,12 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
   );
 }
 
-/** For the AWS clients that this process creates from now on, and for the programs that it starts. */
+/**
+ * Puts credentials into this process's environment variables, so that the AWS clients that it creates from now on, and
+ * the programs that it starts, use them.
+ */
 export function adoptCredentials({ accessKeyId, secretAccessKey, sessionToken }: Credentials): void {
-  // The SDK prefers a profile to the variables.
+  // The profile variables are removed, because the AWS SDK prefers a profile to credentials in variables.
   for (const name of ["AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_CREDENTIAL_EXPIRATION"]) delete process.env[name];
   Object.assign(process.env, {
     AWS_ACCESS_KEY_ID: accessKeyId,
@@ -83,7 +99,7 @@ export function adoptCredentials({ accessKeyId, secretAccessKey, sessionToken }:
   });
 }
 
-/** Returns the session's credentials, and new ones when they are about to expire. */
+/** Returns a function that provides the session's credentials, and renews them when they are about to expire. */
 export function provideCredentials(session: RoleSession): () => Promise<Credentials> {
   let current = session.first;
   return async () => {
@@ -99,13 +115,14 @@ export async function adoptMfaSession(account: StackConfig["account"], caller: C
     adoptCredentials(await signInWithMfa(sts, connect(IAM, account), caller, mfa));
 }
 
-/** GetSessionToken takes only an IAM user's long-term keys. */
+/** Returns whether the caller is an IAM user with long-term access keys, which GetSessionToken requires. */
 async function hasLongTermKeys(sts: STS, caller: Caller): Promise<boolean> {
   return caller.type === "user" && !(await sts.config.credentials()).sessionToken;
 }
 
+/** Tries the roles in order, and returns a session of the first that STS doesn't deny. */
 async function assumeAny(sts: STS, [role = "", ...others]: readonly string[], caller: Caller): Promise<RoleSession> {
-  // CloudTrail shows the name with every call.
+  // The session is named after the caller, because CloudTrail shows the session's name with every call.
   const RoleSessionName = caller.arn.split("/").at(-1)?.padEnd(2, "_");
   const renew = async () => convert((await sts.assumeRole({ RoleArn: role, RoleSessionName })).Credentials);
   try {
@@ -116,7 +133,10 @@ async function assumeAny(sts: STS, [role = "", ...others]: readonly string[], ca
   }
 }
 
-/** STS takes no passkey or security key. */
+/**
+ * Lists the serial numbers of an IAM user's MFA devices that generate codes. Passkeys and security keys are left out,
+ * because STS doesn't accept them.
+ */
 export async function listCodeDevices(iam: IAM, { name }: Caller): Promise<readonly string[]> {
   const { MFADevices = [] } = await iam.listMFADevices({ UserName: name });
   return MFADevices.flatMap(({ SerialNumber }) => SerialNumber ?? []).filter((serial) => !serial.includes(":u2f/"));
@@ -125,7 +145,10 @@ export async function listCodeDevices(iam: IAM, { name }: Caller): Promise<reado
 export const NO_MFA_DEVICE =
   "has no MFA device with codes, which Palisade's roles ask of users; add one in the IAM console";
 
-/** A code works once. The session that it buys lasts 12 hours, and can assume the role again and again. */
+/**
+ * Exchanges an MFA code for session credentials. A code works only once, but the session lasts 12 hours and can assume
+ * the role repeatedly.
+ */
 async function signInWithMfa(sts: STS, iam: IAM, caller: Caller, mfa: MfaOptions): Promise<Credentials> {
   const { Credentials } = await sts.getSessionToken(await askForMfa(iam, caller, mfa)).catch((error: unknown) => {
     throw isFailure(error, "denied") ? new ExpectedError("AWS rejected the MFA code; try the next one") : error;
@@ -133,6 +156,10 @@ async function signInWithMfa(sts: STS, iam: IAM, caller: Caller, mfa: MfaOptions
   return convert(Credentials);
 }
 
+/**
+ * Returns the MFA device and code for an STS call. Without the options, it looks up the user's device and prompts for
+ * the code.
+ */
 export async function askForMfa(
   iam: IAM,
   caller: Caller,
@@ -156,6 +183,7 @@ export async function askForMfa(
   return { SerialNumber, TokenCode };
 }
 
+/** Converts the credentials in an STS response to the form that AWS clients take. */
 export function convert(credentials: StsCredentials | undefined): Credentials {
   const { AccessKeyId = "", SecretAccessKey = "", SessionToken = "", Expiration = new Date(0) } = credentials ?? {};
   return {

@@ -1,4 +1,7 @@
-/** `palisade shell`: gives kubectl, Pulumi and the commands for a running cluster the session that `up` uses. */
+/**
+ * The `shell` command starts a shell or runs one command as the deploy role, so that kubectl, Pulumi and Palisade's
+ * cluster commands have the same kind of session as `up`.
+ */
 import { existsSync } from "node:fs";
 import { requireCaller } from "../../../operations/aws-identity";
 import { spellCommand } from "../../../policy/spelling";
@@ -12,7 +15,10 @@ import { Backend } from "../bootstrap/backend";
 import { runAsRole } from "./role-process";
 import { assumeDeployRole, isDeployRole, type MfaOptions } from "./role-session";
 
-/** It doesn't read the state, so that it works during an incident without the bucket and without Pulumi. */
+/**
+ * Runs the user's shell or the given command as the deploy role, and returns its exit code. It doesn't read the state,
+ * so that it works during an incident without the state bucket and without Pulumi.
+ */
 export async function openShell(
   environment: string,
   [program, ...args]: readonly string[],
@@ -35,13 +41,14 @@ export async function openShell(
     session,
     region: config.account.region,
     cwd: callersPath("."),
-    // An interactive shell ignores SIGINT and SIGTERM.
+    // An interactive shell is stopped with SIGHUP, because it ignores SIGINT and SIGTERM.
     stopSignal: program === undefined ? "SIGHUP" : "SIGINT",
     variables: {
       KUBECONFIG,
       ...new Backend(config).variables,
       PULUMI_STACK: environment,
-      // npm sets both. nvm doesn't load with the first, and cli/start.mjs would keep this INIT_CWD with the second.
+      // These two variables of npm are removed. nvm doesn't load if `npm_config_prefix` is set, and cli/start.mjs would
+      // keep the current `INIT_CWD` if `npm_package_json` were set.
       npm_config_prefix: undefined,
       npm_package_json: undefined,
     },

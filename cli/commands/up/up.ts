@@ -1,4 +1,7 @@
-/** `palisade up`: assumes the deploy role, selects backend and stack, and runs `pulumi up` with the policy pack. */
+/**
+ * The `up` command assumes the deploy role, selects the backend and the stack, and runs `pulumi up` with the policy
+ * pack.
+ */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -31,22 +34,33 @@ import { runAsRole } from "./role-process";
 import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
 import { awaitWorkers } from "./workers";
 
+/** The options of the `up` command, apart from those that it passes on to Pulumi. */
 export interface UpOptions extends MfaOptions {
   readonly yes?: true;
   readonly wait?: boolean;
-  /** Set by a command that runs `up` as one of its steps, and checks the cluster itself. */
+  /**
+   * Marks a run of `up` as one step of another command, which checks the cluster itself. `variables` are additional
+   * environment variables for Pulumi.
+   */
   readonly asStep?: { readonly variables?: NodeJS.ProcessEnv };
 }
 
-/** With these, Pulumi would deploy something else than role, backend and levels were chosen for. */
+/**
+ * Matches the Pulumi options that select another stack, folder or stack file. With them, Pulumi would deploy something
+ * other than what the role, the backend and the policy levels were chosen for.
+ */
 const SELECTORS = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
 
-/** Also among other short options, as in -yf. */
+/** Matches the Pulumi options that skip the preview, including `-f` among other short options, as in `-yf`. */
 const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
 
-/** The CLI takes any option that the command line lacks from PULUMI_OPTION_<NAME>. */
+/**
+ * The environment variables that would select another stack file or skip the preview. The Pulumi CLI reads any option
+ * that the command line lacks from `PULUMI_OPTION_<NAME>`.
+ */
 const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
 
+/** Deploys an environment with `pulumi up`, checks the result, and returns the exit code. */
 export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
   const selector = more.find((arg) => SELECTORS.test(arg));
   if (selector !== undefined) {
@@ -58,7 +72,8 @@ export async function up(environment: string, more: readonly string[], options: 
       `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
     );
   }
-  // Pulumi checks for dependencies on a skipped creation only with --target (validateSteps in step_generator.go).
+  // `--exclude` is rejected, because Pulumi checks for dependencies on a skipped creation only with `--target`
+  // (validateSteps in step_generator.go).
   const exclusion = findOption(more, "--exclude", ["PULUMI_OPTION_EXCLUDE"]);
   if (exclusion !== undefined) {
     throw new ExpectedError(
@@ -111,14 +126,15 @@ export async function up(environment: string, more: readonly string[], options: 
   ];
   tell(session?.role ?? `${caller.arn}, whose session must outlast this run`, "Role:    ");
   tell(backend.url, "Backend: ");
-  // Only its owner can read the folder. The log has the inputs of all resources.
+  // The temporary folder is readable only by its owner, which matters because Pulumi's event log in it has the inputs
+  // of all resources.
   const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", removeFolder);
   const notKept = await withProgress(restoreDownloads(backend, listDownloads(loaded.plan)));
   const env = { AWS_REGION: config.account.region, ...(await buildPulumiVariables(backend)) };
   const ofPolicies = await prepareExpiredSuppressions({ environment, env, folder });
-  // Without the user's options, which may hold a secret.
+  // The printed command leaves out the user's own options, because they may contain a secret.
   tell(shellLine(["pulumi", ...args]), "Running: ");
   const ownLog = findEventLog(more);
   const eventLog = resolve(ownLog ?? join(folder, "events.json"));
@@ -133,17 +149,19 @@ export async function up(environment: string, more: readonly string[], options: 
     ],
     session,
     region: config.account.region,
-    // Pulumi has --event-log only with this variable.
+    // Pulumi offers `--event-log` only if `PULUMI_DEBUG_COMMANDS` is set.
     variables: { ...backend.variables, ...ofPolicies, ...options.asStep?.variables, PULUMI_DEBUG_COMMANDS: "true" },
     onSignal: () => {
       isInterrupted = true;
     },
   });
-  // Pulumi 3.259 can exit with 0 after Ctrl-C, although it has skipped steps.
+  // An interrupted run counts as failed, because Pulumi 3.259 can exit with 0 after Ctrl-C although it has skipped
+  // steps.
   if (isInterrupted && options.asStep) throw new ExpectedError("up was interrupted");
   if (isInterrupted) return code || ExitCode.failed;
   if (notKept.length > 0) {
-    // The program has downloaded them by now. The first session may have ended.
+    // The Pulumi program has now downloaded the files that the state bucket lacks. The session is renewed before they
+    // are uploaded, because the first session may have expired.
     const credentials = await session?.renew().catch(() => session.first);
     await withProgress(keepDownloads(new Backend(config, credentials), notKept));
   }
@@ -161,9 +179,11 @@ export async function up(environment: string, more: readonly string[], options: 
   } catch (error) {
     tell(`The environment was not checked: ${messageOf(error)}. Run ${spellCommand("diagnose", environment)}.`);
   }
-  // The checks have put the role's session there. When the caller's own expires, the SDK must find its source again.
+  // `reportUpOutcome` has put the deploy role's credentials into the environment variables. The original variables are
+  // restored, so that the SDK finds the source of the caller's own credentials again when they expire.
   process.env = ownVariables;
-  // After the checks, because it resets the caller's own connection. After a failed update too, which may have replaced the endpoint.
+  // The revocation list is imported after the checks, because the import resets the caller's own VPN connection. It is
+  // also imported after a failed update, which may have replaced the endpoint.
   const list = config.access.clientVpn?.revocationList;
   if (list !== undefined && hasDeployed) {
     await withProgress(importList(config, list, await session?.renew().catch(() => session.first)));
@@ -171,7 +191,7 @@ export async function up(environment: string, more: readonly string[], options: 
   return code === 0 && hasDeployed ? await awaitWorkers(loaded.plan, session, options.wait !== false) : code;
 }
 
-/** Whether the run's only error is the one with which the program of a standby ends. */
+/** Returns whether the run's only error is the expected one with which the Pulumi program of a standby ends. */
 function isWaitingStandby(environment: string, { errors, violatesPolicy }: RunEvents): boolean {
   const expected = describeWaiting(environment);
   return !violatesPolicy && errors.length > 0 && errors.every(({ message }) => message.includes(expected));
@@ -181,12 +201,18 @@ function isSet(variable: string): boolean {
   return !/^(?:|0|false)$/i.test(process.env[variable] ?? "");
 }
 
-/** The option if it is on, or else a variable that stands for it. */
+/**
+ * Returns the name of a Pulumi option if the arguments turn it on, or else the name of an environment variable that
+ * does.
+ */
 function findOption(args: readonly string[], option: string, variables: readonly string[]): string | undefined {
   return args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`) ? option : variables.find(isSet);
 }
 
-/** Arguments to append: the last value of an option overrides earlier ones and variables. */
+/**
+ * Returns the arguments that turn off the user's `--continue-on-error`, and warns about it. They must come last,
+ * because the last value of an option overrides earlier values and environment variables.
+ */
 export function stopOnError(args: readonly string[]): readonly string[] {
   const variables = ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"];
   const given = findOption(args, "--continue-on-error", variables);
@@ -195,7 +221,10 @@ export function stopOnError(args: readonly string[]): readonly string[] {
   return ["--continue-on-error=false"];
 }
 
-/** Pulumi writes only one. */
+/**
+ * Returns the file of the user's own `--event-log` option, if any. `up` then reads that file, because Pulumi writes
+ * only one event log.
+ */
 function findEventLog(args: readonly string[]): string | undefined {
   const index = args.findLastIndex((arg) => /^--event-log(?:=|$)/.test(arg));
   return index < 0 ? undefined : (/=(.*)/s.exec(args[index] ?? "")?.[1] ?? args[index + 1]);

@@ -1,4 +1,4 @@
-/** Waits for the instance refreshes, which Auto Scaling runs after Pulumi has ended. */
+/** Waits for the instance refreshes of the worker groups, which Auto Scaling runs after Pulumi has ended. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Plan } from "../../../model/plan";
 import { describeRefreshes, listRefreshes } from "../../../operations/status";
@@ -9,7 +9,10 @@ import { provideCredentials, type RoleSession } from "./role-session";
 
 const PAUSE_MILLISECONDS = 30_000;
 
-/** Returns the exit code. It needs no time limit: a node that doesn't join or drain stops its refresh. */
+/**
+ * Polls the workers' instance refreshes until they have ended, or only once if `waits` is false, and returns the exit
+ * code. It needs no time limit, because a node that doesn't join or drain stops its refresh.
+ */
 export async function awaitWorkers(plan: Plan, session: RoleSession | undefined, waits: boolean): Promise<number> {
   const getCredentials = session && provideCredentials(session);
   try {
