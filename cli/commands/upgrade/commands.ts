@@ -1,4 +1,4 @@
-/** `palisade upgrade`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `upgrade` command. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";

@@ -1,4 +1,7 @@
-/** Finds the AMIs of another Talos release: those of the same owner whose names differ only in the release. */
+/**
+ * Finds the AMIs for another Talos release. They have the same owner as the current AMIs, and names that differ only in
+ * the release.
+ */
 import type { Image as Ami, EC2 } from "@aws-sdk/client-ec2";
 import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
 import { readContents } from "../../../config/schema/image-contents";
@@ -8,8 +11,9 @@ import { findImage, listImages } from "../../lib/aws/catalog";
 import { decodeContents } from "../ami/tags";
 import type { Edit } from "./stack-edits";
 
+/** A place in the stack file that names an AMI: `talos.image`, or the image of a worker pool. */
 export interface ImageUse {
-  /** "talos.image" or "workers[gpu].image". */
+  /** The stack file key of the AMI, such as "talos.image" or "workers[gpu].image". */
   readonly key: string;
   readonly path: Edit["path"];
   readonly pool?: string;
@@ -17,13 +21,18 @@ export interface ImageUse {
   readonly architecture: string;
 }
 
+/** An AMI of the stack file, together with its counterparts for other Talos releases. */
 export interface ImageFamily extends ImageUse {
-  /** Missing if the AMI is unknown, or if its name has no release. */
+  /**
+   * The owner of the family's AMIs, and the text before and after the release in their names. It is missing if the
+   * current AMI is unknown, or if its name has no release.
+   */
   readonly naming?: { readonly owner: string; readonly prefix: string; readonly suffix: string };
-  /** By release, such as "v1.14.1". */
+  /** The family's AMIs by Talos release, such as "v1.14.1". */
   readonly amis: ReadonlyMap<string, Ami>;
 }
 
+/** Lists the AMIs that a stack file names: `talos.image`, and the image of each worker pool that has its own. */
 export function listImageUses({ talos, workers }: StackConfig): readonly ImageUse[] {
   return [
     { key: "talos.image", path: ["talos", "image"], image: talos.image, architecture: talos.architecture },
@@ -35,11 +44,15 @@ export function listImageUses({ talos, workers }: StackConfig): readonly ImageUs
   ];
 }
 
-/** Without `ec2`, a family has only what the stack file shows. */
+/**
+ * Finds the AMIs whose names differ from that of the current AMI only in the Talos release. Without an EC2 client, the
+ * family has no AMIs, and only the naming that the stack file shows.
+ */
 export async function findFamily(ec2: EC2 | undefined, use: ImageUse, release: string): Promise<ImageFamily> {
   const ami = ec2 !== undefined && "id" in use.image ? await findImage(ec2, use.image) : undefined;
   const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
-  // A name may have other versions too, such as a driver's. An AMI that was left behind has another release.
+  // The current release is searched for first, because a name may contain other versions too, such as a driver's. The
+  // second pattern is for an AMI that was left behind at another release.
   const match =
     new RegExp(`^(.*(?<!\\d))${release.slice(1).replaceAll(".", "\\.")}(?!\\d)(.*)$`).exec(name) ??
     /^(.*talos-v?)1\.\d+\.\d+(.*)$/i.exec(name);
@@ -53,13 +66,18 @@ export async function findFamily(ec2: EC2 | undefined, use: ImageUse, release: s
   return { ...use, naming: { owner, prefix, suffix }, amis: new Map(amis) };
 }
 
-/** The releases for which every family has an AMI. */
+/** Lists the Talos releases for which every family has an AMI. Families with an unknown naming are ignored. */
 export function listCommonReleases(families: readonly ImageFamily[]): readonly string[] {
   const known = families.filter(({ naming }) => naming !== undefined);
   return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
 }
 
-/** Returns the edits, or what is wrong. `given`: the ID or name from --image. */
+/**
+ * Chooses a family's AMI for a Talos release. Returns the edits to the stack file, or a message that describes the
+ * problem.
+ *
+ * @param given The AMI's ID or name from `--image`.
+ */
 export async function chooseImage(
   ec2: EC2 | undefined,
   family: ImageFamily,
@@ -108,7 +126,7 @@ export async function chooseImage(
   ];
   if (wrong.length > 0) return `${key}: ${ami.ImageId} ${wrong.join(", and ")}; name another AMI with ${option}`;
   if (field === "name") return [{ path: [...path, field], value: String(ami.Name) }];
-  // The old record goes with the old AMI, also if the new one has none.
+  // The old AMI's `contents` are replaced, or removed if the new AMI has no record of its contents.
   return [
     { path: [...path, field], value: String(ami.ImageId) },
     ...((contents ?? pinned) === undefined ? [] : [{ path: [...path, "contents"] as const, value: contents }]),

@@ -1,4 +1,4 @@
-/** Validates the options of `upgrade`, before any call to AWS. */
+/** Validates the options of the `upgrade` command, before any call to AWS. */
 
 import { render } from "../../../config/read/secret-text";
 import { findSeries, type Product, RELEASES } from "../../../config/schema/releases";
@@ -6,6 +6,7 @@ import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
 import type { ImageUse } from "./images";
 
+/** The command line options of the `upgrade` command. */
 export interface UpgradeOptions extends ConfigOption {
   readonly dryRun?: true;
   readonly offline?: true;
@@ -14,14 +15,21 @@ export interface UpgradeOptions extends ConfigOption {
   readonly image?: readonly string[];
 }
 
+/** The versions and AMIs that the user asked for in the options of the `upgrade` command. */
 export interface Request {
-  /** Without "v": a release such as "1.14.1", or a minor version such as "1.14". */
+  /**
+   * The requested version of each product, without a leading "v": a release such as "1.14.1", or a minor version such
+   * as "1.14".
+   */
   readonly versions: Readonly<Partial<Record<Product, string>>>;
-  /** The ID or name of an AMI, by the key of its use. */
+  /** The ID or name of each requested AMI, by its stack file key, such as "talos.image". */
   readonly images: ReadonlyMap<string, string>;
 }
 
-/** Throws ExpectedError with every problem. */
+/**
+ * Validates the options, and returns the requested versions and AMIs. Throws one `ExpectedError` that lists every
+ * problem.
+ */
 export function readRequest(options: UpgradeOptions, uses: readonly ImageUse[]): Request {
   const problems: string[] = [];
   const versions: Partial<Record<Product, string>> = {};

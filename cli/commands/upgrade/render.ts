@@ -1,4 +1,4 @@
-/** The output of `upgrade`. */
+/** Renders the version table, paragraphs and lists that the `upgrade` command prints. */
 
 import { visible } from "../../../config/read/visible-text";
 import type { SettingChange } from "../../../config/schema/change";
@@ -14,6 +14,7 @@ const COLUMNS = [
   { title: "SUPPORT", width: 37, grows: true },
 ] as const;
 
+/** Renders a table of the running, configured and newer versions of Talos and Kubernetes, with their support status. */
 export function renderVersions(planned: Versions, available: Available, status: ClusterStatus | undefined): string {
   const rows = (["talos", "kubernetes"] as const).flatMap((product) => {
     const running = status && readRunning(status)[product];
@@ -34,14 +35,15 @@ export function renderParagraph(text: string): string {
   return `\n${wrapped(visible(text), WIDTH).join("\n")}`;
 }
 
-/** Empty without items. */
+/** Renders a heading with a bulleted list. Returns no lines if there are no items. */
 export function renderList(title: string, items: readonly string[]): readonly string[] {
   const lines = items.flatMap(renderBullet);
   return lines.length === 0 ? [] : [heading(title), ...lines];
 }
 
+/** Describes a changed setting as "key: old → new". */
 export function describeChange({ key, before, after }: SettingChange): string {
-  // The owner of an AMI stays the same.
+  // The account ID of an AMI's owner is left out of both values, because the owner doesn't change.
   const [from, to] = [before, after].map((value) =>
     typeof value === "string" ? value.replace(/ of \d{12}$/, "") : value === null ? "not set" : JSON.stringify(value),
   );

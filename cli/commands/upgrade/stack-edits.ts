@@ -1,4 +1,4 @@
-/** Sets values in the text of a stack file. Every other byte stays as it is. */
+/** Sets values in the YAML text of a stack file, and leaves every other byte unchanged. */
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, parseDocument, stringify, type YAMLMap } from "yaml";
 import { NAMESPACE } from "../../../config/read/namespace";
 import { qualifyKey } from "../../../config/read/project-file";
@@ -8,13 +8,15 @@ import type { StackFile } from "../../../config/read/stack-file";
 
 type Path = readonly [section: string, ...below: (string | number)[]];
 
+/** A value to set or remove at a path in the stack file. */
 export interface Edit {
-  /** Such as ["workers", 0, "image", "id"]. */
+  /** The path of the value, starting with its section, such as ["workers", 0, "image", "id"]. */
   readonly path: Path;
-  /** Undefined removes the key. */
+  /** The new value, or undefined to remove the key. */
   readonly value: string | object | undefined;
 }
 
+/** The text of a stack file after edits. */
 export interface Edited {
   readonly text: string;
   /** The settings of Pulumi.yaml that the stack file now overrides. */
@@ -22,8 +24,9 @@ export interface Edited {
 }
 
 /**
- * An alias is edited at its anchor. A value from Pulumi.yaml is first copied into the stack file, because every
- * environment shares that file. A value in another form, such as JSON in a string, stays: read the result to find out.
+ * Applies edits to the text of a stack file. A YAML alias is edited at its anchor. A value that is inherited from
+ * Pulumi.yaml is first copied into the stack file, because every environment shares Pulumi.yaml. A value in another
+ * form, such as JSON in a string, stays unchanged without an error, so the caller must check the result.
  */
 export function applyEdits(given: string, edits: readonly Edit[], stackFile: StackFile, project: string): Edited {
   const bom = given.startsWith("\uFEFF") ? "\uFEFF" : "";
@@ -47,7 +50,10 @@ export function applyEdits(given: string, edits: readonly Edit[], stackFile: Sta
   return { text: bom + text, overridden: [...overridden] };
 }
 
-/** Adds or replaces a key of a section. Undefined if the stack file doesn't have the section as a map. */
+/**
+ * Adds or replaces a key in a section of the stack file, and returns the new text. Returns undefined if the stack file
+ * doesn't have the section as a map.
+ */
 export function setEntry(
   given: string,
   [section, name]: readonly [section: string, name: string],
@@ -79,7 +85,10 @@ function setValue(text: string, steps: readonly (string | number)[], value: Edit
   return rest === text ? text : setValue(rest, steps, value, project);
 }
 
-/** Comments on its lines stay, each on a line of its own. The only entry of a map is not removed. */
+/**
+ * Removes a key from a YAML map, unless it is the map's only key. Comments on the removed lines are kept, each on a
+ * line of its own.
+ */
 function removeEntry(text: string, map: unknown, key: string): string {
   if (!isMap<ParsedNode, ParsedNode | null>(map) || map.items.length < 2) return text;
   const index = map.items.findIndex((item) => String(item.key) === key);
@@ -99,7 +108,7 @@ function removeEntry(text: string, map: unknown, key: string): string {
   return text.slice(0, from) + comments.map((comment) => indent + comment + newline).join("") + text.slice(to);
 }
 
-/** With the settings of Pulumi.yaml, and without defaults. */
+/** Returns the value at a path in a stack file. It includes settings inherited from Pulumi.yaml, but no defaults. */
 export function readValue({ values }: StackFile, [section, ...below]: Path): unknown {
   return below.reduce<unknown>(
     (value, step) => partOf(value, step),
@@ -107,20 +116,20 @@ export function readValue({ values }: StackFile, [section, ...below]: Path): unk
   );
 }
 
-/** For plain data, in any order of keys. */
+/** Returns whether two JSON values are equal, regardless of the order of their keys. */
 export function isSameValue(one: unknown, other: unknown): boolean {
   const sort = (_: string, value: unknown): unknown =>
     isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => a.localeCompare(b))) : value;
   return JSON.stringify(one, sort) === JSON.stringify(other, sort);
 }
 
-/** The last node on the path that the file has, and the number of steps to it. */
+/** Follows a path through the YAML text as far as it exists. Returns the last node, and the number of steps to it. */
 function descend(
   text: string,
   steps: readonly (string | number)[],
   project: string,
 ): { readonly node: unknown; readonly depth: number } {
-  // The library doesn't take a lone CR for a line end. Offsets stay the same.
+  // A lone CR is replaced, because the yaml library doesn't treat it as a line ending. The offsets stay the same.
   const document = parseDocument(text.replace(/\r(?!\n)/g, "\n"));
   let node = document.get("config", true);
   for (const [depth, step] of steps.entries()) {
@@ -136,19 +145,24 @@ function descend(
   return { node, depth: steps.length };
 }
 
+/** Replaces the value of a YAML scalar. Returns the text unchanged if the node is not a scalar. */
 function replaceScalar(text: string, node: unknown, value: string): string {
   if (!isScalar(node) || !node.range) return text;
   const [start, end] = node.range;
   const old = String(node.value);
   const offset = text.slice(start, end).lastIndexOf(old);
-  // Such a value means the same in every style of quoting.
+  // A value with only these simple characters means the same in every YAML quoting style, so the existing quotes are
+  // kept.
   if (offset >= 0 && /^\w(?:[\w ./@()-]*\w)?$/.test(value)) {
     return text.slice(0, start + offset) + value + text.slice(start + offset + old.length);
   }
   return text.slice(0, start) + JSON.stringify(value) + text.slice(start + text.slice(start, end).trimEnd().length);
 }
 
-/** `entry`: an object with one key. */
+/**
+ * Adds an entry to a YAML map: at the end of a block map, or at the start of a flow map. `entry` is an object with one
+ * key.
+ */
 function appendEntry(text: string, map: YAMLMap, entry: unknown): string {
   const start = map.range?.[0] ?? 0;
   if (map.flow) {
@@ -160,17 +174,20 @@ function appendEntry(text: string, map: YAMLMap, entry: unknown): string {
   return text.slice(0, end) + formatEntry(text, map, entry) + text.slice(end);
 }
 
-/** Lines for a block map, each after a line break. */
+/** Formats an entry as indented lines of a block map, with a line break before each line. */
 function formatEntry(text: string, map: YAMLMap, entry: unknown): string {
   const start = map.range?.[0] ?? 0;
   const newline = /\r\n|\r|\n/.exec(text)?.[0] ?? "\n";
   const indent = " ".repeat(start - Math.max(text.lastIndexOf("\n", start), text.lastIndexOf("\r", start)) - 1);
-  // The Pulumi CLI reads YAML 1.1, in which more words need quotes.
+  // Values are quoted as for YAML 1.1, which the Pulumi CLI reads, and in which more words need quotes.
   const lines = stringify(entry, { compat: "yaml-1.1", lineWidth: 0 }).trimEnd().split("\n");
   return lines.map((line) => newline + indent + line.replace(/: \[ (.*) \]$/, ": [$1]")).join("");
 }
 
-/** The end of the last value. A collection's own range may include the comments above the next key. */
+/**
+ * Returns the offset at which a node's last value ends. A collection's own range is not used, because it may include
+ * the comments above the next key.
+ */
 function findEnd(node: ParsedNode): number {
   const last = isMap(node) && !node.flow ? node.items.at(-1)?.value : isSeq(node) && !node.flow && node.items.at(-1);
   return last ? findEnd(last as ParsedNode) : node.range[1];

@@ -1,4 +1,7 @@
-/** Applies a step to the text of the stack file, and evaluates the result as the gate and `up` do. */
+/**
+ * Applies edits, such as those of an upgrade step, to the text of the stack file, and validates the result as the gate
+ * and `up` do.
+ */
 import { ConfigError, formatProblem } from "../../../config/error";
 import { readProjectFile } from "../../../config/read/project-file";
 import { renderBelow } from "../../../config/read/secret-text";
@@ -14,34 +17,40 @@ import { checkedEnvironment, type LoadedEnvironment } from "../../lib/environmen
 import { PROJECT_FOLDER } from "../../lib/root";
 import { applyEdits, type Edit, type Edited, isSameValue, readValue } from "./stack-edits";
 
+/** A loaded environment, together with the name and the text of its stack file. */
 export interface StackSource extends LoadedEnvironment {
   readonly name: string;
   readonly text: string;
-  /** Nothing is deployed, so every valid change is possible. */
+  /** Whether nothing is deployed yet, in which case every valid change is possible. */
   readonly isNew?: boolean;
 }
 
+/** The edited text of a stack file, with the changed settings and their effects on the deployment. */
 export interface Step extends Edited {
   readonly changes: readonly SettingChange[];
   readonly effects: readonly Effect[];
-  /** Those that the stack file didn't have before. */
+  /** The warnings that the stack file has only after the edits. */
   readonly warnings: readonly string[];
 }
 
-/** The deploy role's permissions for these types name AMIs. */
+/** The resource types that launch instances. The deploy role's permissions for these types name AMIs. */
 const LAUNCHING_TYPES = ["aws:ec2/instance:Instance", "aws:autoscaling/group:Group"];
 
 function describe({ config, plan }: LoadedEnvironment): Configuration {
   return describeConfiguration(config, plan, { secrets: {}, types: LAUNCHING_TYPES });
 }
 
-/** Why `up` would reject the versions, whatever their AMIs are. */
+/** Lists the reasons why `up` would reject a change to these versions, regardless of their AMIs. */
 export function checkVersions(source: StackSource, { talos, kubernetes }: Versions): readonly string[] {
   const before = describe(source);
   const settings = { ...before.settings, "talos.version": talos, "kubernetes.version": kubernetes };
   return listRejections(before, { ...before, settings });
 }
 
+/**
+ * Applies edits to the stack file's text without saving it. Returns the new text with its changes and effects, or the
+ * problems if the edits fail, make the file invalid, or would be rejected by `up`.
+ */
 export function prepareStep(
   source: StackSource,
   edits: readonly Edit[],

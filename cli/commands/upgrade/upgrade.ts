@@ -1,4 +1,7 @@
-/** `palisade upgrade`: shows the versions, and writes the next step into the stack file, completely or not at all. */
+/**
+ * The `upgrade` command shows the running and available versions, and writes the next upgrade step into the stack file,
+ * either completely or not at all.
+ */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
@@ -30,9 +33,13 @@ import { describeChange, renderList, renderParagraph, renderVersions } from "./r
 import type { Edit } from "./stack-edits";
 import { checkVersions, prepareStep, type StackSource, type Step } from "./step";
 
-/** States of an instance refresh. All others are of one that still runs. */
+/**
+ * The states of an instance refresh that ended without success. In any other state except "Successful", the refresh is
+ * still running.
+ */
 const STOPPED = ["Failed", "Cancelled", "RollbackFailed", "RollbackSuccessful"];
 
+/** Runs the `upgrade` command for an environment, and returns the exit code. */
 export async function upgrade(environment: string, options: UpgradeOptions): Promise<number> {
   const loaded = loadEnvironment(selectionOf(environment, options));
   const file = options.config ? callersPath(options.config) : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
@@ -119,6 +126,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   return ExitCode.passed;
 }
 
+/** Returns the versions that the options ask for, or without options those of the next upgrade step. */
 function chooseTarget(current: Versions, available: Available, { versions }: Request, isSingle: boolean): Versions {
   if (Object.keys(versions).length === 0)
     return chooseStep(current, isSingle ? { ...available, talos: [] } : available);
@@ -137,7 +145,8 @@ function describeObservation({ reason, refreshes }: Observation): readonly strin
       `The running versions are unknown (${reason}). This starts from the stack file: deploy each step before the next.`,
     ];
   }
-  // It doesn't stop the command: the next step may be the fix, and the workers may have been replaced in another way.
+  // A stopped instance refresh is reported but doesn't block the upgrade, because the next step may be the fix, and the
+  // workers may have been replaced in another way.
   const stopped = refreshes.filter(({ status }) => STOPPED.includes(status)).map(({ group }) => group);
   if (stopped.length === 0) return [];
   return [
@@ -145,6 +154,7 @@ function describeObservation({ reason, refreshes }: Observation): readonly strin
   ];
 }
 
+/** Lists the rollouts that must finish before the next upgrade step can be written. */
 function listWaits({ status, refreshes }: Observation, current: Versions, environment: string): readonly string[] {
   if (status === undefined) return [];
   const running = refreshes.filter((one) => ![...STOPPED, "Successful"].includes(one.status)).map(({ group }) => group);
@@ -174,6 +184,7 @@ function listNextCommands({ config }: StackSource, { effects }: Step): readonly 
   ];
 }
 
+/** Writes new text to the stack file. Throws `ExpectedError` if the file has changed since it was read. */
 export async function save(file: string, { name, text: original }: StackSource, text: string): Promise<void> {
   await waitingSignals();
   if (readFileSync(file, "utf8") !== original) {
@@ -182,6 +193,7 @@ export async function save(file: string, { name, text: original }: StackSource, 
   writeOutputFile("stack file", file, text);
 }
 
+/** Prints the problems that prevented an edit of the stack file, and returns the exit code for a failure. */
 export function fail({ name }: StackSource, problems: readonly string[]): number {
   process.stderr.write(`${renderList(`Nothing was written to ${name}`, problems).join("\n")}\n`);
   return ExitCode.failed;
