@@ -61,7 +61,7 @@ export function createRebuildEffects(
   from?: string,
 ): RebuildEffects {
   const machines = new Machines(deployed.config);
-  // The Helm releases are read now, so that an invalid add-on key stops the rebuild before its first step.
+  // The add-ons are planned now, so that an invalid key in the stack file stops the rebuild before its first step.
   const addOns = releasesOf(deployed.plan.addOns).map(({ namespace }) => namespace);
   const log = (what: string): void => deployed.dependencies.log({ step: "look", what });
   return {
