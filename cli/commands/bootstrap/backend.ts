@@ -1,4 +1,4 @@
-/** Where Pulumi keeps an environment's state. */
+/** Locates and reads an environment's Pulumi state in its S3 bucket. */
 
 import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -12,18 +12,26 @@ import { connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { projectName } from "../../lib/project";
 
-/** Pulumi rejects gzip together with zstd. The last name is the former one of the first. */
+/**
+ * The environment variables that make Pulumi compress the state. Palisade enables gzip only if none of them is set,
+ * because Pulumi rejects gzip together with zstd. The last variable is the former name of the first.
+ */
 const COMPRESSION_VARIABLES = ["PULUMI_DIY_BACKEND_GZIP", "PULUMI_DIY_BACKEND_ZSTD", "PULUMI_SELF_MANAGED_STATE_GZIP"];
 
+/** The S3 bucket that serves as Pulumi's state backend for one environment. */
 export class Backend {
   readonly s3: S3;
-  /** For every request. The name is predictable, so another account could have taken it. */
+  /**
+   * The bucket parameters to pass in every S3 request. They include the expected owner, because the bucket's name is
+   * predictable and another account could have taken it.
+   */
   readonly bucket: { readonly Bucket: string; readonly ExpectedBucketOwner: string };
-  /** For `pulumi login`. */
+  /** The backend's URL, in the form that `pulumi login` takes. */
   readonly url: string;
   /**
-   * Prefix of the kept downloads. Every release's deploy role may write below the stack's backups, which Pulumi never
-   * reads, and deletes only in `stack rm --remove-backups` (pkg/backend/diy/state.go).
+   * The key prefix under which `up` keeps its downloads. It is inside the folder of the stack's backups, because the
+   * deploy role of every release may write there. Pulumi never reads that folder, and deletes it only in `stack rm
+   * --remove-backups` (pkg/backend/diy/state.go).
    */
   readonly downloads: string;
   readonly #stateFile: string;
@@ -40,15 +48,17 @@ export class Backend {
   }
 
   /**
-   * For the Pulumi CLI, which uploads the whole state before and after each operation. It reads every format, whatever
-   * these variables say, and removes the former file when it writes another (pkg/backend/diy/state.go).
+   * Returns the environment variables that point the Pulumi CLI at this backend. They enable gzip unless the user has
+   * set a compression variable, because the CLI uploads the whole state before and after each operation. Switching is
+   * safe: the CLI reads every format regardless of these variables, and removes the old file when it writes another
+   * format (pkg/backend/diy/state.go).
    */
   get variables(): NodeJS.ProcessEnv {
     const isChosen = COMPRESSION_VARIABLES.some((name) => process.env[name]);
     return { PULUMI_BACKEND_URL: this.url, ...(isChosen ? {} : { PULUMI_DIY_BACKEND_GZIP: "true" }) };
   }
 
-  /** The first keys with the prefix. Undefined if the bucket doesn't exist. */
+  /** Returns the first 1,000 object keys that start with the prefix, or undefined if the bucket doesn't exist. */
   async list(Prefix: string): Promise<readonly string[] | undefined> {
     return (await this.#listObjects(Prefix))?.flatMap(({ Key }) => Key ?? []);
   }
@@ -69,26 +79,32 @@ export class Backend {
     }
   }
 
-  /** Whether Pulumi runs on the stack, or was killed. */
+  /** Returns whether the stack has a lock file, which means that Pulumi is running on the stack or was killed. */
   async isLocked(): Promise<boolean> {
     return Boolean((await this.list(this.#locks))?.length);
   }
 
-  /** Key of the stack's state. Undefined if the stack isn't initialized. */
+  /** Returns the S3 key of the stack's state file, or undefined if the stack isn't initialized. */
   async findState(): Promise<string | undefined> {
     return (await this.findStateObject())?.Key;
   }
 
+  /**
+   * Returns the S3 object of the stack's state file, or undefined if the stack isn't initialized. Throws
+   * `ExpectedError` if an interrupted change of the file's format has left only a backup.
+   */
   async findStateObject(): Promise<S3Object | undefined> {
     const objects = (await this.#listObjects(this.#stateFile)) ?? [];
-    // As Pulumi chooses: the newest format, and of two that are equally old the compressed one, which is listed later.
+    // The state may exist in several formats. Like Pulumi, choose the newest file, and of two equally old files the
+    // compressed one, which S3 lists later.
     const findNewest = (pattern: RegExp): S3Object | undefined =>
       objects
         .filter(({ Key = "" }) => pattern.test(Key.slice(this.#stateFile.length)))
         .toSorted((a, b) => (a.LastModified?.getTime() ?? 0) - (b.LastModified?.getTime() ?? 0))
         .at(-1);
     const [state, backup] = [findNewest(/^(?:\.gz|\.zst)?$/), findNewest(/^(?:\.gz|\.zst)?\.bak$/)];
-    // Pulumi removes the former format first. `pulumi stack rm` leaves a backup too, but no lock.
+    // A backup without a state file means an interrupted change of format only if the stack is locked. Pulumi removes
+    // the old format before it writes the new one, and `pulumi stack rm` also leaves a backup, but no lock.
     if (state !== undefined || backup === undefined || !(await this.isLocked())) return state;
     const url = `s3://${this.bucket.Bucket}/${backup.Key}`;
     throw new ExpectedError(
@@ -96,6 +112,7 @@ export class Backend {
     );
   }
 
+  /** Downloads and parses the stack's state. Returns undefined if the stack isn't initialized. */
   async readState(): Promise<ExportedState["deployment"] | undefined> {
     const Key = await this.findState();
     if (Key === undefined) return undefined;
@@ -103,14 +120,14 @@ export class Backend {
     return parseCheckpoint((await Body?.transformToByteArray()) ?? new Uint8Array(), Key);
   }
 
-  /** Ids and names of the resources that the stack manages. Secrets stay encrypted. */
+  /** Returns the IDs, names and DNS names of the resources in the stack's state. It decrypts no secrets. */
   async readManagedNames(): Promise<ReadonlySet<unknown>> {
     const { resources = [] } = (await this.readState()) ?? {};
     return new Set(resources.flatMap(({ id, outputs }) => [id, outputs?.["name"], outputs?.["dnsName"]]));
   }
 }
 
-/** The one message for a bootstrap that has not run, or not to its end. */
+/** Returns the shared message for an environment whose `bootstrap` has not run or has not finished. */
 export function describeUnfinished(environment: string, missing: string): string {
   return `${missing}; run ${spellCommand("bootstrap", environment)} as an administrator`;
 }

@@ -1,4 +1,7 @@
-/** `palisade bootstrap`: creates what must exist before `pulumi up`, and brings it up to date. */
+/**
+ * The `bootstrap` command creates what must exist before `pulumi up`, and keeps it up to date: the state bucket, two
+ * KMS keys, the deploy role and the Pulumi stack.
+ */
 
 import { render } from "../../../config/read/secret-text";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -39,6 +42,10 @@ export interface BootstrapOptions {
   readonly yes?: true;
 }
 
+/**
+ * Runs the `bootstrap` command: lists the necessary changes, asks for confirmation and applies them. Returns the exit
+ * code.
+ */
 export async function bootstrap(environment: string, options: BootstrapOptions): Promise<number> {
   const named = checkPrincipals(options.trust ?? []);
   const written = loadEnvironment({ environment }).config;
@@ -83,7 +90,8 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   ];
   const save = async () => file.save(text, survey.secretsProvider);
   const steps = [
-    // First, because Pulumi creates the stack before it saves the provider, and would ask for a passphrase without it.
+    // The stack file is written first. Pulumi creates the stack before it saves the secrets provider, and would ask for
+    // a passphrase if the file named no provider.
     ...(edits.length > 0 ? [{ text: `Write into ${file.name}`, details: edits, run: save }] : []),
     ...survey.steps,
     ...iamSteps,
@@ -110,6 +118,7 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   return ExitCode.passed;
 }
 
+/** Validates that each value of `--trust` is the ARN of an IAM user or role, and returns them without duplicates. */
 function checkPrincipals(principals: readonly string[]): readonly string[] {
   const problems = principals
     .filter((arn) => !/^arn:aws(?:-us-gov)?:iam::\d{12}:(?:user|role)\/[\w+=,.@/-]+$/.test(arn))
@@ -118,6 +127,7 @@ function checkPrincipals(principals: readonly string[]): readonly string[] {
   return [...new Set(principals)];
 }
 
+/** Prints the IAM, bucket and key policy documents as JSON, for `--print`. */
 function printDocuments(
   config: StackConfig,
   { bucket }: Backend,
@@ -148,6 +158,10 @@ function showPlan(steps: readonly Step[]): void {
 
 const RESUME = "Not finished. Run the same command again: it continues from here.";
 
+/**
+ * Runs the steps in order. A step that fails because AWS doesn't show an earlier change yet, or is still applying one,
+ * is retried for up to 60 seconds.
+ */
 async function runSteps(steps: readonly Step[]): Promise<void> {
   const cancel = cleanUpOnSignal(async () => tell(RESUME));
   const isEarly = (error: unknown) =>

@@ -1,4 +1,4 @@
-/** The permissions boundaries that somebody else writes, and the roles that each one limits. */
+/** Lists the permissions boundaries that are managed outside Palisade, and the IAM roles that each of them limits. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { deployRoleArns } from "../../../model/arns";
 import { defined } from "../../../model/defined";
@@ -8,16 +8,18 @@ import { planRoles } from "../../../model/iam/roles";
 import { physicalName, roleArn } from "../../../model/names";
 import { type Document, type ManagedPolicy, type Statement, toDocument } from "./documents";
 
+/** An IAM role that a permissions boundary limits, with the permissions that the role needs. */
 export interface BoundedRole {
   readonly arn: string;
-  /** What its own policies allow. */
+  /** The Allow statements of the role's own IAM policies. */
   readonly statements: readonly Statement[];
-  /** Its KMS keys in this account have the environment's tag. */
+  /** True if the KMS keys that the role uses in this account have the environment's tag. */
   readonly usesOwnKeys?: boolean;
 }
 
+/** A permissions boundary that `bootstrap` doesn't write, with the roles that it limits. */
 export interface ForeignBoundary {
-  /** Of the stack file. */
+  /** The stack file key that names the boundary, such as "account.podBoundaryArn". Messages start with it. */
   readonly key: string;
   readonly arn: string;
   readonly roles: readonly BoundedRole[];
@@ -27,12 +29,20 @@ function listAllowed(policies: readonly { readonly document: Document }[]): read
   return policies.flatMap(({ document }) => document.Statement).filter(({ Effect }) => Effect === "Allow");
 }
 
-/** `policies` are those that `bootstrap` writes. */
+/**
+ * Returns the deploy roles with the Allow statements of their managed and inline IAM policies.
+ *
+ * @param policies The managed policies that `bootstrap` writes.
+ */
 export function listDeployRoles(config: StackConfig, policies: readonly ManagedPolicy[]): readonly BoundedRole[] {
   const attached = [...policies.filter(({ isBoundary }) => !isBoundary), buildInlinePolicy(config) ?? []].flat();
   return deployRoleArns(config).map((arn) => ({ arn, statements: listAllowed(attached) }));
 }
 
+/**
+ * Returns the permissions boundaries that the stack file names and that are not among the `policies` that `bootstrap`
+ * writes.
+ */
 export function listForeignBoundaries(
   config: StackConfig,
   policies: readonly ManagedPolicy[],
@@ -53,7 +63,10 @@ export function listForeignBoundaries(
   );
 }
 
-/** For whoever writes them. The deploy role's permissions don't fit into one policy, so it has no example. */
+/**
+ * Returns a JSON description of each external boundary for its owner: the actions that it must allow, and an example
+ * document. The deploy role's boundary has no example, because that role's permissions don't fit into one IAM policy.
+ */
 export function describeForeignBoundaries(config: StackConfig, policies: readonly ManagedPolicy[]): readonly object[] {
   const examples: Readonly<Record<string, Document>> = {
     "account.permissionsBoundaryArn": boundaryPolicy(config).document,

@@ -1,4 +1,7 @@
-/** The state bucket and its key. Settings that exist are kept, and missing ones are added. */
+/**
+ * Plans the `bootstrap` steps for the state bucket and its KMS key. Existing settings are kept, and missing ones are
+ * added.
+ */
 import type { BucketLocationConstraint, LifecycleRule } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
 import { AwsError, ignoreMissing } from "../../../operations/aws-error";
@@ -18,6 +21,7 @@ const OLD_VERSIONS: LifecycleRule = {
   AbortIncompleteMultipartUpload: { DaysAfterInitiation: 7 },
 };
 
+/** Returns the steps that create the state bucket and its KMS key, or that add the settings which they lack. */
 export async function planBucket(config: StackConfig, backend: Backend, key: Key): Promise<readonly Step[]> {
   const { s3, bucket } = backend;
   const objects = await backend.list("");
@@ -35,7 +39,7 @@ export async function planBucket(config: StackConfig, backend: Backend, key: Key
   const keyInUse = rule?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID;
   const keySteps = await key.plan(keyInUse);
   const isInUse = objects !== undefined && objects.length > 0;
-  // Others may depend on the settings of a bucket that the team has named.
+  // A bucket that the team has named and already uses is left unchanged, because others may depend on its settings.
   if (config.account.stateBucket !== undefined && isInUse) {
     if (keyInUse !== undefined) return keySteps;
     throw new ExpectedError(
@@ -64,7 +68,8 @@ export async function planBucket(config: StackConfig, backend: Backend, key: Key
       const Rules = [{ ApplyServerSideEncryptionByDefault, BucketKeyEnabled: true }];
       return s3.putBucketEncryption({ ...bucket, ServerSideEncryptionConfiguration: { Rules } });
     }),
-    // In a bucket that is in use, a new rule would delete history at once.
+    // Only an empty bucket gets the lifecycle rule, because in a bucket that is in use the rule would delete old
+    // versions at once.
     ...planIf(lifecycle === undefined && !isInUse, "Keep old versions of the state for 90 days", () =>
       s3.putBucketLifecycleConfiguration({ ...bucket, LifecycleConfiguration: { Rules: [OLD_VERSIONS] } }),
     ),
@@ -77,11 +82,11 @@ export async function planBucket(config: StackConfig, backend: Backend, key: Key
 }
 
 async function create({ s3, bucket: { Bucket } }: Backend, region: string): Promise<void> {
-  // S3 rejects us-east-1 as a constraint.
+  // S3 rejects us-east-1 as a location constraint, so the request has no constraint in that region.
   const CreateBucketConfiguration =
     region === "us-east-1" ? undefined : { LocationConstraint: region as BucketLocationConstraint };
   await s3.createBucket({ Bucket, CreateBucketConfiguration }).catch((error: unknown) => {
-    // The SDK has repeated a request whose response was lost.
+    // BucketAlreadyOwnedByYou counts as success: it occurs when the SDK retries a request whose response was lost.
     if (!(error instanceof AwsError && error.code === "BucketAlreadyOwnedByYou")) throw error;
   });
 }

@@ -1,4 +1,4 @@
-/** `palisade bootstrap`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `bootstrap` command. */
 import { type Command, Option } from "commander";
 import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT } from "../../lib/options";

@@ -1,10 +1,11 @@
-/** The policy documents of `bootstrap`, and those that it finds in the account. */
+/** Builds the IAM, bucket and key policy documents that `bootstrap` writes, and parses those that it reads from AWS. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { deployRoleArns } from "../../../model/arns";
 import { arn, bucketArn, rootArn } from "../../../model/names";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { listDeployDocuments } from "../deploy-role/deploy-role";
 
+/** One statement of an IAM, bucket or key policy, in AWS' JSON form. */
 export interface Statement {
   readonly Sid?: string;
   readonly Effect: string;
@@ -14,6 +15,7 @@ export interface Statement {
   readonly Condition?: unknown;
 }
 
+/** An IAM, bucket or key policy document, in AWS' JSON form. */
 export interface Document {
   readonly Version: string;
   readonly Statement: readonly Statement[];
@@ -23,14 +25,20 @@ export function toDocument(Statement: readonly Statement[]): Document {
   return { Version: "2012-10-17", Statement };
 }
 
-/** IAM encodes its documents as in a URL; S3 and KMS don't. A single statement may come without its list. */
+/**
+ * Parses a policy document that AWS has returned, or returns an empty document for undefined. IAM URL-encodes its
+ * documents, and S3 and KMS don't. A single statement that comes without a list is wrapped in one.
+ */
 export function parseDocument(text: string | undefined): Document {
   if (text === undefined) return toDocument([]);
   const document = JSON.parse(text.startsWith("%") ? decodeURIComponent(text) : text) as Document;
   return { ...document, Statement: [document.Statement].flat() };
 }
 
-/** AWS shows a deleted user or role by its unique ID, and rejects a policy that still has one. */
+/**
+ * Removes deleted IAM users and roles from the statements' principals, and drops statements that have no principal
+ * left. AWS shows a deleted user or role by its unique ID, and rejects a policy that still contains such an ID.
+ */
 export function dropDeletedPrincipals(statements: readonly Statement[]): {
   readonly kept: readonly Statement[];
   readonly deleted: readonly string[];
@@ -48,7 +56,10 @@ export function dropDeletedPrincipals(statements: readonly Statement[]): {
   return { kept, deleted: [...deleted] };
 }
 
-/** AWS reorders lists and keys, and unwraps lists of one. */
+/**
+ * Returns whether two policy documents or statements are equal apart from formatting. AWS reorders lists and keys, and
+ * replaces a list of one item with the item.
+ */
 export function isEquivalent(one: unknown, other: unknown): boolean {
   const normalize = (value: unknown): string => {
     if (Array.isArray(value)) return value.length === 1 ? normalize(value[0]) : `[${value.map(normalize).sort()}]`;
@@ -60,22 +71,30 @@ export function isEquivalent(one: unknown, other: unknown): boolean {
   return normalize(one) === normalize(other);
 }
 
+/** A customer managed IAM policy that `bootstrap` creates. */
 export interface ManagedPolicy {
   readonly name: string;
   readonly arn: string;
-  /** Boundaries are not attached to the deploy role. */
+  /** True if the policy is a permissions boundary. Boundaries are not attached to the deploy role. */
   readonly isBoundary: boolean;
   readonly document: Document;
 }
 
+/**
+ * A function that returns the managed IAM policies for the given KMS keys. A key whose ARN is undefined appears as a
+ * placeholder.
+ */
 export type RenderPolicies = (
   stateKeyArn: string | undefined,
   configKeyArn: string | undefined,
 ) => readonly ManagedPolicy[];
 
 /**
- * A process can record the program only once, and the plan is shown before the keys exist. So the policies are built
- * with placeholders of the length of a key's id. A boundary with another name is the team's own, and is left out.
+ * Builds the managed IAM policies with placeholders for the ARNs of the two KMS keys, and returns a function that fills
+ * in the real ARNs. Placeholders are needed because a process can record the program only once, and `bootstrap` shows
+ * its steps before the keys exist. Each placeholder is as long as a key ID.
+ *
+ * Palisade's boundaries are included only if the stack file names them. A boundary with another name is the team's own.
  */
 export async function preparePolicies(loaded: LoadedEnvironment, bucket: string): Promise<RenderPolicies> {
   const { config } = loaded;
@@ -94,6 +113,10 @@ export async function preparePolicies(loaded: LoadedEnvironment, bucket: string)
     JSON.parse(text.replaceAll(stateKeyArn, state).replaceAll(configKeyArn, secrets)) as ManagedPolicy[];
 }
 
+/**
+ * Returns the statements of the state bucket's policy. They deny plain HTTP, and the deletion of the bucket and of
+ * object versions.
+ */
 export function buildBucketStatements(config: StackConfig, bucket: string): readonly Statement[] {
   const deny = { Effect: "Deny", Principal: "*", Resource: ["", "/*"].map((end) => bucketArn(config, bucket + end)) };
   return [
@@ -103,8 +126,10 @@ export function buildBucketStatements(config: StackConfig, bucket: string): read
 }
 
 /**
- * The state holds the cluster's CA keys. With KMS' default policy alone, any role that may read buckets and decrypt
- * could get them, although Secrets Manager denies it the same keys. Other stacks that share the key aren't affected.
+ * Returns the key policy statement that lets only the deploy roles decrypt the stack's secrets, which include the
+ * cluster's CA keys. With the default key policy alone, any role that may read buckets and decrypt could get the CA
+ * keys from the state, although Secrets Manager denies that role the same keys. Other stacks that share the KMS key
+ * aren't affected.
  */
 export function buildDecryptionLimit(config: StackConfig): Statement {
   return {
@@ -120,12 +145,16 @@ export function buildDecryptionLimit(config: StackConfig): Statement {
   };
 }
 
-/** Lets a user or a role assume the deploy role. AWS shows MFA only for users; a role's sign-in has to require it. */
+/**
+ * Returns the trust policy statement that lets an IAM user or role assume the deploy role. The statement requires MFA
+ * only of users, because AWS reports MFA only for them. For a role, its own sign-in has to require MFA.
+ */
 export function buildTrustStatement(config: StackConfig, principal: string): Statement {
   const allow = { Effect: "Allow", Action: "sts:AssumeRole", Principal: { AWS: principal } };
   if (principal.includes(":user/")) return { ...allow, Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } };
   if (!principal.startsWith(arn(config, "iam", "role/aws-reserved/sso.amazonaws.com/", ""))) return allow;
-  // Identity Center creates its role anew, with another suffix, when a permission set is assigned again.
+  // An IAM Identity Center role is matched by a pattern, because Identity Center recreates the role with another suffix
+  // when its permission set is assigned again.
   const pattern = principal.replace(/[0-9a-f]{16}$/, "?".repeat(16));
   return { ...allow, Principal: { AWS: rootArn(config) }, Condition: { ArnLike: { "aws:PrincipalArn": pattern } } };
 }

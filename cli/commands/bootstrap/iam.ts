@@ -1,4 +1,4 @@
-/** The deploy role, its policies and the permissions boundaries. */
+/** Plans the `bootstrap` steps in IAM: the deploy role, its policies and the permissions boundaries. */
 import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
 import { deployRoleArns } from "../../../model/arns";
@@ -20,19 +20,32 @@ import {
 } from "./documents";
 import { planIf, type Step } from "./step";
 
-/** IAM's limit for a managed policy. */
+/** The number of versions that IAM allows a managed policy to have. */
 const MOST_VERSIONS = 5;
-/** For people who run plain `pulumi up`, whose session nothing renews. */
+/**
+ * The deploy role's maximum session duration. It is long enough for users who run `pulumi up` directly, because nothing
+ * renews their session.
+ */
 const LONGEST_SESSION_SECONDS = 4 * 3600;
 
+/** The IAM users and roles that may assume the deploy role. */
 export interface Trust {
-  /** Added to the trust policy, also to that of an existing role. Only deleted principals are removed. */
+  /**
+   * The ARNs from `--trust`. They are added to the trust policy, also if the role exists already. `bootstrap` removes a
+   * principal from a trust policy only if the principal has been deleted.
+   */
   readonly named: readonly string[];
-  /** Whom a new role trusts if nobody is named. */
+  /** Returns the ARNs that a new role trusts if `named` is empty. */
   readonly findDefault: () => Promise<readonly string[]>;
 }
 
-/** `render` is called again when a step runs, because only then are the keys' ARNs known. */
+/**
+ * Returns the steps that create or update the managed IAM policies and the deploy roles. Throws `ExpectedError` if the
+ * stack file names an external permissions boundary that doesn't exist.
+ *
+ * @param render Returns the managed policies. It is called again when a step runs, because the ARNs of new KMS keys are
+ * known only then.
+ */
 export async function planIam(
   config: StackConfig,
   render: () => readonly ManagedPolicy[],
@@ -56,13 +69,20 @@ export async function planIam(
   return steps.flat();
 }
 
-/** The caller as a trust policy names it. A session's ARN lacks the path of its role. */
+/**
+ * Returns the caller's ARN in the form that a trust policy needs. For a session, it looks up the role, because a
+ * session's ARN lacks the role's path.
+ */
 export async function findPrincipal({ account }: StackConfig, { arn, type, name }: Caller): Promise<string> {
   if (type === "user") return arn;
   if (type === "assumed-role") return (await connect(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
   throw new ExpectedError(`${arn} cannot assume the deploy role; name the IAM user or role that deploys with --trust`);
 }
 
+/**
+ * Returns the step that creates or updates a managed IAM policy, or no step if the policy is current. At IAM's limit of
+ * versions, an update first deletes the oldest version that isn't the default.
+ */
 async function planPolicy(
   iam: IAM,
   { name, arn: PolicyArn, document }: ManagedPolicy,
@@ -91,6 +111,7 @@ async function planPolicy(
   );
 }
 
+/** Summarizes which allowed actions a new version of an IAM policy adds and removes. */
 function describeChange(before: Document, after: Document): string {
   const listAllowed = ({ Statement }: Document) =>
     new Set(Statement.flatMap(({ Effect, Action = [] }) => (Effect === "Allow" ? Action : [])));
@@ -106,6 +127,10 @@ function describeChange(before: Document, after: Document): string {
   );
 }
 
+/**
+ * Returns the steps that create or update one deploy role: its trust policy, its boundary, and its managed and inline
+ * policies.
+ */
 async function planRole(
   iam: IAM,
   config: StackConfig,
@@ -115,7 +140,8 @@ async function planRole(
 ): Promise<readonly Step[]> {
   const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
   const role = (await iam.getRole({ RoleName }).catch(ignoreMissing))?.Role;
-  // IAM finds a role by its name alone. The key policy would deny the real role, and so everybody, the stack's secrets.
+  // IAM finds a role by its name alone, so the stack file's ARN may have the wrong path. The key policy would then deny
+  // the stack's secrets to the real role, and thus to everybody.
   if (role !== undefined && role.Arn !== arn) {
     throw new ExpectedError(`account.deployRoleArns: must have the role's path, got ${arn}; write ${role.Arn}`);
   }
@@ -165,7 +191,8 @@ async function planRole(
         PermissionsBoundary,
       }),
     ),
-    // Before the policies: an organization may allow attaching them only to a role that has its boundary.
+    // The boundary is set before the policies are attached, because an organization may allow attaching policies only
+    // to a role that has its boundary.
     ...planIf(
       role !== undefined && PermissionsBoundary !== undefined && boundary !== PermissionsBoundary,
       `Set the boundary of ${RoleName} to ${PermissionsBoundary}${boundary === undefined ? "" : `, in place of ${boundary}`}`,
@@ -192,7 +219,10 @@ async function planRole(
   ];
 }
 
-/** Other inline policies of the role are the team's own, and stay. */
+/**
+ * Returns the step that creates, updates or deletes the deploy role's inline policy for `account.deployPermissions`.
+ * The role's other inline policies are the team's own, and are left unchanged.
+ */
 async function planInlinePolicy(iam: IAM, config: StackConfig, RoleName: string): Promise<readonly Step[]> {
   const target = { RoleName, PolicyName: nameInlinePolicy(config) };
   const current = (await iam.getRolePolicy(target).catch(ignoreMissing))?.PolicyDocument;
@@ -206,7 +236,8 @@ async function planInlinePolicy(iam: IAM, config: StackConfig, RoleName: string)
   return [
     {
       text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,
-      // In full, because whoever changed the stack file chose these, and an administrator approves them here.
+      // Every statement is listed, because whoever changed the stack file chose these permissions, and an administrator
+      // approves them here.
       details: wanted.Statement.map(
         ({ Action, Resource, Condition }) =>
           `${[Action].flat().join(", ")} on ${[Resource].flat().join(", ")}${Condition ? " (with conditions)" : ""}`,

@@ -1,4 +1,4 @@
-/** The KMS key of the state bucket, or the one for secrets in the state and the stack file. */
+/** Plans the `bootstrap` steps for a KMS key. */
 import { type KeyMetadata, KMS, paginateListAliases, paginateListKeys } from "@aws-sdk/client-kms";
 import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
@@ -16,9 +16,13 @@ import {
 } from "./documents";
 import { describeDropped, planIf, type Step } from "./step";
 
+/**
+ * One of the two KMS keys that `bootstrap` manages. The "state" key encrypts the state bucket, and the "config" key
+ * encrypts the secrets in the state and in the stack file.
+ */
 export class Key {
   readonly alias: string;
-  /** Undefined until the key is found or created. */
+  /** The key's ARN. It is undefined until the key has been found or created. */
   arn: string | undefined;
   readonly #config: StackConfig;
   readonly #kms: KMS;
@@ -31,7 +35,11 @@ export class Key {
     this.#description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
   }
 
-  /** `inUse`: the key that the bucket or the stack file names. A new key never takes its place. */
+  /**
+   * Looks up the key, sets `arn`, and returns the steps that create the key or complete its setup.
+   *
+   * @param inUse The key that the bucket or the stack file already names. A new key never replaces it.
+   */
   async plan(inUse: string | undefined): Promise<readonly Step[]> {
     const kms = this.#kms;
     const KeyId = inUse ?? this.alias;
@@ -57,7 +65,11 @@ export class Key {
     return planIf(needsRotation, `Enable rotation of ${KeyId}`, () => kms.enableKeyRotation({ KeyId: key.Arn }));
   }
 
-  /** Puts the limit on decryption behind `steps`, in which the administrator uses the key. */
+  /**
+   * Returns `steps`, followed by a step that lets only the deploy roles decrypt with the key, unless that restriction
+   * is current. The administrator uses the key in `steps`, so an existing restriction is lifted before them and
+   * restored after them.
+   */
   async planLimit(steps: readonly Step[]): Promise<readonly Step[]> {
     const wanted = buildDecryptionLimit(this.#config);
     const policy = this.arn === undefined ? undefined : await this.#readPolicy();
@@ -85,9 +97,13 @@ export class Key {
     return parseDocument((await this.#kms.getKeyPolicy({ KeyId: this.arn, PolicyName: "default" })).Policy);
   }
 
-  /** The alias comes last, so a key that has it is complete. */
+  /**
+   * Creates the key unless it was found, enables its rotation and creates its alias. The alias comes last, so that a
+   * key with the alias is known to be complete.
+   */
   async #create(): Promise<void> {
-    // Deploy roles administer keys with their environment's tag, and can claim keys without one. No environment has this name.
+    // The key's environment tag gets a value that is no environment's name. Deploy roles may administer keys that have
+    // their environment's tag, and can tag keys that have none as their own.
     const tags = { ...baseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
     const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
     this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;
@@ -95,7 +111,9 @@ export class Key {
     await this.#kms.createAlias({ AliasName: this.alias, TargetKeyId: this.arn });
   }
 
-  /** The key of an interrupted run. */
+  /**
+   * Finds the key that an interrupted `bootstrap` left behind: an enabled key with this key's description and no alias.
+   */
   async #findWithoutAlias(): Promise<KeyMetadata | undefined> {
     const client = this.#kms;
     const [keys, aliases] = await Promise.all([
@@ -103,7 +121,7 @@ export class Key {
       collect(paginateListAliases({ client }, {}), (page) => page.Aliases),
     ]);
     for (const { KeyId } of keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId))) {
-      // Other keys' policies may shut out even administrators.
+      // Keys that can't be described are skipped, because the policy of an unrelated key may deny even administrators.
       const key = (await client.describeKey({ KeyId }).catch(ignoreHidden))?.KeyMetadata;
       if (key?.Description === this.#description && key.KeyState === "Enabled") return key;
     }

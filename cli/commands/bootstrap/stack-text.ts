@@ -1,4 +1,7 @@
-/** An environment's stack file as text, for what the configuration doesn't show: marks, and Pulumi's own keys. */
+/**
+ * Reads and edits a stack file as text, for the parts that the parsed configuration lacks: the `# unverified` marks,
+ * and Pulumi's own keys such as `secretsprovider`.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -8,7 +11,9 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { findMarks } from "../init/marks";
 import { describeUnfinished } from "./backend";
 
-/** Only for a file that `loadEnvironment` has accepted. */
+/**
+ * The text of an environment's stack file. The constructor doesn't validate the file, so call `loadEnvironment` first.
+ */
 export class StackText {
   readonly name: string;
   readonly text: string;
@@ -24,7 +29,10 @@ export class StackText {
     this.secrets = parse(this.text) as StackText["secrets"];
   }
 
-  /** Undefined if `bootstrap` has nothing left to write into the file. */
+  /**
+   * Returns a message if the file still has unverified values or has no `secretsprovider`. Returns undefined if
+   * `bootstrap` has nothing left to write into the file.
+   */
   findProblem(): string | undefined {
     const keys = findMarks(this.text).map(({ key }) => key);
     if (keys.length === 0 && this.secrets.secretsprovider !== undefined) return undefined;
@@ -32,7 +40,10 @@ export class StackText {
     return describeUnfinished(this.#environment, `${this.name} has ${what}`);
   }
 
-  /** The KMS key that `secretsprovider` names. Throws ExpectedError for a provider that the deploy role can't use. */
+  /**
+   * Returns the KMS key that `secretsprovider` names, or undefined if the file has no secrets provider yet. Throws
+   * `ExpectedError` for a provider that the deploy role can't use.
+   */
   findConfigKey(): string | undefined {
     const { secretsprovider, encryptionsalt } = this.secrets;
     if (secretsprovider === undefined && encryptionsalt === undefined) return undefined;
@@ -43,7 +54,10 @@ export class StackText {
     );
   }
 
-  /** Adds the provider if the file has none. */
+  /**
+   * Writes `text` to the stack file, and adds `secretsprovider` if the file has none. Throws `ExpectedError` if the
+   * file has changed since it was read.
+   */
   save(text: string, provider: string): void {
     if (readFileSync(this.#path, "utf8") !== this.text) {
       throw new ExpectedError(`${this.name}: has changed since the plan was shown, and was left as it is`);

@@ -1,19 +1,27 @@
-/** A change that `bootstrap` has found necessary. Nothing records progress: each run compares with the account. */
+/**
+ * A change that `bootstrap` has to apply. Progress is not recorded anywhere: each run compares the account with what
+ * the environment needs.
+ */
 export interface Step {
+  /** The description of the step that users see, such as "Create the state bucket ...". */
   readonly text: string;
-  /** Lines below the text in the plan. */
+  /** Additional lines that `bootstrap` prints below `text` when it lists its steps. */
   readonly details?: readonly string[];
-  /** `up` works without it, so `doctor` only warns. */
+  /** True if `up` works without this step, so that `doctor` reports only a warning for it. */
   readonly isOptional?: boolean;
-  /** May be repeated. */
+  /** Applies the change. It may be called again after it has failed. */
   readonly run: () => Promise<unknown>;
 }
 
-/** For a step that writes back a policy which others may have edited. */
+/**
+ * Returns the end of a step's description that lists the deleted principals which the step removes, or "" if there are
+ * none. It is for steps that write back a policy which others may have edited.
+ */
 export function describeDropped(deleted: readonly string[]): string {
   return deleted.length === 0 ? "" : `, and remove principals that no longer exist: ${deleted.join(", ")}`;
 }
 
+/** Returns a list with one step if `isNeeded` is true, and an empty list otherwise. */
 export function planIf(isNeeded: boolean, text: string, run: Step["run"]): readonly Step[] {
   return isNeeded ? [{ text, run }] : [];
 }

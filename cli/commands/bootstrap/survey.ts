@@ -1,4 +1,7 @@
-/** Compares the account with what an environment needs before its first `up`. It only reads; `doctor` uses it too. */
+/**
+ * Compares the account with the state backend that an environment needs before its first `up`. This changes nothing in
+ * AWS, and both `bootstrap` and `doctor` use it.
+ */
 import { IAM } from "@aws-sdk/client-iam";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { connect } from "../../lib/aws/client";
@@ -12,6 +15,7 @@ import { Key } from "./key";
 import type { StackText } from "./stack-text";
 import { planIf, type Step } from "./step";
 
+/** The status of an environment's KMS keys and Pulumi stack, and the steps that would complete its state backend. */
 export interface BackendSurvey {
   readonly stateKey: Key;
   readonly configKey: Key;
@@ -20,7 +24,10 @@ export interface BackendSurvey {
   readonly steps: readonly Step[];
 }
 
-/** Rejects with ExpectedError where a new key or a new stack would hide one that is in use. */
+/**
+ * Inspects the state bucket, both KMS keys and the Pulumi stack, and returns the steps that are still needed. Throws
+ * `ExpectedError` if a new key or a new stack would take the place of one that is in use.
+ */
 export async function surveyBackend(
   { config, plan }: LoadedEnvironment,
   backend: Backend,
@@ -40,7 +47,7 @@ export async function surveyBackend(
     );
   }
   const hasStack = state !== undefined;
-  // Roles are the first resources of a stack.
+  // IAM roles are the first resources that a stack creates, so an existing role shows that the environment is deployed.
   const RoleName = plan.roles[0]?.name;
   if (!hasStack && (await connect(IAM, account).getRole({ RoleName }).catch(ignoreMissing))) {
     throw new ExpectedError(

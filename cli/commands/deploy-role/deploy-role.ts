@@ -1,4 +1,7 @@
-/** `npm run deploy-role -- <environment>`: policies for the role that runs Pulumi, based on the resources that the program creates. */
+/**
+ * The `deploy-role` command generates the IAM policies of the role that runs Pulumi, from the resources that the
+ * program creates.
+ */
 
 import { render } from "../../../config/read/secret-text";
 import { visible } from "../../../config/read/visible-text";
@@ -29,25 +32,26 @@ export interface DeployRoleArgs extends ConfigOption {
   readonly stateKey: string;
   readonly configKey: string;
   readonly json?: true;
-  /** Folder for one file per policy. */
+  /** The folder into which the command writes one JSON file for each IAM policy. */
   readonly out?: string;
 }
 
+/** The IAM policies of an environment's deploy role, and the environment's two permissions boundaries. */
 export interface DeployDocuments {
-  /** Attached to the deploy role. The boundaries are not. */
+  /** The managed policies to attach to the deploy role. They don't include the boundaries. */
   readonly policies: readonly DeployPolicy[];
-  /** Of the deploy role, with `account.deployPermissions`. */
+  /** The deploy role's inline policy, which grants `account.deployPermissions`. */
   readonly inlinePolicy?: BoundaryPolicy;
   readonly boundary: BoundaryPolicy;
   readonly podBoundary: BoundaryPolicy;
 }
 
-/** Every policy that an administrator creates for an environment. */
+/** Records the program offline, and returns every IAM policy that an administrator creates for the environment. */
 export async function listDeployDocuments(
   { stackFile, config }: Pick<LoadedEnvironment, "stackFile" | "config">,
   backend: StateBackend,
 ): Promise<DeployDocuments> {
-  // Only the types of the resources matter here.
+  // The program is recorded without resource IDs, because the policies depend only on the resources' types.
   const { deployment } = await recordWithoutIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in TYPE_ACTIONS);
@@ -65,6 +69,7 @@ export async function listDeployDocuments(
   };
 }
 
+/** Runs the `deploy-role` command, and returns its exit code. */
 export async function deployRole(environment: string, args: DeployRoleArgs): Promise<number> {
   const { stackFile, config } = loadEnvironment(selectionOf(environment, args));
   const documents = await listDeployDocuments({ stackFile, config }, backendOf(args, config));
@@ -85,6 +90,7 @@ export async function deployRole(environment: string, args: DeployRoleArgs): Pro
   return ExitCode.passed;
 }
 
+/** Validates the options `--state-bucket`, `--state-key` and `--config-key`, and returns their values. */
 function backendOf(args: DeployRoleArgs, config: StackConfig): StateBackend {
   if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(args.stateBucket)) {
     throw new ExpectedError(
@@ -105,6 +111,7 @@ function backendOf(args: DeployRoleArgs, config: StackConfig): StateBackend {
   };
 }
 
+/** Returns a table with the number of statements and characters of each IAM policy. */
 function sizes(policies: readonly (DeployPolicy | BoundaryPolicy)[], limit: number = POLICY_LIMITS.characters): string {
   return table(
     [

@@ -1,4 +1,4 @@
-/** Checks for settings and resources of the account that would stop `up` halfway. */
+/** The `doctor` checks for account settings and existing resources that would stop `up` halfway. */
 import { AutoScaling, paginateDescribeAutoScalingGroups } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchLogs, paginateDescribeLogGroups } from "@aws-sdk/client-cloudwatch-logs";
 import { GuardDuty } from "@aws-sdk/client-guardduty";
@@ -15,6 +15,9 @@ import { gather, type Results, report, type Surroundings } from "./result";
 
 type GetManaged = Surroundings["getManaged"];
 
+/**
+ * Checks that the account's S3 Block Public Access settings allow the public OIDC issuer bucket, if the plan has one.
+ */
 export async function checkPublicAccess({ account, disabledParts }: Plan): Promise<Results> {
   if (disabledParts.includes("irsa")) return report("pass", "no bucket is public");
   const found = await connect(S3Control, account).getPublicAccessBlock({ AccountId: account.id }).catch(ignoreMissing);
@@ -27,6 +30,7 @@ export async function checkPublicAccess({ account, disabledParts }: Plan): Promi
   );
 }
 
+/** Checks that the region's GuardDuty detector, or the lack of one, fits `logs.threatDetection`. */
 export async function checkGuardDuty({ account, audit }: Plan, getManaged: GetManaged): Promise<Results> {
   const guardDuty = connect(GuardDuty, account);
   const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
@@ -46,6 +50,10 @@ export async function checkGuardDuty({ account, audit }: Plan, getManaged: GetMa
       );
 }
 
+/**
+ * Checks that no resource outside the stack's state has the name of a planned IAM role, instance profile, KMS alias,
+ * log group, Lambda function, Auto Scaling group or bucket.
+ */
 export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results> {
   const { account, roles, storage, backups, talosAccess } = plan;
   type Names = readonly (string | undefined)[];
@@ -116,7 +124,10 @@ export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results>
   );
 }
 
-/** Names are global. S3 tells anybody that a bucket is missing, so a denial or a redirect means that it exists. */
+/**
+ * Returns a list with the bucket's name if the bucket exists in any account, and an empty list otherwise. Bucket names
+ * are global, and S3 reports a missing bucket to any caller, so a denial or a redirect means that the bucket exists.
+ */
 export async function findBucket(Bucket: string, region: string): Promise<readonly string[]> {
   try {
     await connect(S3, { region }).getBucketVersioning({ Bucket });

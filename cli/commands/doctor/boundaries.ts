@@ -1,4 +1,4 @@
-/** Compares the permissions boundaries that somebody else writes with what their roles need. */
+/** The `doctor` check that compares permissions boundaries managed outside Palisade with what their roles need. */
 import { IAM } from "@aws-sdk/client-iam";
 import { arnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -19,9 +19,13 @@ import { type Document, type ManagedPolicy, parseDocument, toDocument } from "..
 import { type Context, combine, type Extent, evaluateBoundary } from "./coverage";
 import { gather, type Results, report } from "./result";
 
-/** More would hide the other results. `bootstrap --print` lists them all. */
+/**
+ * The maximum number of IAM actions that one message lists, because a longer list would hide the other results.
+ * `bootstrap --print` lists all actions.
+ */
 const MOST_ACTIONS = 12;
 
+/** Reads each external permissions boundary from IAM, and checks that it allows what its roles need. */
 export function checkBoundaries(config: StackConfig, policies: readonly ManagedPolicy[]): Promise<Results> {
   const iam = connect(IAM, config.account);
   const check = async (boundary: ForeignBoundary): Promise<Results> => {
@@ -32,7 +36,7 @@ export function checkBoundaries(config: StackConfig, policies: readonly ManagedP
     const { PolicyVersion } = await iam.getPolicyVersion({ PolicyArn, VersionId });
     return compareBoundary(config, boundary, parseDocument(PolicyVersion?.Document));
   };
-  // A role that was created by other means may have a boundary that the stack file doesn't name.
+  // A deploy role that `bootstrap` didn't create may have a boundary that the stack file doesn't name.
   const unnamed = config.account.deployBoundaryArn === undefined ? listDeployRoles(config, policies) : [];
   const checkUnnamed = async (role: BoundedRole): Promise<Results> => {
     const found = await iam.getRole({ RoleName: nameRole(role) }).catch(ignoreMissing);
@@ -45,6 +49,7 @@ export function checkBoundaries(config: StackConfig, policies: readonly ManagedP
   );
 }
 
+/** Reports the actions of the boundary's roles that the boundary's `document` denies or may deny. */
 export function compareBoundary(
   config: StackConfig,
   { key, arn, roles }: ForeignBoundary,
@@ -65,14 +70,18 @@ export function compareBoundary(
     );
   };
   const results = [
-    // The entries for pods are an upper limit, of which no role may need all.
+    // A denial by the pod boundary is only a warning, because `account.podPermissions` is an upper limit, and possibly
+    // no role needs all of it.
     ...describe("none", key === "account.podBoundaryArn" ? "warn" : "fail", "denies", fix),
     ...describe("some", "warn", "may deny", "that depends on the resource or a condition, so ask its owner"),
   ];
   return results.length > 0 ? results : report("pass", `${key}: ${name} allows all that its roles need`);
 }
 
-/** How much of each action of the role the boundary allows. */
+/**
+ * Returns, for each IAM action of the role, whether the boundary allows all, some or none of the role's requests. The
+ * map is sorted by action.
+ */
 export function measureActions(
   config: StackConfig,
   role: BoundedRole,
@@ -92,17 +101,23 @@ export function measureActions(
   return new Map(entries.toSorted(([one], [other]) => one.localeCompare(other)));
 }
 
-/** The deploy role's policies leave the path of a service-linked role open, which would overlap every prefix of names. */
+/**
+ * Adds the real path to the ARN pattern of a service-linked role. The deploy role's policies have a wildcard in place
+ * of that path, which would overlap every role name prefix in a boundary.
+ */
 function narrowPath(resource: string): string {
   return resource.replace(":role/*AWSServiceRole", ":role/aws-service-role/*/AWSServiceRole");
 }
 
-/** The keys that boundaries commonly test, and whose values follow from the stack file. */
+/**
+ * Returns the request context of an action: the IAM condition keys that boundaries commonly test, and whose values
+ * follow from the stack file.
+ */
 function predictContext(config: StackConfig, role: BoundedRole, action: string, resource: string): Context {
   const { account, environment } = config;
   const secondAccount = planSecondAccount(config);
   const regions = [...keyRegions(config), ...(secondAccount === undefined ? [] : [secondAccount.region])];
-  // A bucket's ARN has no region, but the names of Palisade's buckets end with it.
+  // A bucket's ARN has no region field, but the names of Palisade's buckets end with their region.
   const named = [resource.split(":")[3] || regions.filter((region) => resource.includes(region))].flat();
   const ofService = /^(?:iam|route53):/.test(action)
     ? [arnPartition(account.region) === "aws" ? "us-east-1" : "us-gov-west-1"]
@@ -122,6 +137,7 @@ function nameRole({ arn }: BoundedRole): string {
   return arn.slice(arn.lastIndexOf("/") + 1);
 }
 
+/** Joins IAM actions into one line. Beyond `MAX_LISTED_ACTIONS`, it gives only their number and their services. */
 function abridge(actions: readonly string[]): string {
   const more = actions.length - MOST_ACTIONS;
   if (more <= 0) return actions.join(", ");

@@ -1,4 +1,4 @@
-/** `palisade doctor`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `doctor` command. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { ENVIRONMENT } from "../../lib/options";

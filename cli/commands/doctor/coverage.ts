@@ -1,15 +1,19 @@
 /**
- * How much of what a role's policies allow a permissions boundary lets through. A policy describes many requests, whose
- * context is only partly known, so the answer has three values.
+ * Evaluates how many of the requests that a role's IAM policies allow also pass a permissions boundary. A statement
+ * describes many requests, and their context is only partly known, so the result is "all", "some" or "none".
  */
 import type { Condition, Statement } from "../../../policy/identity/iam";
 
+/** How many requests of a set match or are allowed. "some" also stands for a result that can't be determined. */
 export type Extent = "all" | "some" | "none";
 
-/** Values that a key may have, by its name in lower case. An empty list: requests lack it. No entry: unknown. */
+/**
+ * The values that each IAM condition key may have in a request, by the key's name in lower case. An empty list means
+ * that requests lack the key. A missing entry means that the key's value is unknown.
+ */
 export type Context = Readonly<Record<string, readonly string[]>>;
 
-/** The requests that one action and one resource of a role's statement allow. Both may have wildcards. */
+/** The requests that a role's statement allows for one action and one resource. Both may contain wildcards. */
 export interface Need {
   readonly action: string;
   readonly resource: string;
@@ -27,11 +31,12 @@ function unite(extents: readonly Extent[]): Extent {
   return negate(intersect(extents.map(negate)));
 }
 
-/** For disjoint parts of one whole. */
+/** Combines the results of disjoint sets of requests: their common result if they agree, and "some" otherwise. */
 export function combine(extents: readonly Extent[]): Extent {
   return extents.every((extent) => extent === extents[0]) ? (extents[0] ?? "all") : "some";
 }
 
+/** Returns how many of the needed requests the boundary's statements allow and don't deny. */
 export function evaluateBoundary(boundary: readonly Statement[], need: Need): Extent {
   const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
   const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
@@ -40,6 +45,7 @@ export function evaluateBoundary(boundary: readonly Statement[], need: Need): Ex
   return intersect([measure("Allow"), negate(measure("Deny"))]);
 }
 
+/** Returns how many of the needed requests a statement applies to, by its actions, resources and conditions. */
 function matchStatement(statement: Statement, need: Need): Extent {
   const listed = unite(statement.actions.map((one) => matchText(one.toLowerCase(), need.action.toLowerCase())));
   const action = statement.allBut ? negate(listed) : listed;
@@ -52,7 +58,10 @@ function matchStatement(statement: Statement, need: Need): Extent {
   ]);
 }
 
-/** IAM documents variables only for what follows the account. One before that is left in doubt. */
+/**
+ * Matches the needed resource against a resource pattern of the boundary. IAM documents policy variables only after an
+ * ARN's account field, so a pattern with an earlier variable is matched as if no variable were known.
+ */
 function matchResource(pattern: string, { resource, context }: Need): Extent {
   const hasEarlyVariable = /^(?:[^:$]*:){0,4}[^:$]*\$\{/.test(pattern);
   return matchWith(matchArn, pattern, resource, hasEarlyVariable ? {} : context);
@@ -63,7 +72,10 @@ type Match = (pattern: string, text: string) => Extent;
 const matchExactly: Match = (value, text) => (value === text ? "all" : "none");
 const matchIgnoringCase: Match = (value, text) => matchExactly(value.toLowerCase(), text.toLowerCase());
 
-/** By operator, without its "Not", its prefix for sets and its "IfExists". */
+/**
+ * The match function of each IAM condition operator. The keys are in lower case, and lack "Not", "IfExists" and a set
+ * prefix such as "ForAllValues:".
+ */
 const MATCHES: Readonly<Record<string, Match>> = {
   stringequals: matchExactly,
   stringequalsignorecase: matchIgnoringCase,
@@ -73,6 +85,7 @@ const MATCHES: Readonly<Record<string, Match>> = {
   bool: matchIgnoringCase,
 };
 
+/** Returns how many of the needed requests satisfy one condition of a boundary statement. */
 function matchCondition(condition: Condition, { conditions, context }: Need): Extent {
   const { operator, key, values } = condition;
   const spell = (one: Condition): string => JSON.stringify([one.operator, one.key, one.values.toSorted()]);
@@ -90,7 +103,10 @@ function matchCondition(condition: Condition, { conditions, context }: Need): Ex
   return isNegated ? negate(matched) : matched;
 }
 
-/** Replaces policy variables. One whose value isn't known may stand for anything. */
+/**
+ * Replaces the IAM policy variables in `pattern`, and matches `text` against the result. A variable whose value isn't
+ * known may stand for anything.
+ */
 function matchWith(match: Match, pattern: string, text: string, context: Context): Extent {
   let isKnown = true;
   const replaced = pattern.replace(/\$\{([^}]*)\}/g, (_, key: string) => {
@@ -102,7 +118,10 @@ function matchWith(match: Match, pattern: string, text: string, context: Context
   return match === matchArn && match(replaced, text) === "none" ? "none" : "some";
 }
 
-/** A wildcard stays within one of an ARN's first five fields. Fields that are left out match everything. */
+/**
+ * Matches an ARN against a pattern field by field, because a wildcard in one of an ARN's first five fields stays within
+ * that field. Missing fields match everything.
+ */
 function matchArn(pattern: string, arn: string): Extent {
   const split = (text: string): readonly string[] => {
     const fields = text.split(":");
@@ -113,17 +132,21 @@ function matchArn(pattern: string, arn: string): Extent {
   return intersect(split(pattern).map((field, index) => matchText(field, fields[index] ?? "")));
 }
 
-/** Of the texts that `wanted` stands for, how many `pattern` matches. */
+/** Returns how many of the strings that `wanted` stands for match `pattern`. Both may contain `*` and `?`. */
 function matchText(pattern: string, wanted: string): Extent {
   if (canAlign(pattern, wanted, false)) return "all";
   return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
 }
 
-/** With `isMutual`, the wildcards of `wanted` match too. Otherwise only a wildcard that is as wide matches them. */
+/**
+ * Returns whether two wildcard patterns can be matched character by character. With `isMutual`, the wildcards of
+ * `wanted` also match, which tests whether the patterns overlap. Without it, a wildcard of `wanted` is matched only by
+ * a wildcard that is at least as wide, which tests whether `pattern` covers `wanted`.
+ */
 function canAlign(pattern: string, wanted: string, isMutual: boolean): boolean {
   const width = wanted.length + 1;
   const reached = new Set([0]);
-  // A Set's iteration includes what is added meanwhile.
+  // The set serves as the search's queue, because iterating over a Set also visits the entries that the loop adds.
   for (const place of reached) {
     const [left, right] = [pattern[Math.floor(place / width)], wanted[place % width]];
     if (left === undefined && right === undefined) return true;

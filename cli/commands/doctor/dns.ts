@@ -1,4 +1,4 @@
-/** Checks the environment's names against the account's hosted zones and their records. */
+/** The `doctor` check that compares the environment's DNS names with the account's hosted zones and their records. */
 import { paginateListHostedZones, type ResourceRecordSet, Route53, type VPCRegion } from "@aws-sdk/client-route-53";
 import { renderPath } from "../../../config/read/secret-text";
 import { listGateways } from "../../../config/schema/gateways";
@@ -9,7 +9,7 @@ import { collect, connect } from "../../lib/aws/client";
 import { tolerateDenial } from "./resource-lookups";
 import { gather, type Results, report, type Surroundings } from "./result";
 
-/** A zone that the VPC resolves. */
+/** A Route 53 hosted zone that the VPC resolves. */
 interface Zone {
   readonly id: string;
   readonly name: string;
@@ -17,7 +17,7 @@ interface Zone {
   readonly isInAccount: boolean;
 }
 
-/** Route 53 ends a name with a dot, and writes an asterisk as its octal code. */
+/** Converts a DNS name from Route 53's form, which ends with a dot and has the octal code `\052` for an asterisk. */
 function normalize(name = ""): string {
   return name.replace(/\.$/, "").replace("\\052", "*");
 }
@@ -47,7 +47,10 @@ export async function checkDns({ config, getManaged }: Surroundings): Promise<Re
   const associated = addAssociated().catch(tolerateDenial(`ask the owner of ${VPCId} which private zones it has`));
   await Promise.allSettled([associated]);
 
-  /** One page is enough: records are sorted by their reversed labels, so those at and below the name come first. */
+  /**
+   * Returns the first page of a zone's records, starting at `name`. One page is enough, because Route 53 sorts records
+   * by their reversed labels, so that those at and below the name come first.
+   */
   const listRecords = async (HostedZoneId: string, name: string): Promise<readonly ResourceRecordSet[]> => {
     const page = await client.listResourceRecordSets({ HostedZoneId, StartRecordName: name }).catch(ignoreMissing);
     return page?.ResourceRecordSets ?? [];
@@ -55,7 +58,8 @@ export async function checkDns({ config, getManaged }: Surroundings): Promise<Re
   const checkHidden = async ({ id, name, isPrivate, isInAccount }: Zone): Promise<Results> => {
     if (dns.hostedZoneId !== undefined || managed.includes(id)) return [];
     const records = isInAccount && isWithin(dns.zone, name) ? await listRecords(id, dns.zone) : [];
-    // Of two private zones, the more specific one answers.
+    // Another private zone is hidden only if it has the same name, because of two private zones the more specific one
+    // answers.
     const names = [...(isPrivate && name !== dns.zone ? [] : [name]), ...records.map(({ Name }) => normalize(Name))];
     const hidden = names.find((one) => isWithin(one, dns.zone) && one !== dns.apiName);
     if (hidden === undefined) return [];
@@ -64,13 +68,15 @@ export async function checkDns({ config, getManaged }: Surroundings): Promise<Re
       ? report("warn", `${found}; add the records that the VPC needs to the private zone`)
       : report("fail", `${found}; choose an unused name before the first up`);
   };
-  // Without hostedZoneId, the record and the certificate are the team's, and may well be private.
+  // Names without a `hostedZoneId` are skipped, because the team provides their record and certificate, which may be
+  // private.
   const names = listGateways(applications).flatMap(({ names, dnsRecord }) =>
     names.map(async ({ name, hostedZoneId, path }): Promise<Results> => {
       if (hostedZoneId === undefined) return [];
-      // A standby overwrites the records of its primary.
+      // A standby's records aren't checked for conflicts, because a standby overwrites the records of its primary.
       const records = dnsRecord === "none" || config.standby !== undefined ? [] : await listRecords(hostedZoneId, name);
-      // A record's ID in the state doesn't follow its set identifier, so the target tells which one is the stack's.
+      // A record's ID in the state doesn't follow changes of its set identifier, so the alias target shows which record
+      // is the stack's.
       const isInState = managed.some((id) => id.startsWith(`${hostedZoneId}_${name}_A`));
       const conflict = records
         .filter(({ Name, Type }) => normalize(Name) === name && (Type === "A" || Type === "CNAME"))

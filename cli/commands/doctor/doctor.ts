@@ -1,4 +1,7 @@
-/** `palisade doctor`: runs the checks concurrently, and prints their results. */
+/**
+ * The `doctor` command checks the local tools and the AWS account before `up`. It runs the checks concurrently, and
+ * prints their results.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { warnOfUnknownNames } from "../../../model/unknown-names";
@@ -27,6 +30,7 @@ import { gather, type Result, type Results, report } from "./result";
 import { checkDeployRole, checkIdentity, checkTools, reportSteps } from "./setup";
 import { checkUnknownNames } from "./unknown-names";
 
+/** Runs the `doctor` command, and returns its exit code. */
 export async function doctor(environment: string, json: boolean): Promise<number> {
   const loaded = loadEnvironment({ environment });
   const { config, plan } = loaded;
@@ -38,7 +42,8 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const getManaged = memoize(() => backend.readManagedNames());
   const record = async () => (await recordWithoutIds(loaded.stackFile)).judged;
   progress("Checking");
-  // Recording the program blocks the event loop, which would count against the timeouts of requests.
+  // The program is recorded before the checks start, because recording blocks the event loop, and that time would count
+  // against the timeouts of AWS requests.
   if (typeof caller !== "string") await Promise.allSettled([getPolicies()]);
   const inAccount = async (check: (caller: Caller) => Promise<Results>, why = "needs credentials of the account") =>
     typeof caller === "string" ? report("unknown", why) : await check(caller);
@@ -62,7 +67,8 @@ export async function doctor(environment: string, json: boolean): Promise<number
     }),
     ...(plan.network.vpcId !== undefined && { network: inAccount(() => checkExistingVpc(loaded, record)) }),
     boundaries: inAccount(async () => {
-      // Placeholders do for keys that can't be found. The check of the backend says why.
+      // If the KMS keys can't be found, placeholders for their ARNs are enough here. The "backend" check reports the
+      // error.
       const survey = await getSurvey().catch(() => undefined);
       return checkBoundaries(config, (await getPolicies())(survey?.stateKey.arn, survey?.configKey.arn));
     }),

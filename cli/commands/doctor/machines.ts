@@ -1,4 +1,6 @@
-/** Checks that EC2 can launch the plan's instances: their AMIs, and their types in their zones. */
+/**
+ * The `doctor` checks that EC2 can launch the planned instances: their AMIs, and their instance types in their zones.
+ */
 import { type _InstanceType, EC2, type InstanceTypeInfo, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
 import { readContents } from "../../../config/schema/image-contents";
 import { architectureOf, isKnownFamily } from "../../../config/schema/instance-type";
@@ -15,12 +17,16 @@ import { decodeContents, listDifferences } from "../ami/tags";
 import { type ImageUse, listImageUses } from "../upgrade/images";
 import { gather, type Results, report } from "./result";
 
-/** Rejects if the region lacks one of the types. */
+/** Returns EC2's descriptions of the instance types. Throws if the region lacks one of the types. */
 export function describeTypes(ec2: EC2, types: readonly string[]): Promise<readonly InstanceTypeInfo[]> {
   const InstanceTypes = [...new Set(types)] as _InstanceType[];
   return collect(paginateDescribeInstanceTypes({ client: ec2 }, { InstanceTypes }), (page) => page.InstanceTypes);
 }
 
+/**
+ * Checks that each AMI exists and has the architecture of its instance type. If `encryption.diskKey` is "tpm", it also
+ * checks that the nodes' AMIs and instance types support NitroTPM.
+ */
 export function checkImages({ config, plan }: LoadedEnvironment): Promise<Results> {
   const ec2 = connect(EC2, plan.account);
   const needsTpm = config.encryption.diskKey === "tpm";
@@ -57,7 +63,10 @@ export function checkImages({ config, plan }: LoadedEnvironment): Promise<Result
   );
 }
 
-/** Compares an AMI's tags with the stack file, and checks that the deploy role may launch one of this account. */
+/**
+ * Checks an AMI that this account owns: its tags must match the stack file, and the deploy role must be allowed to
+ * launch from its snapshots. AMIs of other accounts are skipped.
+ */
 async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config: StackConfig): Promise<Results> {
   const { account, environment, talos } = config;
   const ami = await findImage(ec2, image);
@@ -78,7 +87,8 @@ async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config
     ...(pinned === undefined && actual !== undefined && actual.version !== talos.version
       ? report("fail", `${key}: ${ami.ImageId} has Talos ${actual.version} instead of ${talos.version}; run ${command}`)
       : []),
-    // A warning, because the role may have further policies.
+    // A snapshot without the environment's tag is only a warning, because the deploy role may have additional IAM
+    // policies.
     ...Snapshots.filter((one) => one.OwnerId === account.id && tagOf(one, ENVIRONMENT_TAG) !== environment).flatMap(
       ({ SnapshotId }) =>
         report(
@@ -89,6 +99,7 @@ async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config
   ];
 }
 
+/** Checks that the account can use each planned zone, and that each zone offers the instance types planned in it. */
 export async function checkInstanceTypes(plan: Plan): Promise<Results> {
   const instances = listInstances(plan);
   const types = [...new Set(instances.map(({ instanceType }) => instanceType))];

@@ -25,23 +25,29 @@ import type { ResourceView, StackView } from "../../../policy/stack/stack";
 import type { RealNetwork } from "./network-view";
 import { type Result, type Results, report } from "./result";
 
-/** One gate that stops a flow, or may. */
+/** A route table, network ACL or gateway that blocks a flow ("fail"), or that may block it ("warn"). */
 interface Obstacle {
   readonly status: "fail" | "warn";
-  /** "network ACL acl-0a1b2c3d". */
+  /** The obstacle's name in messages, such as "network ACL acl-0a1b2c3d". */
   readonly where: string;
   readonly pair: Pair;
-  /** The flow's ports that it affects. */
+  /** The protocols and ports of the flow that the obstacle affects. */
   readonly traffic: Traffic;
-  /** Obstacles with the same text are fixed together. */
+  /**
+   * The advice that removes the obstacle. Obstacles with the same `status`, `where` and `fix` are reported together.
+   */
   readonly fix: string;
-  /** Fills in PORTS and CIDRS of `fix`. */
+  /** The values for the placeholders PORTS and CIDRS in `fix`. */
   readonly entry?: { readonly ports: Traffic; readonly cidr: string };
 }
 
-/** The number of the entry that ends every network ACL, and denies what is left. */
+/** The rule number of the entry that ends every network ACL, and denies all remaining traffic. */
 const LAST_RULE = 32767;
 
+/**
+ * Reports the route tables and network ACLs that block a flow of the port matrix. It also warns about route tables that
+ * send S3 traffic over the default route.
+ */
 export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
   const { network, pairs, matrix } = proofOf(stack);
   if (matrix === undefined) return report("unknown", "the program has no port matrix; call deploy() once in it");
@@ -72,8 +78,9 @@ export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
 }
 
 /**
- * A company may deny single public networks, which doesn't cut nodes off from the internet. So only the widest blocks
- * stand for it. Other hosts with public addresses count only if the stack file names them.
+ * Returns a predicate for the hosts whose flows are checked. Only the widest public CIDR blocks represent the internet,
+ * because a company may deny single public networks without cutting nodes off from the internet. Other hosts with
+ * public addresses count only if the stack file names them.
  */
 function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
   const readPrefix = ({ address }: End) => addresses.blockOf(address)?.prefix ?? 0;
@@ -81,12 +88,14 @@ function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
   return (end) => "place" in end || (end.name === "internet" ? readPrefix(end) === widest : end.name !== "other-hosts");
 }
 
-/** All of them, not only the first, so that one request to the network team is enough. */
+/**
+ * Returns every obstacle on the path of a flow, not only the first, so that one request to the network team is enough.
+ */
 function findObstacles(network: Network, pair: Pair, expected: Traffic): readonly Obstacle[] {
   const { works } = pair.outcome;
   const blocked = difference(expected, works.maybe);
   const paths = pair.forwarded?.paths ?? pathsBetween(network, pair.from, pair.to);
-  // With several possible routes, the first is the one that is known to match.
+  // If several paths are possible, the first is the one whose route is known to match.
   const [path] = paths;
   if (path === undefined) return [];
   const tcp = intersection(expected, EVERY_TCP);
@@ -98,7 +107,8 @@ function findObstacles(network: Network, pair: Pair, expected: Traffic): readonl
       isReply: true,
     })),
   ].flatMap(({ gate, ports, isReply }): readonly Obstacle[] => {
-    // Security groups and listeners are the stack's own, and the gate evaluates them.
+    // Security groups and listeners are skipped, because they belong to the stack, and the `gate` command evaluates
+    // them.
     if (gate.resource?.isExisting !== true && !gate.what.includes("NAT gateway")) return [];
     const stopped = difference(ports, gate.passes.maybe);
     const traffic = isReply ? tcp : stopped;
@@ -111,6 +121,7 @@ function findObstacles(network: Network, pair: Pair, expected: Traffic): readonl
   return [{ status: "warn", pair, traffic: expected, where: "a route whose prefix list can't be read", fix: "" }];
 }
 
+/** Returns the name of the network ACL or route table that blocks a flow, and what to request from the VPC's owner. */
 function proposeFix(
   network: Network,
   { from, to }: Pair,
@@ -132,7 +143,8 @@ function proposeFix(
     const rule = what.startsWith("ingress") ? "an inbound rule for PORTS from" : "an outbound rule for PORTS to";
     return { where: `network ACL ${name}`, fix: `request ${rule} CIDRS${isReply ? " (replies)" : ""}${order}`, entry };
   }
-  // A private network needs a route of its own, instead of the default route to a NAT gateway.
+  // Traffic to a private network must not take the default route to a NAT gateway, so the missing route belongs in the
+  // route table of the source's subnet.
   const isBeforeNat = what.includes("NAT gateway") && !addresses.isPublic(far) && "place" in from;
   const table = findTable(stack, isBeforeNat ? from.place.subnet : resource);
   return { where: `route table ${table}`, fix: `request a route to CIDRS${describeRoute(reason, isBeforeNat)}`, entry };
@@ -143,7 +155,10 @@ function describeRoute(reason: string | undefined, isBeforeNat: boolean): string
   return reason?.includes("blackhole") === true ? " in place of the blackhole" : "";
 }
 
-/** Nodes come and go, so an entry names the whole subnet. */
+/**
+ * Returns the CIDR block that a route or network ACL entry should name for the address `far`. For a host in a subnet,
+ * that is the whole subnet, because nodes are replaced and their addresses change.
+ */
 function locate({ stack, addresses, outside }: Network, far: number): string {
   const subnet = stack
     .ofType(SUBNET)
@@ -154,18 +169,21 @@ function locate({ stack, addresses, outside }: Network, far: number): string {
   return (subnet ?? addresses.blockOf(far))?.text ?? ANY_CIDR;
 }
 
+/** Returns the ID of a subnet's route table, or "" if it is unknown. */
 function findTable(stack: StackView, subnet: ResourceView | undefined): string {
   const [association] =
     subnet === undefined ? [] : stack.referrers(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId").resources;
   return (association && stack.refer(association, ["routeTableId"], ROUTE_TABLE).resources[0]?.name) ?? "";
 }
 
+/** Names a part of a path that can't be checked, for a "not checked" warning. */
 function describeUnseen(stack: StackView, { what, resource, isAssumed }: Gate): string {
   if (isAssumed) return `${what} ${resource?.name}, which this account can't see`;
   if (resource?.type !== SUBNET) return "a NAT gateway whose subnet this account can't see";
   return `the gateway or firewall that ${findTable(stack, resource)} leads to`;
 }
 
+/** Returns one result for a group of obstacles that have the same status, location and fix. */
 function describeObstacles(same: readonly [Obstacle, ...Obstacle[]]): readonly Result[] {
   const [first] = same;
   const flows = [...grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`)]

@@ -1,4 +1,7 @@
-/** Reads an existing VPC into the form that the reachability code evaluates. Flows through what is hidden are undecided. */
+/**
+ * Reads an existing VPC from AWS, and converts it to the resources that the reachability code evaluates. Flows through
+ * parts that this account can't see are undecided.
+ */
 import {
   type EC2,
   type NetworkAcl,
@@ -21,16 +24,23 @@ import { type ResourceView, StackView } from "../../../policy/stack/stack";
 import { properties } from "../../../policy/stack/value";
 import { collect } from "../../lib/aws/client";
 
+/** An existing VPC as AWS reports it, combined with the stack's planned resources. */
 export interface RealNetwork {
-  /** The stack's resources, in the VPC as it is. */
+  /** The stack's resources, together with the VPC's real subnets, route tables, network ACLs and gateways. */
   readonly stack: StackView;
-  /** Ids of the route tables that reach S3 only through their default route. */
+  /** The IDs of the route tables that reach S3 only through their default route. */
   readonly withoutS3Endpoint: ReadonlySet<string>;
 }
 
+/** A resource of the existing VPC, as its Pulumi type, its AWS ID and its Pulumi properties. */
 type Part = readonly [type: string, name: string | undefined, props: object];
 
-/** `planned`: the stack with the declared subnets. Rejects with AwsError. */
+/**
+ * Reads the VPC's prefix lists and gateways, and adds them and the described VPC to the planned stack. Throws
+ * `AwsError` if a request fails.
+ *
+ * @param planned The stack with the subnets that the stack file declares.
+ */
 export async function readNetwork(
   client: EC2,
   planned: StackView,
@@ -81,7 +91,8 @@ export async function readNetwork(
 }
 
 function convertRouteTable({ RouteTableId, Routes = [] }: RouteTable): Part {
-  // Of two routes with the same prefix, EC2 prefers a static one to a propagated one, and a block to a prefix list.
+  // Routes are sorted by EC2's priority among routes with the same prefix: a static route comes before a propagated
+  // one, and a CIDR block before a prefix list.
   const rank = ({ Origin, DestinationPrefixListId }: Route) =>
     Origin === "EnableVgwRoutePropagation" ? 2 : Number(DestinationPrefixListId !== undefined);
   const routes = Routes.toSorted((a, b) => rank(a) - rank(b)).map((route) => ({
@@ -125,7 +136,10 @@ interface PrefixList {
   readonly cidrs: readonly string[];
 }
 
-/** The lists of gateway endpoints' services, and those that routes name. */
+/**
+ * Returns the prefix lists of the AWS services that have gateway endpoints, and the other readable prefix lists that
+ * the route tables refer to.
+ */
 async function listPrefixLists(client: EC2, tables: readonly RouteTable[]): Promise<readonly PrefixList[]> {
   const ofServices = await collect(paginateDescribePrefixLists({ client }, {}), ({ PrefixLists }) =>
     PrefixLists?.map(({ PrefixListId, PrefixListName, Cidrs = [] }) => ({
@@ -146,7 +160,10 @@ async function listPrefixLists(client: EC2, tables: readonly RouteTable[]): Prom
   return [...ofServices, ...(await Promise.all(others)).flat()];
 }
 
-/** Packets also pass the network ACLs of these gateways' subnets. */
+/**
+ * Returns the VPC's NAT gateways and transit gateway attachments. They matter because packets also pass the network
+ * ACLs of their subnets.
+ */
 async function listGateways(client: EC2, { vpc: { VpcId = "" } }: DescribedVpc): Promise<readonly Part[]> {
   const Filters = [
     { Name: "vpc-id", Values: [VpcId] },

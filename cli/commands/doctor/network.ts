@@ -1,4 +1,4 @@
-/** Checks what the policies can only assume of an existing VPC. */
+/** The `doctor` check of an existing VPC. It reads from AWS what the policies can only assume about that VPC. */
 import { EC2, paginateDescribeFlowLogs, type VpcEndpoint } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../../config/error";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -15,7 +15,12 @@ import { checkFlows } from "./network-flows";
 import { readNetwork } from "./network-view";
 import { gather, type Result, type Results, report } from "./result";
 
-/** `record` gives the program's resources. */
+/**
+ * Checks an existing VPC's subnets, routes, network ACLs, DNS attributes, endpoints, flow logs and default security
+ * group.
+ *
+ * @param record Records the program offline, and returns its resources.
+ */
 export async function checkExistingVpc(
   { config, plan }: Pick<LoadedEnvironment, "config" | "plan">,
   record: () => Promise<State>,
@@ -53,18 +58,23 @@ function convertProblem(status: Result["status"], { path, message, got, fix }: P
   return { status, message: `${path} ${message}${got === undefined ? "" : ` (got ${got})`}; ${fix}` };
 }
 
-/** `findVpcProblems` reports those that are off. */
+/** Warns if the VPC's DNS attributes could not be read. `findVpcProblems` reports attributes that are turned off. */
 function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): Results {
   return dnsSupport === undefined || dnsHostnames === undefined
     ? report("warn", "not checked: enableDnsSupport and enableDnsHostnames, without ec2:DescribeVpcAttribute")
     : [];
 }
 
+/**
+ * Checks that the VPC has an interface endpoint for each AWS service that the cluster needs, and that the endpoints are
+ * in the ranges which the security groups allow.
+ */
 function checkEndpoints(config: StackConfig, described: DescribedVpc): Results {
   const services = listEndpointServices(config).map(({ service }) => service);
   if (services.length === 0) return [];
   const cidrs = listEndpointCidrs(config);
-  // Without private DNS, a hosted zone or a resolver rule decides whether clients use an endpoint.
+  // Only endpoints with private DNS count. Without private DNS, a hosted zone or a Resolver rule decides whether
+  // clients use the endpoint.
   const findEndpoint = (service: string): VpcEndpoint | undefined =>
     described.endpoints?.find(
       ({ ServiceName, State, PrivateDnsEnabled }) =>

@@ -1,4 +1,7 @@
-/** Checks for the limits of a new account. No API shows most of them, but Lambda's reduced concurrency comes with them. */
+/**
+ * The `doctor` check for the limits of a new AWS account. No API shows most of these limits, but they come with a
+ * reduced Lambda concurrency, which the check reads.
+ */
 import { Lambda } from "@aws-sdk/client-lambda";
 import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import type { Plan } from "../../../model/plan";
@@ -14,7 +17,10 @@ export async function checkNewAccount(plan: Plan): Promise<Results> {
   return listNewAccountLimits(plan, AccountLimit?.ConcurrentExecutions);
 }
 
-/** Only warnings: an account with reduced concurrency may have none of the other limits. */
+/**
+ * Returns a warning for each limit that a new account may have, if Lambda's concurrency limit is below the default.
+ * They are only warnings, because an account with reduced concurrency may have none of the other limits.
+ */
 export function listNewAccountLimits({ account, backups }: Plan, concurrency: number | undefined): Results {
   if (concurrency === undefined)
     return report("unknown", `AWS gave no figure; look at ${CONCURRENCY_QUOTA.QuotaCode} in Service Quotas`);

@@ -1,4 +1,7 @@
-/** Checks the account's quotas against the plan, plus what others use. The environment's own resources count once. */
+/**
+ * The `doctor` check that compares the account's service quotas with what the plan needs, plus what others use.
+ * Resources that the environment already has count only once.
+ */
 import {
   EC2,
   paginateDescribeInstances,
@@ -16,7 +19,10 @@ import { listInstances } from "../../lib/instances";
 import { describeTypes } from "./machines";
 import { gather, type Results, report } from "./result";
 
-/** EC2's vCPU quotas by the start of an instance type: name, On-Demand code, Spot code. The first match counts. */
+/**
+ * EC2's vCPU quotas. Each row has a pattern for the start of an instance type, the quota's name, its On-Demand code and
+ * its Spot code. The first matching row applies.
+ */
 const VCPU_QUOTAS: readonly (readonly [RegExp, string, string, string?])[] = [
   [/^dl/, "DL", "L-6E869C2A", "L-85EED4F7"],
   [/^f/, "F", "L-74FC7D96", "L-88CF9481"],
@@ -30,12 +36,13 @@ const VCPU_QUOTAS: readonly (readonly [RegExp, string, string, string?])[] = [
   [/^(?!mac)/, "Standard", "L-1216C47A", "L-34B43A08"],
 ];
 
+/** The amount of one service quota that the environment needs, and the amount that others use. */
 interface Demand {
   readonly name: string;
   readonly ServiceCode: "ec2" | "vpc";
   readonly QuotaCode: string;
   readonly needed: number;
-  /** With every pool at its `max`. */
+  /** The amount needed when every worker pool is at its `max`. */
   readonly most?: number;
   readonly usedByOthers: number;
 }
@@ -44,6 +51,7 @@ interface Tagged {
   readonly Tags?: Tag[] | undefined;
 }
 
+/** Checks the quotas of vCPUs, Elastic IPs, VPCs and internet gateways. */
 export function checkQuotas(plan: Plan): Promise<Results> {
   const client = connect(EC2, plan.account);
   const { natZoneKeys, internetGateway, vpcId } = plan.network;
@@ -54,7 +62,8 @@ export function checkQuotas(plan: Plan): Promise<Results> {
     needed: number,
     list: Promise<readonly Tagged[]>,
   ) => compareQuota(plan, { name, ServiceCode, QuotaCode, needed, usedByOthers: keepOthers(plan, await list).length });
-  // Addresses that AWS manages for load balancers, and those of an own pool, don't count.
+  // Elastic IPs that AWS manages for load balancers, and those from the account's own address pool, don't count against
+  // the quota.
   const addresses = client
     .describeAddresses()
     .then(({ Addresses = [] }) =>
@@ -74,6 +83,7 @@ export function checkQuotas(plan: Plan): Promise<Results> {
   ]);
 }
 
+/** Returns the resources that don't have this environment's tag. */
 function keepOthers<T extends Tagged>({ environment }: Plan, resources: readonly T[]): readonly T[] {
   return resources.filter((resource) => tagOf(resource, ENVIRONMENT_TAG) !== environment);
 }
@@ -92,7 +102,7 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand
       others: 1,
     })),
     ...listInstances(plan).flatMap(({ instanceType: type, size, max, spotPercent }) => {
-      // Auto Scaling rounds in favor of On-Demand.
+      // The number of Spot instances is rounded down, because Auto Scaling rounds in favor of On-Demand.
       const countSpot = (all: number) => Math.floor((all * spotPercent) / 100);
       return [
         { type, isSpot: true, size: countSpot(size), max: countSpot(max), others: 0 },
@@ -131,11 +141,15 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand
   );
 }
 
+/**
+ * Reads a service quota, and checks that the demand fits into what others have left. It only warns if `needed` fits and
+ * `most` doesn't.
+ */
 export async function compareQuota({ account }: Pick<Plan, "account">, demand: Demand): Promise<Results> {
   const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
   if (most === 0) return [];
   const quotas = connect(ServiceQuotas, account);
-  // Some quotas have an applied value only after an increase.
+  // Fall back to the default value, because some quotas have an applied value only after an increase.
   const { Quota } =
     (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissing)) ??
     (await quotas.getAWSDefaultServiceQuota({ ServiceCode, QuotaCode }));
@@ -150,6 +164,7 @@ export async function compareQuota({ account }: Pick<Plan, "account">, demand: D
   );
 }
 
+/** Returns the advice to request a quota increase, with the AWS CLI command for it. */
 export function describeIncrease(
   region: string,
   { ServiceCode, QuotaCode }: { readonly ServiceCode: string; readonly QuotaCode: string },

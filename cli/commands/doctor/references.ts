@@ -1,4 +1,7 @@
-/** Looks up everything in AWS that the stack file names. A test compares the table with the schema. */
+/**
+ * The `doctor` check that looks up every AWS resource which the stack file refers to. A test compares the table of
+ * lookups with the stack file's schema.
+ */
 
 import { partOf } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -25,7 +28,9 @@ import {
   checkVpcRange,
 } from "./route-lookups";
 
-/** By key, with `[]` for each entry of a list. */
+/**
+ * The lookup for each stack file key that refers to something in AWS. In a key, `[]` stands for each entry of a list.
+ */
 export const LOOKUPS: Readonly<Record<string, Lookup>> = {
   "network.vpcCidr": checkVpcRange,
   "network.hostedZoneId": checkPrivateZone,
@@ -51,13 +56,15 @@ export const LOOKUPS: Readonly<Record<string, Lookup>> = {
   "backups.secondAccount.keyArn": checkSecondAccount,
 };
 
+/** A value of the stack file, with its key and the map or list that contains it. */
 interface Found {
-  /** With the indexes of lists. */
+  /** The value's full key, with list indexes, such as "access.talos.admin[0]". */
   readonly key: string;
   readonly value: unknown;
   readonly parent: unknown;
 }
 
+/** Returns the values of the configuration whose keys match a pattern such as "access.talos.admin[]". */
 function listValues(config: StackConfig, pattern: string): readonly Found[] {
   const descend = ({ key, value: parent }: Found, part: string): readonly Found[] => {
     if (part === "[]")
@@ -71,6 +78,7 @@ function listValues(config: StackConfig, pattern: string): readonly Found[] {
   );
 }
 
+/** Runs the lookup of each AWS reference in the stack file, and puts the reference's key before each message. */
 export function checkReferences(surroundings: Surroundings): Promise<Results> {
   const parts = Object.entries(LOOKUPS).flatMap(([pattern, lookUp]) =>
     listValues(surroundings.config, pattern).map(async ({ key, value, parent }) => {

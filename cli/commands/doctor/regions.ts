@@ -1,4 +1,4 @@
-/** Tries each region in which `up` creates something. */
+/** The `doctor` check that the account can use each region in which `up` creates resources. */
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { describeSwitch } from "../../../config/schema/optional-parts";
 import type { Plan } from "../../../model/plan";
@@ -6,7 +6,10 @@ import { isFailure } from "../../../operations/aws-error";
 import { connect } from "../../lib/aws/client";
 import { gather, type Results, report } from "./result";
 
-/** Calls CloudWatch Logs, which Control Tower's Region deny covers like EventBridge. It exempts KMS and STS. */
+/**
+ * Tests each region with one call to CloudWatch Logs. The test uses that service because Control Tower's Region deny
+ * control covers it, as it does EventBridge, but exempts KMS and STS.
+ */
 export function checkRegions({ account, audit, storage }: Plan): Promise<Results> {
   const uses = [
     { region: account.region, fix: "change account.region" },
@@ -23,7 +26,8 @@ export function checkRegions({ account, audit, storage }: Plan): Promise<Results
       if (isFailure(error, "denied") && error.isDeniedByScp) {
         return report("fail", `a service control policy denies calls in ${region}; have the region allowed, or ${fix}`);
       }
-      // The check of the identity has passed with the same credentials.
+      // The same credentials have passed the identity check, so a region that rejects them isn't enabled for the
+      // account.
       if (!isFailure(error, "credentials")) throw error;
       return report("fail", `${region} rejects the credentials; enable the region for the account, or ${fix}`);
     }

@@ -1,4 +1,7 @@
-/** Lookups of certificates, identities, trails, buckets, keys and registries. */
+/**
+ * The `doctor` checks that look up the certificates, IAM identities, trails, buckets, KMS keys and registries which the
+ * stack file names.
+ */
 import { ACM } from "@aws-sdk/client-acm";
 import { CloudTrail } from "@aws-sdk/client-cloudtrail";
 import { EC2 } from "@aws-sdk/client-ec2";
@@ -18,7 +21,10 @@ import { type Lookup, type Results, report } from "./result";
 
 const EXPIRY_WARNING_DAYS = 30;
 
-/** Another account usually lets nobody here look. As `unknown`, that would keep a correct stack file from being ready. */
+/**
+ * Returns an error handler that turns a denied lookup into a warning with `advice`. Other accounts usually deny such
+ * lookups, and an "unknown" result would keep a correct stack file from being reported as ready.
+ */
 export function tolerateDenial(advice: string): (error: unknown) => Results {
   return (error) => {
     if (!isFailure(error, "denied")) throw error;
@@ -26,9 +32,11 @@ export function tolerateDenial(advice: string): (error: unknown) => Results {
   };
 }
 
+/** Warns that an AWS account ID can't be verified, because AWS doesn't disclose whether an account exists. */
 export const checkAccount: Lookup = async (id) =>
   report("warn", `not checked, because AWS does not tell whether an account exists; confirm ${id} with its owner`);
 
+/** Checks that an ACM certificate of the Client VPN exists and is valid, and warns if it expires soon. */
 export const checkCertificate: Lookup = async (CertificateArn, { config, key }) => {
   const found = await connect(ACM, config.account).describeCertificate({ CertificateArn }).catch(ignoreMissing);
   if (found?.Certificate === undefined)
@@ -43,6 +51,7 @@ export const checkCertificate: Lookup = async (CertificateArn, { config, key }) 
   return days < EXPIRY_WARNING_DAYS ? report("warn", `${until}; renew it`) : report("pass", until);
 };
 
+/** Checks the Client VPN's certificate revocation list, and compares it with the list that the VPN endpoint has. */
 export const checkRevocationList: Lookup = async (pem, { config }) => {
   const problem = findListProblem(pem);
   if (problem?.status === "fail") return [problem];
@@ -58,7 +67,10 @@ export const checkSamlProvider: Lookup = async (SAMLProviderArn, { config }) =>
     ? report("pass", "the SAML provider exists")
     : report("fail", `${SAMLProviderArn} does not exist; aws iam list-saml-providers prints the account's`);
 
-/** Only a warning, because the trust policy has it in a condition, where IAM accepts any text. */
+/**
+ * Checks that an ARN pattern matches an IAM user or role of the account. No match is only a warning, because the trust
+ * policy has the pattern in a condition, where IAM accepts any text.
+ */
 export const checkPrincipal: Lookup = async (pattern, { config }) => {
   const iam = { client: connect(IAM, config.account) };
   const arns = pattern.includes(":user/")
@@ -72,9 +84,11 @@ export const checkPrincipal: Lookup = async (pattern, { config }) => {
   return report("warn", `${pattern} matches nobody in the account; ${fix}`);
 };
 
+/** Checks that an existing CloudTrail trail covers the account and region, and that it is logging. */
 export const checkTrail: Lookup = async (arn, { config: { account } }) => {
   const cloudTrail = connect(CloudTrail, account);
-  // Shadow trails are how a region sees a multi-region trail, and how a member account sees its organization's.
+  // Shadow trails are included, because other regions see a multi-region trail, and member accounts see their
+  // organization's trail, only as a shadow trail.
   const { trailList = [] } = await cloudTrail.describeTrails({ includeShadowTrails: true });
   const arns = trailList.map(({ TrailARN }) => TrailARN);
   if (!arns.includes(arn)) {
@@ -86,6 +100,7 @@ export const checkTrail: Lookup = async (arn, { config: { account } }) => {
     : report("warn", "the trail is stopped; ask its owner to run aws cloudtrail start-logging");
 };
 
+/** Checks that a bucket of `network.workloadBuckets` exists, and that it is in the environment's region. */
 export const checkBucket: Lookup = (Bucket, { config: { account } }) =>
   connect(S3, account)
     .getBucketLocation({ Bucket })
@@ -94,7 +109,7 @@ export const checkBucket: Lookup = (Bucket, { config: { account } }) =>
       (found) => {
         if (found === undefined)
           return report("warn", `${Bucket} does not exist; correct the name, unless your program creates it`);
-        // The two oldest regions have no name here, or another one.
+        // S3 reports an empty location for us-east-1, and may report "EU" for eu-west-1.
         const region = (found.LocationConstraint || "us-east-1").replace(/^EU$/, "eu-west-1");
         return region === account.region
           ? report("pass", `${Bucket} exists`)
@@ -103,6 +118,7 @@ export const checkBucket: Lookup = (Bucket, { config: { account } }) =>
       tolerateDenial(`confirm the name and the region of ${Bucket} with its owner`),
     );
 
+/** Checks that the second account for backups has its bucket, and that its KMS key is enabled. */
 export const checkSecondAccount: Lookup = async (KeyId, { config }) => {
   const [, , , region = "", id = ""] = KeyId.split(":");
   const deploy = `deploy the template there, and use its output KeyArn (${spellDocs("docs/guides/backups.md")})`;
@@ -121,6 +137,7 @@ export const checkSecondAccount: Lookup = async (KeyId, { config }) => {
     );
 };
 
+/** Checks that an ECR entry of `applications.images` matches at least one repository. Other registries are skipped. */
 export const checkRepositories: Lookup = async (source, { config }) => {
   const [ecr] = listEcrSources([source], config.registryMirrors);
   if (ecr === undefined) return [];

@@ -1,4 +1,6 @@
-/** What a check of `doctor` has found. Anything but a pass names its fix. */
+/**
+ * Defines the results of `doctor` checks. The message of a result that isn't a pass also says how to fix the problem.
+ */
 
 import type { StackConfig } from "../../../config/schema/schema";
 import { AwsError } from "../../../operations/aws-error";
@@ -6,18 +8,24 @@ import { messageOf } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
 
 export interface Result {
-  /** "warn": `up` can succeed. "unknown": the check could not run. */
+  /** The outcome of the check. With "warn", `up` can still succeed. "unknown" means that the check could not run. */
   readonly status: "pass" | "warn" | "fail" | "unknown";
   readonly message: string;
 }
 
 export type Results = readonly Result[];
 
+/** Returns a list with one result, so that callers can return it or spread it into a longer list. */
 export function report(status: Result["status"], message: string): Results {
   return [{ status, message }];
 }
 
-/** Runs the parts concurrently. One that rejects hides nothing that the others find. */
+/**
+ * Waits for concurrent checks, and returns their results without duplicate messages. A check that throws becomes a
+ * "fail" or "unknown" result, so that it doesn't hide the results of the others.
+ *
+ * @param otherwise The message of the passing result to return if the checks have no results.
+ */
 export async function gather(parts: readonly Promise<Results>[], otherwise?: string): Promise<Results> {
   const explain = (error: unknown) =>
     report(error instanceof ExpectedError && !(error instanceof AwsError) ? "fail" : "unknown", messageOf(error));
@@ -26,13 +34,20 @@ export async function gather(parts: readonly Promise<Results>[], otherwise?: str
   return [...new Map(all.map((result) => [result.message, result])).values()];
 }
 
+/** The inputs that several `doctor` checks share. */
 export interface Surroundings {
   readonly config: StackConfig;
-  /** Ids and names in the stack's state. It is read only if something exists. */
+  /**
+   * Returns the IDs and names of the resources in the stack's state. It is a function so that the state is read only if
+   * a check needs it.
+   */
   readonly getManaged: () => Promise<ReadonlySet<unknown>>;
 }
 
-/** Looks up one value of the stack file. `parent` is the map or list that has it. Rejects if it could not. */
+/**
+ * A `doctor` check that looks up one value of the stack file in AWS, and throws if the lookup is impossible. `key` is
+ * the value's path in the stack file, and `parent` is the map or list that contains the value.
+ */
 export type Lookup = (
   value: string,
   place: Surroundings & { readonly key: string; readonly parent: unknown },

@@ -1,4 +1,7 @@
-/** Lookups of what connects the VPC to other networks, and of hosted zones. */
+/**
+ * The `doctor` checks that look up the VPC's connections to other networks, and the hosted zones which the stack file
+ * names.
+ */
 import { EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
 import { type GetHostedZoneResponse, Route53 } from "@aws-sdk/client-route-53";
 import { partOf } from "../../../config/read/schema-walk";
@@ -13,18 +16,23 @@ import { collect, connect } from "../../lib/aws/client";
 import { compareQuota } from "./quotas";
 import { type Lookup, type Results, report } from "./result";
 
-/** With a filter, EC2 answers an unknown id with an empty list. Its error for one depends on the id's form. */
+/**
+ * Returns the parameters of an EC2 request that filters by one value. With a filter, EC2 returns an empty list for an
+ * unknown ID. Without one, it returns an error that depends on the ID's form.
+ */
 function filterBy(Name: string, value: string): { Filters: { Name: string; Values: string[] }[] } {
   return { Filters: [{ Name, Values: [value] }] };
 }
 
+/** Returns whether two CIDR blocks have a relation such as `overlaps`. It returns false if either block is invalid. */
 function relate(relation: typeof overlaps, one = "", other = ""): boolean {
   const [left, right] = [parseCidr(one), parseCidr(other)];
   return left !== undefined && right !== undefined && relation(left, right);
 }
 
+/** Warns if `network.vpcCidr` overlaps another VPC of the account and region. */
 export const checkVpcRange: Lookup = async (range, { config, getManaged }) => {
-  // The range of an existing VPC is that VPC's own.
+  // In an existing VPC, `network.vpcCidr` is that VPC's own range, so it isn't checked for overlaps.
   if (config.network.vpcId !== undefined) return [];
   const vpcs = await collect(paginateDescribeVpcs({ client: connect(EC2, config.account) }, {}), ({ Vpcs }) => Vpcs);
   const overlapping = vpcs.flatMap(({ VpcId, CidrBlockAssociationSet = [] }) =>
@@ -41,6 +49,7 @@ export const checkVpcRange: Lookup = async (range, { config, getManaged }) => {
   );
 };
 
+/** Checks that a VPC of `access.podRoleVpcArns` has an STS endpoint. */
 export const checkStsEndpoint: Lookup = async (arn, { config: { account } }) => {
   const [owner, id = ""] = [arn.split(":")[4], arn.split("/")[1]];
   if (owner !== account.id)
@@ -51,6 +60,10 @@ export const checkStsEndpoint: Lookup = async (arn, { config: { account } }) => 
     : report("fail", `${id} has no STS endpoint, so no pod can assume its role there; name the VPC that has it`);
 };
 
+/**
+ * Checks that the transit gateway is available, and warns if its owner must accept a new attachment or add routes for
+ * it.
+ */
 export const checkTransitGateway: Lookup = async (id, { config: { account }, getManaged }) => {
   const ec2 = connect(EC2, account);
   const filter = filterBy("transit-gateway-id", id);
@@ -80,6 +93,10 @@ export const checkTransitGateway: Lookup = async (id, { config: { account }, get
   return warnings.length === 0 ? report("pass", `${id} is available`) : warnings.flatMap((one) => report("warn", one));
 };
 
+/**
+ * Checks that a peering connection is active and connects this environment's VPC with another, and warns if the
+ * destination's `cidrs` are outside that other VPC.
+ */
 export const checkPeering: Lookup = async (id, { config, getManaged, parent }) => {
   const { account, network } = config;
   const found = await connect(EC2, account).describeVpcPeeringConnections(filterBy("vpc-peering-connection-id", id));
@@ -107,9 +124,13 @@ export const checkPeering: Lookup = async (id, { config, getManaged, parent }) =
   );
 };
 
-/** AWS' own lists have no MaxEntries, but a weight: "AWS-managed prefix list weight" in the VPC User Guide. */
+/**
+ * The name of CloudFront's prefix list, and the number of security group rules that it counts as. AWS-managed lists
+ * have a weight instead of `MaxEntries` ("AWS-managed prefix list weight" in the VPC User Guide).
+ */
 const CLOUDFRONT = { name: "com.amazonaws.global.cloudfront.origin-facing", weight: 55 };
 
+/** Checks that the allowlist's prefix list exists, is for IPv4, and fits into the quota of rules per security group. */
 export const checkPrefixList: Lookup = async (id, { config }) => {
   const found = await connect(EC2, config.account).describeManagedPrefixLists(filterBy("prefix-list-id", id));
   const list = found.PrefixLists?.find(({ PrefixListId }) => PrefixListId === id);
@@ -125,7 +146,10 @@ export const checkPrefixList: Lookup = async (id, { config }) => {
   return compareQuota(config, { name, ServiceCode: "vpc", QuotaCode: "L-0EA8095F", needed, usedByOthers: 0 });
 };
 
-/** `check` gets a zone that exists, and that can have records for `domains`. */
+/**
+ * Checks that a hosted zone exists and can have records for `domains`. If the zone exists, `check` runs further checks
+ * on it.
+ */
 async function checkZone(
   { account }: StackConfig,
   Id: string,
@@ -145,12 +169,16 @@ async function checkZone(
   return problems.length > 0 ? problems : report("pass", `${Id} is the zone of ${name}`);
 }
 
-/** Of a gateway or of one of its additional names. Those without a zone of their own are in the gateway's. */
+/**
+ * Returns the domains that a `hostedZoneId` must cover, given the settings of the gateway or additional name that has
+ * the key. A gateway's zone also covers its additional names that have no zone of their own.
+ */
 function listDomains(keys: unknown): readonly string[] {
   const inheriting = [partOf(keys, "additionalNames")].flat().filter((one) => !partOf(one, "hostedZoneId"));
   return [keys, ...inheriting].flatMap((one) => partOf(one, "domain") ?? partOf(one, "name") ?? []).map(String);
 }
 
+/** Checks that a gateway's hosted zone is public and contains the domains that use it. */
 export const checkPublicZone: Lookup = (id, { config, parent }) =>
   checkZone(config, id, listDomains(parent), ({ HostedZone }) =>
     HostedZone?.Config?.PrivateZone === true
@@ -158,6 +186,10 @@ export const checkPublicZone: Lookup = (id, { config, parent }) =>
       : [],
   );
 
+/**
+ * Checks that `network.hostedZoneId` contains the cluster's DNS zone, and warns if it is a private zone that isn't
+ * associated with the VPC.
+ */
 export const checkPrivateZone: Lookup = (id, { config }) =>
   checkZone(config, id, [planDns(config).zone], ({ HostedZone, VPCs = [] }) => {
     const vpc = config.network.vpcId;

@@ -1,4 +1,4 @@
-/** Checks of this machine, of the caller, and of what `bootstrap` creates. */
+/** The `doctor` checks of the local tools, of the caller's identity, and of the resources that `bootstrap` creates. */
 import { IAM } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { Plan } from "../../../model/plan";
@@ -21,6 +21,7 @@ function reportPulumi(version: string): Results {
   return warning === undefined ? report("pass", `pulumi ${version}`) : report("warn", warning);
 }
 
+/** Checks the Pulumi CLI's version and, if the plan has a bastion, that the tools for Session Manager are installed. */
 export async function checkTools(plan: Plan): Promise<Results> {
   const pulumi = await gather([requirePulumi().then(reportPulumi)]);
   if (plan.access.bastion === undefined) return pulumi;
@@ -31,12 +32,14 @@ export async function checkTools(plan: Plan): Promise<Results> {
   return [...pulumi, ...report(others.length > 0 ? "warn" : "fail", `up must reach the Kubernetes API; ${fixes}`)];
 }
 
+/** Checks that the caller is of a kind that can assume a role, and warns if an IAM user has no MFA device for codes. */
 export async function checkIdentity({ account }: StackConfig, caller: Caller): Promise<Results> {
   requireRoleCapable(caller);
   const lacksMfa = caller.type === "user" && (await listCodeDevices(connect(IAM, account), caller)).length === 0;
   return lacksMfa ? report("warn", `${caller.arn} ${NO_MFA_DEVICE}`) : report("pass", caller.arn);
 }
 
+/** Checks that `bootstrap` has nothing left to change in the deploy roles and their IAM policies. */
 export async function checkDeployRole(
   config: StackConfig,
   { stateKey, configKey }: BackendSurvey,
@@ -49,6 +52,10 @@ export async function checkDeployRole(
   return reportSteps(config, steps, "its policies are current");
 }
 
+/**
+ * Converts pending `bootstrap` steps to results: one failure for all required steps, and a warning for each optional
+ * step. `otherwise` is the passing message if no required step is pending.
+ */
 export function reportSteps({ environment }: StackConfig, steps: readonly Step[], otherwise: string): Results {
   const warnings = steps.flatMap(({ text, isOptional }) =>
     isOptional ? report("warn", `${text}; run ${spellCommand("bootstrap", environment)}`) : [],

@@ -1,4 +1,7 @@
-/** Asks EC2 about the regions and instance families that the preview could only warn of. */
+/**
+ * The `doctor` check that asks EC2 about regions and instance families that Palisade doesn't know. The offline preview
+ * can only warn about them.
+ */
 import { EC2 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
 import { listUnknownRegions, listUnknownTypes } from "../../../model/unknown-names";

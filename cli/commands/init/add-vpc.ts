@@ -1,4 +1,7 @@
-/** `init --vpc` for an environment that has a stack file, such as the one that `vpc-request` was printed from. */
+/**
+ * Runs `init --vpc` for an environment that already has a stack file, such as the file from which `vpc-request` printed
+ * its request.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readProjectFile } from "../../../config/read/project-file";
@@ -15,13 +18,17 @@ import { canAsk } from "./answers";
 import type { InitOptions } from "./options";
 import { pinVpc } from "./vpc";
 
-/** Changes only `palisade:network`, and zones that are marked as unverified. The file is replaced in one step. */
+/**
+ * Writes an existing VPC's settings into the environment's stack file, and returns the exit code. It changes only
+ * `palisade:network`, and zones that are marked as unverified. The file is replaced in one step.
+ */
 export async function addVpc(options: InitOptions, folder: string): Promise<number> {
   const { environment } = options;
   const name = `Pulumi.${environment}.yaml`;
   const stackFile = readStackFile(folder, environment);
   const { id, region } = readSection(stackFile, "account");
-  // Without these two, the check throws with the stack file's own problems.
+  // A stack file without an account ID or region is invalid, so validating it throws an error with the file's own
+  // problems.
   const account =
     typeof id === "string" && typeof region === "string"
       ? { id, region }

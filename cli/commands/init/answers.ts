@@ -1,4 +1,7 @@
-/** What `init` must know: from its options, from the caller's AWS settings, or by asking. */
+/**
+ * Collects the account, region and alarm address for `init`: from its options, from the caller's AWS settings, or by
+ * prompting.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { checkRegion } from "../../../config/schema/regions";
@@ -8,24 +11,29 @@ import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
 
+/** The options of `init` that answer its questions in advance, or that control how it gets the answers. */
 export interface Questions {
   readonly account?: string;
   readonly region?: string;
   readonly alarmEmail?: string;
   readonly production?: boolean;
-  /** Use the caller's AWS settings and credentials. */
+  /** True if `init` may use the caller's AWS settings and credentials. `--offline` turns this off. */
   readonly lookUp?: boolean;
-  /** Ask no questions. */
+  /** True if `init` must not prompt (`--yes`). */
   readonly yes: boolean;
 }
 
+/** The account, region and alarm address that `init` has collected, and whether it can call AWS. */
 export interface Answers {
   readonly account: string;
   readonly region: string;
   readonly alarmEmail: string | undefined;
-  /** Whether there are valid credentials of this account. */
+  /** True if the caller has valid AWS credentials for this account. */
   readonly isSignedIn: boolean;
-  /** Why there are none. That is no error: a project can be written and previewed without them. */
+  /**
+   * The reasons why the caller isn't signed in. They aren't errors, because a project can be written and previewed
+   * without credentials.
+   */
   readonly problems: readonly string[];
 }
 
@@ -33,6 +41,10 @@ export function canAsk({ yes }: Questions): boolean {
   return !yes && process.stdin.isTTY === true;
 }
 
+/**
+ * Completes and validates the answers that the options give. Throws `ExpectedError` if the account or region is
+ * invalid, or is missing and can't be prompted for.
+ */
 export async function gatherAnswers(given: Questions): Promise<Answers> {
   const mayAsk = canAsk(given);
   let { account, region, alarmEmail } = given;

@@ -1,4 +1,4 @@
-/** `palisade init`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `init` command. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";

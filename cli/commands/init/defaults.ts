@@ -1,41 +1,59 @@
-/** What `init` writes until an account has been asked, and where each value comes from. */
+/**
+ * The default values that `init` writes into a stack file before they are looked up in the account, each with its
+ * source.
+ */
 import { AMAZON_LINUX_OWNER } from "../../../config/schema/contracts";
 import { arnPartition } from "../../../config/schema/regions";
 
-/** Amazon Linux 2023 of 14 September 2026, by the name that public projects pin it with. */
+/** The name of the bastion's default AMI: Amazon Linux 2023 of 14 September 2026, as public projects pin it. */
 export const BASTION_IMAGE = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
-/** Doesn't match the minimal images, which lack the SSM agent. */
+/**
+ * The name pattern of the Amazon Linux 2023 AMIs for the bastion. It excludes the minimal images, which lack the SSM
+ * agent.
+ */
 export const BASTION_IMAGES = "al2023-ami-2023.*-kernel-*-x86_64";
 
-/** The owner in GovCloud is the one that awslabs/amazon-eks-ami builds from in us-gov-west-1. */
+/**
+ * Returns the ID of the account that publishes Amazon Linux for a region. The ID for GovCloud is the one that
+ * awslabs/amazon-eks-ami builds from in us-gov-west-1.
+ */
 export function chooseBastionOwner(region: string): string {
   return arnPartition(region) === "aws" ? AMAZON_LINUX_OWNER : "045324592363";
 }
 
-/** A domain that can never receive mail (RFC 2606). */
+/** The placeholder for the alarm address. Its domain can never receive mail (RFC 2606). */
 export const NO_EMAIL = "alarms@example.invalid";
 
 const GENERAL_PURPOSE = ["m7i.large", "m6i.large", "m5.large"];
 
-/** Candidates, the preferred one first. All are x86-64 and have 2 vCPUs. */
+/**
+ * The instance types that `init` may choose for each purpose, in order of preference. All are x86-64 and have 2 vCPUs.
+ */
 export const INSTANCE_TYPES = {
   bastion: ["t3.micro", "t3a.micro", ...GENERAL_PURPOSE],
   trial: ["t3.medium", "t3a.medium", ...GENERAL_PURPOSE],
   production: GENERAL_PURPOSE,
 } as const;
 
-/** Families that a region lacks, by the answers of DescribeInstanceTypeOfferings that moto 5.2.5 has recorded. */
+/**
+ * The instance families that each region lacks, according to the responses of DescribeInstanceTypeOfferings that moto
+ * 5.2.5 has recorded.
+ */
 const NOT_OFFERED: Readonly<Record<string, RegExp>> = {
   "ca-west-1": /^m7i/,
   "me-central-1": /^t3/,
   "me-south-1": /^m7i/,
 };
 
+/** Returns the first candidate instance type for a purpose that the region isn't known to lack. */
 export function chooseInstanceType(use: keyof typeof INSTANCE_TYPES, region: string): string {
   return INSTANCE_TYPES[use].find((type) => NOT_OFFERED[region]?.test(type) !== true) ?? "";
 }
 
-/** A region that every account has enabled, in the same part of the world if there is one. GovCloud has only two regions, so there it may be `avoided`. */
+/**
+ * Returns a backup region that every account has enabled, in the same part of the world as `home` if there is one. The
+ * result differs from `avoided`, except in GovCloud, which has only two regions.
+ */
 export function chooseBackupRegion(home: string, avoided?: string): string {
   if (arnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";
   const near = /^(?:eu|af|il|me)-/.test(home)

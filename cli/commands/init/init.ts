@@ -1,4 +1,7 @@
-/** `palisade init`: creates the files of a team's project, all of them or none. */
+/**
+ * The `init` command creates the files of a team's project, or of another environment in it. It writes either all of
+ * the files or none.
+ */
 
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
@@ -28,7 +31,10 @@ import { hoistSdks } from "./pnpm";
 import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
 import { describeWorkflows, listMissingWorkflows } from "./workflows";
 
-/** `folder`: the user's folder. Throws ExpectedError or ConfigError before it writes anything. */
+/**
+ * Runs the `init` command in the user's `folder`, and returns its exit code. It throws `ExpectedError` or `ConfigError`
+ * before it writes anything.
+ */
 export async function init(options: InitOptions, folder: string): Promise<number> {
   const { environment } = options;
   const wrongName = environmentProblems(environment);
@@ -50,7 +56,7 @@ export async function init(options: InitOptions, folder: string): Promise<number
   if (options.vpc !== undefined && !answers.isSignedIn) {
     throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
   }
-  // The EC2 client is slow to load.
+  // The lookups are loaded only when they are needed, because the EC2 client is slow to load.
   const lookups = answers.isSignedIn ? (require("./lookups") as typeof import("./lookups")) : undefined;
   const listTakenRanges = async (): Promise<readonly string[]> => {
     const inAccount = await lookups
@@ -94,7 +100,11 @@ export async function init(options: InitOptions, folder: string): Promise<number
   return ExitCode.passed;
 }
 
-/** `problems`: why values could not be looked up. */
+/**
+ * Returns the notes that list which values of the stack file are still marked as unverified.
+ *
+ * @param problems The reasons why values could not be looked up.
+ */
 export function describeMarks(text: string, problems: readonly string[]): readonly string[] {
   const marks = findMarks(text).map(({ key }) => key);
   return [
@@ -105,13 +115,20 @@ export function describeMarks(text: string, problems: readonly string[]): readon
   ];
 }
 
-/** Relative to the folder. An npm workspace has its packages in a folder above. */
+/**
+ * Returns the path of the stack file's JSON schema, relative to `folder`. Parent folders are searched too, because an
+ * npm workspace installs its packages there.
+ */
 function locateSchema(folder: string): string {
   const file = "node_modules/palisade/dist/stack.schema.json";
   const paths = folder.split(sep).map((_, depth) => "../".repeat(depth) + file);
   return paths.find((path) => existsSync(join(folder, path))) ?? file;
 }
 
+/**
+ * Throws `ExpectedError` if `--vpc` is combined with `--offline`, or if an option that needs `--vpc` is given without
+ * it.
+ */
 export function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {
   if (vpc !== undefined && lookUp !== true) {
     throw new ExpectedError("--vpc: looks the VPC up in AWS; leave out --offline, or write network.subnets yourself");
@@ -121,7 +138,7 @@ export function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZo
   }
 }
 
-/** `init --workflows`, for a project that exists. */
+/** Runs `init --workflows`, which adds the missing GitHub workflows to an existing project. Returns the exit code. */
 export function addWorkflows(folder: string): number {
   if (!existsSync(join(folder, "Pulumi.yaml"))) {
     throw new ExpectedError(
@@ -139,7 +156,10 @@ export function addWorkflows(folder: string): number {
   return ExitCode.passed;
 }
 
-/** Every range that the project's stack files mention: their VPCs, and networks that those are connected to. */
+/**
+ * Returns the CIDR blocks within 10.0.0.0/8 that the project's stack files mention: those of their VPCs, and of the
+ * networks that the VPCs are connected to.
+ */
 export function listProjectRanges(folder: string): readonly string[] {
   return environmentsIn(folder).flatMap((environment) => {
     const read = readFileText(join(folder, `Pulumi.${environment}.yaml`));
@@ -147,7 +167,10 @@ export function listProjectRanges(folder: string): readonly string[] {
   });
 }
 
-/** VPCs that overlap can never be connected. The default service network begins at 10.96.0.0. */
+/**
+ * Returns the first /16 from 10.20.0.0 (10.40.0.0 for production) that overlaps none of the `taken` ranges, because
+ * overlapping VPCs can never be connected. The search ends before 10.96.0.0, where the default service network begins.
+ */
 export function chooseVpcRange(production: boolean, taken: readonly string[]): string {
   const blocks = taken.flatMap((range) => parseCidr(range) ?? []);
   for (let second = production ? 40 : 20; second < 96; second++) {
@@ -160,7 +183,9 @@ export function chooseVpcRange(production: boolean, taken: readonly string[]): s
   );
 }
 
-/** Whether `init` has already created a project here. Then it only adds an environment. */
+/**
+ * Returns whether `init` has already created a project in the folder. In that case, `init` only adds an environment.
+ */
 function isProject(folder: string): boolean {
   const pack = join(folder, "policy", "index.js");
   return (
@@ -170,7 +195,10 @@ function isProject(folder: string): boolean {
   );
 }
 
-/** Leaves out package.json and .gitignore if they exist. `npm install` creates package.json, and the team may have changed both. */
+/**
+ * Returns the files of a new project. An existing package.json, .gitignore or .npmrc is left out, because `npm install`
+ * creates package.json, and the team may have edited these files.
+ */
 function newProject(folder: string): Files {
   const suppressions = readFileSync(join(ROOT, "policy", "suppressions.yaml"), "utf8").replace(
     /docs\/\S+\.md/,
@@ -181,14 +209,18 @@ function newProject(folder: string): Files {
   return {
     ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
     ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
-    // npm ignores the file in a workspace. There, and if the team has its own, `preview` asks for the setting.
+    // .npmrc is also left out in an npm workspace, where npm ignores it. There, and if the team has its own .npmrc,
+    // `preview` asks for the setting.
     ...(existsSync(join(folder, ".npmrc")) || dirname(locateNpmrc(folder)) !== folder ? {} : { ".npmrc": npmrc }),
     ...files,
     ...listMissingWorkflows(folder),
   };
 }
 
-/** The version or address for package.json, from npm's record of where it got this package. */
+/**
+ * Returns Palisade's version or address for the dependency in package.json, from npm's record of where it got the
+ * package.
+ */
 function installedFrom(folder: string): string {
   const modules = resolve(ROOT, "..", "..");
   const record = join(modules, ".package-lock.json");
@@ -206,7 +238,10 @@ function installedFrom(folder: string): string {
   return `file:${relative(folder, resolve(dirname(modules), resolved.slice("file:".length)))}`;
 }
 
-/** Never overwrites a file. Throws one error with all existing files. If a file can't be written, the others are removed again. */
+/**
+ * Writes new files into a folder, either all or none. If some exist already, it throws one error that lists them, and
+ * overwrites nothing. If a file can't be written, it removes those that it has written.
+ */
 export function write(folder: string, files: Files): void {
   const names = Object.keys(files);
   const there = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);

@@ -1,4 +1,7 @@
-/** Resolves the unverified values of a stack file in its account. `init` and `bootstrap` share it. */
+/**
+ * Looks up the stack file values that are marked as unverified in the environment's AWS account. Both `init` and
+ * `bootstrap` use this.
+ */
 import { type Image as Ami, EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
 import { GuardDuty } from "@aws-sdk/client-guardduty";
 import { zonesOf } from "../../../config/schema/regions";
@@ -10,13 +13,18 @@ import { ExpectedError } from "../../lib/exit";
 import { BASTION_IMAGE, BASTION_IMAGES, chooseBastionOwner, INSTANCE_TYPES, NO_EMAIL } from "./defaults";
 import { findMarks, type Marked, type Value } from "./marks";
 
+/** The result of looking up a stack file's unverified values. */
 export interface Resolution {
+  /** The verified values, by stack file key. */
   readonly values: ReadonlyMap<string, Value>;
-  /** Why the others stay unverified. */
+  /** The reasons why the remaining values stay unverified. */
   readonly problems: readonly string[];
 }
 
-/** The caller has checked the account. A value that works there is kept, because the user may have chosen it. */
+/**
+ * Looks up each value that is marked as unverified in `text`. A value that works in the account is kept, because the
+ * user may have chosen it. The caller must have checked that the credentials belong to the stack file's account.
+ */
 export async function resolveMarks(text: string, config: StackConfig, alarmEmail?: string): Promise<Resolution> {
   const marks = findMarks(text);
   const ec2 = connect(EC2, config.account);
@@ -60,7 +68,10 @@ const ZONES = "account.zones";
 const BASTION_OWNER = "access.bastion.image.owner";
 const BASTION_NAME = "access.bastion.image.name";
 
-/** Chooses zones and instance types together, because not every zone offers every type. */
+/**
+ * Chooses the zones and the instance types together, because not every zone offers every type. Returns them by stack
+ * file key.
+ */
 async function placeInstances(
   ec2: EC2,
   { account, controlPlane, workers, access, network }: StackConfig,
@@ -100,13 +111,20 @@ async function placeInstances(
   return values.set(ZONES, zones.slice(0, wanted).sort());
 }
 
-/** None for a type that the user chose: a smaller one must not take its place. */
+/**
+ * Returns the instance types that may replace one of `init`'s default types. Any other type was chosen by the user and
+ * has no alternatives, because a smaller type must not replace it.
+ */
 function listAlternatives(type: string): readonly string[] {
   const { production, trial, bastion } = INSTANCE_TYPES;
   return [production, trial, bastion].find((types) => types.includes(type)) ?? [];
 }
 
-/** In each opt-in region another account publishes Amazon Linux. The alias comes second: it includes verified partners. */
+/**
+ * Returns the search for the bastion's AMI and, for the default owner, a fallback search by the alias "amazon". The
+ * fallback is needed because another account publishes Amazon Linux in each opt-in region. It comes second because the
+ * alias also includes verified partners.
+ */
 function listBastionSearches(image: Image, region: string, marks: readonly Marked[]): readonly [Image, Image?] {
   if ("id" in image) return [image];
   const isDefault = (key: string, value: string) => marks.some((mark) => mark.key === key && mark.value === value);
@@ -127,16 +145,20 @@ async function resolveImage(
   return found;
 }
 
+/**
+ * Returns the value for `logs.threatDetection`: "existing" if the region has a GuardDuty detector that isn't this
+ * environment's, and "own" otherwise.
+ */
 async function resolveDetector({ account, environment }: StackConfig): Promise<string> {
   const guardDuty = connect(GuardDuty, account);
   const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
   if (DetectorId === undefined) return "own";
-  // "existing" would delete a detector that an earlier `pulumi up` has created.
+  // A detector that an earlier `pulumi up` has created must stay "own", because "existing" would delete it.
   const { Tags } = await guardDuty.getDetector({ DetectorId });
   return Tags?.["palisade:environment"] === environment ? "own" : "existing";
 }
 
-/** The address ranges of the region's VPCs. */
+/** Returns the IPv4 CIDR blocks of all VPCs in the region. */
 export function listVpcRanges(region: string): Promise<readonly string[]> {
   return collect(paginateDescribeVpcs({ client: connect(EC2, { region }) }, {}), ({ Vpcs = [] }) =>
     Vpcs.flatMap((vpc) => vpc.CidrBlockAssociationSet ?? []).flatMap(({ CidrBlock }) => CidrBlock ?? []),

@@ -1,19 +1,23 @@
-/** The comment `# unverified` behind values of a stack file. Edits leave every other byte of the file as it is. */
+/**
+ * Finds and removes marks: the `# unverified` comments after the values of a stack file that haven't been looked up in
+ * AWS. Edits leave every other byte of the file unchanged.
+ */
 import { isMap, isNode, isSeq, parseDocument } from "yaml";
 
 export const MARK = "# unverified";
 
 export type Value = string | readonly string[];
 
+/** A stack file value that is followed by the comment `# unverified`. */
 export interface Marked {
-  /** Such as "account.zones" or "workers[0].instanceType". */
+  /** The value's key, such as "account.zones" or "workers[0].instanceType". */
   readonly key: string;
   readonly value: Value;
-  /** Offsets of the value's start, of its end, and of the mark's end. */
+  /** The offsets in the file's text at which the value starts, the value ends, and the mark ends. */
   readonly range: readonly [number, number, number];
 }
 
-/** In the order of the file. */
+/** Returns the values of a stack file that are marked as unverified, in the order of the file. */
 export function findMarks(text: string): readonly Marked[] {
   const walk = (node: unknown, key: string): readonly Marked[] => {
     if (!isNode(node)) return [];
@@ -28,7 +32,9 @@ export function findMarks(text: string): readonly Marked[] {
   return walk(parseDocument(text).get("config"), "");
 }
 
-/** Writes the values of marked keys, and removes their marks. */
+/**
+ * Returns the stack file's text with `values` in place of the marked values of the same keys, and without their marks.
+ */
 export function pinValues(text: string, values: ReadonlyMap<string, Value>): string {
   return findMarks(text).reduceRight((result, { key, value, range: [start, end, markEnd] }) => {
     const pinned = values.get(key);
@@ -38,7 +44,7 @@ export function pinValues(text: string, values: ReadonlyMap<string, Value>): str
   }, text);
 }
 
-/** YAML on one line, quoted unless it is a plain word. */
+/** Formats a value as YAML on one line. A string is quoted unless it is a plain word. */
 export function formatValue(value: Value): string {
   if (typeof value !== "string") return `[${value.map(formatValue).join(", ")}]`;
   return /^[a-z][\w.@+-]*$/i.test(value) ? value : JSON.stringify(value);

@@ -1,4 +1,4 @@
-/** What `init` is told, for a new stack file and for an existing one. */
+/** Defines the options of the `init` command, which apply both to a new stack file and to an existing one. */
 import type { Questions } from "./answers";
 import type { VpcOptions } from "./vpc";
 

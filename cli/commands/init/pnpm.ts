@@ -12,12 +12,15 @@ import {
 } from "../../lib/package-manager";
 
 const KEY = "publicHoistPattern";
-/** Dependencies whose install scripts Palisade doesn't need. pnpm 12 fails until each is allowed or denied. */
+/**
+ * The dependencies whose install scripts Palisade doesn't need. pnpm 12 fails until each script is allowed or denied.
+ */
 const WITH_SCRIPTS = ["@pulumi/kubernetes", "esbuild", "protobufjs"];
 
 /**
- * Adds the setting, and returns a note about it. Undefined if none is needed. A workspace's settings are outside the
- * folder and affect other projects, so the note only names the setting then.
+ * Adds `publicHoistPattern` to pnpm's settings, and returns a note for the user, or undefined if the project doesn't
+ * need the setting. If the settings can't be edited, the note only says what to write. That includes a workspace's
+ * settings, which are outside the folder and affect other projects.
  */
 export function hoistSdks(folder: string): string | undefined {
   const pnpm = findPnpmWithoutSdk(folder);

@@ -1,32 +1,39 @@
-/** The settings of a standby while `init --standby-of` derives them. They begin as a copy of the primary's. */
+/**
+ * Holds the settings of a standby while `init --standby-of` derives them. They start as a copy of the primary's
+ * settings.
+ */
 import { NAMESPACE } from "../../../config/read/namespace";
 import { isObject, partOf } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { SettingPath, Settings } from "./standby-text";
 
+/** The standby's name and location, and the options of `init` that affect its settings. */
 export interface StandbyTarget {
   readonly environment: string;
   readonly account: string;
   readonly region: string;
-  /** Whether `--vpc` names an existing VPC. */
+  /** True if `--vpc` names an existing VPC. */
   readonly hasVpc: boolean;
-  /** An unused address range for a new VPC. */
+  /** Returns an unused CIDR block for a new VPC. */
   readonly chooseVpcRange: () => string;
   readonly backupRegion?: string | undefined;
-  /** The values of `--set`, by key. */
+  /** The values of the `--set` options, by stack file key. */
   readonly given: ReadonlyMap<string, unknown>;
 }
 
-/** Keys are written as in the reference, such as `workers[0].image`. A key without a namespace is Palisade's. */
+/**
+ * The editable settings of a standby, and the notes and questions that arise while they are derived. Methods take keys
+ * as the configuration reference writes them, such as `workers[0].image`. A key without a namespace is in Palisade's.
+ */
 export class StandbyDraft {
   readonly primary: StackConfig;
   readonly target: StandbyTarget;
   readonly settings: Settings;
-  /** The keys that `bootstrap` looks up. */
+  /** The keys to mark as unverified, so that `bootstrap` looks up their values. */
   readonly marks: string[] = [];
-  /** What differs from the primary, and what the user has to do about it. */
+  /** Notes for the user about what differs from the primary, and what to do about it. */
   readonly notes: string[] = [];
-  /** The values that only the user knows, as lines of an error. */
+  /** The lines of an error that asks for values which only the user knows. */
   readonly questions: string[] = [];
 
   constructor(primary: StackConfig, settings: Settings, target: StandbyTarget) {
@@ -43,7 +50,9 @@ export class StandbyDraft {
     return this.target.account !== this.primary.account.id;
   }
 
-  /** Whether the primary's regional resources are out of reach. */
+  /**
+   * Returns whether the standby is in another region or account, where it can't use the primary's regional resources.
+   */
   get isElsewhere(): boolean {
     return this.isInOtherRegion || this.isInOtherAccount;
   }
@@ -52,7 +61,9 @@ export class StandbyDraft {
     return parseKey(key).reduce<unknown>(partOf, this.settings);
   }
 
-  /** `undefined` removes the key. */
+  /**
+   * Sets the value of a key, and creates the missing maps and lists above it. The value `undefined` removes the key.
+   */
   set(key: string, value: unknown): void {
     const path = parseKey(key);
     let parent: Record<string | number, unknown> = this.settings;
@@ -73,7 +84,7 @@ export class StandbyDraft {
     for (const key of keys) this.set(key, undefined);
   }
 
-  /** Rewrites every text at or below the key. Entries of a list that become equal are merged. */
+  /** Applies `change` to every string at or below the key. List entries that become equal are merged. */
   rewrite(key: string, change: (text: string) => string): void {
     const walk = (value: unknown): unknown => {
       if (typeof value === "string") return change(value);
@@ -85,7 +96,7 @@ export class StandbyDraft {
     this.set(key, walk(this.get(key)));
   }
 
-  /** Returns whether `--set` gives the key, or one above or below it. */
+  /** Returns whether a `--set` option gives the key, one of its parents or one of its children. */
   isGiven(key: string): boolean {
     const path = parseKey(key);
     return [...this.target.given.keys()].some((given) =>
@@ -93,19 +104,20 @@ export class StandbyDraft {
     );
   }
 
-  /** Rejects the draft unless `--set` gives the key. */
+  /** Adds a question for the key unless `--set` gives it. `init` rejects a draft that has questions. */
   require(key: string, reason: string, example: string): void {
     if (!this.isGiven(key)) this.questions.push(`${key}: ${reason}; add --set ${key}=${example}`);
   }
 }
 
+/** Splits a key such as `workers[0].image` into its path, and adds Palisade's namespace if the key has none. */
 export function parseKey(key: string): SettingPath {
   const [first = "", ...below] = key.match(/\[\d+\]|[^.[\]]+/g) ?? [];
   const steps = below.map((step) => (step.startsWith("[") ? Number(step.slice(1, -1)) : step));
   return [first.includes(":") ? first : `${NAMESPACE}:${first}`, ...steps];
 }
 
-/** Replaces a name where it is not part of a longer word or number. */
+/** Replaces each occurrence of `name` in the text that is not part of a longer word or number. */
 export function replaceName(text: string, name: string, replacement: string): string {
   return text.replace(new RegExp(`(?<![a-z0-9])${name.replaceAll(".", "\\.")}(?![a-z0-9])`, "g"), replacement);
 }

@@ -1,4 +1,4 @@
-/** The AMIs and container images of a standby. Both are regional. */
+/** Derives a standby's settings for AMIs and container registries, because both are regional. */
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
 import { listEcrSources } from "../../../config/schema/ecr";
 import { readContents } from "../../../config/schema/image-contents";
@@ -9,6 +9,7 @@ import { type ImageUse, listImageUses } from "../upgrade/images";
 import { BASTION_IMAGE, chooseBastionOwner, chooseInstanceType } from "./defaults";
 import { replaceName, type StandbyDraft } from "./standby-draft";
 
+/** Derives the AMIs of the standby's nodes from the primary's, and marks their names for `bootstrap` to look up. */
 export function deriveNodeImages(draft: StandbyDraft): void {
   const { primary, target } = draft;
   for (const use of listImageUses(primary)) {
@@ -24,7 +25,7 @@ export function deriveNodeImages(draft: StandbyDraft): void {
     if (!("id" in image)) {
       draft.rewrite(key, (text) => replaceName(text, primary.account.region, target.region));
     } else if (isOwn || !mayBeOfficial(draft, use)) {
-      // No AMI has this name, so that bootstrap stops until the command has replaced it.
+      // No AMI has this placeholder name, so `bootstrap` fails until the `ami` command has replaced it.
       draft.set(key, { owner: target.account, name: `${name}-${target.environment}-${use.pool ?? "nodes"}` });
       draft.notes.push(`${use.key} is a custom AMI. Before bootstrap, run ${spellAmiCommand(draft, use)}`);
     } else {
@@ -37,7 +38,10 @@ export function deriveNodeImages(draft: StandbyDraft): void {
   }
 }
 
-/** An ID says nothing about an AMI, and its region may be down. The stack file shows whether nodes need a custom one. */
+/**
+ * Returns whether an AMI that the primary names by ID may be the official Talos AMI. The ID doesn't show that, and the
+ * AMI's region may be down, so this checks whether the stack file has settings that need a custom AMI.
+ */
 function mayBeOfficial({ primary, target }: StandbyDraft, { pool, architecture }: ImageUse): boolean {
   if (arnPartition(target.region) !== "aws" || primary.encryption.diskKey === "tpm") return false;
   return pool === undefined
@@ -45,6 +49,7 @@ function mayBeOfficial({ primary, target }: StandbyDraft, { pool, architecture }
     : architecture !== primary.talos.architecture;
 }
 
+/** Returns the `ami` command line that builds the standby's version of a custom AMI. */
 function spellAmiCommand({ primary, target }: StandbyDraft, { pool, image }: ImageUse): string {
   const contents = readContents(image);
   const stated = pool === undefined && contents === undefined ? primary.talos.schematic : undefined;
@@ -59,7 +64,7 @@ function spellAmiCommand({ primary, target }: StandbyDraft, { pool, image }: Ima
   );
 }
 
-/** Also adds a bastion to a standby that has no other access method. */
+/** Derives the AMI of the standby's bastion. It also adds a bastion to a standby that has no other access method. */
 export function deriveBastion(draft: StandbyDraft): void {
   const { bastion } = draft.primary.access;
   const { region } = draft.target;
@@ -73,7 +78,7 @@ export function deriveBastion(draft: StandbyDraft): void {
   const isAmazonLinux = image !== undefined && "name" in image && image.name.startsWith("al2023-ami-2023.");
   const isAmd64 = bastion === undefined || architectureOf(bastion.instanceType) === "amd64";
   if (image === undefined || "id" in image || (isAmazonLinux && isAmd64)) {
-    // For this name, bootstrap looks up the region's newest AMI.
+    // The default AMI name makes `bootstrap` look up the region's newest Amazon Linux AMI.
     draft.set("access.bastion.image", { owner: chooseBastionOwner(region), name: BASTION_IMAGE });
     if (bastion === undefined || !isAmd64)
       draft.set("access.bastion.instanceType", chooseInstanceType("bastion", region));
@@ -87,8 +92,9 @@ export function deriveBastion(draft: StandbyDraft): void {
 }
 
 /**
- * Values name the replicas in the standby's ECR. The allowed sources and the signature rules keep the primary's registry
- * too, because manifests in Git and in backups still name it.
+ * Changes references to the primary's ECR registry so that they name the replicas in the standby's registry. The
+ * allowed image sources and the signature rules also keep the primary's registry, because manifests in Git and in
+ * backups still name it.
  */
 export function deriveRegistries(draft: StandbyDraft): void {
   const { primary, target } = draft;
@@ -101,7 +107,8 @@ export function deriveRegistries(draft: StandbyDraft): void {
     });
   for (const key of Object.keys(draft.settings)) draft.rewrite(key, move);
   const { images } = primary.applications;
-  // An isolated network has no route to another region's ECR.
+  // An isolated standby doesn't keep the primary's registry as a source, because it has no route to another region's
+  // ECR.
   if (images.length > 0 && primary.network.mode !== "isolated") {
     draft.set("applications.images", [...new Set([...images, ...images.map(move)])]);
   }

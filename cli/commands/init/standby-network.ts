@@ -1,4 +1,7 @@
-/** The network of a standby. What can't follow it is removed if that only closes a path, and is asked for otherwise. */
+/**
+ * Derives the network settings of a standby. A setting of the primary that the standby can't use is removed if that
+ * only closes a network path. Otherwise the user has to give a new value.
+ */
 import { destinations, isBehindTransitGateway } from "../../../config/rules/destinations";
 import { usesTransitGateway } from "../../../config/rules/egress";
 import { listGateways } from "../../../config/schema/gateways";
@@ -22,7 +25,7 @@ function deriveZones(draft: StandbyDraft, hasVpc: boolean): void {
   const { account, controlPlane, workers, access } = draft.primary;
   if (!draft.isElsewhere && !hasVpc) return;
   if (draft.isInOtherRegion) draft.set("account.zones", zonesOf(draft.target.region).slice(0, account.zones.length));
-  // bootstrap may choose other zones, and these keys default to account.zones.
+  // Keys that name zones are removed, because `bootstrap` may choose other zones. Both default to `account.zones`.
   draft.remove("controlPlane.placement", "network.databaseZones");
   const candidates: readonly string[] = Object.values(INSTANCE_TYPES).flat();
   const types = [
@@ -46,7 +49,8 @@ function deriveVpc(draft: StandbyDraft, hasVpc: boolean): void {
       "access.podRoleVpcArns is left out, so the standby's tokens work from anywhere. Set it once the standby's VPC exists.",
     );
   }
-  // Two clusters must not share the name api.<dnsZone>. The default has the environment's name.
+  // The standby needs its own `dnsZone`, because two clusters must not share the name api.<dnsZone>. If the primary's
+  // zone doesn't contain its environment's name, the standby uses the default, which contains the standby's name.
   const renamed = replaceName(dnsZone, primary.environment, target.environment);
   draft.set("network.dnsZone", renamed === dnsZone ? undefined : renamed);
   if (hasVpc) draft.remove("network.nat");
@@ -90,7 +94,7 @@ function deriveTransitGateway(draft: StandbyDraft): void {
 
 function deriveGateways(draft: StandbyDraft): void {
   const { applications } = draft.primary;
-  // Without its allow list, the gateway would be open to everybody.
+  // The prefix list can't simply be removed, because without its allowlist the gateway would be open to everybody.
   if (draft.isElsewhere && applications.allowList?.prefixListId !== undefined) {
     if (draft.isGiven("applications.allowList")) draft.remove("applications.allowList");
     else
@@ -106,12 +110,16 @@ function deriveGateways(draft: StandbyDraft): void {
   }
 }
 
-/** A peering connection belongs to one VPC, and the standby's doesn't exist yet. It comes last, because indexes change. */
+/**
+ * Removes the primary's peering connections, because each belongs to one VPC, and the standby's VPC doesn't exist yet.
+ * This step must run last, because removing a destination changes the indexes of the others.
+ */
 function derivePeering(draft: StandbyDraft, hasVpc: boolean): void {
   const all = draft.primary.network.destinations ?? [];
   for (const [index, { name, peeringConnectionId }] of [...all.entries()].reverse()) {
     if (peeringConnectionId === undefined || draft.isGiven("network.destinations")) continue;
-    // The owner of an existing VPC provides its routes.
+    // In an existing VPC the destination stays and only its peering connection is removed, because the VPC's owner
+    // provides the routes.
     if (hasVpc) draft.remove(`network.destinations[${index}].peeringConnectionId`);
     else {
       const rest = (draft.get("network.destinations") as readonly unknown[]).toSpliced(index, 1);

@@ -1,4 +1,7 @@
-/** Derives the settings of a standby from those of its primary. Whatever these steps don't name stays the same. */
+/**
+ * Derives the settings of a standby from those of its primary. Settings that no step here changes stay the same as the
+ * primary's.
+ */
 import { isObject } from "../../../config/read/schema-walk";
 import { renderBelow } from "../../../config/read/secret-text";
 import { isClusterSecret } from "../../../config/read/standby-secrets";
@@ -11,7 +14,9 @@ import { replaceName, type StandbyDraft } from "./standby-draft";
 import { deriveBastion, deriveNodeImages, deriveRegistries } from "./standby-images";
 import { deriveNetwork } from "./standby-network";
 
-/** The keys that describe the primary's own state, keys or incidents. */
+/**
+ * The keys that a standby doesn't copy, because they describe the primary's own state, encryption keys or incidents.
+ */
 const NOT_COPIED = [
   "aws:region",
   "account.stateBucket",
@@ -22,7 +27,10 @@ const NOT_COPIED = [
   "protection.acceptedChanges",
 ];
 
-/** Returns the commands that set the secrets, which can't be copied. */
+/**
+ * Turns the draft's copy of the primary's settings into the standby's. Returns the commands with which the user sets
+ * the secret values, because secrets can't be copied.
+ */
 export function deriveSettings(draft: StandbyDraft): readonly string[] {
   const { primary, target } = draft;
   const commands = removeSecrets(draft);
@@ -33,7 +41,8 @@ export function deriveSettings(draft: StandbyDraft): readonly string[] {
   deriveNetwork(draft);
   deriveNodeImages(draft);
   deriveBastion(draft);
-  // An account has one GuardDuty detector in each region.
+  // An account has only one GuardDuty detector in each region. A standby in the primary's account and region shares the
+  // primary's, and for any other standby the detector is looked up.
   if (draft.isElsewhere) draft.marks.push("logs.threatDetection");
   else if (primary.logs.threatDetection === "own") draft.set("logs.threatDetection", "existing");
   draft.set("standby", { of: primary.environment, region: primary.account.region, stage: "waiting" });
@@ -46,6 +55,10 @@ export function deriveSettings(draft: StandbyDraft): readonly string[] {
   return commands;
 }
 
+/**
+ * Removes the encrypted values from the settings. Returns a command that sets each of them again, except for the
+ * cluster's own secrets.
+ */
 function removeSecrets({ settings, target }: StandbyDraft): readonly string[] {
   const commands: string[] = [];
   const strip = (value: unknown, key: string, path: readonly PropertyKey[]): unknown => {
@@ -72,7 +85,8 @@ function deriveAccount(draft: StandbyDraft): void {
   const [oldPrefix, newPrefix] = [primary, target].map((one) => physicalName(one, "")) as [string, string];
   const move = (text: string): string =>
     replaceName(replaceName(text, primary.account.region, target.region), primary.account.id, target.account);
-  // bootstrap writes the policies of a deploy role for one environment, so two environments can't share the role.
+  // Deploy roles that aren't named after the primary are left out. `bootstrap` writes a deploy role's policies for one
+  // environment, so two environments can't share the role.
   const roles = primary.account.deployRoleArns ?? [];
   const shared = roles.filter((arn) => !arn.includes(oldPrefix));
   if (shared.length > 0 && !draft.isInOtherAccount && !draft.isGiven("account.deployRoleArns")) {
@@ -89,7 +103,8 @@ function deriveAccount(draft: StandbyDraft): void {
 function deriveBackups(draft: StandbyDraft): void {
   const { primary, target } = draft;
   const { region, backupRegions } = primary.account;
-  // A standby is deployed while the primary's region is down, so it can't create a bucket there.
+  // The primary's region is avoided as the standby's backup region, because a standby is deployed while that region is
+  // down, and can't create a bucket there.
   const others = backupRegions.filter((one) => one !== target.region);
   const isLeftWithout = others.length === 0 && backupRegions.length > 0;
   const chosen = target.backupRegion ?? (isLeftWithout ? chooseBackupRegion(target.region, region) : undefined);

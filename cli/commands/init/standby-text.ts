@@ -6,29 +6,40 @@ import { normalizeLineEnds } from "../../../config/read/stack-yaml";
 import { isSameValue } from "../upgrade/stack-edits";
 import { MARK } from "./marks";
 
-/** The values below `config`, by full key. */
+/** The values below `config` in a stack file, by their key with its namespace, such as "palisade:network". */
 export type Settings = Record<string, unknown>;
-/** A full key, and the steps into its value. */
+/** The path of a setting: a key with its namespace, followed by the map keys and list indexes inside its value. */
 export type SettingPath = readonly [key: string, ...below: (string | number)[]];
 
-/** The Pulumi CLI reads YAML 1.1, in which more words need quotes. */
+/**
+ * The options of the YAML library. They add compatibility with YAML 1.1, which the Pulumi CLI reads, and in which more
+ * words need quotes.
+ */
 const PARSING = { compat: "yaml-1.1" } as const;
+/** Matches the comments and empty lines at the start of a file. */
 const HEADER = /^(?:#.*\n|\n)*/;
 
+/** An editable copy of the primary's stack file, which becomes the standby's stack file. */
 export class StandbyText {
   readonly #header: string;
   readonly #newline: string;
   readonly #document: Document;
   readonly #project: string;
 
-  /** `primary`: the text of a valid stack file. Only its `config` is kept, because the rest is the stack's encryption. */
+  /**
+   * Parses the primary's stack file. Only its `config` is kept, because the other keys configure the primary stack's
+   * encryption.
+   *
+   * @param primary The text of a valid stack file.
+   */
   constructor(primary: string, project: string) {
     const text = normalizeLineEnds(primary);
     this.#newline = primary.includes("\r\n") ? "\r\n" : "\n";
     this.#header = HEADER.exec(text)?.[0] ?? "";
     this.#project = project;
     const document: Document = parseDocument(text.slice(this.#header.length), PARSING);
-    // An edit of one value must not change another that shares its anchor.
+    // Each YAML alias is replaced by a copy of its value, so that editing one value doesn't change another that shares
+    // its anchor.
     visit(document, { Alias: (_, alias) => document.createNode(alias.resolve(document)?.toJS(document)) });
     const root = document.contents as YAMLMap;
     root.items = root.items.filter(({ key }) => String(key) === "config");
@@ -41,12 +52,15 @@ export class StandbyText {
     return Object.fromEntries(entries.map(([key, value]) => [qualifyKey(key, this.#project), value]));
   }
 
-  /** Changes only what differs. `before` may have values that the file inherits from Pulumi.yaml. */
+  /**
+   * Edits the values that differ between `before` and `after`, and leaves the rest of the file unchanged. `before` may
+   * include values that the file inherits from Pulumi.yaml.
+   */
   update(before: Settings, after: Settings): void {
     this.#updateMap(this.#config, before, after);
   }
 
-  /** Marks a value as unverified, unless the file inherits it. */
+  /** Marks a value as unverified, unless the file inherits the value from Pulumi.yaml. */
   mark(path: SettingPath): void {
     const nodes: unknown[] = [this.#config];
     for (const step of path) {
@@ -55,13 +69,18 @@ export class StandbyText {
     }
     const node = nodes.pop();
     if (!isNode(node)) return;
-    // A mark is a comment behind the value, so the value needs a line of its own.
+    // The parents are written in block style, because a mark is a comment after the value, so the value needs its own
+    // line.
     for (const parent of nodes) if (isMap(parent) || isSeq(parent)) parent.flow = false;
     if (isSeq(node)) node.flow = true;
     node.comment = MARK.slice(1);
   }
 
-  /** `title`: a comment that goes above those of the primary, but below an editor's line. */
+  /**
+   * Returns the text of the file.
+   *
+   * @param title A comment to put above the primary's header comments, but below a `yaml-language-server` line.
+   */
   toString(title: string): string {
     const body = padMaps(this.#document.toString({ lineWidth: 0, flowCollectionPadding: false }));
     const header = this.#header.replace(/^(?:# yaml-language-server:.*\n)?/, (line) => `${line}# ${title}\n`);
@@ -83,7 +102,8 @@ export class StandbyText {
       if (isSameValue(old, value)) continue;
       const pair = this.#findPair(map, name);
       if (value === undefined) {
-        // The library gives the comment above a map's first key to the map.
+        // The comment above a removed first key is removed separately, because the YAML library attaches that comment
+        // to the map.
         if (pair === map.items[0]) map.commentBefore = null;
         map.items = map.items.filter((item) => item !== pair);
       } else if (pair === undefined) map.add(this.#document.createPair(name, this.#createNode(value)));
@@ -117,7 +137,10 @@ export class StandbyText {
   }
 }
 
-/** Writes `{ a: 1 }` beside `[a]`, as stack files do. The library pads both or neither. */
+/**
+ * Adds spaces inside the braces of one-line maps, because stack files write `{ a: 1 }` but `[a]`. The YAML library can
+ * only pad both or neither.
+ */
 function padMaps(text: string): string {
   const offsets: number[] = [];
   visit(parseDocument(text), {

@@ -1,4 +1,7 @@
-/** `palisade init --standby-of`: derives an environment from another's stack file. It calls nothing in the primary's region. */
+/**
+ * The `init --standby-of` command derives a standby environment from the stack file of its primary. It calls AWS only
+ * in the standby's region, because the primary's may be down.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -34,19 +37,22 @@ import { type Files, IDENTITIES, listIdentityFiles } from "./template";
 
 export interface StandbyOptions extends InitOptions {
   readonly standbyOf: string;
-  /** Each is KEY=VALUE. The value `null` removes the key. */
+  /** The `--set` options, each as KEY=VALUE. The value `null` removes the key. */
   readonly set?: readonly string[];
   readonly newIdentities?: boolean;
 }
 
-/** `folder`: the project's. Throws ExpectedError or ConfigError before it writes anything. */
+/**
+ * Runs `init --standby-of` in the project's `folder`, and returns the exit code. It throws `ExpectedError` or
+ * `ConfigError` before it writes anything.
+ */
 export async function initStandby(options: StandbyOptions, folder: string): Promise<number> {
   const { environment, standbyOf } = options;
   const name = `Pulumi.${environment}.yaml`;
   const given = checkOptions(options, folder);
   const project = readProjectFile(folder);
   const source = `Pulumi.${standbyOf}.yaml`;
-  // This throws, and names the project's environments.
+  // For an unknown primary, `readStackFile` is called only for its error, which lists the project's environments.
   if (environmentProblems(standbyOf).length > 0 || !existsSync(join(folder, source))) readStackFile(folder, standbyOf);
   const primaryText = inputText(join(folder, source), "get permission to read it");
   const primaryFile = parseStackFile(source, standbyOf, primaryText, project);
@@ -58,7 +64,7 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
   if (options.vpc !== undefined && !isSignedIn) {
     throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
   }
-  // The EC2 client is slow to load.
+  // The lookups are loaded only when they are needed, because the EC2 client is slow to load.
   const lookups = isSignedIn ? (require("./lookups") as typeof import("./lookups")) : undefined;
   const inAccount = await lookups?.listVpcRanges(region).catch(({ message }: Error) => void problems.push(message));
 
@@ -143,7 +149,10 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
   return ExitCode.passed;
 }
 
-/** Returns the values of `--set`. Throws one error with every problem. */
+/**
+ * Validates the command's options, and returns the values of `--set` by key. The problems of options that are specific
+ * to a standby are thrown together, in one error.
+ */
 function checkOptions(options: StandbyOptions, folder: string): ReadonlyMap<string, unknown> {
   const { environment, standbyOf, production, alarmEmail } = options;
   const wrongName = environmentProblems(environment);
@@ -170,6 +179,7 @@ function checkOptions(options: StandbyOptions, folder: string): ReadonlyMap<stri
   return given;
 }
 
+/** Returns the standby's region: `--region`, or else the primary's first backup region. */
 function chooseRegion({ region }: StandbyOptions, { account, environment }: StackConfig): string {
   const chosen = region ?? account.backupRegions[0];
   if (chosen === undefined) {
@@ -183,7 +193,10 @@ function chooseRegion({ region }: StandbyOptions, { account, environment }: Stac
   );
 }
 
-/** Returns Palisade's sections as data, with the parts that Pulumi.yaml sets. */
+/**
+ * Returns the parsed `palisade:` sections of a stack file that aren't secret, including the values that Pulumi.yaml
+ * sets.
+ */
 function readOwnSettings({ values, secretKeys }: StackFile): Settings {
   return Object.fromEntries(
     Object.entries(values).flatMap(([key, text]) => {
@@ -193,7 +206,10 @@ function readOwnSettings({ values, secretKeys }: StackFile): Settings {
   );
 }
 
-/** A stack file can override a value of Pulumi.yaml, but can't remove it. */
+/**
+ * Throws `ExpectedError` if values inherited from Pulumi.yaml keep the standby's settings from being as `wanted`. A
+ * stack file can override a value of Pulumi.yaml, but can't remove it.
+ */
 function rejectInherited(stackFile: StackFile, wanted: Settings): void {
   const sections = Object.entries(readOwnSettings(stackFile)).filter(
     ([key, value]) => !isSameValue(value, wanted[key]),
@@ -205,6 +221,9 @@ function rejectInherited(stackFile: StackFile, wanted: Settings): void {
   );
 }
 
+/**
+ * Creates new age identities for the standby's backups, sets their recipients in the draft, and returns their files.
+ */
 async function replaceIdentities(draft: StandbyDraft): Promise<Files> {
   const [snapshots, secrets] = await Promise.all([newIdentity(), newIdentity()]);
   draft.set("backups.recipients", [snapshots.recipient]);
@@ -224,7 +243,10 @@ function describeIdentities(
   ];
 }
 
-/** The engine takes one file for each stack. */
+/**
+ * Returns a copy of the primary's file of enforcement levels for the standby, because Pulumi takes one such file for
+ * each stack.
+ */
 function copyLevels(folder: string, primary: string, standby: string): Files {
   const file = join(folder, LEVELS_FOLDER, `${primary}.json`);
   return existsSync(file) ? { [`${LEVELS_FOLDER}/${standby}.json`]: inputText(file, "get permission to read it") } : {};

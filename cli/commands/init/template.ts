@@ -1,4 +1,4 @@
-/** The files that `palisade init` creates in a team's project. */
+/** The templates of the files that the `init` command creates in a team's project. */
 import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
 import { arnPartition, zonesOf } from "../../../config/schema/regions";
@@ -9,27 +9,27 @@ import { NPMRC } from "../../lib/npmrc";
 import { BASTION_IMAGE, chooseBackupRegion, chooseBastionOwner, chooseInstanceType, NO_EMAIL } from "./defaults";
 import { formatValue, MARK } from "./marks";
 
-/** The settings that only the team knows. */
+/** The values that are filled into the templates of a new environment. */
 export interface TeamFacts {
   readonly environment: string;
   readonly account: string;
   readonly region: string;
   readonly production: boolean;
   readonly vpcCidr: string;
-  /** An existing VPC. Its keys are set after the lookup. */
+  /** The ID of an existing VPC. The stack file's keys for that VPC are added later, after it has been looked up. */
   readonly vpc?: string | undefined;
   readonly alarmEmail?: string | undefined;
   readonly backupRegion?: string | undefined;
-  /** age identities for backups. */
+  /** The age identities that decrypt backups, each with its file's contents and its public recipient. */
   readonly identities: Readonly<Record<"snapshots" | "secrets", { readonly file: string; readonly recipient: string }>>;
 }
 
 export const IDENTITIES = "identities/";
 
-/** Contents of files by their path in the project. */
+/** The contents of files, by their path in the project. */
 export type Files = Readonly<Record<string, string>>;
 
-/** The files for the whole project. They are created with its first environment. */
+/** Returns the files that all environments of a project share. `init` creates them with the first environment. */
 export function projectFiles(suppressions: string, isModule = false): Files {
   return {
     "Pulumi.yaml": PULUMI_YAML,
@@ -43,11 +43,16 @@ export function projectFiles(suppressions: string, isModule = false): Files {
   };
 }
 
-/** `source`: the version or address that Palisade was installed from. */
+/**
+ * Returns the text of a new project's package.json.
+ *
+ * @param source The version or address from which Palisade was installed.
+ */
 export function packageFile(source: string): string {
   return `${JSON.stringify({ private: true, dependencies: { palisade: source } }, null, 2)}\n`;
 }
 
+/** Returns the files with an environment's age identities, and a .gitignore that keeps them out of Git. */
 export function listIdentityFiles(environment: string, { snapshots, secrets }: TeamFacts["identities"]): Files {
   const folder = `${IDENTITIES}${environment}`;
   return {
@@ -57,6 +62,7 @@ export function listIdentityFiles(environment: string, { snapshots, secrets }: T
   };
 }
 
+/** Returns the files of one environment: its age identities, its stack file and its enforcement levels. */
 export function environmentFiles(facts: TeamFacts): Files {
   const levels = { "outgoing-traffic-must-be-listed": facts.production ? "mandatory" : "advisory" };
   return {
@@ -89,13 +95,16 @@ runtime:
     typescript: false
 `;
 
-/** Pulumi's SDK reads the pack's version from it. */
+/** The package.json of the project's policy pack. Pulumi's SDK reads the pack's version from this file. */
 const POLICY_PACKAGE = `${JSON.stringify({ name: "palisade-policy", version: "1.0.0", private: true }, null, 2)}\n`;
 
 const POLICY_PACK = `require("palisade/policy").startPolicyPack(__dirname);
 `;
 
-/** The AMIs of Talos are named as hack/cloud-image-uploader in its repository names them. */
+/**
+ * Returns the text of a new stack file. The name of the Talos AMI has the form that hack/cloud-image-uploader in the
+ * Talos repository gives it.
+ */
 function stackFile(facts: TeamFacts): string {
   const { environment, account, region, production, vpcCidr, identities } = facts;
   const backupRegion = facts.backupRegion ?? (production ? chooseBackupRegion(region) : undefined);
@@ -108,7 +117,7 @@ function stackFile(facts: TeamFacts): string {
   const { summary, zones, network, sections } = production ? describeProduction(facts) : describeTrial(facts);
   const ranges = CLUSTER_RANGE_KEYS.map((key) => `\n    ${key}: ${chooseClusterRange(key, [vpcCidr])}`).join("");
   const policies = `arn:${arnPartition(region)}:iam::${account}:policy/palisade-${environment}`;
-  // Images can't be shared between partitions.
+  // The official Talos AMIs exist only in the commercial partition, because AMIs can't be shared between partitions.
   const hasOfficialImage = arnPartition(region) === "aws";
   const ownImage = `
     # Before bootstrap, create an AMI of the official schematic: ${spellCommand("ami", environment, "--pin")}
@@ -158,7 +167,7 @@ config:
 `;
 }
 
-/** What differs between the two templates. */
+/** The parts of the stack file that differ between the trial template and the production template. */
 interface Variant {
   readonly summary: string;
   readonly zones: number;
@@ -166,7 +175,10 @@ interface Variant {
   readonly sections: string;
 }
 
-/** The smallest useful cluster: one control plane and one worker in one zone, with 4 GB each. */
+/**
+ * Returns the template parts for the smallest useful cluster: one control plane node and one worker in one zone, with 4
+ * GB of memory each.
+ */
 function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
   const instanceType = `${chooseInstanceType("trial", region)} ${MARK}`;
   return {

@@ -1,2 +1,5 @@
-/** The tag by which the owner of a VPC can say what a subnet is for. Palisade's own subnets have it too. */
+/**
+ * The key of the tag with which the owner of a VPC can name a subnet's tier. Subnets that Palisade creates also have
+ * it.
+ */
 export const TIER_TAG = "palisade:segment";

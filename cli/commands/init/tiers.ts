@@ -1,4 +1,7 @@
-/** Decides which subnet of an existing VPC serves which tier. A subnet's name only ever leads to a suggestion. */
+/**
+ * Assigns the subnets of an existing VPC to tiers. A subnet's name is used only for suggestions, never for an
+ * assignment.
+ */
 import type { Subnet } from "@aws-sdk/client-ec2";
 import { render } from "../../../config/read/secret-text";
 import { visible } from "../../../config/read/visible-text";
@@ -14,13 +17,14 @@ import { TIER_TAG } from "./tier-tag";
 
 export type TierIds = ReadonlyMap<Tier, readonly string[]>;
 
+/** The subnets of an existing VPC that the environment uses, each with its tier. */
 export interface Assignment {
   readonly subnets: readonly ExistingSubnet[];
-  /** The tiers that came from tags. */
+  /** The tiers whose subnets were found by their tags. */
   readonly tagged: readonly Tier[];
 }
 
-/** Parses the values of --subnets. Throws ExpectedError with all their problems. */
+/** Parses the values of `--subnets` into subnet IDs by tier. Throws one `ExpectedError` with all their problems. */
 export function parseTierOptions(options: readonly string[]): TierIds {
   const tiers = new Map<Tier, readonly string[]>();
   const problems: string[] = [];
@@ -42,13 +46,16 @@ function splitList(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter((word) => word !== "");
 }
 
-/** `given` comes before tags, and tags before questions. Throws ExpectedError with the list of the VPC's subnets. */
+/**
+ * Assigns subnets to each tier: from `given` first, then from the subnets' tags, and then by prompting. If a required
+ * tier is missing or a subnet is unusable, it throws `ExpectedError` with a list of the VPC's subnets.
+ */
 export async function assignTiers(
   described: DescribedVpc,
   given: TierIds,
   { environment, mayAsk }: { readonly environment: string; readonly mayAsk: boolean },
 ): Promise<Assignment> {
-  // The subnets that Palisade has created for an environment have the tier's tag too.
+  // Subnets that Palisade has created for an environment are excluded, because they also have the tier tag.
   const free = described.subnets.filter((subnet) => tagOf(subnet, "palisade:environment") === undefined);
   const tiers = new Map(given);
   const tagged: Tier[] = [];
@@ -122,7 +129,10 @@ function sortSubnets({ subnets }: DescribedVpc): readonly Subnet[] {
   return subnets.toSorted((a, b) => (a.CidrBlock ?? "").localeCompare(b.CidrBlock ?? "", "en", { numeric: true }));
 }
 
-/** Zone ids are listed because the VPC's owner knows the zones by other names. */
+/**
+ * Returns the lines of a numbered table of the VPC's subnets. The table includes zone IDs, because the zones may have
+ * other names in the account of the VPC's owner.
+ */
 function listSubnets(described: DescribedVpc): readonly string[] {
   const rows = sortSubnets(described).map((subnet, index) => [
     `${index + 1}`,
@@ -145,6 +155,10 @@ function listSubnets(described: DescribedVpc): readonly string[] {
   ];
 }
 
+/**
+ * Returns advice on the `--subnets` options for the missing tiers. It suggests the subnets whose Name tag contains a
+ * tier's name.
+ */
 function adviseOptions(subnets: readonly Subnet[], missing: readonly Tier[], environment: string): readonly string[] {
   const options = missing.map((tier) => {
     const word = new RegExp(`(?:^|[^a-z])${tier.replace("-", ".?").replace(/s$/, "")}s?(?:$|[^a-z])`, "i");

@@ -1,4 +1,4 @@
-/** Reads from an existing VPC how the cluster can reach the internet and AWS. */
+/** Determines from an existing VPC's routes and endpoints how the cluster can reach the internet and AWS. */
 import type { VpcEndpoint } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../../config/error";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -9,13 +9,15 @@ import { ANY_CIDR } from "../../../model/network/network";
 import { type DescribedVpc, findRouteTable } from "../../../operations/network/describe-vpc";
 import { isShared, listRoutes } from "../../../operations/network/vpc-problems";
 
+/** The egress settings that fit an existing VPC, with notes for the user and the problems that prevent egress. */
 export interface Egress {
-  /** Keys of `palisade:network`. */
+  /** The keys to set in `palisade:network`. */
   readonly keys: Partial<Pick<StackConfig["network"], "mode" | "endpoints" | "endpointCidrs">>;
   readonly notes: readonly string[];
   readonly problems: readonly Problem[];
 }
 
+/** Chooses `network.mode`, `network.endpoints` and `network.endpointCidrs` from the VPC's routes and endpoints. */
 export function chooseEgress(config: StackConfig, described: DescribedVpc): Egress {
   const { account, environment, network, registryMirrors } = config;
   const listIds = (...tiers: readonly Tier[]): readonly string[] =>

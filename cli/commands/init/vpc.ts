@@ -1,4 +1,7 @@
-/** `init --vpc`: looks up an existing VPC, and pins it in the text of a stack file. It writes no file. */
+/**
+ * Looks up an existing VPC for `init --vpc`, and adds its settings to the text of a stack file. The caller writes the
+ * file.
+ */
 import { EC2 } from "@aws-sdk/client-ec2";
 import { Document, isCollection, type Node } from "yaml";
 import { ConfigError, formatProblem, type Problem } from "../../../config/error";
@@ -33,16 +36,20 @@ export interface VpcOptions {
   readonly dnsZone?: string;
 }
 
+/** The text of a stack file that `init --vpc` edits, with what is needed to parse it and to look up the VPC. */
 export interface StackDraft {
   readonly environment: string;
   readonly text: string;
   readonly project: Project;
-  /** The caller has checked that the credentials are this account's. */
+  /** The environment's account and region. The caller must have checked that the credentials belong to this account. */
   readonly account: { readonly id: string; readonly region: string };
   readonly mayAsk: boolean;
 }
 
-/** Throws ExpectedError or ConfigError, with all problems that can be found at once. */
+/**
+ * Looks up the VPC, and returns the stack file's text with the VPC's ID, subnets and ranges, plus notes for the user.
+ * Throws `ExpectedError` or `ConfigError` with all the problems that can be found at once.
+ */
 export async function pinVpc(
   draft: StackDraft,
   options: VpcOptions,
@@ -55,7 +62,8 @@ export async function pinVpc(
   const parse = (text: string) => parseStackFile(`Pulumi.${environment}.yaml`, environment, text, project);
   const stackFile = parse(draft.text);
   const before = readSection(stackFile, "network");
-  // It may be deployed, and its other settings can't change then.
+  // If the stack file already has this VPC and its subnets, the cluster may be deployed, so its pod and service ranges
+  // and its egress settings are left unchanged.
   const isPinned = before["vpcId"] === vpcId && before["subnets"] !== undefined;
   const given = new Map([
     ...(isPinned ? readTiers(before["subnets"]) : []),
@@ -128,6 +136,7 @@ function isCidr(value: unknown): value is string {
   return typeof value === "string" && parseCidr(value) !== undefined;
 }
 
+/** Returns the subnet IDs of each tier from an unvalidated value of `network.subnets`. */
 function readTiers(subnets: unknown): TierIds {
   const entries = Array.isArray(subnets) ? subnets.filter(isObject) : [];
   return new Map(
@@ -138,25 +147,34 @@ function readTiers(subnets: unknown): TierIds {
   );
 }
 
-/** What can be compared with the VPC although the stack file has other problems. */
+/**
+ * Returns the network settings that can be compared with the VPC even though the stack file is invalid. Pod and service
+ * ranges that aren't CIDR blocks are left out.
+ */
 function readSettings(account: StackDraft["account"], network: Readonly<Record<string, unknown>>): VpcSettings {
   const invalid = CLUSTER_RANGE_KEYS.filter((key) => !isCidr(network[key])).map((key) => [key, undefined]);
   return { account, network: { ...network, ...Object.fromEntries(invalid) } as VpcSettings["network"] };
 }
 
-/** The block with the most subnets. The stack file's rules report those outside it. */
+/**
+ * Returns the VPC's CIDR block that contains most of the subnets. The stack file's validation reports subnets outside
+ * it.
+ */
 function chooseBlock(blocks: readonly string[], subnets: readonly ExistingSubnet[]): string | undefined {
   const count = (block: string): number => subnets.filter(({ cidr }) => cidrContains(block, cidr)).length;
   return blocks.toSorted((a, b) => count(b) - count(a))[0];
 }
 
-/** The company's private networks that the subnets have routes to. */
+/** Returns the company's private networks to which the subnets have routes. */
 function listRoutedRanges(described: DescribedVpc, subnets: readonly ExistingSubnet[]): readonly string[] {
   const routes = subnets.flatMap(({ id }) => listRoutes(described, id));
   return routes.flatMap(({ DestinationCidrBlock }) => DestinationCidrBlock ?? []).filter(isPrivateCidr);
 }
 
-/** Only while the zones are marked as unverified. If too few have every tier, the stack file's rules say what is missing. */
+/**
+ * Returns the stack file's text with zones that have subnets of every required tier, if `account.zones` is still marked
+ * as unverified. If too few zones qualify, others are added, and the stack file's validation reports what they lack.
+ */
 function chooseZones({ text, project }: StackDraft, subnets: readonly ExistingSubnet[]): string {
   const marked = findMarks(text).find(({ key }) => key === "account.zones")?.value;
   if (marked === undefined || typeof marked === "string") return text;
@@ -166,10 +184,11 @@ function chooseZones({ text, project }: StackDraft, subnets: readonly ExistingSu
   return setKeys(text, "account", { zones: zones.sort() }, project);
 }
 
+/** Returns the stack file's text with `keys` set in one of its sections. */
 function setKeys(text: string, section: string, keys: object, project: Project): string {
   return Object.entries(keys).reduce((result, [key, value]: [string, unknown]) => {
     const node = new Document().createNode(value);
-    // One line for each subnet, and one for any other list.
+    // Each subnet is written on its own line, and any other list on a single line.
     const lines: readonly unknown[] = key === "subnets" && isCollection(node) ? node.items : [node];
     for (const line of lines) if (isCollection(line)) line.flow = true;
     const edited = setEntry(result, [section, key], node as Node, project.name);
@@ -188,7 +207,10 @@ const OPTIONS: Readonly<Record<string, string>> = {
   dnsZone: "--dns-zone",
 };
 
-/** The user has not seen these keys, so a problem names the option or the subnet instead. */
+/**
+ * Rewrites a problem so that it names the command-line option or the subnet instead of a stack file key, because the
+ * user has not seen the generated keys.
+ */
 function nameOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Problem {
   const rename = (text: string, name: (subnet: ExistingSubnet) => string): string =>
     text.replace(/palisade:network\.subnets\[(\d+)\](?:\.\w+)?/g, (path, index: string) => {

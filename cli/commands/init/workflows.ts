@@ -1,4 +1,7 @@
-/** The GitHub workflows that `init` copies into a project. They name no environment, so a new one needs no edit. */
+/**
+ * Prepares the GitHub workflows that `init` copies into a project. They name no environment, so adding an environment
+ * needs no edit of them.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { spellDocs } from "../../../policy/spelling";
@@ -9,7 +12,10 @@ import type { Files } from "./template";
 export const TEMPLATES = join(__dirname, "workflows");
 const WORKFLOWS = ".github/workflows";
 
-/** Leaves out those that the project or its repository has already, because the team may have edited them. */
+/**
+ * Returns the workflow files to write, by path. Workflows that the project or its repository already has are left out,
+ * because the team may have edited them.
+ */
 export function listMissingWorkflows(folder: string): Files {
   const project = locateInRepository(folder);
   const pnpm = findPnpm(folder);
@@ -28,7 +34,10 @@ export function listMissingWorkflows(folder: string): Files {
   );
 }
 
-/** What is left to do for the workflows among the written files. `init` writes nothing outside its folder. */
+/**
+ * Returns notes on what the user still has to do for the workflows among the `written` files. In a subfolder of a
+ * repository, that includes moving them to the root, because `init` writes nothing outside its folder.
+ */
 export function describeWorkflows(folder: string, written: readonly string[]): readonly string[] {
   if (!written.some((name) => name.startsWith(WORKFLOWS))) return [];
   const project = locateInRepository(folder);

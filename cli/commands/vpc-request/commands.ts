@@ -1,4 +1,4 @@
-/** `palisade vpc-request`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `vpc-request` command. */
 import type { Command } from "commander";
 import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";

@@ -1,4 +1,7 @@
-/** The request for the network team: plain text of 80 columns without colors, to paste into a ticket. */
+/**
+ * Renders the request to the network team as plain text of 80 columns without colors, so that it can be pasted into a
+ * ticket.
+ */
 import { parseCidr } from "../../../config/schema/cidr";
 import type { StackConfig } from "../../../config/schema/schema";
 import { SHAREABLE_TIERS, TIER_NAMES, TIERS } from "../../../config/schema/vpc-schema";
@@ -15,7 +18,11 @@ import { TIER_TAG } from "../init/tier-tag";
 
 type Lines = readonly string[];
 
-/** `isProposal`: the subnets don't exist yet. */
+/**
+ * Returns the text of the request: subnets, routes, VPC endpoints, DNS settings and network ACLs.
+ *
+ * @param isProposal True if the subnets don't exist yet.
+ */
 export function renderRequest(config: StackConfig, plan: Plan, isProposal: boolean): string {
   const { account, network } = config;
   const sections: readonly (readonly [string, Lines])[] = [
@@ -45,6 +52,7 @@ function wrap(text: string, indent = ""): Lines {
   return wrapped(text, NARROW - indent.length).map((line) => indent + line);
 }
 
+/** Formats rows as a table with aligned columns. */
 function align(rows: readonly Lines[], indent = "  "): Lines {
   const measure = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
   return rows.map((row) => `${indent}${row.map((cell, column) => cell.padEnd(measure(column))).join("  ")}`.trimEnd());
@@ -72,7 +80,10 @@ function describeSubnets({ account, network: { subnets = [] } }: StackConfig, is
   ];
 }
 
-/** The provisioning subnets need what the management subnets need. */
+/**
+ * Joins the names of subnet tiers. "provisioning" is added after "management", because the provisioning subnets need
+ * what the management subnets need.
+ */
 function nameTiers(segments: readonly SegmentName[]): string {
   return [...new Set(segments)].flatMap((name) => (name === "management" ? [name, "provisioning"] : name)).join(", ");
 }

@@ -1,4 +1,7 @@
-/** `palisade vpc-request`: plans the environment in an existing VPC, also before that VPC has any subnet. */
+/**
+ * The `vpc-request` command prints what an environment needs from the owner of an existing VPC. It also works before
+ * that VPC has any subnets.
+ */
 
 import { ConfigError } from "../../../config/error";
 import { NAMESPACE } from "../../../config/read/namespace";
@@ -21,12 +24,16 @@ import { listNamedRanges, readSection } from "../../lib/stack-sections";
 import { tell } from "../../lib/terminal";
 import { renderRequest } from "./request-text";
 
-/** Keys for what the owner of an existing VPC provides. */
+/**
+ * The stack file keys, by section, that apply only to a VPC which Palisade creates. The owner of an existing VPC
+ * provides what they configure.
+ */
 const OWN_VPC_KEYS = {
   network: ["nat", "provisioningCidr", "databaseZones"],
   access: ["transitGatewayId", "clientVpn"],
 } as const;
 
+/** Runs the `vpc-request` command, and returns its exit code. `range` is the value of `--cidr`. */
 export function printRequest(selection: EnvironmentSelection, range: string | undefined): number {
   const stackFile = readSelection(selection);
   const isProposal = readSection(stackFile, "network")["subnets"] === undefined;
@@ -41,14 +48,17 @@ export function printRequest(selection: EnvironmentSelection, range: string | un
   return ExitCode.passed;
 }
 
-/** The stack file as it will be once the subnets exist. The ids are placeholders, which the request doesn't show. */
+/**
+ * Proposes a subnet layout, and loads the environment as it will be once those subnets exist. The VPC and subnet IDs
+ * are placeholders, which the request doesn't show.
+ */
 export function planProposal(stackFile: StackFile, given: string | undefined): LoadedEnvironment {
   const [account, network, access, applications] = ["account", "network", "access", "applications"].map((name) =>
     readSection(stackFile, name),
   );
   const range = given ?? network?.["vpcCidr"];
   const zones = account?.["zones"];
-  // These can't be valid, so the check throws with the stack file's own problems.
+  // A stack file without a range or zones is invalid, so validating it throws an error with the file's own problems.
   if (typeof range !== "string" || !Array.isArray(zones) || zones.length === 0) return checkedEnvironment(stackFile);
   const source = given === undefined ? "palisade:network.vpcCidr" : "--cidr";
   const block = parseCidr(range);
@@ -64,7 +74,7 @@ export function planProposal(stackFile: StackFile, given: string | undefined): L
   const subnets = proposeSubnets(range, {
     ...Object.fromEntries(REQUIRED_TIERS.map((tier) => [tier, zones])),
     ...(isPublic && { public: zones }),
-    // An RDS subnet group needs two zones.
+    // The database tier gets at least two zones, because an RDS subnet group needs two.
     ...(hasDatabase && {
       database: [...new Set([...zones, ...zonesOf(String(account?.["region"]))])].slice(0, Math.max(2, zones.length)),
     }),
@@ -91,7 +101,8 @@ export function planProposal(stackFile: StackFile, given: string | undefined): L
     return checkedEnvironment({ ...stackFile, values: { ...stackFile.values, ...Object.fromEntries(values) } });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    // The user can't see the proposed entries. Of them, only the workers' can be too small.
+    // Problems with the proposed subnets aren't shown, because the user can't see those entries. The only possible
+    // problem with them is that the worker subnets are too small.
     const own = error.problems.filter(({ path }) => !path.startsWith(`${NAMESPACE}:network.subnets[`));
     throw own.length > 0 ? new ConfigError(error.subject, own) : tooSmall("the max of the worker pools");
   }
