@@ -1,8 +1,12 @@
-/** Creates every AWS client, so that no call waits without a limit, and every search reads all its pages. */
+/**
+ * Creates every AWS SDK client of Palisade, so that each call has a timeout and each list call returns the results of
+ * all its pages.
+ */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { defined } from "../model/defined";
 import { readAllPages } from "./aws-pages";
 
+/** Temporary AWS credentials, such as those of an assumed role. */
 export interface Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
@@ -10,41 +14,55 @@ export interface Credentials {
   readonly expiration: Date;
 }
 
-/** The SDK finds what is missing in the environment, as in a Lambda function. */
+/**
+ * The region and identity that an AWS client uses. The SDK takes omitted values from the environment, as it does in a
+ * Lambda function.
+ */
 export interface Target {
   readonly region?: string | undefined;
   readonly credentials?: Credentials | undefined;
   readonly profile?: string | undefined;
 }
 
+/** The retry, timeout, signing and error settings of an AWS client. */
 export interface ClientOptions {
-  /** The SDK backs off between attempts. */
+  /** The maximum number of attempts for each call. The SDK backs off between attempts. */
   readonly attempts?: number;
-  /** How long an attempt may send and receive nothing. There is no total limit, so a slow transfer completes. */
+  /**
+   * The number of seconds for which an attempt may send and receive nothing before it times out. There is no limit on
+   * the total time, so a slow transfer completes.
+   */
   readonly idleSeconds?: number;
-  /** Sends requests without a signature. */
+  /** Whether the client sends its requests without a signature. */
   readonly isAnonymous?: boolean;
-  /** Returns what a failed call rejects with, instead of the SDK's error. `action` is such as "ec2:DescribeImages". */
+  /**
+   * Converts the SDK's error to the error that a failed call rejects with. `action` is the call's IAM action, such as
+   * "ec2:DescribeImages".
+   */
   readonly explain?: (action: string, error: unknown) => Error;
 }
 
-/** For searches and for changes, whose answers can take several seconds. */
+/** The client options for AWS searches and changes, whose responses can take several seconds. */
 export const PATIENT = { attempts: 3, idleSeconds: 30 } as const;
 
+/** The members that `createClient` needs from the client of any AWS service. */
 export interface Client {
   readonly config: { readonly serviceId: string };
   readonly middlewareStack: unknown;
 }
 
-/** The SDK types each client's stack by that service's inputs, which this middleware doesn't read. */
+/**
+ * The type of an SDK client's middleware stack. The SDK types each stack by its service's inputs, but the middleware in
+ * this file doesn't depend on them, so the type of STS serves for all services.
+ */
 type MiddlewareStack = import("@aws-sdk/client-sts").STS["middlewareStack"];
 
-/** IAM's prefixes, where they aren't the SDK's name of the service. */
+/** The IAM action prefixes of the services whose prefix can't be derived from the SDK's service ID. */
 const PREFIXES: Readonly<Record<string, string>> = { "CloudWatch Logs": "logs", "S3 Control": "s3" };
 
 const FAILED_ACTIONS = new WeakMap<object, string>();
 
-/** The action of the call that rejected with this error of the SDK. Undefined for every other error. */
+/** Returns the IAM action of the AWS call that failed with this SDK error, or undefined for any other error. */
 export function findFailedAction(error: unknown): string | undefined {
   return FAILED_ACTIONS.get(Object(error));
 }
@@ -52,14 +70,19 @@ export function findFailedAction(error: unknown): string | undefined {
 const IDENTITY = new AsyncLocalStorage<(() => Promise<Credentials>) | undefined>();
 
 /**
- * Gives every client that `work` creates these credentials, unless it names its own or a profile. Without a provider,
- * they get the caller's again. The process' environment doesn't change, so one command can act as several roles.
+ * Runs `work` so that every AWS client that it creates gets its credentials from `provider`, unless the client is given
+ * its own credentials or a profile. If `provider` is undefined, the clients use the caller's default credentials again.
+ * The environment variables of the process don't change, so one command can act as several roles.
  */
 export function withCredentials<T>(provider: (() => Promise<Credentials>) | undefined, work: () => T): T {
   return IDENTITY.run(provider, work);
 }
 
-/** A call hangs if an endpoint or a route is missing. With the defaults, a Lambda function has time to report that. */
+/**
+ * Creates an AWS SDK client that has timeouts and reads all pages of a list call. Without timeouts, a call would hang
+ * if a VPC endpoint or a route is missing. The defaults are short enough that a Lambda function has time to report such
+ * a failure.
+ */
 export function createClient<T extends Client>(
   Service: new (settings: object) => T,
   { region, credentials, profile }: Target = {},

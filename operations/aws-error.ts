@@ -1,20 +1,23 @@
-/** A failed call to AWS as a message for the user, and the failures that a caller expects. */
+/** Turns a failed AWS call into an error for the user, and handles the failures that callers expect. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type AwsFailure, diagnose, nameOf } from "./aws-failure";
 import { ExpectedError } from "./expected-error";
 import { messageOf } from "./step-error";
 
-/** Only for calls that send no secret: it quotes AWS' message where the error's name doesn't tell the cause. */
+/**
+ * The error of a failed AWS call, with the cause and advice for the user. Use this class only for calls that send no
+ * secret, because it quotes AWS' message when the error's name doesn't reveal the cause.
+ */
 export class AwsError extends ExpectedError {
   readonly kind: AwsFailure["kind"];
-  /** AWS' name of the error. */
+  /** The name that AWS gives the error, such as "AccessDenied". */
   readonly code: string;
-  /** No policy of the account can allow the call. */
+  /** Whether a service control policy denied the call, in which case no IAM policy in the account can allow it. */
   readonly isDeniedByScp: boolean;
 
   constructor(action: string, error: unknown) {
     const { kind, cause, next } = diagnose(action, error);
-    // Ends at the first line break, or at any other character that could control a terminal.
+    // AWS' message is cut at the first line break, or at any other character that could control a terminal.
     const detail = kind === "other" ? `: ${messageOf(error).split(/[\p{C}\p{Zl}\p{Zp}]/u)[0]}` : "";
     super(`${cause}${detail}; ${next}`);
     this.kind = kind;
@@ -27,28 +30,37 @@ export function isFailure(error: unknown, ...kinds: readonly AwsFailure["kind"][
   return error instanceof AwsError && kinds.includes(error.kind);
 }
 
-/** For `catch`: undefined if the resource doesn't exist. A denied call never counts as that. */
+/**
+ * A `catch` handler that returns undefined if the AWS resource doesn't exist, and rethrows any other error. A denied
+ * call never counts as a missing resource.
+ */
 export function ignoreMissing(error: unknown): undefined {
   if (isFailure(error, "missing")) return undefined;
   throw error;
 }
 
-/** For `catch`: what a participant of a shared VPC, or a narrow role, may be unable to read. */
+/**
+ * A `catch` handler that returns undefined if the AWS resource doesn't exist or the call was denied. It is meant for
+ * resources that a participant of a shared VPC, or a role with few permissions, may be unable to read.
+ */
 export function ignoreHidden(error: unknown): undefined {
   return isFailure(error, "denied") ? undefined : ignoreMissing(error);
 }
 
-/** For the option of `createClient`. */
+/** Converts an error to an `AwsError`, unless it already is one. Pass it as the `explain` option of `createClient`. */
 export function explain(action: string, error: unknown): AwsError {
   return error instanceof AwsError ? error : new AwsError(action, error);
 }
 
-/** Rejects with AwsError, whichever client has made the call. */
+/** Awaits an AWS call and converts a failure to an `AwsError`, regardless of how the call's client was configured. */
 export function callAws<T>(action: string, call: Promise<T>): Promise<T> {
   return call.catch((error: unknown) => Promise.reject(explain(action, error)));
 }
 
-/** IAM, KMS and bucket settings are eventually consistent: for some seconds they may not know of a change. */
+/**
+ * Retries an AWS call for up to `seconds`, with growing pauses, as long as `isRetryable` accepts its error. IAM, KMS
+ * and S3 bucket settings are eventually consistent, so a change may not be visible for some seconds.
+ */
 export async function retryUntilVisible<T>(
   call: () => Promise<T>,
   isEarly: (error: unknown) => boolean,

@@ -1,6 +1,10 @@
-/** Why a call to AWS failed, and what to do next. Every command and Lambda function reports it in these words. */
+/**
+ * Works out why an AWS call failed and what the user should do next, so that every command and Lambda function reports
+ * AWS failures in the same words.
+ */
 import { spellDocs } from "../policy/spelling";
 
+/** The diagnosis of a failed AWS call: the kind of failure, its cause, and the advice for the user (`next`). */
 export interface AwsFailure {
   readonly kind: "credentials" | "denied" | "throttled" | "unreachable" | "missing" | "other";
   readonly cause: string;
@@ -10,7 +14,10 @@ export interface AwsFailure {
 export const CHECK_CONNECTION = "check the network connection to AWS, and try again";
 const SIGN_IN = "sign in to AWS again, for example with aws sso login";
 
-/** By the error's name and message. The first match counts. No action is named, because every call would fail. */
+/**
+ * The known credential failures, each with a pattern for the error's name and message. The first match applies. The
+ * texts name no IAM action, because every call would fail in the same way.
+ */
 const CREDENTIALS: readonly (readonly [pattern: RegExp, cause: string, next: string])[] = [
   [
     /no MFA code callback/,
@@ -43,7 +50,10 @@ const DENIED = /AccessDenied|UnauthorizedOperation|NotAuthorized|Forbidden/;
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded|SlowDown/;
 const UNREACHABLE = /^(?:TimeoutError|E(?:CONN\w+|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|PIPE))$/;
 
-/** `action` is an IAM action, such as "ec2:DescribeImages". The result never quotes AWS' message. */
+/**
+ * Classifies the error of an AWS call, and returns its cause and advice. `action` is an IAM action, such as
+ * "ec2:DescribeImages". The result never quotes AWS' message.
+ */
 export function diagnose(action: string, error: unknown): AwsFailure {
   const name = nameOf(error);
   const { message = "" } = (error ?? {}) as Partial<Error>;
@@ -70,7 +80,10 @@ export function diagnose(action: string, error: unknown): AwsFailure {
   return { kind: "other", cause, next: "try again; CloudTrail has the details" };
 }
 
-/** Only the name of the error, or its code if the network failed: AWS may quote what was sent in a message. */
+/**
+ * Returns the name of an error, or its system code if the network failed. Unlike the message, the name is safe to
+ * print, because AWS may quote the request's content in a message.
+ */
 export function nameOf(error: unknown): string {
   const { name = "Error", code } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
   return name === "Error" || name === "AggregateError" ? (code ?? name) : name;

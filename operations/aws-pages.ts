@@ -1,11 +1,14 @@
 /**
- * Reads all pages of a search in AWS. Any page can be short or empty, even the first one of a search with one result,
- * so no caller may take a page for the whole answer. `createClient` applies this to every call.
+ * Reads all pages of an AWS list or search call. Any page can be short or empty, even the first page of a search with
+ * one result, so no caller may treat one page as the complete response. `createClient` applies this to every call.
  */
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The fields in which services return the position of the next page, each with the request's field that takes it. */
+/**
+ * The response fields in which AWS services return the next page's token, each paired with the request field that takes
+ * the token.
+ */
 const TOKENS = [
   ["NextToken", "NextToken"],
   ["nextToken", "nextToken"],
@@ -14,11 +17,12 @@ const TOKENS = [
   ["Marker", "Marker"],
 ] as const;
 
+/** The request fields with which AWS services limit the number of results. */
 const LIMITS = ["MaxResults", "maxResults", "MaxRecords", "MaxItems", "MaxKeys", "Limit", "limit"] as const;
 
 /**
- * Sends a request until the results end, and joins the lists of all pages. With a limit such as `MaxResults`, it stops
- * once it has at least that many results.
+ * Repeats an AWS request until there are no more pages, and concatenates the lists of all pages. If the request has a
+ * limit such as `MaxResults`, reading stops once there are at least that many results.
  *
  * A request that has a token field, even an undefined one, gets a single page, because its caller follows the tokens.
  * The SDK's paginators do that, so use them for a long list that you read only in part.
@@ -36,7 +40,7 @@ export async function readAllPages<Response extends { readonly output: object }>
     const lists = Object.entries(output).filter((entry): entry is [string, unknown[]] => Array.isArray(entry[1]));
     if (tokens === undefined || lists.some(([, items]) => items.length >= limit)) return response;
     const token = output[tokens[0]];
-    // The last page of Route 53 and S3 repeats the request's marker.
+    // A repeated token ends the loop, because the last page of Route 53 and S3 repeats the request's marker.
     if (token === previous) return response;
     previous = token;
     const next = await send({ ...input, [tokens[1]]: token });

@@ -1,31 +1,38 @@
 /**
- * The bundle as a file. An installed package brings it. A checkout builds it once for the same sources, which takes longer than the rest of a preview.
+ * Provides the Lambda functions' JavaScript bundle as a file. An installed package includes the bundle. A source
+ * checkout builds it and caches it until the sources change, because the build takes longer than the rest of a preview.
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
 const ROOT = dirname(__dirname);
-/** Of an installed package: dev/package.mjs makes it. */
+/** The path of the prebuilt Lambda bundle in an installed package. dev/package.mjs creates this file. */
 const PREBUILT = join(__dirname, "functions.bundle.js");
 const CACHE = join(ROOT, "node_modules", ".cache", "palisade-functions");
-/** Everything that a bundle can be made of: our sources, and the installed packages. */
+/** The source folders from which code can end up in the Lambda bundle. The installed packages are its other input. */
 const SOURCES = ["operations", "model", "pki"] as const;
 const SPELLING = join("policy", "spelling.ts");
-/** Where npm records what it has installed. */
+/** The file in which npm records the packages that it has installed. */
 const INSTALLED = join("node_modules", ".package-lock.json");
 
-/** Returns the path from the project's folder, so that the state is the same whoever deploys. */
+/**
+ * Returns the path of the Lambda bundle, and builds the bundle if necessary. The path is relative to the project's
+ * folder, so that Pulumi's state is the same whoever deploys.
+ */
 export function functionsBundleFile(): string {
   return relative(process.cwd(), existsSync(PREBUILT) ? PREBUILT : madeBundle());
 }
 
-/** Its name is the digest of the code, so that it changes when the code does and not before. */
+/**
+ * Returns the path of the cached Lambda bundle for the current sources, and builds it if it is missing. The file name
+ * contains the digest of the bundled code, so that the name changes only when the code does.
+ */
 function madeBundle(): string {
   const made = join(CACHE, `${digest(sources())}.txt`);
   const known = existsSync(made) ? join(CACHE, readFileSync(made, "utf8")) : undefined;
   if (known !== undefined && existsSync(known)) return known;
-  // Loaded only when needed: most runs build nothing.
+  // The bundler is loaded on demand, because most runs find the bundle in the cache.
   const { functionsBundle } = require("./bundle") as typeof import("./bundle");
   const code = functionsBundle();
   const name = `reconcile-${digest([code])}.js`;
@@ -35,6 +42,7 @@ function madeBundle(): string {
   return join(CACHE, name);
 }
 
+/** Returns the path and the content of every file that can affect the Lambda bundle, in alternating order. */
 function sources(): readonly string[] {
   const files = SOURCES.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
@@ -54,7 +62,10 @@ function digest(texts: readonly string[]): string {
   return hash.digest("hex").slice(0, 32);
 }
 
-/** Another run may write the same file at the same time. The rename makes sure that nobody reads half of it. */
+/**
+ * Writes a file atomically. Another run may write the same file at the same time, and the rename ensures that no reader
+ * sees a partial file.
+ */
 function write(file: string, text: string): void {
   const beside = `${file}.${process.pid}`;
   writeFileSync(beside, text);

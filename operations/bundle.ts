@@ -1,10 +1,13 @@
-/** Builds the code of the functions in the form that Lambda takes: one file, with everything in it. */
+/** Bundles the code of the Lambda functions and their dependencies into one JavaScript file with esbuild. */
 import { dirname } from "node:path";
 import { buildSync } from "esbuild";
 
 const ROOT = dirname(__dirname);
 
-/** `index.js` of every function. The same sources give the same bytes on every machine. `define`: as in esbuild. */
+/**
+ * Returns the content of `index.js`, which all Lambda functions share. The same sources give the same bytes on every
+ * machine. `define` is esbuild's option of that name.
+ */
 export function functionsBundle(define: Readonly<Record<string, string>> = {}, root = ROOT): string {
   const { outputFiles } = buildSync({
     absWorkingDir: root,
@@ -15,7 +18,7 @@ export function functionsBundle(define: Readonly<Record<string, string>> = {}, r
     format: "cjs",
     minify: true,
     define,
-    // Prefer ES modules, whose unused parts can be left out.
+    // esbuild should prefer the ES module build of a package, because it can leave out the unused parts of ES modules.
     mainFields: ["module", "main"],
     legalComments: "none",
     write: false,

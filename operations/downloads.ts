@@ -1,4 +1,7 @@
-/** Verifies pinned files on disk. Helm installs a chart as cluster-admin, and checks no digest. */
+/**
+ * Verifies downloaded charts and manifests against their pinned digests, because Helm installs a chart as cluster-admin
+ * and checks no digest itself.
+ */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -8,15 +11,20 @@ export function digestOf(contents: Buffer | string): string {
   return createHash("sha256").update(contents).digest("hex");
 }
 
+/** Returns whether a file exists and has the given SHA-256 digest. */
 export function isThere(file: string, { digest }: Pick<Chart, "digest">): boolean {
   return statSync(file, { throwIfNoEntry: false })?.isFile() === true && digestOf(readFileSync(file)) === digest;
 }
 
+/**
+ * Returns whether a chart on disk has its pinned digest. For a plain manifest, the chart files that Palisade generates
+ * around it must be unchanged too.
+ */
 export function isIntact(chart: Chart, root = "."): boolean {
   if (!isThere(join(root, chartFiles(chart)[0]), chart)) return false;
   if (!chart.isManifest) return true;
   const folder = join(root, chartFile(chart));
-  // Helm would install an added template too.
+  // The files in the folder are counted, because Helm would also install a template that someone has added.
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => !one.isDirectory());
   return (
     files.length === chartFiles(chart).length &&

@@ -1,4 +1,4 @@
-/** An error with a message for the user, which is printed as it is. */
+/** An error whose message is written for the user, and is printed as it is. */
 export class ExpectedError extends Error {
   override readonly name = "ExpectedError";
 }

@@ -1,9 +1,15 @@
-/** What the load balancers' health checks find. They request a route from every gateway node. */
+/**
+ * Reports the results of the health checks with which the gateways' load balancers request a route from every gateway
+ * node.
+ */
 import type { Plan } from "../model/plan";
 import { abridge } from "./readings";
 import { AwsTargets } from "./reconcile/api-targets";
 
-/** Targets that are joining or draining are part of every roll, and no problem. */
+/**
+ * Returns whether every gateway's target group has a healthy target and no failing one, and a summary of the targets.
+ * Targets that are registering or draining don't count as failing, because every rolling update has them.
+ */
 export async function checkGateways(
   region: string,
   gateways: Plan["gateways"],

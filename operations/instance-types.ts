@@ -1,17 +1,20 @@
-/** Asks EC2 about instance types whose family this release does not know. */
+/** Validates instance types with EC2 when this release of Palisade doesn't know their family. */
 import { type EC2, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
 import type { UnknownType } from "../model/unknown-names";
 import { collect } from "./aws-call";
 import { callAws } from "./aws-error";
 
-/** Returns one message for each type that no node could run on. Rejects with AwsError. */
+/**
+ * Returns one message for each instance type on which no node could run, because the region doesn't offer it, it isn't
+ * a Nitro type, or it has the wrong architecture. Rejects with an `AwsError`.
+ */
 export async function findTypeProblems(
   client: EC2,
   wanted: readonly UnknownType[],
   region: string,
 ): Promise<readonly string[]> {
   if (wanted.length === 0) return [];
-  // With a filter, a type that doesn't exist is no error.
+  // The request uses a filter, so that EC2 doesn't fail the call for an instance type that doesn't exist.
   const Filters = [{ Name: "instance-type", Values: [...new Set(wanted.map(({ instanceType }) => instanceType))] }];
   const listing = collect(paginateDescribeInstanceTypes({ client }, { Filters }), (page) => page.InstanceTypes);
   const offered = await callAws("ec2:DescribeInstanceTypes", listing);

@@ -1,12 +1,15 @@
-/** What the operating system says about errors and processes. */
+/** Reads the codes of operating system errors, and checks whether a process is running. */
 
-/** The code of a system error, such as "ENOSPC". It doesn't use `instanceof`, because Node's errors aren't instances of the Error that Jest gives to tests. */
+/**
+ * Returns the code of a system error, such as "ENOSPC". The check avoids `instanceof`, because Node's errors aren't
+ * instances of the `Error` class that Jest gives to tests.
+ */
 export function codeOf(error: unknown): string | undefined {
   const code = typeof error === "object" && error !== null && "code" in error ? error.code : undefined;
   return typeof code === "string" ? code : undefined;
 }
 
-/** Whether a process with this id exists, even if it belongs to another user. */
+/** Returns whether a process with this ID exists, even if it belongs to another user. */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);

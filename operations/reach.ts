@@ -1,13 +1,17 @@
 /**
- * Where to connect to reach an address in the environment: the address itself from inside the network, the end of a
- * tunnel from elsewhere.
+ * The host and port to connect to in order to reach an address in the environment. Inside the VPC this is the address
+ * itself, and elsewhere it is the local end of a tunnel.
  */
 export interface HostAndPort {
   readonly host: string;
   readonly port: number;
 }
 
-/** Rejects if there is no way to the address. */
+/**
+ * A function that returns the host and port through which an address in the environment can be reached. It rejects if
+ * the address can't be reached.
+ */
 export type Reach = (address: string, port: number) => Promise<HostAndPort>;
 
+/** Returns the address and port unchanged, for code that needs no tunnel, such as a Lambda function in the VPC. */
 export const directly: Reach = async (host, port) => ({ host, port });

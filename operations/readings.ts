@@ -1,16 +1,26 @@
-/** Puts what the health check has found into numbers and words, for its metrics and for the command status. */
+/**
+ * Converts the results of the health check to readings (a number with a description), for the CloudWatch metrics and
+ * the `status` command.
+ */
 import { defined } from "../model/defined";
 import type { HealthMetric, Reading } from "../model/monitoring/health";
 import type { NodeSurvey } from "./kubernetes/agents";
 
+/** The readings of one health check, by metric name. */
 export type Readings = Readonly<Partial<Record<HealthMetric, Reading>>>;
 
-/** Undefined if the problems could not be read. */
+/**
+ * Returns a reading whose value is the number of problems, or undefined if the problems couldn't be read. `none` is the
+ * description to use when there are no problems.
+ */
 export function countProblems(problems: readonly string[] | undefined, none: string): Reading | undefined {
   return problems && { value: problems.length, detail: abridge(problems) || none };
 }
 
-/** The readings that also follow from the answer of an earlier release's function, which has none of its own. */
+/**
+ * Computes the readings for etcd's quota, missing node agents and broken add-ons. The `status` command can also compute
+ * these from the response of an earlier release's Lambda function, which contains no readings.
+ */
 export function deriveReadings(
   nodes: NodeSurvey | undefined,
   addOnOutages: readonly string[] | undefined,
@@ -25,6 +35,7 @@ export function deriveReadings(
   });
 }
 
+/** Joins the first three items with commas and counts the rest, as in "a, b, c, and 2 more". */
 export function abridge(items: readonly string[]): string {
   return items.slice(0, 3).join(", ") + (items.length > 3 ? `, and ${items.length - 3} more` : "");
 }

@@ -1,20 +1,27 @@
-/** What a restore of the PVCs' volumes from one region would lose, for `status`. */
+/**
+ * Computes the age of the PVCs' EBS snapshots, so that the `status` command can show how much data a restore from one
+ * region would lose.
+ */
 import { ageOf } from "./backup/source";
 import { abridge } from "./readings";
 import type { VolumeSource } from "./volumes/sources";
 
+/** A summary of how old the volume snapshots in one region are. */
 export interface SnapshotAges {
   readonly isOverdue: boolean;
   readonly detail: string;
-  /** The time of the newest snapshot of the volume that is furthest behind. It is absent if a volume has none. */
+  /**
+   * The time of the newest snapshot of the volume that is furthest behind. It is absent if any volume has no snapshot.
+   */
   readonly recoveryPoint?: Date;
 }
 
 const HOUR = 3_600_000;
 
 /**
- * Evaluates each volume that exists in the home region, so that a fresh snapshot of one hides no other. `copies` are
- * the sources of a backup region. Without them, the home region's own snapshots count.
+ * Checks whether every volume in the home region has a recent snapshot. Each volume is checked on its own, so that a
+ * fresh snapshot of one volume can't hide an overdue one. If `copies` (the snapshots in a backup region) is given, the
+ * copies are evaluated instead of the home region's own snapshots.
  */
 export function evaluateSnapshots(
   overdueHours: number,
@@ -52,12 +59,12 @@ export function evaluateSnapshots(
 }
 
 /**
- * Describes a backup region's copies while the home region doesn't answer. They don't show which volumes still exist,
- * or how long before its copy a snapshot was taken.
+ * Describes the snapshot copies in a backup region, for use while the home region doesn't respond. The copies alone
+ * don't show which volumes still exist, or how long before its copy a snapshot was taken.
  */
 export function describeCopies(copies: readonly VolumeSource[]): string {
   const completed = listCompleted(copies).filter(({ pvc }) => pvc !== undefined);
-  // A map keeps the last value of each key, which in this order is the newest copy of each PVC.
+  // A `Map` keeps the last value of each key, so with the oldest copies first it keeps the newest copy of each PVC.
   const latest = new Map(completed.toReversed().map(({ pvc, created }) => [pvc, { pvc, taken: created }]));
   const sorted = [...latest.values()].toSorted((one, other) => one.taken.getTime() - other.taken.getTime());
   const [oldest, newest] = [sorted.at(0), sorted.at(-1)];
@@ -67,8 +74,11 @@ export function describeCopies(copies: readonly VolumeSource[]): string {
 }
 
 /**
- * A copy's StartTime is the start of the copying, and Data Lifecycle Manager documents no tag with the snapshot's own
- * time. So a copy is dated by the last snapshot before it. If the copy waited past a later snapshot, its data is older.
+ * Returns the time of the data in a volume's newest snapshot, or in its newest copy if `copies` is given.
+ *
+ * A copy's StartTime is when the copying began, and Data Lifecycle Manager documents no tag with the original
+ * snapshot's time. So a copy is dated by the last snapshot before it. If the copying was delayed past a later snapshot,
+ * the copy's data is older than the result.
  */
 function findDataTime(
   { persistentVolume }: VolumeSource,

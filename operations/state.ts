@@ -1,4 +1,7 @@
-/** Reads Pulumi's state: from the Pulumi CLI, from a file that it wrote, or from the state bucket. No error quotes it. */
+/**
+ * Reads a stack's Pulumi state from the Pulumi CLI, from an exported file, or from an object of the state bucket. No
+ * error message quotes the state.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text as readText } from "node:stream/consumers";
@@ -7,23 +10,30 @@ import { type ExportedState, isState } from "../model/state";
 import { ExpectedError } from "./expected-error";
 
 export const EXPORT_COMMAND = "pulumi stack export";
-/** The fix for a file that isn't an export. */
+/** The advice that the user gets for a file that isn't an exported Pulumi state. */
 export const EXPORT_AGAIN = "use a file that pulumi stack export --file wrote";
 const TIMEOUT_MILLISECONDS = 120_000;
 
+/** The options for running `pulumi stack export`. */
 export interface ExportRequest {
   readonly stack: string;
   readonly cwd?: string | undefined;
-  /** The whole environment of the Pulumi CLI, with the backend and the credentials. By default this process'. */
+  /**
+   * All environment variables for the Pulumi CLI, including the backend and the credentials. The default is the
+   * environment of this process.
+   */
   readonly env?: NodeJS.ProcessEnv;
   readonly showSecrets?: boolean;
-  /** The CLI may prompt, for as long as it takes, and prints its errors itself. */
+  /** Whether the Pulumi CLI may prompt the user. If so, it has no timeout and prints its errors itself. */
   readonly isInteractive?: boolean;
 }
 
-/** The Pulumi CLI is missing, or failed. */
+/** The error that is thrown when the Pulumi CLI isn't installed or `pulumi stack export` fails. */
 export class ExportError extends ExpectedError {
-  /** The first line of the CLI's errors, or how it ended. Undefined if it isn't on PATH. */
+  /**
+   * The first line of the Pulumi CLI's error output, or else how the CLI ended. It is undefined if `pulumi` isn't on
+   * PATH.
+   */
   readonly reason: string | undefined;
 
   constructor(reason: string | undefined) {
@@ -32,7 +42,7 @@ export class ExportError extends ExpectedError {
   }
 }
 
-/** Rejects with ExportError. */
+/** Runs `pulumi stack export` and returns the stack's state. Rejects with a `StateExportError`. */
 export async function exportState(request: ExportRequest): Promise<ExportedState> {
   const { stack, cwd, env = process.env, showSecrets, isInteractive } = request;
   const flags = [...(showSecrets ? ["--show-secrets"] : []), ...(isInteractive ? [] : ["--non-interactive"])];
@@ -53,16 +63,19 @@ export async function exportState(request: ExportRequest): Promise<ExportedState
   }
   try {
     const state = JSON.parse(stdout) as { version?: unknown; deployment?: unknown };
-    // A stack that was never updated may have no deployment.
+    // The export of a stack that was never updated may have no `deployment` field.
     if (state.version !== undefined) state.deployment ??= {};
     if (isState(state)) return state;
   } catch {
-    // The parser's message quotes the state.
+    // The JSON parser's error is dropped, because its message quotes the state.
   }
   throw new ExportError("it printed no state");
 }
 
-/** Throws ExpectedError. */
+/**
+ * Parses the text of a file that `pulumi stack export` wrote. Throws an `ExpectedError` that begins with `name` if the
+ * text isn't an exported state.
+ */
 export function parsedExport(text: string, name: string): ExportedState {
   if (text.trim() === "") {
     throw new ExpectedError(`${name}: is empty, so the command that should have written it failed; ${EXPORT_AGAIN}`);
@@ -77,7 +90,10 @@ export function parsedExport(text: string, name: string): ExportedState {
   return value;
 }
 
-/** The state in an object of the state bucket. Secrets stay encrypted. */
+/**
+ * Parses a checkpoint object from the state bucket (JSON, or gzipped JSON) and returns its latest deployment. Secrets
+ * stay encrypted.
+ */
 export function parseCheckpoint(bytes: Uint8Array, key: string): ExportedState["deployment"] {
   try {
     const { checkpoint } = JSON.parse(String(key.endsWith(".gz") ? gunzipSync(bytes) : Buffer.from(bytes))) as {

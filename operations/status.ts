@@ -1,4 +1,7 @@
-/** The rows of the command status. A source that cannot be read makes its rows unknown, and hides no others. */
+/**
+ * Builds the rows that the `status` command prints. If a data source can't be read, its rows are marked as unknown and
+ * the other rows are still shown.
+ */
 
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
@@ -23,25 +26,30 @@ import { describeCopies, evaluateSnapshots, type SnapshotAges } from "./snapshot
 import { messageOf } from "./step-error";
 import type { VolumeSource } from "./volumes/sources";
 
+/** One row of the `status` command's output. */
 export interface StatusRow {
   readonly name: string;
   readonly state: "ok" | "failed" | "unknown";
   readonly detail: string;
-  /** In a row of backups or volumes, the time after which a restore from that region would lose writes. */
+  /**
+   * The time after which a restore from the row's region would lose writes. Only rows of backups and volumes have it.
+   */
   readonly recoveryPoint?: Date;
 }
 
+/** The latest instance refresh of a worker group. */
 export interface Refresh {
   readonly group: string;
-  /** As Auto Scaling names it. */
+  /** The status of the instance refresh as Auto Scaling reports it, such as "InProgress". */
   readonly status: string;
 }
 
+/** The functions through which the `status` command reads its data. */
 export interface StatusSources {
   health(): Promise<Partial<Health>>;
-  /** Newest first. */
+  /** Lists the etcd backups in a region, newest first. */
   backups(region: string): Promise<readonly Backup[]>;
-  /** Whether the caller may read the backups in the backup regions. Otherwise those get no row. */
+  /** Whether the caller may read the etcd backups in the backup regions. If not, those backups get no row. */
   readonly readsReplicas: boolean;
   volumes(region: string): Promise<readonly VolumeSource[]>;
   restoreTest(): Promise<TestRecord | undefined>;
@@ -49,6 +57,7 @@ export interface StatusSources {
   alarms(): Promise<readonly MetricAlarm[]>;
 }
 
+/** Reads all data sources in parallel, and returns the rows of the `status` command. */
 export async function readStatus(plan: Plan, sources: StatusSources): Promise<readonly StatusRow[]> {
   const { region: home } = plan.account;
   const replicas = plan.backups !== undefined && sources.readsReplicas ? plan.storage.replicas : [];
@@ -65,7 +74,10 @@ export async function readStatus(plan: Plan, sources: StatusSources): Promise<re
   return rows.flat();
 }
 
-/** The latest instance refresh of each worker group that had one. A group in an unavailable zone has no nodes. */
+/**
+ * Returns the latest instance refresh of each worker group that has had one. Groups with a maximum size of 0, such as
+ * those in an unavailable zone, have no nodes and are skipped.
+ */
 export async function listRefreshes(
   { account, workers }: Plan,
   credentials?: Credentials,
@@ -80,16 +92,23 @@ export async function listRefreshes(
   return refreshes;
 }
 
-/** By name, because the deploy role may only read the environment's own alarms. */
+/**
+ * Returns the environment's CloudWatch metric alarms. They are requested by name, because the deploy role may read only
+ * the environment's own alarms.
+ */
 export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const command = new DescribeAlarmsCommand({ AlarmNames: [...listAlarmNames(plan)], MaxRecords: 100 });
   return (await createClient(CloudWatchClient, plan.account).send(command)).MetricAlarms ?? [];
 }
 
-/** The function of an earlier release rejects the request, and its answer has none of these fields. */
+/**
+ * The errors to show when the health response has no `errors` field. The reconcile Lambda function of an earlier
+ * release rejects the health request, and responds without the health check's fields.
+ */
 const OUTDATED = [`the reconcile function has no health check; run ${spellCommand("up")}`];
 
+/** Converts the result of the health check to status rows. Whatever the check couldn't read gets an unknown row. */
 export function describeHealth(health: Partial<Health>, now = new Date()): readonly StatusRow[] {
   const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;
   const alarmOn = (metric: HealthMetric) => HEALTH_ALARMS.find((alarm) => alarm.metric === metric);
@@ -177,7 +196,7 @@ async function describeBackups(
   return backups === undefined ? describe([]) : await sources.backups(region).then(describe, unknown(name));
 }
 
-/** Returns a row for the home region, and one for each backup region. */
+/** Returns the status rows of the volume snapshots: one for the home region, and one for each backup region. */
 async function describeVolumes(
   { account, backups, disabledParts, storage }: Plan,
   sources: StatusSources,
@@ -218,7 +237,10 @@ function describeVersions(
   return [controlPlane, ...others.map(([version, count]) => `${count} on ${version}`), ...support].join("; ");
 }
 
-/** Two first Tuesdays are at most five weeks apart. */
+/**
+ * The age in days at which the last restore test is overdue. The test runs on the first Tuesday of each month, and two
+ * first Tuesdays are at most five weeks apart.
+ */
 const RESTORE_TEST_DAYS = 36;
 const LAMBDA_TIMEOUT_MINUTES = 15;
 
@@ -252,6 +274,10 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/reference/alarms.md")) };
 }
 
+/**
+ * Returns the "rollouts" status row, which fails if a worker group's latest instance refresh has neither succeeded nor
+ * is still under way.
+ */
 export function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {
   const open = refreshes.filter(({ status }) => status !== "Successful");
   const stopped = open.filter(({ status }) => !["Pending", "InProgress", "Baking"].includes(status));
@@ -263,6 +289,7 @@ function evaluate(isOk: boolean, detail: string, runbook?: string): Omit<StatusR
   return isOk ? { state: "ok", detail } : { state: "failed", detail: `${detail}; see ${runbook}` };
 }
 
+/** Returns a rejection handler that turns an error into an unknown status row with the given name. */
 function unknown(name: string): (error: unknown) => StatusRow {
   return (error) => markUnknown(name, messageOf(error));
 }

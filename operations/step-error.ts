@@ -1,6 +1,6 @@
 import { diagnose } from "./aws-failure";
 
-/** What the function was doing, for its log and its answers. */
+/** The names of the steps that a Lambda function or command can be in. Log entries and reported problems name one. */
 export const STEPS = [
   "request",
   "target",
@@ -43,15 +43,18 @@ export const STEPS = [
 ] as const;
 export type Step = (typeof STEPS)[number];
 
-/** Something that keeps the cluster from being as planned. Its texts are written for people and contain no secret. */
+/**
+ * A problem that keeps the cluster from matching the plan, with the step that failed and advice. Its texts are written
+ * for users and contain no secret.
+ */
 export class StepError extends Error {
   override readonly name = "StepError";
   readonly step: Step;
-  /** Identity of the control plane that has the problem. */
+  /** The identity ("a", "b", ...) of the control plane node that has the problem, if it concerns one node. */
   readonly node: string | undefined;
-  /** What to do. */
+  /** The advice that tells the user what to do next. */
   readonly next: string;
-  /** `early`: normal in the first minutes of an instance. */
+  /** When the error counts as a problem. "early" marks an error that is normal in the first minutes of an instance. */
   readonly when: "early" | "always";
 
   constructor(step: Step, node: string | undefined, message: string, next: string, when: StepError["when"] = "always") {
@@ -63,9 +66,9 @@ export class StepError extends Error {
   }
 }
 
-/** An error as one line for people, with what to do if it has that. */
+/** Returns an error's message for the user, including the advice of a `StepError` or of a recognized AWS failure. */
 export function messageOf(error: unknown): string {
-  // An error of the AWS SDK that no caller has explained.
+  // An AWS SDK error that no caller has converted is diagnosed here, so that the user still gets advice.
   if (error instanceof Error && ("$metadata" in error || error.name.endsWith("ProviderError"))) {
     const { kind, cause, next } = diagnose(/to perform: ([\w:-]+)/.exec(error.message)?.[1] ?? "a call", error);
     if (kind !== "other" && kind !== "missing") return `${cause}; ${next}`;

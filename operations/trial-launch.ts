@@ -1,4 +1,7 @@
-/** Asks EC2 whether it would launch the successor of a control plane instance. A dry run doesn't check capacity. */
+/**
+ * Checks with an EC2 dry run whether the replacement of a control plane instance could be launched. A dry run doesn't
+ * check capacity.
+ */
 import type { _InstanceType, EC2 } from "@aws-sdk/client-ec2";
 import type { Plan } from "../model/plan";
 import { spellCommand } from "../policy/spelling";
@@ -6,7 +9,10 @@ import { findFailedAction } from "./aws-client";
 import { AwsError } from "./aws-error";
 import { messageOf } from "./step-error";
 
-/** Returns why it would not. Rejects with AwsError if EC2 gives no verdict. */
+/**
+ * Returns the reason why EC2 wouldn't launch a replacement for the instance `id` from the AMI, or undefined if it
+ * would. Rejects with an `AwsError` if a call fails for another reason, so that the result is unknown.
+ */
 export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: string): Promise<string | undefined> {
   const { architecture, instanceType, volume } = plan.controlPlane;
   const missing = `palisade:talos.image: ${ami} is not available in ${plan.account.region}; use an AMI of this region`;
@@ -25,7 +31,8 @@ export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: s
     const Tags = Object.entries({ ...plan.tags, ...own }).map(([Key, Value]) => ({ Key, Value }));
     const KmsKeyId = plan.keys.find(({ purpose }) => purpose === "volumes")?.alias;
     const Ebs = { Encrypted: true, KmsKeyId, VolumeType: "gp3", VolumeSize: volume.sizeGiB } as const;
-    // Its network interface is still in use, so the request asks for one like it.
+    // The old instance's network interface is still in use, so the dry run asks for a new one with the same subnet and
+    // security groups.
     const Groups = old?.SecurityGroups?.flatMap(({ GroupId }) => GroupId ?? []);
     await ec2.runInstances({
       DryRun: true,

@@ -5,14 +5,18 @@ import type { Log } from "../log";
 import { StepError } from "../step-error";
 import { type Finding, type Inspection, inspect } from "./inspect";
 
+/** The settings and dependencies of the daily certificate check. */
 export interface DailyCheck extends Omit<Inspection, "client"> {
-  /** Of the pinned CAs, with commas between. */
+  /** The fingerprints of the pinned CAs, separated by commas. */
   readonly fingerprints: string;
   readonly signer: Signer;
   readonly log: Log;
 }
 
-/** Fails if anything is wrong, which raises its alarm. Its own certificate shows every day that the issuer works. */
+/**
+ * Runs the daily certificate check, and rejects if it finds any problem, which raises the Lambda function's alarm. The
+ * check signs its own client certificate, so it also shows every day that the issuer works.
+ */
 export async function runDailyCheck({ fingerprints, signer, log, ...work }: DailyCheck): Promise<readonly Finding[]> {
   if (Object.values(fingerprintsOf(work.authorities)).join() !== fingerprints)
     throw new StepError(

@@ -1,22 +1,32 @@
-/** The certificates that the health check can read every minute: the cluster's CAs and the gateway's. Only reads. */
+/**
+ * Checks the expiry of the certificates that the health check can read every minute: the cluster's CAs and the
+ * gateways' TLS certificates. It changes nothing.
+ */
 import type { Reading } from "../../model/monitoring/health";
 import { parseCertificate } from "../../pki/pem";
 import { CERTIFICATE_DAYS, findCertificateProblem, listGatewayNames } from "../kubernetes/add-ons";
 import { find, type KubernetesApi } from "../kubernetes/api";
 
 const DAY = 86_400_000;
-/** The daily check warns a year ahead. An alarm that fired for so long here would hide the gateway's certificate. */
+/**
+ * The number of days before a CA expires at which the health check reports it. The daily check already warns a year
+ * ahead, and a health alarm that fired for so long would hide an expiring gateway certificate.
+ */
 const CA_DAYS = 30;
 const SECRETS = "/api/v1/namespaces/gateway/secrets";
 
+/** A certificate whose expiry the health check monitors. */
 export interface Certificate {
   readonly name: string;
   readonly pem: string;
-  /** It is a problem with fewer days left. */
+  /** The warning period. The certificate counts as a problem when it expires in fewer than this many days. */
   readonly days: number;
 }
 
-/** `authorities`: PEM by name. Rejects if the API fails. */
+/**
+ * Returns the health reading for expiring certificates, which covers the cluster's CAs and the gateways' certificates.
+ * `caCertificates` has the PEM certificate of each CA by name. Rejects if the Kubernetes API fails.
+ */
 export async function readCertificates(
   api: KubernetesApi,
   authorities: Readonly<Record<string, string>>,
@@ -31,7 +41,7 @@ export async function readCertificates(
   for (const name of await listGatewayNames(api)) {
     const [unissued, secret] = await Promise.all([
       findCertificateProblem(api, name, now),
-      // A team that brings its own certificate has only the Secret.
+      // The Secret is read too, because a team that brings its own certificate has no Certificate object.
       find<{ readonly data?: Readonly<Record<string, string>> }>(api, `${SECRETS}/${name}`),
     ]);
     if (unissued !== undefined) problems.push(unissued);
@@ -43,7 +53,10 @@ export async function readCertificates(
   return evaluateExpiries(certificates, now, problems);
 }
 
-/** Counts the problems, including those that are `known` already. Without any, it names the next to expire. */
+/**
+ * Returns a reading that counts the certificates that are invalid or expire soon, plus the problems in `knownProblems`.
+ * If there is no problem, the reading names the certificate that expires next.
+ */
 export function evaluateExpiries(
   certificates: readonly Certificate[],
   now: Date,

@@ -1,11 +1,13 @@
 /**
- * Lambda doesn't tell a function who calls it. So the caller signs a request for its own identity, and the function sends
- * that to STS. The signature covers what the proof is for, and contains no secret key.
+ * Lets a caller prove its AWS identity to a Lambda function, because Lambda doesn't reveal who invoked a function. The
+ * caller signs an sts:GetCallerIdentity request, and the Lambda function sends that request to STS. The signature also
+ * covers the purpose of the proof, and the proof contains no secret key.
  */
 import { createHash } from "node:crypto";
 import type { STSClient } from "@aws-sdk/client-sts";
 import { z } from "zod";
 
+/** The schema of an identity proof, which consists of the SigV4 headers of a signed sts:GetCallerIdentity request. */
 export const proofSchema = z.strictObject({
   authorization: z
     .string()
@@ -28,6 +30,10 @@ function headersFor(purpose: string): Readonly<Record<string, string>> {
   };
 }
 
+/**
+ * Signs an sts:GetCallerIdentity request with the STS client's credentials, and returns the headers as an identity
+ * proof that is valid only for `purpose`.
+ */
 export async function proofOf(sts: STSClient, purpose: string): Promise<Proof> {
   const host = `sts.${await sts.config.region()}.amazonaws.com`;
   const request = {
@@ -42,7 +48,10 @@ export async function proofOf(sts: STSClient, purpose: string): Promise<Proof> {
   return z.object(proofSchema.shape).parse(headers);
 }
 
-/** The ARN of whoever signed; undefined if STS refuses. The caller chooses neither the address nor the question. */
+/**
+ * Sends an identity proof to STS, and returns the ARN of the principal that signed it, or undefined if STS rejects it.
+ * The URL and the request body are fixed here, so the sender of the proof can choose neither.
+ */
 export async function provenBy(proof: Proof, purpose: string, region: string): Promise<string | undefined> {
   const response = await fetch(process.env["AWS_ENDPOINT_URL"] ?? `https://sts.${region}.amazonaws.com`, {
     method: "POST",

@@ -1,4 +1,7 @@
-/** Checks a running cluster's certificates, clocks and etcd. For the daily function, and for the command verify. */
+/**
+ * Checks a running cluster's certificates, clocks and etcd members, for the `certificate-monitor` Lambda function and
+ * the `verify` command.
+ */
 import { createPublicKey } from "node:crypto";
 import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
@@ -12,19 +15,21 @@ import { reasonOf, TALOS_PORT, TalosClient } from "../talos/client";
 import { hasLeader } from "../talos/machine-service";
 import { peerCertificate } from "../talos/peer";
 
+/** The cluster to inspect, the credentials to connect with, and the expected values. */
 export interface Inspection {
   readonly environment: string;
   readonly region: string;
   readonly authorities: Authorities;
-  /** With the role os:reader. */
+  /** The Talos client certificate and key, which have the role os:reader. */
   readonly client: CertificateAndKey;
   readonly reach: Reach;
   readonly warningDays: number;
   readonly controlPlaneCount: number;
-  /** `reach` leads to the load balancer for Kubernetes, so any API server may answer. */
+  /** True if `reach` connects to the Kubernetes API through its load balancer, so that any API server may respond. */
   readonly isBalanced?: true;
 }
 
+/** The result of one check of a certificate's issuer, a certificate's expiry, or the health of a node. */
 export interface Finding {
   readonly about: "issuer" | "expiry" | "health";
   readonly isFine: boolean;
@@ -36,17 +41,24 @@ interface Node {
   readonly address: string;
   readonly isControlPlane: boolean;
   readonly isIsolated: boolean;
-  /** As EC2 names it. */
+  /** The instance state as EC2 reports it, such as "running". */
   readonly state: string | undefined;
-  /** It may not answer yet. */
+  /** Whether the instance was launched so recently that it may not respond yet. */
   readonly isNew: boolean;
 }
 
 const NEW_MILLISECONDS = 10 * 60_000;
 const NODES_AT_ONCE = 5;
-/** A new CA replaces every node, which a team needs time to plan. */
+/**
+ * The minimum number of days before a CA expires at which the check warns. The period is long because a new CA replaces
+ * every node, which a team needs time to plan.
+ */
 const CA_WARNING_DAYS = 365;
 
+/**
+ * Checks the expiry of the CAs and the states of the instances, and then the certificates, clock and etcd member of
+ * each running node that isn't isolated. Returns passed checks as well as failed ones.
+ */
 export async function inspect(work: Inspection): Promise<readonly Finding[]> {
   const findings = Object.entries(work.authorities.ends).map(([name, end]) =>
     expiry(`the ${name} CA`, end, Math.max(work.warningDays, CA_WARNING_DAYS)),
@@ -109,7 +121,8 @@ async function inspectNode(work: Inspection, node: Node): Promise<readonly Findi
     } as const;
     return [issuer, ...(days === undefined ? [] : [expiry(what, certificate.validTo, days)])];
   };
-  // Talos' own certificate lasts a day and renews itself. If it has expired, the calls below fail.
+  // The expiry of the Talos API's certificate isn't checked, because it lasts a day and Talos renews it. If it has
+  // expired, the Talos calls below fail.
   const talos = await served("Talos", TALOS_PORT, listPublicKeys(authorities.talos));
   return [
     ...talos,
@@ -120,6 +133,9 @@ async function inspectNode(work: Inspection, node: Node): Promise<readonly Findi
   ];
 }
 
+/**
+ * Checks through the Talos API that a node's clock is in sync, and that a control plane node's etcd member is healthy.
+ */
 async function healthOf(
   { authorities, client, reach }: Inspection,
   { address, isControlPlane }: Node,

@@ -1,4 +1,7 @@
-/** Issues a client certificate for the Talos or Kubernetes API. The caller keeps its private key. */
+/**
+ * Issues client certificates for the Talos and Kubernetes APIs. The caller sends only a public key, and keeps the
+ * private key.
+ */
 
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
@@ -13,35 +16,46 @@ import type { Log } from "../log";
 import { messageOf, StepError } from "../step-error";
 import { type Proof, proofSchema } from "./identity-proof";
 
-/** kubectl requests a certificate for each call. */
+/**
+ * The lifetime of a Kubernetes client certificate in hours. It can be short, because kubectl requests a certificate for
+ * each call.
+ */
 export const KUBECTL_HOURS = 1;
-/** Also the answer of an earlier release to a newer request. */
+/**
+ * The error message for a certificate request that doesn't match the schema. The Lambda function of an earlier release
+ * also responds with this message to a newer kind of request.
+ */
 export const UNREADABLE = "the request cannot be read";
 
 const requestSchema = z.strictObject({
-  /** Absent for Talos. */
+  /** The API that the certificate is for. The field is absent for the Talos API. */
   api: z.literal("kubernetes").exactOptional(),
   role: z.enum(TALOS_ROLE_NAMES),
   hours: z.number().positive(),
-  /** Of P-256, which has 91 bytes. */
+  /** The caller's P-256 public key, whose 91 bytes are 124 characters in base64. */
   publicKey: z.base64().length(124),
-  /** By the person's own credentials, because a session's name is whatever its caller chose. */
+  /**
+   * An identity proof signed with the user's own credentials. It is needed because the caller can choose any name for a
+   * role session.
+   */
   person: proofSchema,
-  /** By a session of the role in IAM that stands for `role`. */
+  /** An identity proof signed with a session of the IAM role that grants the Talos role in `role`. */
   session: proofSchema,
 });
 export type IssueRequest = z.infer<typeof requestSchema>;
 
+/** The response to a certificate request. */
 export interface Issued {
-  /** For Talos, followed by the issuer's. */
+  /** The client certificate in PEM. A certificate for Talos is followed by the issuer's certificate. */
   readonly crt: string;
-  /** The CAs of that API's servers. */
+  /** The PEM certificates of the CAs with which the client verifies the servers of the requested API. */
   readonly authority: string;
   readonly authorities: Authorities;
 }
 
+/** The settings and dependencies with which client certificates are issued. */
 export interface Issuing {
-  /** How ARNs of sessions begin, up to the role's own name. */
+  /** The common prefix of the assumed-role ARNs of the IAM roles for Talos. The Talos role's name follows it. */
   readonly rolePrefix: string;
   readonly signer: Signer;
   readonly authorities: Authorities;
@@ -51,12 +65,17 @@ export interface Issuing {
   readonly log: Log;
 }
 
-/** A proof is good for one environment and one key. */
+/**
+ * Returns the purpose text that an identity proof must sign. It ties the proof to one environment and one public key.
+ */
 export function purposeOf(rolePrefix: string, publicKey: string): string {
   return `${rolePrefix} ${publicKey}`;
 }
 
-/** Logs one record, whatever happens. */
+/**
+ * Validates a certificate request and the caller's identity, and returns the signed client certificate. Logs one
+ * "issued" or "refused" entry for every request.
+ */
 export async function issue(payload: unknown, issuing: Issuing): Promise<Issued> {
   const { rolePrefix, authorities, provenBy, log } = issuing;
   const record: Record<string, unknown> = {};
@@ -67,14 +86,15 @@ export async function issue(payload: unknown, issuing: Issuing): Promise<Issued>
     const [person, session] = await Promise.all(
       [data.person, data.session].map((proof) => provenBy(proof, purposeOf(rolePrefix, publicKey))),
     );
-    // The trail's AssumeRole event has the same ID, and names who really took the role.
+    // The access key ID is logged because CloudTrail's AssumeRole event has the same ID, and shows who really assumed
+    // the role.
     const accessKeyId = /Credential=(\w+)/.exec(data.session.authorization)?.[1];
     Object.assign(record, { api, role: `os:${role}`, hours, person, session, accessKeyId });
     if (person === undefined || session === undefined)
       throw refusal("STS did not confirm the caller's identity", "sign in again, and check your clock");
     if (person.startsWith(rolePrefix))
       throw refusal(`${person} is a Talos role, not a user`, "use your own credentials");
-    // In an account of their own, anybody can create a user with any name.
+    // The user's account is checked, because anybody can create an IAM user with any name in an account of their own.
     if (person.split(":")[4] !== rolePrefix.split(":")[4])
       throw refusal(`${person} is in another account`, "sign in to the environment's account");
     if (!session.startsWith(`${rolePrefix}${role}/`))
@@ -97,21 +117,25 @@ async function signForTalos(
   { role, hours, publicKey }: IssueRequest,
   { signer, authorities }: Issuing,
 ) {
-  // A common name has 64 characters, and an ARN ends with the person.
+  // A common name is limited to 64 characters, so it gets the end of the ARN, which names the user.
   const subject = { commonName: person.slice(-64), organizations: [`os:${role}`], now: new Date(), hours };
   return { crt: (await certify(publicKey, subject, signer)) + signer.crt, authority: authorities.talos };
 }
 
 /**
- * Reads the bundle each time, so that CA and group are current right after `revoke` and in every stage of a rotation.
- * The function gains nothing by it: os:admin, which it can sign, reads the same keys.
+ * Signs a Kubernetes client certificate with the cluster's Kubernetes CA.
+ *
+ * The secrets bundle is read for each request, so that the CA and the group are current right after `revoke` and in
+ * every stage of a key rotation. Reading the bundle gives the Lambda function no new power, because it can sign an
+ * os:admin certificate, which can read the same keys.
  */
 async function signForKubernetes(person: string, { role, hours, publicKey }: IssueRequest, issuing: Issuing) {
   if (!issuing.kubectlRoles.includes(role))
     throw refusal(`${role} has no access to Kubernetes`, `set access.talos.kubectl, and run ${spellCommand("up")}`);
   const bundle = await issuing.readBundle();
   const group = CERTIFICATE_GROUPS[role].prefix + digestToken(deriveControlPlaneToken(bundle));
-  // Kubernetes accepts more than X.509's 64 characters, and the end of an ARN could name two users.
+  // The common name is the full ARN, because Kubernetes accepts more than X.509's 64 characters, and two users' ARNs
+  // could have the same ending.
   const subject = { commonName: person, organizations: [group], now: new Date(), hours };
   return {
     crt: await certify(publicKey, subject, await signerOf(bundle.certs.k8s)),

@@ -5,7 +5,7 @@ import { asked } from "../aws-call";
 import { createClient } from "../aws-client";
 import type { Log } from "../log";
 
-/** `issuer`: the certificate of the KMS key. */
+/** Creates a certificate signer whose private key is in KMS. `issuer` is the certificate of that KMS key. */
 export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signer {
   return remoteSigner(issuer, async (Message) => {
     const command = new SignCommand({ KeyId: keyArn, Message, SigningAlgorithm: "ECDSA_SHA_256" });
@@ -13,7 +13,7 @@ export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signe
       createClient(KMSClient).send(command),
     );
     if (Signature === undefined) throw new Error("KMS returned no signature");
-    // The trail's event has the same ID.
+    // The request ID is logged because CloudTrail's event for the kms:Sign call has the same ID.
     log({ step: "issue", what: "signed", kmsRequestId: $metadata.requestId });
     return Signature;
   });

@@ -1,6 +1,7 @@
 /**
- * Reads etcd's database, from a snapshot or from a member's `member/snap/db`, so that recovery needs no etcd binary. It is
- * a bbolt file of format 2 (go.etcd.io/bbolt, internal/common). A snapshot is that file followed by its SHA-256.
+ * Reads etcd's database from a snapshot or from a member's `member/snap/db` file, so that recovery needs no etcd
+ * binary. The database is a bbolt file of format 2 (go.etcd.io/bbolt, internal/common). A snapshot is that file
+ * followed by its SHA-256 digest.
  */
 import { createHash } from "node:crypto";
 import { parse } from "protobufjs";
@@ -8,17 +9,17 @@ import type { Bytes } from "../../pki/age-stream";
 import { DamagedError } from "../backup/snapshot-check";
 import { createScratchFile, type ScratchFile } from "./scratch-file";
 
-/** bbolt uses the kernel's page size, which is this on Talos for both architectures. */
+/** The size of a database page. bbolt uses the kernel's page size, which is 4 KiB on Talos for both architectures. */
 const PAGE = 4096;
-/** The two meta pages. Every transaction rewrites one of them. */
+/** The size of the two meta pages at the start of a bbolt file. Every transaction rewrites one of the two. */
 export const META_BYTES = 2 * PAGE;
-/** Size of a page's header, of each of its elements, and of a bucket's header. */
+/** The size in bytes of a bbolt page header, which is also the size of each page element and of a bucket header. */
 const HEADER = 16;
 const [BRANCH, LEAF] = [1, 2];
 const MAGIC = 0xed0cdaed;
 const DIGEST = 32;
 const CHUNK = 64 * 1024;
-/** The key of a deletion has one byte more. */
+/** The length of a revision key in etcd's "key" bucket. The revision key of a deletion is one byte longer. */
 const REVISION_BYTES = 17;
 
 const KEY_VALUE = parse('syntax = "proto3"; message KeyValue { bytes key = 1; bytes value = 5; }').root.lookupType(
@@ -27,11 +28,14 @@ const KEY_VALUE = parse('syntax = "proto3"; message KeyValue { bytes key = 1; by
 
 type Entry = readonly [key: Buffer, value: Buffer];
 
-/** Methods throw a DamagedError. Pages have no checksums, so without the SHA-256 a changed byte in a value goes unnoticed. */
+/**
+ * A read-only etcd database. Its methods throw a `DamagedError` if the file is damaged. Data pages have no checksums,
+ * so a changed byte in a value goes unnoticed unless the file ends with a snapshot's SHA-256 digest.
+ */
 export class EtcdDatabase {
   readonly #file: ScratchFile;
   readonly #root: number;
-  /** Without the space that bbolt has allocated in advance. */
+  /** The size of the database in bytes, without the space that bbolt has allocated in advance. */
   readonly bytes: number;
   #digest: Buffer = Buffer.alloc(0);
 
@@ -41,6 +45,9 @@ export class EtcdDatabase {
     this.bytes = readNumber(meta, 40) * PAGE;
   }
 
+  /**
+   * Copies a snapshot or a member's db file to a scratch file, and verifies its size and, if it has one, its digest.
+   */
   static async open(content: Bytes): Promise<EtcdDatabase> {
     const file = await createScratchFile(content);
     const database = new EtcdDatabase(file, findMeta(await file.read(0, META_BYTES)));
@@ -59,13 +66,19 @@ export class EtcdDatabase {
     return this.#digest.toString("hex");
   }
 
-  /** With a checksum even if the source had none, so that Talos verifies the upload. */
+  /**
+   * Streams the database as an etcd snapshot. The SHA-256 digest is appended even if the source had none, so that Talos
+   * verifies the upload.
+   */
   async *readSnapshot(): Bytes {
     yield* this.#readPages();
     yield this.#digest;
   }
 
-  /** The last Raft entry that is applied to this file. Later ones are only in the member's WAL. */
+  /**
+   * Returns the index of the last Raft entry that was applied to this file. Later entries are only in the member's
+   * write-ahead log.
+   */
   async readRaftIndex(): Promise<number> {
     for await (const [key, value] of this.#readBucket("meta")) {
       if (String(key) === "consistent_index" && value.length === 8) return Number(value.readBigUInt64BE());
@@ -73,7 +86,10 @@ export class EtcdDatabase {
     throw new DamagedError("it has no Raft index");
   }
 
-  /** Current values by key. It decodes every revision of every key, and so verifies their pages. */
+  /**
+   * Returns the current value of each key that `isWanted` accepts. Every revision of every key is decoded, which also
+   * verifies their pages.
+   */
   async readValues(isWanted: (key: string) => boolean): Promise<ReadonlyMap<string, Buffer>> {
     const values = new Map<string, Buffer>();
     for await (const [revision, record] of this.#readBucket("key")) {
@@ -93,12 +109,13 @@ export class EtcdDatabase {
     for await (const [key, value] of this.#walk(await this.#readPage(this.#root, seen), seen)) {
       if (String(key) !== name) continue;
       const root = readNumber(value, 0);
-      // A small bucket has its page inline.
+      // A root page ID of 0 marks a small bucket, whose page is stored inline after the bucket header.
       return yield* this.#walk(root === 0 ? value.subarray(HEADER) : await this.#readPage(root, seen), seen);
     }
     throw new DamagedError(`it has no bucket "${name}"`);
   }
 
+  /** Yields the keys and values of a B+tree page and of all pages below it, in order. */
   async *#walk(page: Buffer, seen: Set<number>): AsyncIterable<Entry> {
     const kind = slice(page, 0, HEADER).readUInt16LE(8);
     if (kind !== BRANCH && kind !== LEAF) throw new DamagedError("a page has an invalid type");
@@ -123,7 +140,10 @@ export class EtcdDatabase {
   }
 }
 
-/** The valid one with the later transaction, as in bbolt. A power cut can tear the other. */
+/**
+ * Returns the valid meta page with the later transaction ID, as bbolt does. A power failure can leave the other meta
+ * page partly written.
+ */
 function findMeta(pages: Buffer): Buffer {
   const hashFnv1a = (bytes: Buffer): bigint =>
     bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);

@@ -1,10 +1,13 @@
 /** Finds the keys with which a Talos cluster encrypts objects in etcd. */
 import { isScalar, parseAllDocuments, visit } from "yaml";
 
-/** A bundle writes these names in lower case, and lists the keys from before a rotation as `retired`. */
+/**
+ * Matches the names of the YAML fields that contain etcd encryption keys. A secrets bundle writes these names in lower
+ * case, and lists the keys from before a rotation under `retired`.
+ */
 const KEY_NAME = /^(?:(?:secretbox|aescbc)EncryptionSecret|retired)$/i;
 
-/** `text` is a secrets bundle or a machine configuration. The keys are in base64. */
+/** Returns the etcd encryption keys, in base64, from the YAML text of a secrets bundle or a machine configuration. */
 export function findEncryptionKeys(text: string): readonly string[] {
   const keys: string[] = [];
   for (const document of parseAllDocuments(text)) {

@@ -1,4 +1,7 @@
-/** Converts a stored object to the JSON that an API server would return, without one. It omits `status`. */
+/**
+ * Converts a Kubernetes object from etcd to the JSON that an API server would return, without needing an API server.
+ * The object's `status` is omitted.
+ */
 import { Reader } from "protobufjs";
 import { parse } from "yaml";
 import { FIELDS } from "./fields";
@@ -6,16 +9,21 @@ import type { StoredObject } from "./stored-object";
 
 export type Json = Record<string, unknown>;
 
+/** The result of converting a stored Kubernetes object to JSON. */
 export interface Converted {
   readonly json: Json;
-  /** Fields of a Kubernetes release that is newer than the table, such as "core.v1.PodSpec field 99". */
+  /**
+   * The protobuf fields that were left out because they come from a Kubernetes release that is newer than the table in
+   * fields.ts, such as "core.v1.PodSpec field 99".
+   */
   readonly unknownFields: readonly string[];
 }
 
-/** A number for a varint, or the bytes of a string or message. */
+/** A protobuf field's raw value, which is a number for a varint, and bytes for a string or a nested message. */
 type Wire = bigint | Buffer;
 type FieldRow = readonly [name: string, shape: string, type: string];
 
+/** The table in fields.ts, parsed into the fields of each protobuf message by field number. */
 const MESSAGES: ReadonlyMap<string, ReadonlyMap<number, FieldRow>> = new Map(
   FIELDS.split("\n\n").map((block) => {
     const [message = "", ...rows] = block.split("\n ");
@@ -27,29 +35,33 @@ const MESSAGES: ReadonlyMap<string, ReadonlyMap<number, FieldRow>> = new Map(
 );
 const EMPTY = Buffer.alloc(0);
 
-/** Whether the table has this kind of Kubernetes itself. */
+/** Returns whether a kind is one of the built-in Kubernetes kinds whose protobuf fields are listed in fields.ts. */
 export function isConvertible(object: Pick<StoredObject, "apiVersion" | "kind">): boolean {
   return MESSAGES.has(nameMessage(object));
 }
 
-/** Throws if the object is malformed, or is protobuf of a kind that isn't convertible. */
+/**
+ * Converts a stored Kubernetes object to JSON. Throws if the object is malformed, or if it is stored as protobuf and
+ * its kind isn't listed in fields.ts.
+ */
 export function convertToJson(object: StoredObject): Converted {
   const { apiVersion, kind, body } = object;
   if (body.type === "application/json") {
     const text = String(body.content);
-    // JSON.parse rounds 64-bit integers.
+    // Text with 16 or more digits in a row goes to the YAML parser, because JSON.parse rounds 64-bit integers.
     const { status: _, ...json } = (
       /\d{16}/.test(text) ? parse(text, { intAsBigInt: true }) : JSON.parse(text)
     ) as Json;
     return { json, unknownFields: [] };
   }
   const unknown = new Set<string>();
-  // After four magic bytes comes a runtime.Unknown, whose second field is the object.
+  // The stored value is four magic bytes and then a runtime.Unknown message, whose second field is the object.
   const content = new Map(readFields(body.content.subarray(4))).get(2);
   const json = { apiVersion, kind, ...decodeMessage(nameMessage(object), toBytes(content), unknown) };
   return { json, unknownFields: [...unknown] };
 }
 
+/** Returns the name under which fields.ts lists a kind's protobuf message, such as "apps.v1.Deployment". */
 function nameMessage({ apiVersion, kind }: Pick<StoredObject, "apiVersion" | "kind">): string {
   const groupVersion = apiVersion === "v1" ? "core/v1" : apiVersion;
   const [, group, version] = /^(\w+)(?:(?:\.authorization)?\.k8s\.io)?\/(\w+)$/.exec(groupVersion) ?? [];
@@ -104,7 +116,10 @@ function decodeValue(type: string, wire: Wire, unknown: Set<string>): unknown {
   }
 }
 
-/** Kubernetes' messages use only these two wire types, and pack no lists. */
+/**
+ * Yields the number and raw value of each field of a protobuf message. Kubernetes' messages use only the varint and
+ * length-delimited wire types, and have no packed lists.
+ */
 function* readFields(bytes: Buffer): Iterable<readonly [id: number, value: Wire]> {
   const reader = Reader.create(bytes);
   while (reader.pos < reader.len) {

@@ -1,6 +1,7 @@
 /**
- * Random access to data that is too large for memory and too secret for a disk. The file has no name and is encrypted
- * with a key that only this process has, so even a kill leaves nothing behind. It lasts until the process exits.
+ * Provides a temporary file for random access to data that is too large for memory and too secret for a disk. The file
+ * has no name and is encrypted with a key that only this process has, so even a kill leaves nothing behind. It lasts
+ * until the process exits.
  */
 import { createCipheriv, randomBytes, randomUUID } from "node:crypto";
 import { createWriteStream, fstatSync, openSync, read, unlinkSync } from "node:fs";
@@ -15,10 +16,14 @@ const BLOCK = 16;
 
 export interface ScratchFile {
   readonly size: number;
-  /** `position` is a multiple of 16. Returns fewer bytes at the end of the file. */
+  /**
+   * Reads and decrypts `length` bytes, or fewer at the end of the file. `position` must be a multiple of 16, the AES
+   * block size.
+   */
   read(position: number, length: number): Promise<Buffer>;
 }
 
+/** Writes a stream to a new encrypted temporary file, and returns a handle for reading it. */
 export async function createScratchFile(content: Bytes): Promise<ScratchFile> {
   const key = randomBytes(32);
   const createCipher = (position: number): ReturnType<typeof createCipheriv> => {

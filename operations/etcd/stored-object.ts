@@ -1,10 +1,16 @@
-/** Kubernetes objects as the API server stores them: JSON for custom resources, and otherwise protobuf, which it also accepts in requests. */
+/**
+ * Decrypts and decodes Kubernetes objects as the API server stores them in etcd. Custom resources are stored as JSON.
+ * Other objects are stored as protobuf, which the API server also accepts in requests.
+ */
 import { createDecipheriv } from "node:crypto";
 import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
 import { parse } from "protobufjs";
 import { ExpectedError } from "../expected-error";
 
-/** The fields that every kind has in common (k8s.io/apimachinery: runtime.Unknown and ObjectMeta). */
+/**
+ * The protobuf type with the fields that every Kubernetes kind has in common (runtime.Unknown and ObjectMeta of
+ * k8s.io/apimachinery).
+ */
 const ENVELOPE = parse(`
 syntax = "proto3";
 message Envelope { TypeMeta type = 1; Content content = 2; }
@@ -20,7 +26,10 @@ message Fields { string manager = 1; }
 `).root.lookupType("Envelope");
 
 const PROTOBUF = "k8s\0";
-/** Clusters that began with Talos 1.2 or older use AES-CBC. */
+/**
+ * Matches the prefix of an encrypted etcd value, and captures the encryption provider. Clusters that were created with
+ * Talos 1.2 or older use AES-CBC instead of secretbox.
+ */
 const ENCRYPTED = /^k8s:enc:(secretbox|aescbc):v1:[^:]+:/;
 const NONCE_BYTES = 24;
 const IV_BYTES = 16;
@@ -33,6 +42,7 @@ export interface OwnerReference {
   readonly controller?: boolean;
 }
 
+/** A Kubernetes object from etcd, with its decoded metadata, and its decrypted bytes and their media type in `body`. */
 export interface StoredObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -48,7 +58,10 @@ export interface StoredObject {
   readonly body: { readonly type: string; readonly content: Buffer };
 }
 
-/** The encryption keys are in base64, and are tried in turn. */
+/**
+ * Decrypts an etcd value and decodes the metadata of the Kubernetes object in it. The encryption keys are in base64,
+ * and are tried in turn. Throws an `ExpectedError` if none works.
+ */
 export function decodeStoredObject(
   key: string,
   value: Buffer,
@@ -67,14 +80,14 @@ export function decodeStoredObject(
     return { ...envelope.type, ...envelope.content, body: { type: "application/vnd.kubernetes.protobuf", content } };
   } catch {
     if (others.length > 0) return decodeStoredObject(key, value, ...others);
-    // The parsers' messages quote their input.
+    // The original error is dropped, because the parsers' messages quote their input.
     throw new ExpectedError(
       `${JSON.stringify(key)}: cannot be decoded with this environment's secrets; use a backup of this cluster`,
     );
   }
 }
 
-/** Whether one of the keys has encrypted the value. */
+/** Returns whether an etcd value is encrypted with secretbox and one of the given keys. */
 export function isEncryptedWith(value: Buffer, keys: readonly string[]): boolean {
   return keys.some((key) => {
     try {

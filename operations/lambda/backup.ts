@@ -1,4 +1,7 @@
-/** The functions etcd-backup and restore-test. model/backups/backups.ts has their variables. */
+/**
+ * Contains the handlers of the `etcd-backup` and `restore-test` Lambda functions. model/backups/backups.ts sets their
+ * environment variables.
+ */
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type BackupWork, saveBackup } from "../backup/backup";
@@ -10,6 +13,7 @@ import { readRunningVersions } from "../backup/versions";
 import { toStandardOutput } from "../log";
 import { bundleAt, job, variable } from "./job";
 
+/** Handles an invocation of the `etcd-backup` Lambda function, which saves an encrypted backup of etcd in S3. */
 export function backup({ survivor }: { readonly survivor?: string }): ReturnType<typeof saveBackup> {
   return job(async () => {
     const now = new Date();
@@ -31,6 +35,7 @@ export function backup({ survivor }: { readonly survivor?: string }): ReturnType
   });
 }
 
+/** Handles an invocation of the `restore-test` Lambda function, which checks that a backup can be restored. */
 export function restoreTest(): Promise<RestoreResult> {
   return job(() =>
     testRestore({

@@ -1,4 +1,7 @@
-/** The functions talosconfig and certificate-monitor. components/access/talos-access.ts has their variables. */
+/**
+ * Contains the handlers of the `talosconfig` and `certificate-monitor` Lambda functions.
+ * components/access/talos-access.ts sets their environment variables.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import type { Signer } from "../../pki/client-certificate";
@@ -16,6 +19,10 @@ import { bundleAt, job, variable } from "./job";
 
 const HEALTH = { request: "health" };
 
+/**
+ * Handles an invocation of the `talosconfig` Lambda function, which issues a client certificate or relays a health
+ * request.
+ */
 export function talosconfig(payload: unknown): Promise<unknown> {
   if (isDeepStrictEqual(payload, HEALTH)) return job(relayHealthCheck);
   return job(() =>
@@ -31,7 +38,10 @@ export function talosconfig(payload: unknown): Promise<unknown> {
   );
 }
 
-/** For `status`, whose users may not call the reconcile function. */
+/**
+ * Invokes the reconcile Lambda function's health check and returns its response. The `status` command needs this relay
+ * for users who may not invoke the reconcile Lambda function themselves.
+ */
 async function relayHealthCheck(): Promise<unknown> {
   const command = new InvokeCommand({ FunctionName: variable("RECONCILE_FUNCTION"), Payload: JSON.stringify(HEALTH) });
   const { FunctionError, Payload } = await asked("inspect", undefined, "lambda:InvokeFunction", () =>
@@ -42,6 +52,7 @@ async function relayHealthCheck(): Promise<unknown> {
   return answer;
 }
 
+/** Handles an invocation of the `certificate-monitor` Lambda function, which runs the daily certificate check. */
 export function certificateMonitor(): Promise<readonly Finding[]> {
   return job(() =>
     runDailyCheck({

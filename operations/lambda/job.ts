@@ -1,4 +1,7 @@
-/** What handlers of scheduled functions share. */
+/**
+ * Contains what the backup and certificate Lambda handlers share: error reporting, environment variables, and reading
+ * the secrets bundle.
+ */
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle } from "../../pki/bundle-yaml";
@@ -7,7 +10,10 @@ import { asked } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 
-/** Lambda logs only the message of an error, so this adds the step and what to do. */
+/**
+ * Runs the work of a Lambda handler. Lambda logs only an error's message, so a `StepError` is rethrown with its step
+ * and advice in the message.
+ */
 export async function job<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -16,6 +22,7 @@ export async function job<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
+/** Returns the value of an environment variable. Throws a `StepError` if the variable is unset or empty. */
 export function variable(name: string): string {
   const value = process.env[name] ?? "";
   if (value === "")
@@ -23,6 +30,7 @@ export function variable(name: string): string {
   return value;
 }
 
+/** Reads the secrets bundle from Secrets Manager and validates it. Rejects with a `StepError`. */
 export async function bundleAt(arn: string): Promise<SecretsBundle> {
   const { SecretString = "" } = await asked("read-configuration", undefined, "secretsmanager:GetSecretValue", () =>
     createClient(SecretsManagerClient).send(new GetSecretValueCommand({ SecretId: arn })),

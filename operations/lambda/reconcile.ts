@@ -1,4 +1,7 @@
-/** The Lambda function. PALISADE_CLUSTER describes the planned cluster, and ../reconcile/request.ts the requests. */
+/**
+ * Contains the handler of the reconcile Lambda function. The environment variable PALISADE_CLUSTER describes the
+ * planned cluster, and ../reconcile/request.ts defines the requests.
+ */
 import {
   CLUSTER_TARGET_VARIABLE,
   type ClusterTarget,
@@ -12,6 +15,7 @@ import { AwsCloud } from "../reconcile/aws-cloud";
 import { type Answer, dispatch } from "../reconcile/dispatch";
 import { StepError } from "../step-error";
 
+/** Handles a request or an EventBridge event that invokes the reconcile Lambda function. */
 export function handler(payload: unknown): Promise<Answer> {
   return dispatch(payload, () => {
     const target = targetOfFunction();

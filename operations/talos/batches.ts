@@ -4,8 +4,9 @@ const BATCH_BYTES = 256 * 1024;
 const STALL_SECONDS = 60;
 
 /**
- * Joins Talos' messages of 1 KiB, because every later stage of a stream has a cost for each chunk. `cancel` must make
- * the source fail. It is called if a batch takes a minute, which leaves a function the time to try another node.
+ * Joins the 1 KiB messages of a Talos download into batches of about 256 KiB, because every later stage of the stream
+ * has a cost for each chunk. If a batch takes a minute, `cancel` is called, which must cause the source to fail. That
+ * limit leaves a Lambda function enough time to try another node.
  */
 export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint8Array }>, cancel: () => void): Bytes {
   let isStalled = false;
@@ -26,7 +27,8 @@ export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint
       [size, timer] = [0, watch()];
     }
   } catch (error) {
-    // An archive can be complete although its call fails.
+    // The bytes that have arrived are passed on before the error, because an archive can be complete although its gRPC
+    // call fails.
     if (size > 0 && !isStalled) yield Buffer.concat(batch);
     throw isStalled ? new Error(`the download stalled for ${STALL_SECONDS} s`) : error;
   } finally {

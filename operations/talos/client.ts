@@ -1,4 +1,7 @@
-/** The Talos API on one control plane: TLS 1.3, always verified, and every call has a deadline. */
+/**
+ * Implements a gRPC client for the Talos API of one node. Connections use TLS 1.3 and always verify the server, and
+ * every call has a deadline.
+ */
 
 import type { X509Certificate } from "node:crypto";
 import type { Writable } from "node:stream";
@@ -22,25 +25,35 @@ import {
 
 export const TALOS_PORT = 50000;
 
-/** Talos decides whether a change needs a restart. A node that waits for its configuration needs none. */
+/**
+ * The ApplyConfiguration mode in which Talos decides whether a change needs a reboot. A node in maintenance mode needs
+ * none.
+ */
 const MODE_AUTO = 1;
+/** The ApplyConfiguration mode in which the configuration takes effect at the next boot. */
 const MODE_STAGED = 3;
 
 const QUERY_SECONDS = 5;
 const CHANGE_SECONDS = 15;
-/** Of the enum `common.ContainerDriver`. */
+/** The value for CRI containers in the Talos API's enum `common.ContainerDriver`. */
 const CRI_DRIVER = 1;
 const PERSIST_MILLISECONDS = 2_000;
-/** Talos retries the removal every ten seconds, and then waits for etcd to stop. */
+/**
+ * The deadline for leaving etcd. Talos retries the member's removal every ten seconds, and then waits for etcd to stop.
+ */
 const LEAVE_SECONDS = 60;
 const DEFRAGMENT_SECONDS = 300;
-/** Leaves the function 100 s to finish. A node that stalls is given up earlier. */
+/**
+ * The deadline for an etcd snapshot, which leaves the backup Lambda function 100 seconds to finish. A download that
+ * stalls is canceled earlier.
+ */
 const SNAPSHOT_SECONDS = 800;
-/** A tunnel through the bastion carries about 1 MB a second. */
+/** The deadline for uploads and downloads that may go through the bastion, whose tunnel carries about 1 MB a second. */
 const UPLOAD_SECONDS = 3 * 3600;
 
 type Verification = Parameters<typeof credentials.createFromSecureContext>[1];
 
+/** A connection to the Talos API of one node. Call `close` when it is no longer needed. */
 export class TalosClient {
   readonly #client: Client;
   readonly #connect: (compression: compressionAlgorithms) => Client;
@@ -49,20 +62,25 @@ export class TalosClient {
     const secureContext = createSecureContext({ ...context, minVersion: "TLSv1.3" });
     this.#connect = (compression) =>
       new Client(`${host}:${port}`, credentials.createFromSecureContext(secureContext, verification), {
-        // This name isn't checked: the verification decides whether it's the right peer. An address here would make Node print a warning.
+        // The TLS server name is a placeholder, because `verification` decides whether the peer is the right one. With
+        // an IP address as the name, Node would print a warning.
         "grpc.ssl_target_name_override": "talos",
         "grpc.enable_http_proxy": 0,
-        // The default lets a snapshot advance by only 64 KiB for each round trip.
+        // The flow control window is raised, because the default lets a snapshot advance by only 64 KiB for each round
+        // trip.
         "grpc-node.flow_control_window": 2 ** 20,
         "grpc.service_config_disable_resolution": 1,
-        // A change that was sent may have been made, so it isn't sent again.
+        // gRPC's retries are off, because a change that was sent may already have been applied.
         "grpc.enable_retries": 0,
         "grpc.default_compression_algorithm": compression,
       });
     this.#client = this.#connect(compressionAlgorithms.identity);
   }
 
-  /** For a control plane that waits for its configuration. Accepts only the holder of exactly this certificate. */
+  /**
+   * Creates a client for a control plane node in maintenance mode. The client accepts only a server with exactly this
+   * certificate.
+   */
   static waiting(server: HostAndPort, certificate: X509Certificate): TalosClient {
     return new TalosClient(
       server,
@@ -74,7 +92,10 @@ export class TalosClient {
     );
   }
 
-  /** For a member of the cluster at its planned address, with a certificate from the cluster's own CA. */
+  /**
+   * Creates a client for a node of the cluster. The server's certificate must come from the cluster's Talos CA and be
+   * valid for `address`, the node's own address.
+   */
   static configured(
     server: HostAndPort,
     address: string,
@@ -92,33 +113,38 @@ export class TalosClient {
     await this.#call("ApplyConfiguration", { data: Buffer.from(configuration), mode: MODE_AUTO }, CHANGE_SECONDS);
   }
 
-  /** The node runs this configuration from its next boot on. */
+  /** Stages a machine configuration, which the node uses from its next boot on. */
   async stageConfiguration(configuration: string): Promise<void> {
     await this.#call("ApplyConfiguration", { data: Buffer.from(configuration), mode: MODE_STAGED }, CHANGE_SECONDS);
-    // Talos writes it to disk after it has answered, and callers reboot next.
+    // Talos writes the configuration to disk after it has responded, so the pause keeps callers from rebooting too
+    // early.
     await sleep(PERSIST_MILLISECONDS);
   }
 
-  /** Creates an etcd cluster with this node as its only member: empty, or from the snapshot that was uploaded before. */
+  /**
+   * Creates an etcd cluster with this node as its only member. The cluster is empty unless `recoverEtcd` is set, which
+   * restores the snapshot that was uploaded before.
+   */
   async bootstrap({ recoverEtcd } = { recoverEtcd: false }): Promise<void> {
     await this.#call("Bootstrap", { recoverEtcd }, CHANGE_SECONDS);
   }
 
+  /** Streams a snapshot of etcd, with a deadline that fits into the run time of a Lambda function. */
   etcdSnapshot(): Bytes {
     return this.#download("EtcdSnapshot", {}, SNAPSHOT_SECONDS);
   }
 
-  /** The same with enough time for a tunnel. */
+  /** Streams a snapshot of etcd like `etcdSnapshot`, but with a deadline that is long enough for a tunnel. */
   downloadSnapshot(): Bytes {
     return this.#download("EtcdSnapshot", {}, UPLOAD_SECONDS);
   }
 
-  /** After a read error, Talos ends the stream early without reporting it. */
+  /** Streams a file from the node. After a read error, Talos ends the stream early without reporting the error. */
   readFile(path: string): Bytes {
     return this.#download("Read", { path }, UPLOAD_SECONDS);
   }
 
-  /** A folder as a .tar.gz archive. */
+  /** Streams a folder of the node as a .tar.gz archive. */
   copy(rootPath: string): Bytes {
     return this.#download("Copy", { rootPath }, UPLOAD_SECONDS);
   }
@@ -130,12 +156,12 @@ export class TalosClient {
     try {
       yield* joinMessages(call, () => call.cancel());
     } finally {
-      // Cancelling reports an error, which nobody waits for any more.
+      // Canceling the call emits an error event, which is ignored because nothing reads the stream any more.
       call.on("error", () => {}).cancel();
     }
   }
 
-  /** Talos keeps the snapshot only if all of it arrives. */
+  /** Uploads an etcd snapshot for a later `bootstrap` call. Talos keeps the snapshot only if all of it arrives. */
   async uploadSnapshot(snapshot: Bytes, { gzip } = { gzip: false }): Promise<void> {
     const client = this.#connect(gzip ? compressionAlgorithms.gzip : compressionAlgorithms.identity);
     const { path, serialize, deserialize } = machineMethod("EtcdRecover");
@@ -154,18 +180,18 @@ export class TalosClient {
     }).finally(() => client.close());
   }
 
-  /** The configuration that the node runs, with its secrets. */
+  /** Returns the machine configuration that the node is running, including its secrets. */
   async configuration(): Promise<string> {
     return String(await this.resource("config", "MachineConfigs.config.talos.dev", "v1alpha1"));
   }
 
-  /** The `spec` that `talosctl get` shows. */
+  /** Returns the `spec` of a Talos resource, as `talosctl get` shows it. */
   async resource(namespace: string, type: string, id: string): Promise<unknown> {
     const { resource } = await this.#call("Get", { namespace, type, id }, QUERY_SECONDS);
     return parse(resource.spec.yamlSpec);
   }
 
-  /** The same for every resource of a type, in the order of their IDs. */
+  /** Returns the `spec` of every Talos resource of a type, in the order of the resources' IDs. */
   async listResources(namespace: string, type: string): Promise<readonly unknown[]> {
     const { path, serialize, deserialize } = machineMethod("List");
     const deadline = Date.now() + QUERY_SECONDS * 1000;
@@ -174,7 +200,7 @@ export class TalosClient {
     return messages.map(({ resource }) => parse(resource.spec.yamlSpec));
   }
 
-  /** Such as "v1.14.1". */
+  /** Returns the node's Talos version, such as "v1.14.1". */
   async version(): Promise<string | undefined> {
     return (await this.#call("Version", {}, QUERY_SECONDS)).messages[0]?.version.tag;
   }
@@ -183,7 +209,10 @@ export class TalosClient {
     await this.#call("ServiceRestart", { id }, CHANGE_SECONDS);
   }
 
-  /** Talos rejects ServiceRestart for apid. This sends SIGTERM: apid closes every connection within 10 s, and starts again. */
+  /**
+   * Restarts apid, the service behind the Talos API. Talos rejects ServiceRestart for apid, so this call sends SIGTERM
+   * instead. apid then closes every connection within 10 seconds, and starts again.
+   */
   async restartApi(): Promise<void> {
     await this.#call("Restart", { namespace: "system", id: "apid" }, CHANGE_SECONDS);
   }
@@ -193,7 +222,10 @@ export class TalosClient {
     return messages.flatMap(({ services }) => services);
   }
 
-  /** The pods whose sandbox runs, named "<namespace>/<name>". Of all containers, only a sandbox has a UID. */
+  /**
+   * Returns the pods whose sandbox is running, named "<namespace>/<name>". Sandboxes are recognized by their UID, which
+   * other containers don't have.
+   */
   async pods(): Promise<readonly { readonly name: string; readonly uid: string }[]> {
     const request = { namespace: "k8s.io", driver: CRI_DRIVER };
     const { messages } = await this.#call("Containers", request, CHANGE_SECONDS);
@@ -207,19 +239,22 @@ export class TalosClient {
     return messages.flatMap(({ stats }) => stats);
   }
 
-  /** What the node's own etcd member reports. */
+  /** Returns the status of the node's own etcd member. */
   async etcdStatus(): Promise<EtcdMemberStatus | undefined> {
     const { messages } = await this.#call("EtcdStatus", {}, QUERY_SECONDS);
     return messages[0]?.memberStatus ?? undefined;
   }
 
-  /** The members that the node's own member knows. Fails without a leader, and on a member that doesn't vote. */
+  /**
+   * Returns the etcd members that the node's own member knows. The call fails if etcd has no leader, or if the node's
+   * member doesn't vote.
+   */
   async etcdMembers(): Promise<readonly EtcdMember[]> {
     const { messages } = await this.#call("EtcdMemberList", { queryLocal: true }, QUERY_SECONDS);
     return messages.flatMap(({ members }) => members);
   }
 
-  /** Succeeds if the member is gone already. */
+  /** Removes a member from etcd. The call also succeeds if the member is already gone. */
   async removeEtcdMember(memberId: string): Promise<void> {
     try {
       await this.#call("EtcdRemoveMemberByID", { memberId }, CHANGE_SECONDS);
@@ -228,22 +263,22 @@ export class TalosClient {
     }
   }
 
-  /** Does nothing unless the node's member is the leader. */
+  /** Hands etcd's leadership to another member. The call does nothing unless the node's member is the leader. */
   async forfeitEtcdLeadership(): Promise<void> {
     await this.#call("EtcdForfeitLeadership", {}, CHANGE_SECONDS);
   }
 
-  /** The node's member leaves the cluster, and its data is deleted. */
+  /** Removes the node's own member from the etcd cluster, and deletes the member's data. */
   async leaveEtcd(): Promise<void> {
     await this.#call("EtcdLeaveCluster", {}, LEAVE_SECONDS);
   }
 
-  /** The member serves nothing meanwhile. */
+  /** Defragments the database of the node's etcd member. The member serves no requests in the meantime. */
   async defragmentEtcd(): Promise<void> {
     await this.#call("EtcdDefragment", {}, DEFRAGMENT_SECONDS);
   }
 
-  /** Clears every alarm of every member. */
+  /** Clears every etcd alarm of every member. */
   async disarmEtcd(): Promise<void> {
     await this.#call("EtcdAlarmDisarm", {}, CHANGE_SECONDS);
   }
@@ -277,13 +312,14 @@ export class TalosClient {
   }
 }
 
+/** Returns the gRPC status code of a failed Talos call, or undefined if the error has no code. */
 export function codeOf(error: unknown): status | undefined {
   return error instanceof Error && "code" in error ? (error as ServiceError).code : undefined;
 }
 
 /**
- * Why a call failed, in one line: what Talos said, or how the connection failed. Talos quotes configurations, so
- * anything that looks like a key or a token is left out.
+ * Returns one line that explains why a Talos call failed, with Talos' message or the connection error. Talos may quote
+ * a machine configuration, so anything that looks like a key or a token is redacted.
  */
 export function reasonOf(error: unknown): string {
   const text = error instanceof Error && "details" in error ? (error as ServiceError).details : String(error);

@@ -1,11 +1,17 @@
-/** etcd's alarms. Each rejects all writes, is reported by every member, and stays in the data until it is disarmed. */
+/**
+ * Reads etcd's alarms from the status of its members. While an alarm is active, etcd rejects all writes. Every member
+ * reports the alarm, and it stays in etcd's data until it is disarmed.
+ */
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import type { EtcdMemberStatus } from "./machine-service";
 
 export interface EtcdAlarm {
-  /** "NOSPACE" or "CORRUPT" in etcd 3.7. */
+  /** The type of the alarm, which is "NOSPACE" or "CORRUPT" in etcd 3.7. */
   readonly type: string;
-  /** In decimal. Absent if no majority of the members has the same data, so that etcd can't name the corrupt one. */
+  /**
+   * The decimal ID of the etcd member that the alarm is about. It is absent if no majority of the members has the same
+   * data, because etcd then can't tell which member is corrupt.
+   */
   readonly memberId?: string;
 }
 
@@ -13,7 +19,10 @@ interface Reporter {
   readonly etcd?: EtcdMemberStatus | undefined;
 }
 
-/** etcd lists them among the errors of its status, in the text format of Protocol Buffers, whose spacing varies. */
+/**
+ * Returns the distinct alarms that the nodes' etcd members report. etcd lists alarms among the errors of its status, in
+ * the text format of Protocol Buffers, whose spacing varies.
+ */
 export function listEtcdAlarms(nodes: readonly Reporter[]): readonly EtcdAlarm[] {
   const alarms = new Map<string, EtcdAlarm>();
   for (const error of nodes.flatMap(({ etcd }) => etcd?.errors ?? [])) {
@@ -28,12 +37,15 @@ export function hasEtcdAlarm(nodes: readonly Reporter[]): boolean {
   return listEtcdAlarms(nodes).length > 0;
 }
 
-/** The IDs of the members whose data differs from the majority's. */
+/** Returns the IDs of the etcd members that have a CORRUPT alarm, because their data differs from the majority's. */
 export function listCorruptMembers(nodes: readonly Reporter[]): readonly string[] {
   return listEtcdAlarms(nodes).flatMap(({ type, memberId }) => (type === "CORRUPT" ? (memberId ?? []) : []));
 }
 
-/** Corruption comes first: freeing space ends with a disarm, which clears every alarm. */
+/**
+ * Returns the link to the runbook section for etcd's alarms. CORRUPT takes precedence over NOSPACE, because freeing
+ * space ends with a disarm, which clears every alarm.
+ */
 export function findEtcdRunbook(alarms: readonly EtcdAlarm[]): string {
   const type = ["CORRUPT", "NOSPACE"].find((known) => alarms.some((alarm) => alarm.type === known));
   return type === undefined ? FULL_ETCD_RUNBOOK : `${FULL_ETCD_RUNBOOK}#${type.toLowerCase()}`;

@@ -1,11 +1,14 @@
 import type { Mount } from "./machine-service";
 
-/** The EPHEMERAL volume is at /var. From Talos 1.14 on, a patch can give etcd a volume of its own. */
+/**
+ * The mount points that can contain etcd's data, most specific first. Talos mounts its EPHEMERAL volume at /var, and
+ * from Talos 1.14 on, a patch can give etcd a volume of its own.
+ */
 const MOUNT_POINTS = ["/var/lib/etcd", "/var"];
 
-/** How full the file system with etcd's data is. Undefined until it is mounted. */
+/** Returns the used percentage of the file system that contains etcd's data, or undefined if it isn't mounted yet. */
 export function measureEtcdVolume(mounts: readonly Mount[]): number | undefined {
-  // A later mount hides an earlier one at the same path.
+  // The last mount of each path is used, because a later mount hides an earlier one at the same path.
   const [mount] = MOUNT_POINTS.flatMap((path) => mounts.findLast(({ mountedOn }) => mountedOn === path) ?? []);
   const size = Number(mount?.size ?? 0);
   return size === 0 ? undefined : Math.floor((100 * (size - Number(mount?.available))) / size);

@@ -1,6 +1,7 @@
 /**
- * The calls of the Talos machine service that the function makes, with the names and field numbers of its API
- * (api/machine/machine.proto of Talos 1.14; the same in 1.13). Other fields of a message are skipped.
+ * Defines the gRPC methods of the Talos machine service that Palisade calls, with the names and field numbers of Talos'
+ * API (api/machine/machine.proto of Talos 1.14, which are the same in 1.13). Fields that aren't declared here are
+ * skipped when a message is decoded.
  */
 import { type Method, type Namespace, parse, type Type } from "protobufjs";
 
@@ -174,62 +175,69 @@ message ServiceHealth {
 `;
 
 export interface EtcdMember {
-  /** An unsigned 64-bit number in decimal, which a JavaScript number can't hold. */
+  /** The member's ID, an unsigned 64-bit integer. It is a decimal string, because a JavaScript number is too small. */
   readonly id: string;
-  /** Empty until the member has started. */
+  /** The hostname of the member's node, which is empty until the member has started. */
   readonly hostname: string;
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
 }
 
+/** The status that an etcd member reports about itself. */
 export interface EtcdMemberStatus {
   readonly memberId: string;
-  /** ID of the leader that this member knows; "0" if there is none. */
+  /** The ID of the etcd leader that this member knows, or "0" if it knows none. */
   readonly leader: string;
-  /** How far its data has come, in decimal. */
+  /** The index of the last Raft entry that the member has applied to its data, as a decimal string. */
   readonly raftAppliedIndex: string;
   readonly isLearner: boolean;
-  /** Bytes of its database file, in decimal. The quota applies to this. */
+  /** The size of the member's database file in bytes, as a decimal string. etcd's quota applies to this size. */
   readonly dbSize: string;
-  /** What a defragmentation would leave of it. */
+  /** The bytes of the database file that are in use, which is the size that a defragmentation would leave. */
   readonly dbSizeInUse?: string;
   readonly errors: readonly string[];
 }
 
-/** Whether etcd rejects writes because a member has reached its quota. It does until someone disarms the alarm. */
+/**
+ * Returns whether etcd has the NOSPACE alarm, which means that a member has reached its quota. etcd then rejects writes
+ * until the alarm is disarmed.
+ */
 export function isFull(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd?.errors.some((error) => error.includes("NOSPACE")) === true;
 }
 
-/** Whether the member votes and knows a leader, so that its data is the cluster's. */
+/** Returns whether an etcd member votes and knows a leader, which means that its data is the cluster's data. */
 export function hasLeader(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd !== undefined && !etcd.isLearner && etcd.leader !== "0";
 }
 
+/** A mounted file system of a Talos node. */
 export interface Mount {
   readonly mountedOn: string;
-  /** Bytes, in decimal. */
+  /** The size of the file system in bytes, as a decimal string. */
   readonly size: string;
   readonly available: string;
 }
 
+/** The state of a Talos system service, such as etcd. */
 export interface ServiceInfo {
   readonly id: string;
-  /** "Waiting", "Preparing", "Running", "Finished", ... */
+  /** The service's state, such as "Waiting", "Preparing", "Running" or "Finished". */
   readonly state: string;
   readonly health: { readonly unknown: boolean; readonly healthy: boolean } | null;
 }
 
 /**
- * Whether etcd stays stopped until the next Bootstrap call or reboot: "Finished" after a call that ended early, "Failed"
- * after Talos gave up on its image. In a shutdown etcd stops too, but so does `cri`, before the volumes are unmounted.
+ * Returns whether the etcd service stays stopped until the next Bootstrap call or reboot. Its state is "Finished" after
+ * a call that ended early, and "Failed" after Talos gave up pulling its image. The `cri` service must be running,
+ * because a shutdown stops etcd too, but also stops `cri` before the volumes are unmounted.
  */
 export function isEtcdStopped(services: readonly ServiceInfo[]): boolean {
   const getState = (name: string): string => services.find(({ id }) => id === name)?.state ?? "";
   return ["Finished", "Failed"].includes(getState("etcd")) && getState("cri") === "Running";
 }
 
-/** Request and response of each call. */
+/** The request and response types of each Talos gRPC method, by method name. */
 export interface MachineCalls {
   readonly ApplyConfiguration: [{ readonly data: Uint8Array; readonly mode: number }, object];
   readonly Bootstrap: [{ readonly recoverEtcd: boolean }, object];
@@ -267,6 +275,7 @@ export interface MachineCalls {
   readonly ServiceList: [object, { readonly messages: readonly { readonly services: readonly ServiceInfo[] }[] }];
 }
 
+/** The path of a Talos gRPC method, with the functions that encode its request and decode its response. */
 export interface MachineMethod<Request, Response> {
   readonly path: string;
   readonly serialize: (request: Request) => Buffer;
@@ -276,11 +285,13 @@ export interface MachineMethod<Request, Response> {
 const machine = parse(PROTO).root.lookup("machine") as Namespace;
 const { methods } = machine.lookupService("MachineService");
 
+/** Returns the protobuf types of the request and the response of a Talos gRPC method. */
 export function messageTypes(name: keyof MachineCalls): { readonly request: Type; readonly response: Type } {
   const { requestType, responseType } = methods[name] as Method;
   return { request: machine.lookupType(requestType), response: machine.lookupType(responseType) };
 }
 
+/** Returns the path, encoder and decoder that a gRPC client needs to call a Talos method. */
 export function machineMethod<Name extends keyof MachineCalls>(
   name: Name,
 ): MachineMethod<MachineCalls[Name][0], MachineCalls[Name][1]> {

@@ -1,14 +1,15 @@
 /**
- * Finds out what answers at an address. A control plane that waits for its configuration is recognised by the
- * fingerprint of its certificate, which it writes to its console.
+ * Identifies the TLS server at an address. A control plane node in maintenance mode is recognized by the fingerprint of
+ * its certificate, which Talos writes to the instance's console.
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { connect } from "node:tls";
 import type { HostAndPort } from "../reach";
 
 /**
- * The certificate of the TLS server at an address; undefined if none answers in time. Nothing is sent and nothing is
- * trusted: the caller looks at the certificate to decide whether, and how, to connect.
+ * Returns the certificate of the TLS server at an address, or undefined if no server responds in time. The connection
+ * sends no data and doesn't verify the server. The caller inspects the certificate to decide whether and how to
+ * connect.
  */
 export async function peerCertificate(
   { host, port }: HostAndPort,
@@ -28,7 +29,10 @@ export async function peerCertificate(
   });
 }
 
-/** SHA-256 of the public key with its algorithm, in base64, as Talos prints it. */
+/**
+ * Returns a certificate's fingerprint as Talos prints it, which is the SHA-256 digest of the public key and its
+ * algorithm (SPKI), in base64.
+ */
 export function fingerprintOf(certificate: X509Certificate): string {
   return createHash("sha256")
     .update(certificate.publicKey.export({ type: "spki", format: "der" }))
@@ -36,8 +40,9 @@ export function fingerprintOf(certificate: X509Certificate): string {
 }
 
 /**
- * The last fingerprint on the console: Talos creates another certificate when its addresses change. It writes
- * `"fingerprint": "..."` for each, and repeats the first one in `--cert-fingerprint '...'`.
+ * Returns the last certificate fingerprint in an instance's console output. The last one counts, because Talos creates
+ * a new certificate when its addresses change. Talos writes `"fingerprint": "..."` for each certificate, and repeats
+ * the first one in `--cert-fingerprint '...'`.
  */
 export function lastFingerprint(console: string): string | undefined {
   return [...console.matchAll(/"fingerprint":\s*"([A-Za-z0-9+/]{43}=)"|--cert-fingerprint '([A-Za-z0-9+/]{43}=)'/g)]
