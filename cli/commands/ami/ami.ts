@@ -47,14 +47,11 @@ export async function createAmi(environment: string, options: AmiOptions): Promi
 
   const image = { id: await findOrPublish(stack, request, keyArn).finally(progressDone), contents };
   process.stdout.write(options.json ? formatJson(image) : stringify({ image }, { lineWidth: 0 }));
-  const warnings = [
-    ...(options.pin ? await pin(stack, target, image) : []),
-    ...(key === DEFAULT_KEY
-      ? []
-      : [
-          `The key's policy must let the deploy role and Auto Scaling use it (${spellDocs("docs/guides/nodes.md#custom-amis")}).`,
-        ]),
-  ];
+  const warnings = options.pin ? [...(await pin(stack, target, image))] : [];
+  if (key !== DEFAULT_KEY) {
+    const guide = spellDocs("docs/guides/nodes.md#custom-amis");
+    warnings.push(`The key's policy must let the deploy role and Auto Scaling use it (${guide}).`);
+  }
   const next = listNextSteps(stack, request, options, image.id).map((line) => `  ${line}`);
   process.stderr.write(`${[...renderList("Warnings", warnings), heading("Next"), ...next].join("\n")}\n`);
   return ExitCode.passed;
@@ -105,7 +102,8 @@ async function findOrPublish(stack: Stack, request: Resolved, keyArn: string): P
       throw new ExpectedError(`${ImageId}: is the AMI of this input, but ${State}; try again later, or run ${remove}`);
     }
     const sha256 = tagOf(found, SHA256_TAG);
-    if (prepared === undefined && (request.sha256 ?? sha256) !== sha256) {
+    const expectsOtherDigest = request.sha256 !== undefined && request.sha256 !== sha256;
+    if (prepared === undefined && expectsOtherDigest) {
       throw new ExpectedError(
         `--sha256: ${ImageId} was created from this input, and its download had the SHA-256 ${render(sha256)}; correct the digest, or run ${remove}`,
       );

@@ -41,16 +41,20 @@ function subtract(whole: Range, holes: readonly Range[]): readonly Range[] {
 function listFreeXfs(disk: Disk, { start }: Range): readonly Range[] {
   const superblock = readDisk(disk, start, 512);
   const block = superblock.readUInt32BE(4);
-  const [groupBytes, groups] = [superblock.readUInt32BE(84) * block, superblock.readUInt32BE(88)];
+  const groupBytes = superblock.readUInt32BE(84) * block;
+  const groups = superblock.readUInt32BE(88);
   if (superblock.toString("latin1", 0, 4) !== "XFSB" || block < 512 || groups > 1024) return [];
   return Array.from({ length: groups }, (_, group) => start + group * groupBytes).flatMap((base) => {
     const header = readDisk(disk, base + superblock.readUInt16BE(102), 512);
     if (header.toString("latin1", 0, 4) !== "XAGF") return [];
     const leaf = readDisk(disk, base + header.readUInt32BE(16) * block, block);
     const count = leaf.readUInt16BE(6);
-    if (leaf.toString("latin1", 0, 4) !== "AB3B" || leaf.readUInt16BE(4) !== 0 || 56 + count * 8 > block) return [];
+    const isLeaf = leaf.toString("latin1", 0, 4) === "AB3B" && leaf.readUInt16BE(4) === 0;
+    const fitsInBlock = 56 + count * 8 <= block;
+    if (!isLeaf || !fitsInBlock) return [];
     return Array.from({ length: count }, (_, index) => {
-      const [first, length] = [leaf.readUInt32BE(56 + index * 8), leaf.readUInt32BE(60 + index * 8)];
+      const first = leaf.readUInt32BE(56 + index * 8);
+      const length = leaf.readUInt32BE(60 + index * 8);
       return { start: base + first * block, end: base + (first + length) * block };
     });
   });

@@ -49,7 +49,8 @@ export function readBootFiles(disk: Disk, partitions: readonly Partition[]): Boo
 /** Reads a unified kernel image, which is a PE32+ program with os-release and the kernel command line as sections. */
 function readKernel(disk: Disk, fat: Fat, file: FatFile): Kernel {
   const read = (position: number, length: number): Buffer => fat.read(file, position, Math.min(length, MAX_PART));
-  const header = read(read(0x3c, 4).readUInt32LE(), MAX_PART);
+  const headerOffset = read(0x3c, 4).readUInt32LE();
+  const header = read(headerOffset, MAX_PART);
   if (header.length < 176 || header.toString("latin1", 0, 4) !== "PE\0\0") {
     throw describeDamage(disk, "its kernel is not an EFI program");
   }

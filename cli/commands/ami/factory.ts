@@ -61,6 +61,14 @@ export function isProtected({ protocol, hostname }: URL): boolean {
   return protocol === "https:" || (protocol === "http:" && ["127.0.0.1", "[::1]", "localhost"].includes(hostname));
 }
 
+function adviseOnHttpStatus(status: number): string {
+  if ([401, 403].includes(status)) {
+    return "Palisade cannot sign in to a factory: download the image yourself, and use --file";
+  }
+  if (status >= 429) return "try again later";
+  return "check the schematic, its extensions and the Talos release";
+}
+
 /** A client that registers schematics with an Image Factory, and downloads disk images from it. */
 export class Factory {
   readonly #base: string;
@@ -150,12 +158,7 @@ export class Factory {
     const { ok, status } = response;
     if (ok || tolerated.includes(status)) return response;
     const reason = visible((await this.#readBody(path, response)).trim().split("\n")[0]?.slice(0, 200) ?? "");
-    const fix = [401, 403].includes(status)
-      ? "Palisade cannot sign in to a factory: download the image yourself, and use --file"
-      : status >= 429
-        ? "try again later"
-        : "check the schematic, its extensions and the Talos release";
-    throw new ExpectedError(`${url}: answered ${status} (${reason}); ${fix}`);
+    throw new ExpectedError(`${url}: answered ${status} (${reason}); ${adviseOnHttpStatus(status)}`);
   }
 
   #describeFailure(path: string, error: unknown): ExpectedError {

@@ -12,7 +12,9 @@ export interface FatFile {
 }
 
 const END_OF_CHAIN = 0x0ffffff8;
-const [ENTRY_BYTES, LONG_NAME, DELETED] = [32, 0x0f, 0xe5];
+const ENTRY_BYTES = 32;
+const LONG_NAME = 0x0f;
+const DELETED = 0xe5;
 
 /** A read-only view of a FAT32 file system on a disk image. */
 export class Fat {
@@ -32,7 +34,8 @@ export class Fat {
 
   private constructor(disk: Disk, start: number, boot: Buffer) {
     const sector = boot.readUInt16LE(11);
-    const [tableStart, tableBytes] = [start + boot.readUInt16LE(14) * sector, boot.readUInt32LE(36) * sector];
+    const tableStart = start + boot.readUInt16LE(14) * sector;
+    const tableBytes = boot.readUInt32LE(36) * sector;
     const end = start + (boot.readUInt16LE(19) || boot.readUInt32LE(32)) * sector;
     this.#disk = disk;
     this.#table = readDisk(disk, tableStart, tableBytes);

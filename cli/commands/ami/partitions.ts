@@ -49,7 +49,8 @@ function readTable(disk: Disk, position: number): { readonly other: number; read
   const checksum = header.readUInt32LE(16);
   header.writeUInt32LE(0, 16);
   if (!hasHeader(disk, position) || crc32(header.subarray(0, header.readUInt32LE(12))) !== checksum) throw damage;
-  const [count, size] = [header.readUInt32LE(80), header.readUInt32LE(84)];
+  const count = header.readUInt32LE(80);
+  const size = header.readUInt32LE(84);
   const table = readDisk(disk, readOffset(header, 72), count * size);
   if (size < 128 || crc32(table) !== header.readUInt32LE(88)) throw damage;
   const entries = Array.from({ length: count }, (_, index) => table.subarray(index * size, (index + 1) * size));

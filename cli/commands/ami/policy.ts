@@ -20,14 +20,15 @@ export const DEFAULT_KEY = "alias/aws/ebs";
  * The KMS actions that writing an encrypted snapshot needs, as listed under "Control access to EBS direct APIs using
  * IAM" in the EBS User Guide.
  */
-const KEY_USE = ["CreateGrant", "Decrypt", "Encrypt", "GenerateDataKey*", "ReEncrypt*"].map((name) => `kms:${name}`);
+const KEY_USE = ["kms:CreateGrant", "kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey*", "kms:ReEncrypt*"];
 
 /** Builds the IAM policy for creating an environment's AMIs. `key` is the ID, ARN or alias of the KMS key. */
 export function buildAmiPolicy(config: StackConfig, key: string): PolicyDocument {
   const { account, environment } = config;
   const { id, region } = account;
   const prefix = `arn:${arnPartition(region)}`;
-  const [snapshots, images] = [`${prefix}:ec2:${region}::snapshot/*`, `${prefix}:ec2:${region}::image/*`];
+  const snapshots = `${prefix}:ec2:${region}::snapshot/*`;
+  const images = `${prefix}:ec2:${region}::image/*`;
   const alias = /alias\/.+/.exec(key)?.[0];
   const keyPrefix = key.startsWith("arn:") ? key.split(":", 5).join(":") : `${prefix}:kms:${region}:${id}`;
   const keys = `${keyPrefix}:key/${alias === undefined ? key.split("/").at(-1) : "*"}`;

@@ -69,7 +69,8 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
     "file" in source ? openFile(source.file) : await new Factory(request.factory).download(contents);
   const show = trackProgress(factory === undefined ? "Reading" : "Downloading", bytes);
   // A local file is hashed only if `--sha256` is given, because hashing takes most of the time for a raw file.
-  const hash = (factory ?? request.sha256) === undefined ? undefined : createHash("sha256");
+  const needsHash = factory !== undefined || request.sha256 !== undefined;
+  const hash = needsHash ? createHash("sha256") : undefined;
   async function* read(): AsyncIterable<Uint8Array> {
     let done = 0;
     for await (const chunk of chunks) {
@@ -108,7 +109,8 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
 }
 
 function openFile(file: string): Download {
-  const [name, path] = [visible(file), callersPath(file)];
+  const name = visible(file);
+  const path = callersPath(file);
   async function* read(): AsyncIterable<Uint8Array> {
     try {
       yield* createReadStream(path, { highWaterMark: BLOCK_BYTES });

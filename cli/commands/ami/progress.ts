@@ -10,7 +10,8 @@ export function formatMiB(bytes: number): string {
  * line that is updated in place, and a log gets one line for each quarter of the total.
  */
 export function trackProgress(verb: string, total: number | undefined): (done: number) => void {
-  let [shownAt, quarters] = [0, 0];
+  let shownAt = 0;
+  let quarters = 0;
   return (done) => {
     const share = total === undefined ? "" : ` of ${formatMiB(total)} (${Math.floor((100 * done) / total)}%)`;
     const line = `${verb}: ${formatMiB(done)}${share}`;

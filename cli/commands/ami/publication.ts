@@ -117,7 +117,8 @@ export class Publication {
     const show = trackProgress("Uploading", blocks.length * BLOCK_BYTES);
     const failed = new AbortController();
     const total = createHash("sha256");
-    let [next, done] = [0, 0];
+    let next = 0;
+    let done = 0;
     const work = async (): Promise<void> => {
       const BlockData = Buffer.alloc(BLOCK_BYTES);
       while (next < blocks.length && !failed.signal.aborted) {
@@ -201,8 +202,10 @@ export class Publication {
 
   /** Removes the AMI and the snapshot that this upload created. If that fails, it prints the command to remove them. */
   async #remove(): Promise<void> {
-    const [ImageId, SnapshotId] = [this.#imageId, this.#snapshotId];
-    [this.#imageId, this.#snapshotId] = [undefined, undefined];
+    const ImageId = this.#imageId;
+    const SnapshotId = this.#snapshotId;
+    this.#imageId = undefined;
+    this.#snapshotId = undefined;
     const attempt = async (id: string, command: string, call: () => Promise<unknown>): Promise<void> => {
       try {
         await call();

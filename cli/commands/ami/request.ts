@@ -73,8 +73,7 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
   if (sha256 !== undefined && !/^[0-9a-f]{64}$/.test(sha256)) {
     reject("--sha256", "is not a SHA-256 digest", "write its 64 hexadecimal digits", sha256);
   }
-  const url = URL.canParse(factory) ? new URL(factory) : undefined;
-  if (url === undefined || !isProtected(url) || `${url.username}${url.password}${url.search}${url.hash}` !== "") {
+  if (!isValidFactoryUrl(factory)) {
     reject("--factory", "must be an https URL without a login or query", "write it as https://factory.example.com");
   }
   if (schematic !== undefined && (file ?? extension) !== undefined) {
@@ -99,6 +98,13 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
     ...(tpm && { tpm }),
   };
   return { target, contents, source, factory, sha256, certificate };
+}
+
+function isValidFactoryUrl(text: string): boolean {
+  if (!URL.canParse(text)) return false;
+  const url = new URL(text);
+  const hasLoginOrQuery = [url.username, url.password, url.search, url.hash].some((part) => part !== "");
+  return isProtected(url) && !hasLoginOrQuery;
 }
 
 /**
@@ -130,7 +136,8 @@ function chooseSource(
   if (target === undefined) return undefined;
   if (target.current?.schematic !== undefined) return { id: target.current.schematic };
   if (target.current === undefined && !target.isUnknown) {
-    const hasOwnImage = config.workers[target.poolIndex ?? -1]?.image !== undefined;
+    const pool = target.poolIndex === undefined ? undefined : config.workers[target.poolIndex];
+    const hasOwnImage = pool?.image !== undefined;
     return { id: hasOwnImage ? TALOS_IMAGE_SCHEMATIC : config.talos.schematic };
   }
   return reject(target.key, "is a custom AMI of an unknown schematic", "add --extension, --schematic or --file");

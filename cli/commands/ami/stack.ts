@@ -67,13 +67,7 @@ export function loadStack(environment: string, config: string | undefined): Stac
       ? readStackFile(PROJECT_FOLDER, environment)
       : parseStackFile(name, environment, read.text, readProjectFile(PROJECT_FOLDER));
   const architecture = partOf(readSection(stackFile, "talos"), "architecture") ?? "amd64";
-  const relax = (part: unknown): unknown => {
-    if (!isObject(part)) return part;
-    const { image, architecture: own = architecture } = part;
-    if (!isObject(image)) return own === architecture ? part : { image: { id: PLACEHOLDER_ID }, ...part };
-    const { contents: _, ...rest } = image;
-    return { ...part, image: rest };
-  };
+  const relax = (part: unknown): unknown => relaxImage(part, architecture);
   const values = { ...stackFile.values };
   for (const section of ["talos", "workers"]) {
     const value = readSection(stackFile, section);
@@ -81,6 +75,18 @@ export function loadStack(environment: string, config: string | undefined): Stac
     values[`${NAMESPACE}:${section}`] = JSON.stringify(Array.isArray(value) ? value.map(relax) : relax(value));
   }
   return { ...checkedEnvironment({ ...stackFile, values }), stackFile, file, name, text: readFileSync(file, "utf8") };
+}
+
+/**
+ * Removes `image.contents` from the `talos` section or a worker pool. A pool that has no image, and another
+ * architecture than the default, gets a placeholder AMI.
+ */
+function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
+  if (!isObject(part)) return part;
+  const { image, architecture = defaultArchitecture } = part;
+  if (!isObject(image)) return architecture === defaultArchitecture ? part : { image: { id: PLACEHOLDER_ID }, ...part };
+  const { contents: _, ...rest } = image;
+  return { ...part, image: rest };
 }
 
 /**

@@ -7,8 +7,10 @@ import { tagOf } from "../../../operations/aws-call";
 export const VERSION_TAG = "palisade:talos-version";
 /** The tag with the SHA-256 of the file or download that an AMI was created from. */
 export const SHA256_TAG = "palisade:source-sha256";
-const [ARCHITECTURE, SCHEMATIC] = ["palisade:architecture", "palisade:schematic"];
-const [EXTENSIONS, FEATURES] = ["palisade:extensions", "palisade:features"];
+const ARCHITECTURE = "palisade:architecture";
+const SCHEMATIC = "palisade:schematic";
+const EXTENSIONS = "palisade:extensions";
+const FEATURES = "palisade:features";
 const NONE = "none";
 
 /** Converts an AMI's contents, such as its Talos release and extensions, to tags. */
@@ -30,7 +32,8 @@ export function encodeContents(contents: ImageContents): Readonly<Record<string,
 export function decodeContents(ami: Ami): ImageContents | undefined {
   const lists = (ami.Tags ?? []).filter(({ Key }) => Key?.startsWith(`${EXTENSIONS}-`));
   const names = lists.flatMap(({ Value = NONE }) => (Value === NONE ? [] : Value.split(" ")));
-  const [schematic, features = ""] = [tagOf(ami, SCHEMATIC), tagOf(ami, FEATURES)];
+  const schematic = tagOf(ami, SCHEMATIC);
+  const features = tagOf(ami, FEATURES) ?? "";
   return imageContentsSchema.safeParse({
     version: tagOf(ami, VERSION_TAG),
     architecture: tagOf(ami, ARCHITECTURE),
@@ -52,7 +55,8 @@ export function listDifferences(pinned: ImageContents, actual: ImageContents): r
     secureBoot,
     tpm,
   });
-  const [one, other] = [flatten(pinned), flatten(actual)];
+  const one = flatten(pinned);
+  const other = flatten(actual);
   const fields = Object.keys(one) as (keyof ImageContents)[];
   return fields.filter(
     (field) => one[field] !== undefined && other[field] !== undefined && one[field] !== other[field],

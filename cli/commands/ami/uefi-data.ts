@@ -41,7 +41,8 @@ export function createUefiData({ raw }: X509Certificate): string {
 
 function encodeVariable(name: string, guid: Buffer, data: Buffer): Buffer {
   const sized = (bytes: Buffer): Buffer => Buffer.concat([encode64(bytes.length), bytes]);
-  const [timestamp, digest] = [Buffer.alloc(16), Buffer.alloc(32)];
+  const timestamp = Buffer.alloc(16);
+  const digest = Buffer.alloc(32);
   return Buffer.concat([sized(Buffer.from(name)), sized(data), guid, encode32(ATTRIBUTES), timestamp, sized(digest)]);
 }
 

@@ -103,8 +103,9 @@ export async function destroy(environment: string, options: DestroyOptions): Pro
 /** Describes what remains of a resource after the destroy: the resource itself, a final snapshot, or backup copies. */
 function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
   const { finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy } = outputs;
-  if (retainOnDelete && !type.startsWith("kubernetes:"))
+  if (retainOnDelete && !type.startsWith("kubernetes:")) {
     return [`${type} ${resourceName(urn)}, which has retainOnDelete`];
+  }
   if (name && typeof name === "string" && !skipFinalSnapshot) return [`the final snapshot ${name}`];
   return backupCopy ? ["the copies of the backups in the second account"] : [];
 }
@@ -112,13 +113,18 @@ function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource
 /** Returns a warning if deleting a resource affects other environments, or fails unless the resource is empty. */
 function describeRisks({ type, urn, external, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
   if (external || retainOnDelete) return [];
-  if (type === "aws:guardduty/detector:Detector")
+  if (type === "aws:guardduty/detector:Detector") {
     return ["Other environments in this account and region lose GuardDuty too."];
-  const force =
-    type === "aws:ecr/repository:Repository" ? "forceDelete" : /^aws:s3\/bucket(?:V2)?:/.test(type) && "forceDestroy";
-  return force && !outputs[force]
-    ? [`The destroy stops at ${resourceName(urn)} unless you empty it, or deploy it with ${force}.`]
-    : [];
+  }
+  const forceProperty = findForceProperty(type);
+  if (forceProperty === undefined || outputs[forceProperty]) return [];
+  return [`The destroy stops at ${resourceName(urn)} unless you empty it, or deploy it with ${forceProperty}.`];
+}
+
+/** Returns the property that lets Pulumi delete an ECR repository or an S3 bucket that is not empty. */
+function findForceProperty(type: string): string | undefined {
+  if (type === "aws:ecr/repository:Repository") return "forceDelete";
+  return /^aws:s3\/bucket(?:V2)?:/.test(type) ? "forceDestroy" : undefined;
 }
 
 /** Prints why nothing was deleted, and returns the exit code. */
@@ -139,22 +145,28 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
   }
   const findNames = (matches: (resource: StateResource) => unknown) =>
     resources.filter(matches).map(({ urn }) => resourceName(urn));
-  const isLocked = ({ custom, external, retainOnDelete, outputs = {} }: StateResource) =>
-    custom &&
-    !(external || retainOnDelete) &&
-    Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION.test(name));
-  const needsSnapshot = ({ external, retainOnDelete, outputs = {} }: StateResource) =>
-    !(external || retainOnDelete) && outputs["skipFinalSnapshot"] === false && !outputs["finalSnapshotIdentifier"];
+
   const creating = pending.filter(({ type }) => type === "creating").map(({ resource }) => resourceName(resource.urn));
   const run = (command: string) => spellCommand(command, environment);
   const kinds = [
     ["protected", findNames(({ protect }) => protect), `remove the option protect, and run ${run("up")}`],
-    ["deletion protection", findNames(isLocked), `set deletionProtection to false, and run ${run("up")}`],
-    ["no finalSnapshotIdentifier", findNames(needsSnapshot), `set it or skipFinalSnapshot, and run ${run("up")}`],
+    ["deletion protection", findNames(hasDeletionProtection), `set deletionProtection to false, and run ${run("up")}`],
+    ["no finalSnapshotIdentifier", findNames(lacksSnapshotName), `set it or skipFinalSnapshot, and run ${run("up")}`],
     ["possibly created, but not in the state", creating, `run ${run("recover")}`],
     ["PVCs with EBS volumes", pvcs, `delete them and their workloads with kubectl in ${run("shell")}`],
   ] as const;
   return kinds.flatMap(([what, names, fix]) => (names.length === 0 ? [] : `${what}: ${firstNames(names, 10)}; ${fix}`));
+}
+
+function hasDeletionProtection({ custom, external, retainOnDelete, outputs = {} }: StateResource): boolean {
+  if (!custom || external || retainOnDelete) return false;
+  return Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION.test(name));
+}
+
+/** Returns whether deleting a resource takes a final snapshot, for which the resource has no name. */
+function lacksSnapshotName({ external, retainOnDelete, outputs = {} }: StateResource): boolean {
+  if (external || retainOnDelete) return false;
+  return outputs["skipFinalSnapshot"] === false && !outputs["finalSnapshotIdentifier"];
 }
 
 /**

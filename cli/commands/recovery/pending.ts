@@ -45,11 +45,11 @@ const IN_STATE_ALONE: ReadonlySet<string> = new Set(["random", "tls", "pulumi"])
 export function pendingOperations(state: ExportedState): readonly PendingOperation[] {
   const operations = state.deployment.pending_operations ?? [];
   const labels = operations.map(({ resource }) => shortOf(resource));
-  return operations.map((operation, index) => ({
-    ...described(state, operation),
-    label:
-      labels.filter((label) => label === labels[index]).length > 1 ? operation.resource.urn : (labels[index] ?? ""),
-  }));
+  return operations.map((operation) => {
+    const shortName = shortOf(operation.resource);
+    const isAmbiguous = labels.filter((label) => label === shortName).length > 1;
+    return { ...described(state, operation), label: isAmbiguous ? operation.resource.urn : shortName };
+  });
 }
 
 function described(
@@ -60,16 +60,17 @@ function described(
   const shared = { urn, type, operation, known: [] };
   if (operation !== "creating") return { ...shared, meaning: "again", ...defined({ id }) };
   if (id !== undefined && id !== "") return { ...shared, meaning: "made", id };
-  if (
-    resource.custom !== true ||
-    type === "aws:lambda/invocation:Invocation" ||
-    IN_STATE_ALONE.has(type.split(":")[0] ?? "")
-  )
-    return { ...shared, meaning: "cleared" };
+  if (existsOnlyInState(resource)) return { ...shared, meaning: "cleared" };
   const lookup = LOOKUPS[type];
-  if (lookup === undefined)
+  if (lookup === undefined) {
     return { ...shared, meaning: "unknown", note: "there is no lookup for its type: look for it by hand" };
+  }
   return { ...shared, meaning: "unknown", ...lookedUp(state, resource, lookup) };
+}
+
+function existsOnlyInState({ custom, type }: StateResource): boolean {
+  const packageName = type.split(":")[0] ?? "";
+  return custom !== true || type === "aws:lambda/invocation:Invocation" || IN_STATE_ALONE.has(packageName);
 }
 
 /**
