@@ -1,4 +1,7 @@
-/** Control plane nodes as targets of the API's load balancers. Pulumi registers an address once; a removal deregisters it. */
+/**
+ * Manages control plane nodes as targets of the Kubernetes API's load balancers. Pulumi registers each address only
+ * once, and a node's removal deregisters it, so the reconcile Lambda function registers the address again.
+ */
 import {
   DeregisterTargetsCommand,
   DescribeTargetGroupsCommand,
@@ -14,8 +17,9 @@ import type { TargetGroup, Targets } from "./cloud";
 import type { Dependencies } from "./session";
 
 /**
- * Adds the nodes that serve the API but are missing from a load balancer to the status, or registers them. The health
- * check is only TCP, so a node that was registered earlier would get requests before it can answer.
+ * Finds the control plane nodes that serve the Kubernetes API but are missing from a target group. If `register` is
+ * set, they are registered, and otherwise the returned status lists them as `unregistered`. The load balancer's health
+ * check is only TCP, so a node that was registered any earlier would get requests before it can answer them.
  */
 export async function checkTargets(
   status: ClusterStatus,
@@ -32,7 +36,7 @@ export async function checkTargets(
     for (const { arn, states } of await targets.list()) {
       for (const { identity, address } of ready) {
         const state = states[address];
-        // A draining target may be in the middle of its removal.
+        // A draining target isn't registered again, because its node may be in the middle of its removal.
         if (state === undefined && register) {
           await targets.register(arn, address);
           log({ step: "register", node: identity, what: "done" });
@@ -47,12 +51,13 @@ export async function checkTargets(
   return missing.size === 0 ? status : { ...status, unregistered: [...missing] };
 }
 
+/** Lists, registers and deregisters the targets of named target groups through the Elastic Load Balancing API. */
 export class AwsTargets implements Targets {
   readonly #names: readonly string[];
   readonly #port: number | undefined;
   readonly #client: ElasticLoadBalancingV2Client;
 
-  /** Without a `port`, targets have that of their group. */
+  /** Creates a client for the target groups with these names. If `port` is omitted, targets use their group's port. */
   constructor(region: string, names: readonly string[], port?: number) {
     this.#names = names;
     this.#port = port;
@@ -74,7 +79,10 @@ export class AwsTargets implements Targets {
     await asked("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () => this.#client.send(command));
   }
 
-  /** Nodes don't wait for load balancers, so a group may not exist yet. */
+  /**
+   * Returns the ARN of the target group with this name, or an empty list if there is none. Nodes are created without
+   * waiting for the load balancers, so a target group may not exist yet.
+   */
   #find(name: string): Promise<readonly string[]> {
     return asked("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
       try {

@@ -1,6 +1,7 @@
 /**
- * A group counts a new worker only when its node is Ready and can mount volumes, and a gateway node only when it is a
- * healthy target too. Until then a refresh keeps the old one. Auto Scaling's ELB health checks would instead terminate
+ * Completes the launch lifecycle hook of new workers. An Auto Scaling group counts a new worker only when its node is
+ * Ready and can mount volumes, and a gateway node only when it is also a healthy load balancer target. Until then, an
+ * instance refresh keeps the old worker. Auto Scaling's ELB health checks aren't used, because they would terminate
  * running nodes, and all of them if a route or a certificate is broken.
  */
 
@@ -17,17 +18,24 @@ import { connectWorkerGroups, listServedByOthers, type WorkerGroup } from "./wor
 
 const PAUSE_MILLISECONDS = 5_000;
 /**
- * Cilium's agent is ready, and Envoy passes the health check, before the agent has compiled and attached the BPF
+ * How long a new gateway node and its Cilium agent must have been ready before the node is registered with a load
+ * balancer. The agent is ready, and Envoy passes the health check, before the agent has compiled and attached the BPF
  * programs that carry Envoy's requests to other nodes. That took 41 seconds in the lab with three nodes on two busy
  * cores, and no Kubernetes object shows it.
  */
 export const WARM_UP_SECONDS = 60;
-/** The wait for the EBS plugin is limited, because the add-on's values can keep it off a node on purpose. */
+/**
+ * How long a Ready worker is held back while its EBS CSI plugin hasn't registered. The wait is limited, because the
+ * add-on's Helm values can keep the plugin off a node on purpose.
+ */
 const VOLUME_PLUGIN_SECONDS = 300;
-/** The kubelet lists the CSI drivers that have registered with it in this annotation (nodeinfomanager.go). */
+/** The Node annotation in which the kubelet lists the CSI drivers that have registered with it (nodeinfomanager.go). */
 const CSI_DRIVERS = "csi.volume.kubernetes.io/nodeid";
 
-/** Waits for one worker. Throws a StepError if it isn't admitted in time. */
+/**
+ * Waits until a new worker is ready, and then completes its launch lifecycle hook. Throws a `StepError` if the worker
+ * isn't ready within `seconds`.
+ */
 export async function awaitArrival(
   instanceId: string,
   target: ClusterTarget,
@@ -51,14 +59,17 @@ export async function awaitArrival(
   }
 }
 
-/** For workers that took longer than the calls for their event. */
+/**
+ * Completes the launch lifecycle hook of recently launched workers that are ready by now. This catches workers that
+ * took longer than the Lambda invocations for their launch event.
+ */
 export async function admitLateArrivals(target: ClusterTarget, dependencies: Dependencies): Promise<void> {
   const since = Date.now() - ARRIVAL_SECONDS * 1000;
   const workers = (await dependencies.cloud.workers()).filter(({ launched }) => launched.getTime() > since);
   if (workers.length > 0) await admitReady(workers, await Session.open(target, dependencies));
 }
 
-/** Returns how many no longer wait. */
+/** Completes the launch lifecycle hook of each given worker that is ready, and returns the number of those workers. */
 async function admitReady(workers: readonly Worker[], session: Session): Promise<number> {
   const api = await session.readyKubernetes();
   if (api !== undefined) {
@@ -88,7 +99,10 @@ async function admitReady(workers: readonly Worker[], session: Session): Promise
   return count;
 }
 
-/** A drained database would otherwise wait on this node. In a cluster without the plugin, no node is held back. */
+/**
+ * Returns whether a node must still wait for its EBS CSI plugin to register. Without this wait, a database pod that was
+ * drained from an old node would be stuck on the new one. If no node of the cluster has the plugin, no node waits.
+ */
 function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode[]): boolean {
   const hasPlugin = ({ metadata }: KubernetesNode): boolean =>
     metadata.annotations?.[CSI_DRIVERS]?.includes(`"${EBS_DRIVER}"`) === true;
@@ -96,8 +110,9 @@ function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode
 }
 
 /**
- * Registers the worker, which Auto Scaling does only after the hook, and returns what it still waits for. A gateway
- * without a healthy target holds no node back: it is new, lacks its certificate or is down already.
+ * Registers a new worker in its gateways' target groups, which Auto Scaling would do only after the lifecycle hook.
+ * Returns what the worker still waits for, or undefined if there is nothing. A gateway without a healthy target holds
+ * no node back, because it is new, lacks its certificate or is already down.
  */
 async function joinGateways(
   gateways: Targets,
@@ -105,7 +120,8 @@ async function joinGateways(
   { id }: Worker,
   node: KubernetesNode,
 ): Promise<string | undefined> {
-  // A recent instance may be terminating already, and must stay deregistered.
+  // Only instances in the launch hook are registered, because a recently launched instance may already be terminating,
+  // and must then stay deregistered.
   if (!group?.arriving.includes(id)) return undefined;
   const open = (await listServedByOthers(gateways, group, id)).filter(({ states }) => states[id] !== "healthy");
   if (open.length === 0) return undefined;
@@ -114,7 +130,10 @@ async function joinGateways(
   return open.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", ");
 }
 
-/** When the node's agent is ready, Cilium's operator removes the taint and sets NetworkUnavailable to False. */
+/**
+ * Returns whether a Ready node and its Cilium agent have been ready for at least `seconds`. When the agent is ready,
+ * Cilium's operator removes the node's taint and sets its NetworkUnavailable condition to False.
+ */
 function isReadyFor({ spec, status }: KubernetesNode, seconds: number): boolean {
   if (spec?.taints?.some(({ key }) => key === "node.cilium.io/agent-not-ready")) return false;
   return (status?.conditions ?? [])

@@ -20,13 +20,26 @@ import { type Step, StepError } from "../step-error";
 import { AwsTargets } from "./api-targets";
 import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
 
-/** Leaves a third of the function's time for what follows a backup. */
+/**
+ * How long to wait for the backup Lambda function. This leaves a third of the reconcile Lambda function's run time for
+ * the steps after a backup.
+ */
 const BACKUP_SECONDS = 600;
-/** Lambda runs nothing for a throttled call, and most calls that hold the concurrency end within this time. */
+/**
+ * How long a throttled invocation of the backup Lambda function is retried. Lambda runs nothing for a throttled
+ * invocation, and most invocations that occupy the concurrency end within this time.
+ */
 const THROTTLED_SECONDS = 60;
-/** Terminated instances keep their tags for an hour, and are left out. */
+/**
+ * The EC2 states in which an instance counts as existing. Terminated instances keep their tags for an hour, so they
+ * must be filtered out.
+ */
 const PRESENT = ["pending", "running", "stopping", "stopped"];
 
+/**
+ * Implements the reconcile Lambda function's access to EC2, Auto Scaling, S3, Secrets Manager and Lambda with the AWS
+ * SDK.
+ */
 export class AwsCloud implements Cloud {
   readonly targets: AwsTargets;
   readonly #target: ClusterTarget;
@@ -89,7 +102,8 @@ export class AwsCloud implements Cloud {
 
   async workers(instanceId?: string): Promise<readonly Worker[]> {
     const command = new DescribeInstancesCommand({
-      // During a zone's outage, EC2 answers only for IDs in other zones (EC2 API reference).
+      // A single worker is requested by its ID, because during a zone's outage EC2 responds only to requests for IDs in
+      // other zones (EC2 API reference).
       InstanceIds: instanceId === undefined ? undefined : [instanceId],
       Filters: [
         { Name: "tag:palisade:environment", Values: [this.#target.environment] },
@@ -119,6 +133,7 @@ export class AwsCloud implements Cloud {
     await this.#continue("finish-termination", worker, worker.group);
   }
 
+  /** Completes an instance's lifecycle action with CONTINUE. Does nothing if the instance isn't waiting in the hook. */
   async #continue(step: Step, { id, group }: Pick<Worker, "id" | "group">, hook: string): Promise<void> {
     const command = new CompleteLifecycleActionCommand({
       AutoScalingGroupName: group,
@@ -130,7 +145,8 @@ export class AwsCloud implements Cloud {
       try {
         await this.#groups.send(command);
       } catch (error) {
-        // "No active Lifecycle Action found": AWS takes a spot instance back, or the time for the hook is over.
+        // A ValidationError ("No active Lifecycle Action found") is harmless. It occurs when AWS reclaims a Spot
+        // Instance, or when the lifecycle hook has timed out.
         if (nameOf(error) !== "ValidationError") throw error;
       }
     });
@@ -153,7 +169,7 @@ export class AwsCloud implements Cloud {
   }
 
   async console({ id, identity }: Instance): Promise<string> {
-    // Without `Latest`, EC2 returns what the instance had written a few minutes after its start.
+    // `Latest` is set because EC2 otherwise returns the console output as of a few minutes after the instance's start.
     const command = new GetConsoleOutputCommand({ InstanceId: id, Latest: true });
     const { Output = "" } = await asked("read-console", identity, "ec2:GetConsoleOutput", () =>
       this.#ec2.send(command),
@@ -201,7 +217,7 @@ export class AwsCloud implements Cloud {
         await this.#s3.send(command);
         return true;
       } catch (error) {
-        // The second error means that another call is creating the object right now.
+        // ConditionalRequestConflict means that another invocation is creating the same S3 object right now.
         if (["PreconditionFailed", "ConditionalRequestConflict"].includes(nameOf(error))) return false;
         throw error;
       }

@@ -9,8 +9,9 @@ import { isVoting, type Observation } from "./observation";
 import type { Session } from "./session";
 
 /**
- * An object changes only once every planned node renders it the same, so it never goes ahead of an unfinished roll.
- * May be repeated, or run in two calls at once. Returns the first problem.
+ * Updates the Kubernetes objects of Talos' bootstrap manifests, and returns the first problem. An object changes only
+ * when every planned control plane node renders it identically, so that it never gets ahead of an unfinished rolling
+ * update. The update is idempotent, and may run in two invocations at once.
  */
 export async function updateBootstrapManifests(
   session: Session,
@@ -43,14 +44,19 @@ export async function updateBootstrapManifests(
   return problem;
 }
 
-/** `rendered`: each node's objects, in the order of their manifests. Like Talos, this takes the first of a name. */
+/**
+ * Returns the manifest objects that all control plane nodes render identically, except bootstrap tokens. The argument
+ * has each node's objects in the order of their manifests. If several objects have the same kind and name, the first
+ * one counts, as in Talos.
+ */
 export function selectAgreed([first = [], ...others]: readonly (readonly ManifestObject[])[]): ManifestObject[] {
   const digests = others.map((objects) => new Set(objects.map(digestObject)));
   const names = first.map(describeObject);
   return first.filter(
     (object, index) =>
       names.indexOf(describeObject(object)) === index &&
-      // identities.ts owns the tokens, and must be able to revoke one that a node still renders.
+      // Bootstrap tokens are skipped, because identities.ts manages them, and must be able to revoke a token that a
+      // node still renders.
       object.type !== "bootstrap.kubernetes.io/token" &&
       digests.every((set) => set.has(digestObject(object))),
   );
@@ -63,7 +69,7 @@ async function readObjects(session: Session, address: string): Promise<readonly 
   return (manifests as readonly (readonly ManifestObject[] | null)[]).flatMap((objects) => objects ?? []);
 }
 
-/** "Deployment kube-system/coredns" */
+/** Returns an object's kind and name, such as "Deployment kube-system/coredns". */
 function describeObject({ kind, metadata: { namespace, name } }: ManifestObject): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }

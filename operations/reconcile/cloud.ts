@@ -1,70 +1,83 @@
-/** What the function needs from AWS. */
+/** Defines the interface through which the reconcile Lambda function uses AWS, and the data that it returns. */
 
+/** The EC2 instance of a control plane node. */
 export interface Instance {
   readonly id: string;
-  /** Its `palisade:identity` tag. */
+  /** The node's identity ("a", "b", ...), from the instance's `palisade:identity` tag. */
   readonly identity: string;
   readonly address?: string;
   readonly isRunning: boolean;
   readonly launched: Date;
+  /** The digest of the node's machine configuration, from the instance's `palisade:configuration` tag. */
   readonly configuration?: string;
   readonly isIsolated?: boolean;
-  /** A rebuild has begun, and can still be resumed. */
+  /** Whether a cluster rebuild has begun on this instance, and can still be resumed. */
   readonly isRebuilding?: boolean;
-  /** A rebuild is replacing the disks right now. */
+  /** Whether a cluster rebuild is replacing the disks right now. */
   readonly isWiping?: boolean;
 }
 
-/** An instance of a worker group. */
+/** An EC2 instance in one of the workers' Auto Scaling groups. */
 export interface Worker {
   readonly id: string;
   readonly address: string;
-  /** Name of its Auto Scaling group. */
+  /** The name of the instance's Auto Scaling group. */
   readonly group: string;
   readonly launched: Date;
 }
 
-/** A volume that Kubernetes made for a claim. */
+/** An EBS volume that Kubernetes created for a PVC. */
 export interface ClaimedVolume {
   readonly id: string;
-  /** "<namespace>/<name>" of the claim. */
+  /** The PVC that the volume was created for, as "<namespace>/<name>". */
   readonly claim: string;
 }
 
+/** A load balancer's target group, with the health of its targets. */
 export interface TargetGroup {
   readonly arn: string;
-  /** By ID: "initial", "healthy", "draining" and so on. */
+  /** The health state of each target by its ID, such as "initial", "healthy" or "draining". */
   readonly states: Readonly<Record<string, string>>;
 }
 
-/** Target groups. A control plane node's ID in them is its address, and a worker's that of its instance. */
+/**
+ * Reads and changes the targets of a set of target groups. The target ID of a control plane node is its IP address, and
+ * that of a worker is its instance ID.
+ */
 export interface Targets {
   list(): Promise<readonly TargetGroup[]>;
   register(arn: string, id: string): Promise<void>;
   deregister(arn: string, id: string): Promise<void>;
 }
 
-/** Every method rejects with a StepError. */
+/** The AWS operations that the reconcile Lambda function needs. A failing method rejects with a `StepError`. */
 export interface Cloud {
-  /** Of the API's load balancers. */
+  /** The target groups of the Kubernetes API's load balancers. */
   readonly targets: Targets;
-  /** Calls the backup function, and resolves when the backup is complete. */
+  /** Invokes the backup Lambda function, and resolves when the backup is complete. */
   backUp(functionName: string): Promise<void>;
-  /** The environment's control planes that exist or are starting. */
+  /** Lists the environment's control plane instances that are pending, running, stopping or stopped. */
   instances(): Promise<readonly Instance[]>;
-  /** The environment's workers, or the one among them with this ID. */
+  /** Lists the environment's worker instances, or only the one with the given ID. */
   workers(instanceId?: string): Promise<readonly Worker[]>;
-  /** Tells the group that the instance is in service. Does nothing if it isn't waiting for that. */
+  /**
+   * Completes a worker's launch lifecycle hook, so that Auto Scaling puts the instance in service. Does nothing if the
+   * instance isn't waiting in that hook.
+   */
   admit(worker: Worker): Promise<void>;
-  /** Tells the group that it may terminate the instance. Does nothing if it isn't waiting for that. */
+  /**
+   * Completes a worker's terminating lifecycle hook, so that Auto Scaling terminates the instance. Does nothing if the
+   * instance isn't waiting in that hook.
+   */
   finishTermination(worker: Pick<Worker, "id" | "group">): Promise<void>;
-  /** Volumes of this cluster that Kubernetes made. */
+  /** Lists the EBS volumes that Kubernetes created for this cluster's PVCs. */
   claimedVolumes(): Promise<readonly ClaimedVolume[]>;
-  /** What the instance has written to its console so far. */
+  /** Returns the latest console output of an instance. */
   console(instance: Instance): Promise<string>;
+  /** Returns the text of a Secrets Manager secret. `node` is the control plane node that an error should name. */
   secret(arn: string, node: string): Promise<string>;
-  /** Text of an object among the environment's records; undefined if it doesn't exist. */
+  /** Returns the text of one of the cluster's records in S3, or undefined if the object doesn't exist. */
   record(key: string): Promise<string | undefined>;
-  /** Creates an object. Returns false if it already exists. */
+  /** Creates a record in S3 with a conditional write. Returns false if the object already exists. */
   createRecord(key: string, text: string): Promise<boolean>;
 }

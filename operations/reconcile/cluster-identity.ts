@@ -1,4 +1,7 @@
-/** What a control plane's machine configuration says about its cluster, and the certificates with which the function calls that cluster. */
+/**
+ * Extracts a cluster's ID, CAs and keys from a control plane node's machine configuration, and creates the client
+ * certificates with which the reconcile Lambda function calls the cluster.
+ */
 
 import { createHash } from "node:crypto";
 import { parseAllDocuments } from "yaml";
@@ -15,28 +18,41 @@ import { findEncryptionKeys } from "../etcd/encryption-keys";
 import type { BootstrapTokens } from "../kubernetes/credentials";
 import { StepError } from "../step-error";
 
+/** The ID, CAs, keys and tokens of a cluster, as read from a control plane node's machine configuration. */
 export interface ClusterIdentity {
-  /** Digest of the cluster's ID: it identifies the cluster without revealing the ID. */
+  /** The digest of the cluster's ID, which identifies the cluster without revealing the ID. */
   readonly key: string;
   readonly talosAuthority: CertificateAndKey;
-  /** Certificates of other CAs that Talos accepts. While a CA is replaced, nodes have certificates of either. */
+  /**
+   * The certificates of the other CAs that Talos accepts. While the Talos CA is being replaced, a node may have a
+   * certificate from the old or the new CA.
+   */
   readonly acceptedAuthorities: readonly string[];
   readonly kubernetesAuthority: CertificateAndKey;
-  /** What the API servers trust: the certificates of one CA, or of two during a rotation. */
+  /**
+   * The Kubernetes and aggregator CA certificates that the API servers trust. Each value has the certificate of one CA,
+   * or of two during a key rotation.
+   */
   readonly trusted: Readonly<Record<"kubernetes" | "aggregator", string>>;
-  /** The name of the keys (model/control-plane/key-rotation.ts). Undefined for the cluster's first ones. */
+  /**
+   * The name of the current set of keys (see model/control-plane/key-rotation.ts). It is undefined while the cluster
+   * has its original keys.
+   */
   readonly rotation: string | undefined;
-  /** The first one encrypts. During a rotation, the second is the accepted one. */
+  /**
+   * The keys with which Kubernetes encrypts objects in etcd. The first key encrypts. During a key rotation, the second
+   * key is accepted for decryption.
+   */
   readonly secretboxKeys: readonly string[];
   readonly serviceAccountKey: string;
-  /** The certificates of the four CAs, by name. */
+  /** The certificates of the four CAs (Talos, Kubernetes, etcd and aggregator), by name. */
   readonly authorities: Readonly<Record<string, string>>;
   readonly keyDigests: KeyDigests;
-  /** Undefined if all nodes share one token. */
+  /** The separate bootstrap tokens of control plane nodes and workers, or undefined if all nodes share one token. */
   readonly bootstrapTokens: BootstrapTokens | undefined;
 }
 
-/** The function's client certificates, with their keys. */
+/** The client certificates and keys with which the reconcile Lambda function calls the Talos and Kubernetes APIs. */
 export interface ClusterAccess {
   readonly talos: CertificateAndKey;
   readonly kubernetes: CertificateAndKey;
@@ -44,7 +60,10 @@ export interface ClusterAccess {
 
 type Part = Readonly<Record<string, unknown>>;
 
-/** Throws a StepError if the configuration belongs to another kind of node or another cluster. No message quotes the configuration. */
+/**
+ * Parses a control plane node's machine configuration into the identity of its cluster. Throws a `StepError` if the
+ * configuration is invalid, or belongs to another kind of node or another cluster. No message quotes the configuration.
+ */
 export function clusterIdentity(text: string, target: ClusterTarget, node: ControlPlaneTarget): ClusterIdentity {
   const refuse = (message: string): StepError =>
     new StepError(
@@ -59,7 +78,8 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   const [machine, cluster] = [partOf(main, "machine"), partOf(main, "cluster")];
   const byKind = (kind: string): Part => documents.find((document) => document["kind"] === kind) ?? {};
 
-  // Talos 1.14 has separate documents for what 1.13 keeps in one.
+  // Each setting is looked up in two places, because Talos 1.14 has separate documents for what Talos 1.13 keeps in its
+  // main document.
   const named = byKind("KubeClusterConfig");
   const issuing = partOf(byKind("KubeAPIServerCAConfig"), "issuingCA");
   const name = named["clusterName"] ?? cluster["clusterName"];
@@ -81,7 +101,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   const { cert, key } = partOf(byKind("KubeAggregatorCAConfig"), "issuingCA");
   const aggregatorAuthority = pairOf(cert, key) ?? decodedPair(partOf(cluster, "aggregatorCA"));
   const aggregator = aggregatorAuthority?.crt;
-  // Sorted, so that the stages accept and issue give the same text.
+  // The certificates are sorted, so that the key rotation stages "accept" and "issue" give the same text.
   const joinTrusted = (kind: string, crt = ""): string =>
     [crt, byKind(kind)["acceptedCAs"] ?? []].flat().sort().join("");
   const annotations = { ...partOf(machine, "nodeAnnotations"), ...partOf(byKind("KubeNodeConfig"), "annotations") };
@@ -127,6 +147,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   };
 }
 
+/** Returns a digest of a cluster's ID, which names the cluster's records in S3 without revealing the ID. */
 export function clusterKey(clusterId: string): string {
   return createHash("sha256").update(clusterId).digest("hex").slice(0, 32);
 }
@@ -136,13 +157,16 @@ function certificatesIn(list: unknown): readonly string[] {
   return entries.map(({ crt }) => Buffer.from(String(crt), "base64").toString());
 }
 
-/** Valid for a quarter of an hour: longer than any call of the function. */
+/**
+ * Signs administrator client certificates for the Talos and Kubernetes APIs. They are valid for 15 minutes, which
+ * covers the longest invocation of the reconcile Lambda function.
+ */
 export async function clusterAccess(identity: ClusterIdentity, now: Date): Promise<ClusterAccess> {
   const request = { commonName: "palisade-reconcile", now, hours: 0.25 };
   const [talos, kubernetes] = await Promise.all([
-    // Only an administrator may bootstrap etcd and remove its members.
+    // The Talos role is os:admin, because only an administrator may bootstrap etcd and remove its members.
     clientCertificate({ ...request, authority: identity.talosAuthority, organizations: ["os:admin"] }),
-    // No narrower group that exists in every cluster may delete nodes.
+    // The Kubernetes group is system:masters, because no narrower group that exists in every cluster may delete Nodes.
     clientCertificate({ ...request, authority: identity.kubernetesAuthority, organizations: ["system:masters"] }),
   ]);
   return { talos, kubernetes };
@@ -163,7 +187,9 @@ function partOf(part: Part, name: string): Part {
   return isPart(value) ? value : {};
 }
 
-/** PEM texts in base64, as the v1alpha1 document has them. */
+/**
+ * Decodes a certificate and its key from base64-encoded PEM, the form in which Talos' v1alpha1 document stores them.
+ */
 function decodedPair({ crt, key }: Part): CertificateAndKey | undefined {
   return pairOf(decode(crt), decode(key));
 }

@@ -1,4 +1,4 @@
-/** Turns an observation into the answer to a request. */
+/** Converts an observation of the cluster to the `ClusterStatus` with which the reconcile Lambda function responds. */
 
 import type { ClusterState, ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
 import { byRelease } from "../../model/control-plane/cluster-target";
@@ -14,9 +14,11 @@ import {
   type Observation,
 } from "./observation";
 
+/** Builds the cluster's status from an observation, and includes the problem if one is given. */
 export function clusterStatusOf(observation: Observation, problem?: StepError): ClusterStatus {
   const { nodes, extra, authority, members = [] } = observation;
-  // etcd moves to the new version when the last old member leaves, even if that node still answers.
+  // Only etcd members count for the oldest version, because etcd moves to the new version when the last old member
+  // leaves, even if that node still responds.
   const counted = nodes.filter((node) => members.length === 0 || memberOf(node, members) !== undefined);
   const oldest = (key: "apiRelease" | "talosRelease") =>
     counted.flatMap((node) => node[key] ?? []).toSorted(byRelease)[0];
@@ -41,7 +43,10 @@ export function clusterStatusOf(observation: Observation, problem?: StepError): 
   };
 }
 
-/** The answer if nothing could be seen. The state is `degraded`, so that nobody assumes that the cluster never existed. */
+/**
+ * Returns the status to report when the cluster couldn't be observed. The state is `degraded`, so that no caller
+ * assumes that the cluster never existed.
+ */
 export function unseen(problem: StepError): ClusterStatus {
   return {
     version: 1,
@@ -54,6 +59,7 @@ export function unseen(problem: StepError): ClusterStatus {
   };
 }
 
+/** Returns whether etcd is healthy with exactly the planned members, and an API server is ready. */
 export function isAsPlanned({ cluster, apiReady }: ClusterStatus): boolean {
   return cluster === "whole" && apiReady;
 }
@@ -72,10 +78,14 @@ function clusterState({ nodes, extra, members, hadMembers, start }: Observation)
     : "degraded";
 }
 
+/**
+ * Returns whether etcd's membership is at rest: every member votes, no node is about to join, and there is no alarm. A
+ * cluster whose etcd was never started also counts as settled.
+ */
 function isSettled(observation: Observation): boolean {
   const { nodes, extra, members } = observation;
   if (members === undefined) return clusterState(observation) === "none";
-  // A new node could not register with Kubernetes.
+  // An etcd alarm blocks all writes, so a new node couldn't register with Kubernetes.
   if (hasEtcdAlarm(nodes)) return false;
   const voters = nodes.filter((node) => isVoting(node, members)).length + extra.filter(({ votes }) => votes).length;
   return voters === members.length && !isChanging(observation, members);

@@ -1,4 +1,7 @@
-/** Decides which pending CSRs of kubelets are approved. Kubernetes' signers check usages and SAN types themselves. */
+/**
+ * Decides which pending certificate signing requests (CSRs) of kubelets are approved. Kubernetes' signers check the key
+ * usages and SAN types themselves.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { ARRIVAL_SECONDS } from "../../model/control-plane/reconcile";
@@ -10,9 +13,10 @@ import type { Worker } from "./cloud";
 export const CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet";
 export const SERVING_SIGNER = "kubernetes.io/kubelet-serving";
 
+/** The fields of a Kubernetes CertificateSigningRequest that the decision needs. */
 export interface Csr {
   readonly metadata: { readonly name: string; readonly creationTimestamp: string };
-  /** The API server sets `username` and `groups`. */
+  /** The request and its requester. The API server, not the requester, sets `username` and `groups`. */
   readonly spec: {
     readonly signerName: string;
     readonly request: string;
@@ -22,11 +26,13 @@ export interface Csr {
   readonly status?: { readonly conditions?: readonly object[] };
 }
 
+/** The fields of a Kubernetes Node that show when a kubelet registered it and last reported its status. */
 export interface RegisteredNode {
   readonly metadata: { readonly name: string; readonly creationTimestamp: string };
   readonly status?: { readonly conditions?: readonly { readonly lastHeartbeatTime?: string }[] };
 }
 
+/** The state of the cluster against which a kubelet's CSR is checked. */
 export interface CsrFacts {
   readonly tokens: BootstrapTokens;
   readonly region: string;
@@ -36,7 +42,10 @@ export interface CsrFacts {
   readonly now: Date;
 }
 
-/** Undefined leaves it pending: EC2 may not list a new instance yet, and an administrator can still approve it. */
+/**
+ * Decides whether a kubelet's CSR is approved or denied. Returns undefined to leave the CSR pending, because EC2 may
+ * not list a new instance yet, and an administrator can still approve the CSR.
+ */
 export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" | "Denied" | undefined {
   const isFrom = (role: "controlPlane" | "worker"): boolean =>
     [facts.tokens, facts.tokens.accepted ?? []]
@@ -48,7 +57,8 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
   }
   if (spec.signerName !== CLIENT_SIGNER || isFrom("controlPlane")) return undefined;
-  // A CSR keeps the groups that its token had, so kube-controller-manager would still approve this one.
+  // A CSR keeps the groups that its token had when the CSR was created. One with the auto-approved group is denied,
+  // because kube-controller-manager would still approve it.
   if (spec.groups?.includes(AUTO_APPROVED_GROUP)) return "Denied";
   if (!isFrom("worker")) return undefined;
 
@@ -56,7 +66,8 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
   const launched = facts.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
   if (launched === undefined || !isArriving(launched, facts)) return undefined;
   const isSinceLaunch = (time = ""): boolean => Date.parse(time) >= launched;
-  // An earlier instance with the same address may have left its Node, which the new kubelet takes over.
+  // The Node's times are compared with the launch, because an earlier instance with the same address may have left its
+  // Node behind, which the new kubelet takes over.
   const node = facts.nodes.find((one) => one.metadata.name === name);
   const hasJoined =
     isSinceLaunch(node?.metadata.creationTimestamp) ||
@@ -65,15 +76,20 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
 }
 
 /**
- * The first workers may wait hours for the control plane, so their time starts with the cluster's oldest Node. They can
- * be launched before their group's lifecycle hook exists, and then nothing replaces them.
+ * Returns whether a worker is still within the time in which it may join the cluster. That time starts at the worker's
+ * launch or at the creation of the cluster's oldest Node, whichever is later, because the first workers may wait hours
+ * for the control plane. Those workers can be launched before their group's lifecycle hook exists, and then nothing
+ * replaces them.
  */
 function isArriving(launched: number, { nodes, now }: CsrFacts): boolean {
   const [oldest = 0] = nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)).toSorted((a, b) => a - b);
   return now.getTime() - Math.max(launched, oldest) <= ARRIVAL_SECONDS * 1000;
 }
 
-/** Accepts only what a kubelet writes: with a second PEM block or common name, the signer could read another name. */
+/**
+ * Returns the node name in a CSR's subject, or undefined unless the CSR has exactly the form that a kubelet writes.
+ * With a second PEM block or common name, Kubernetes' signer could read a different name.
+ */
 function readNodeName(request: string): string | undefined {
   const pem = Buffer.from(request, "base64").toString();
   const body =

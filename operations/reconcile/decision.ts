@@ -1,4 +1,7 @@
-/** Decides what to do next about control planes and etcd. Pure: it takes an observation and changes nothing. */
+/**
+ * Decides what to do next about the control plane nodes and etcd. The functions are pure: they take an observation and
+ * change nothing.
+ */
 import type { EtcdMember } from "../talos/machine-service";
 import {
   type ExtraMember,
@@ -9,42 +12,59 @@ import {
   type Observation,
 } from "./observation";
 
+/** One change that the reconcile Lambda function can apply to the control plane or to etcd's membership. */
 export type Action =
-  /** Send a waiting control plane its configuration. It then joins etcd by itself. */
+  /**
+   * Sends the machine configuration to a control plane node in maintenance mode. The node then joins etcd by itself.
+   */
   | { readonly do: "configure"; readonly node: NodeObservation }
-  /** Start etcd on this node, alone, for the first time. `attempt` is the number of the permission to ask for. */
+  /**
+   * Starts etcd for the first time, with this node as its only member. `attempt` is the number of the start record to
+   * create.
+   */
   | { readonly do: "bootstrap"; readonly node: NodeObservation; readonly attempt: number }
-  /** Record that the cluster has a member. After that, nothing starts etcd again. */
+  /** Records in S3 that the cluster has had an etcd member. After that, etcd is never bootstrapped again. */
   | { readonly do: "record-cluster" }
-  /** Remove the member of an instance that is gone. `waiting` is the node that replaces it. */
+  /**
+   * Removes the etcd member of an instance that is gone. `waiting` is the node in maintenance mode that replaces it.
+   */
   | { readonly do: "remove-member"; readonly member: EtcdMember; readonly waiting?: NodeObservation }
-  /** Let a member leave whose node still runs but is no longer in the plan. */
+  /** Takes a node out of etcd that is still running but is no longer in the plan. */
   | { readonly do: "leave"; readonly extra: ExtraMember };
 
 /**
- * How long Talos may take to show a member after it was asked to start etcd. If it's asked again, it stops etcd, and
- * leaves it stopped if there is data by then. So nobody asks again before this time has passed.
+ * How long Talos may take to show an etcd member after a Bootstrap call. The call is never repeated within this time,
+ * because another call stops etcd, and leaves it stopped if etcd has data by then.
  */
 export const BOOTSTRAP_SECONDS = 30;
-/** Each call cancels the pull of etcd's image, so the wait doubles. Talos gives up a pull after 20 minutes. */
+/**
+ * The longest wait between two Bootstrap calls. Each call cancels the pull of etcd's image, so the wait doubles with
+ * each attempt. Talos gives up a pull after 20 minutes.
+ */
 const LONGEST_BOOTSTRAP_SECONDS = 16 * 60;
 
 /**
- * Returns the actions that can be taken at the same time. Empty if all is as planned, or if there's nothing to do but wait.
- * Only `up` sets `scaleDown`: the function's plan may be that of a run that the user has interrupted.
+ * Returns the next actions, which can run at the same time. The list is empty if the cluster matches the plan, or if
+ * there is nothing to do but wait. Only `up` sets `scaleDown`, because the Lambda function's plan may come from a run
+ * that the user has interrupted.
  */
 export function decide(observation: Observation, scaleDown = false): readonly Action[] {
   const { members, hadMembers } = observation;
-  // Without a majority nothing can be changed, and a new node would only wait.
+  // A cluster that had members and has lost its quorum gets no actions, because etcd's membership can't change and a
+  // new node would only wait.
   if (members === undefined) return hadMembers ? [] : formation(observation);
   return [...(hadMembers ? [] : [{ do: "record-cluster" } as const]), ...changes(observation, members, scaleDown)];
 }
 
-/** No member was ever seen: every waiting node gets its configuration, one node starts etcd, and the others find it. */
+/**
+ * Returns the actions for a cluster that never had an etcd member. Every node in maintenance mode gets its machine
+ * configuration, one node bootstraps etcd, and the others then join it.
+ */
 function formation({ nodes, start, now }: Observation): readonly Action[] {
   const configure = nodes.filter(isWaiting).map(configuration);
   const ready = nodes.filter((node) => node.isReadyForEtcd);
-  // Only the instance that was asked before may be asked again: it knows whether it has data.
+  // Only the instance that got the earlier Bootstrap call may get another, because only that instance can detect
+  // whether etcd already has data.
   const node = start === undefined ? ready[0] : ready.find(({ instance }) => instance?.id === start.instance);
   const isOver = start === undefined || now.getTime() - start.at.getTime() > getWaitSeconds(start.attempt) * 1000;
   if (node === undefined || !isOver) return configure;
@@ -56,13 +76,14 @@ function getWaitSeconds(attempt: number): number {
 }
 
 /**
- * Members are removed one by one, and only while nothing else changes. Configurations can be sent at any time: etcd
- * itself takes new members one by one.
+ * Returns the actions for a cluster whose etcd has a quorum. Members are removed one at a time, and only while no other
+ * member is joining. Machine configurations can be sent at any time, because etcd itself admits new members one at a
+ * time.
  */
 function changes({ nodes, extra }: Observation, members: readonly EtcdMember[], scaleDown: boolean): readonly Action[] {
   const isBusy = isChanging({ nodes }, members);
-  // A dead member costs the majority a vote for nothing. Its removal can't wait until all others vote, because they may
-  // be about to be replaced.
+  // A dead member outside the plan is removed first, because it counts toward the quorum without voting. Its removal
+  // can't wait until all other nodes vote, because they may be about to be replaced.
   const gone = isBusy ? undefined : extra.find(({ isGone }) => isGone);
   if (gone !== undefined) return [{ do: "remove-member", member: gone.member }];
 
@@ -70,14 +91,14 @@ function changes({ nodes, extra }: Observation, members: readonly EtcdMember[], 
   const joining = waiting.filter((node) => memberOf(node, members) === undefined);
   if (joining.length > 0) return joining.map(configuration);
   if (isBusy) return [];
-  // Every node that still waits has a member from its previous instance.
+  // At this point, every node in maintenance mode still has an etcd member from its previous instance.
   for (const node of waiting) {
     const member = memberOf(node, members);
     if (member !== undefined) return [{ do: "remove-member", member, waiting: node }];
   }
-  // A running node leaves for good only while all that remain are voting.
+  // A running node is removed for good only in a scale-down, and only while all remaining nodes vote.
   if (!scaleDown || !nodes.every((node) => isVoting(node, members))) return [];
-  // No voter may leave before a member that doesn't vote.
+  // Members that don't vote leave before any voting member does.
   const first = extra.find(({ votes }) => !votes) ?? extra[0];
   return first === undefined ? [] : [{ do: "leave", extra: first }];
 }

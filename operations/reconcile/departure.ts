@@ -1,7 +1,8 @@
 /**
- * Drains workers before they are terminated. Auto Scaling never takes back an instance that has entered the terminating
- * lifecycle hook, not even if its refresh is cancelled. So a blocked node is held there for as long as AWS allows.
- * It enters the hook only after its deregistration from the gateways ("How lifecycle hooks work" in AWS' guide).
+ * Drains workers before they are terminated. Auto Scaling never returns an instance to service once it has entered the
+ * terminating lifecycle hook, even if the instance refresh is canceled. So a node whose drain is blocked stays in the
+ * hook for as long as AWS allows. An instance enters the hook only after it is deregistered from the gateways' target
+ * groups ("How lifecycle hooks work" in AWS' guide).
  */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { BLOCKED_DRAIN_MINUTES } from "../../model/monitoring/health";
@@ -14,19 +15,29 @@ import { formatMetrics } from "./health";
 import { type Dependencies, Session } from "./session";
 import { connectWorkerGroups, listServedByOthers, type WorkerGroups } from "./worker-groups";
 
-/** By then Kubernetes has begun to delete the node's pods itself, and no kubelet would confirm an eviction. */
+/**
+ * How long a leaving node must be NotReady before it is released without a drain. By then Kubernetes has begun to
+ * delete the node's pods itself, and no kubelet would confirm an eviction.
+ */
 const DEAD_MINUTES = 5;
-/** The pods of a removed pool may have nowhere to go, and Pulumi waits for the group. */
+/**
+ * How long a node of a removed worker pool is drained before it is released anyway. Its pods may have nowhere to go,
+ * and Pulumi is waiting to delete the Auto Scaling group.
+ */
 const REMOVED_POOL_MINUTES = 15;
 
+/** A worker that waits in the terminating lifecycle hook. `isRemoved` is true if its whole group is being deleted. */
 interface Departure {
   readonly worker: Worker;
   readonly isRemoved: boolean;
-  /** Undefined if it never joined. */
+  /** The worker's Kubernetes Node, or undefined if the worker never joined the cluster. */
   readonly node: LeavingNode | undefined;
 }
 
-/** Drains a Spot Instance at once: AWS takes it after two minutes, whatever the hook does. */
+/**
+ * Drains a Spot Instance immediately after its interruption warning, because AWS reclaims it two minutes later
+ * regardless of the lifecycle hook. Throws a `StepError` if pods remain after `seconds`.
+ */
 export async function letGo(
   instanceId: string,
   target: ClusterTarget,
@@ -45,15 +56,19 @@ export async function letGo(
   dependencies.log({ step: "drain", what: "done", instance: instanceId });
 }
 
-/** Auto Scaling may still wait for the replacement when AWS takes the instance. */
+/**
+ * Deregisters a Spot Instance from each gateway target group that has another healthy target. Auto Scaling may still be
+ * waiting for the replacement when AWS reclaims the instance.
+ */
 async function leaveGateways({ gateways, list }: WorkerGroups, { id, group }: Worker): Promise<void> {
   const own = (await list()).find(({ name }) => name === group);
   for (const { arn } of await listServedByOthers(gateways, own, id)) await gateways.deregister(arn, id);
 }
 
 /**
- * One pass over the workers in the terminating hook. Only a schedule starts it, so passes don't compete for the turn.
- * It reports failures in its metric and never rejects, because Lambda's retry would run beside the next pass.
+ * Runs one drain pass over the workers in the terminating lifecycle hook. Only a schedule starts a pass, so passes
+ * don't compete over which worker is drained next. Failures are reported in the BlockedDrains metric instead of a
+ * rejection, because Lambda's retry would run at the same time as the next pass.
  */
 export async function advanceDrains(
   target: ClusterTarget,
@@ -80,7 +95,7 @@ async function runPass(
   const all = await groups.list();
   const leaving = all.flatMap(({ name, isRemoved, leaving: ids }) => ids.map((id) => ({ id, group: name, isRemoved })));
   if (leaving.length === 0) return;
-  // First, so that no later failure lets a hook time out.
+  // The lifecycle hooks are extended first, so that no later failure lets a hook time out.
   for (const { group, id, isRemoved } of leaving) if (!isRemoved) await groups.extendHook(group, id).catch(report);
   const release = async (worker: Pick<Worker, "id" | "group">, reason: string): Promise<void> => {
     await cloud.finishTermination(worker);
@@ -118,6 +133,7 @@ async function runPass(
   await Promise.all(queue.filter((one) => one === first || one.isRemoved).map((one) => evict(one).catch(report)));
 }
 
+/** Returns why a worker may be terminated now, or undefined if it must still be drained. */
 function findReasonToRelease({ node, isRemoved }: Departure): string | undefined {
   if (node === undefined) return "it is not a node of the cluster";
   if (node.pods.length === 0) return "drained";
@@ -126,7 +142,9 @@ function findReasonToRelease({ node, isRemoved }: Departure): string | undefined
   return undefined;
 }
 
-/** A drain that has begun keeps its turn. The oldest instance is next. */
+/**
+ * Orders workers by their turn to be drained. A drain that has begun keeps its turn, and the oldest instance is next.
+ */
 function compareTurns(one: Departure, other: Departure): number {
   const readStart = ({ node }: Departure): number => node?.drainingSince ?? Number.MAX_SAFE_INTEGER;
   return (

@@ -1,4 +1,4 @@
-/** Routes the requests and events of the reconcile function. */
+/** Routes each request and event of the reconcile Lambda function to the code that handles it. */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { problemText } from "../../model/control-plane/roll";
@@ -20,15 +20,19 @@ import { parseMemberRequest, parseRequest, type Request } from "./request";
 import type { Dependencies } from "./session";
 import { changeSingleNode } from "./single-node";
 
+/** The response of the reconcile Lambda function, whose type depends on the request. */
 export type Answer = ClusterStatus | Health | NodeReport | KeyReport | Rewritten | undefined;
 type Context = readonly [target: ClusterTarget, dependencies: Dependencies];
 
-/** Less than the shortest schedule's minute. */
+/**
+ * How long the Lambda function works on one event. This is less than the shortest schedule's interval of one minute.
+ */
 const EVENT_SECONDS = 45;
 
 /**
- * A request gets the problem in its answer. An event fails with it, so that Lambda counts the failure and calls again.
- * `connect` may throw a StepError too.
+ * Handles one invocation of the reconcile Lambda function. A direct request gets a problem as part of its response. An
+ * event fails with the problem instead, so that Lambda counts the failure and retries. `connect` may also throw a
+ * `StepError`.
  */
 export async function dispatch(payload: unknown, connect: () => Context): Promise<Answer> {
   const member = parseMemberRequest(payload);
@@ -40,7 +44,7 @@ export async function dispatch(payload: unknown, connect: () => Context): Promis
     if (member.tf.action === "delete") await releaseInstance(member.identity, ...connect());
     return undefined;
   } catch (error) {
-    // Any answer lets Pulumi delete a member's instance, so every problem must fail that call.
+    // Every problem must fail a member guard's request, because any response lets Pulumi delete the member's instance.
     return member === undefined && error instanceof StepError ? unseen(error) : failEvent(error);
   }
 }
@@ -79,7 +83,7 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
       return await report(status);
     }
     case "health": {
-      // The start, so that a slow check leaves no minute without a value.
+      // The metrics get the time at which the check starts, so that a slow check leaves no minute without a value.
       const time = new Date();
       const health = await checkHealth(...context);
       dependencies.log(formatMetrics(target.environment, health, time));
@@ -104,14 +108,21 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
   }
 }
 
+/**
+ * Returns whether an event is ignored, because a rebuild is wiping the disks or the event is about an instance that
+ * isn't a control plane node.
+ */
 async function skipsEvent(instance: string | undefined, { cloud }: Dependencies): Promise<boolean> {
   const instances = await cloud.instances();
-  // The first node with an empty disk would rejoin the old etcd while the others still have a quorum.
+  // No node is configured while a rebuild wipes the disks, because the first node with an empty disk would rejoin the
+  // old etcd while the other nodes still have a quorum.
   if (instances.some(({ isWiping }) => isWiping)) return true;
-  // EC2 reports every instance in the region. While the cluster is degraded, each event would hold a concurrent call.
+  // Events of other instances are skipped, because EC2 reports every instance in the region, and while the cluster is
+  // degraded each event would occupy a concurrent invocation.
   return instance !== undefined && !instances.some(({ id }) => id === instance);
 }
 
+/** Rethrows a `StepError` as a plain error, so that it fails the Lambda invocation instead of becoming a response. */
 function failEvent(error: unknown): never {
   throw error instanceof StepError ? new Error(problemText(error)) : error;
 }

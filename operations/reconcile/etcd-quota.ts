@@ -1,4 +1,4 @@
-/** The quota of a running etcd member. */
+/** Reads the storage quota of a running etcd member, and sets the quota in a machine configuration. */
 import { type Document, parseAllDocuments } from "yaml";
 import { ETCD_QUOTA_ARGUMENT } from "../../model/monitoring/health";
 import type { Session } from "./session";
@@ -9,7 +9,10 @@ interface EtcdSpec {
   readonly extraArgs?: Readonly<Record<string, { readonly values: readonly string[] }>>;
 }
 
-/** Asks the node, because one that `pulumi up` has kept doesn't have the planned quota. */
+/**
+ * Returns the quota in bytes with which a node's etcd member runs. The node itself is asked, because a node that
+ * `pulumi up` has kept doesn't have the planned quota.
+ */
 export async function readQuota(session: Session, address: string): Promise<number> {
   const { extraArgs } = (await session.withTalos(address, (talos) =>
     talos.resource("etcd", "EtcdSpecs.etcd.talos.dev", "etcd"),
@@ -17,6 +20,7 @@ export async function readQuota(session: Session, address: string): Promise<numb
   return Number(extraArgs?.[ETCD_QUOTA_ARGUMENT]?.values.at(-1)) || DEFAULT_QUOTA_BYTES;
 }
 
+/** Returns a copy of a machine configuration in which etcd's quota is `bytes`. */
 export function setQuota(configuration: string, bytes: number): string {
   const documents = parseAllDocuments(configuration) as Document[];
   documents.find((one) => one.has("machine"))?.setIn(["cluster", "etcd", "extraArgs", ETCD_QUOTA_ARGUMENT], `${bytes}`);

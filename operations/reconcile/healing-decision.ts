@@ -1,4 +1,7 @@
-/** Decides the next automatic repair of the control plane (docs/guides/monitoring.md#automatic-healing). Pure. */
+/**
+ * Decides the next automatic repair of the control plane (docs/guides/monitoring.md#automatic-healing). The functions
+ * are pure.
+ */
 import { ETCD_ALARM_PERCENT } from "../../model/monitoring/health";
 import { hasLeader, isFull } from "../talos/machine-service";
 import { findPause } from "./healing-pause";
@@ -6,35 +9,48 @@ import type { HealingRecord } from "./healing-record";
 import { askWitness, type Renewals } from "./healing-witness";
 import { isVoting, memberOf, type NodeObservation, type Observation } from "./observation";
 
+/** A repair of a control plane node, or an observation about it that is to be added to the healing journal. */
 export interface Repair {
-  /** From `down` on, these change nothing: they record what was seen. */
+  /** The action. "start", "reboot", "defragment" and "disarm" are repairs. The others only record what was observed. */
   readonly do: "start" | "reboot" | "defragment" | "disarm" | "down" | "recovered" | "full" | "still-full" | "freed";
   readonly node: NodeObservation;
 }
 
+/** The kinds of record in the healing journal. */
 export type HealingEvent = Repair["do"] | "pause";
 
+/** What automatic healing does next: a repair, nothing, or waiting for the given reason. */
 export type HealingDecision = Repair | { readonly do: "nothing" } | { readonly do: "wait"; readonly reason: string };
 
-/** Yesterday's and today's records, oldest first. */
+/** The healing records of yesterday and today, oldest first. */
 type History = readonly HealingRecord[];
 
-/** Longer than a reboot, and than the alarm takes: a started instance counts as new, which would delay the page. */
+/**
+ * How long a node must be down before it is started or rebooted. This is longer than a reboot, and longer than the
+ * alarm takes to fire, because a started instance counts as new, which would delay the alarm.
+ */
 const DOWN_MINUTES = 5;
-/** EC2 waits four minutes before it forces a reboot. Also longer than a defragmentation may take. */
+/**
+ * How long a repair or a newly started instance blocks further repairs. EC2 waits four minutes before it forces a
+ * reboot, and this time is also longer than a defragmentation may take.
+ */
 const REPAIR_MINUTES = 10;
 const DAY_MINUTES = 24 * 60;
 
-/** For each instance. No limit affects the events of another. */
+/** The limits on how often healing events may occur for each instance. Each limit counts only its own events. */
 const RATE_LIMITS: readonly { events: readonly HealingEvent[]; count: number; hours: number }[] = [
   { events: ["start", "reboot"], count: 3, hours: 6 },
   { events: ["defragment"], count: 4, hours: 24 },
   { events: ["disarm"], count: 3, hours: 6 },
-  // Every check reads all records, so a flapping node must not add them without end.
+  // "down" records are limited because every health check reads all records, so a flapping node must not add them
+  // without end.
   { events: ["down"], count: 12, hours: 6 },
 ];
 
-/** `quotaBytes`: the smallest of all members, if each is known. */
+/**
+ * Decides the next healing action from the observed cluster and the journal's records. `quotaBytes` is the smallest
+ * etcd quota of all members, or undefined unless every member's quota is known.
+ */
 export function decideHealing(
   seen: Observation,
   history: History,
@@ -48,7 +64,7 @@ export function decideHealing(
   const obstacle = findObstacle(seen, history);
   if (obstacle !== undefined) return wait(obstacle);
 
-  // With two nodes down, they take turns.
+  // The node whose last outage record is oldest comes first, so that two nodes that are down take turns.
   const getTurn = (node: NodeObservation): number => findOutage(node, history)?.at.getTime() ?? 0;
   const unhealthy = seen.nodes.filter((node) => !isHealthy(node, seen)).toSorted((a, b) => getTurn(a) - getTurn(b));
   const decisions = (
@@ -59,6 +75,7 @@ export function decideHealing(
   return decisions.find((decision) => decision.do !== "wait") ?? decisions[0] ?? { do: "nothing" };
 }
 
+/** Returns the reason why no repair may start now, or undefined if there is none. */
 function findObstacle(seen: Observation, history: History): string | undefined {
   const { nodes, members = [], extra } = seen;
   const pause = findPause(history, seen.now);
@@ -75,6 +92,7 @@ function findObstacle(seen: Observation, history: History): string | undefined {
   return isUnderWay ? "a repair is under way" : undefined;
 }
 
+/** Decides whether an unhealthy node is recorded as down, started, rebooted or left alone for now. */
 function decideNode(node: NodeObservation, seen: Observation, history: History, renewals: Renewals): HealingDecision {
   const { instance, target } = node;
   const { identity } = target;
@@ -94,12 +112,16 @@ function decideNode(node: NodeObservation, seen: Observation, history: History, 
   return { do: instance.isRunning ? "reboot" : "start", node };
 }
 
+/**
+ * Decides whether to defragment an etcd member or to disarm the NOSPACE alarm, in a cluster whose nodes are all
+ * healthy.
+ */
 function decideSpace(seen: Observation, history: History, quota?: number): HealingDecision {
   const { nodes } = seen;
   const available = nodes.filter(({ target }) => target.isUnavailable !== true);
   const [first] = available;
   if (first === undefined) return { do: "nothing" };
-  // Talos disarms all alarms at once, CORRUPT too.
+  // Any etcd error other than NOSPACE stops the repair, because Talos disarms all alarms at once, including CORRUPT.
   if (nodes.some(({ etcd }) => etcd?.errors.some((error) => !error.includes("NOSPACE"))))
     return wait("etcd reports an error other than NOSPACE");
   if (quota === undefined) return wait("the quota of a member is not known");
@@ -108,13 +130,15 @@ function decideSpace(seen: Observation, history: History, quota?: number): Heali
   const alarm = history.findLast((record) => ["full", "still-full", "disarm", "freed"].includes(record.do));
   const wasFull = alarm?.do === "full" || alarm?.do === "still-full";
   if (hasAlarm !== wasFull) return { do: hasAlarm ? "full" : "freed", node: first };
-  // Otherwise the record would leave the history, and the alarm would look new.
+  // A lasting alarm is recorded again every 12 hours. Otherwise its record would drop out of the two days of history,
+  // and the alarm would look new.
   if (wasFull && !isWithin(seen, alarm.at, DAY_MINUTES / 2)) return { do: "still-full", node: first };
 
   const getPercent = ({ etcd }: NodeObservation): number => (100 * Number(etcd?.dbSize)) / quota;
   const due = available.filter((node) => {
     const last = listRecords(node, history, ["defragment"]).at(-1);
-    // etcd counts freed pages only after further writes, so under an alarm only an attempt shows what there is to gain.
+    // Under a new alarm, each nearly full member is defragmented once regardless of its unused space. etcd counts freed
+    // pages only after further writes, so only an attempt shows how much there is to gain.
     if (alarm?.do === "full" && getPercent(node) >= ETCD_ALARM_PERCENT) return last === undefined || last.at < alarm.at;
     const isSparse = 100 * Number(node.etcd?.dbSizeInUse) < ETCD_ALARM_PERCENT * Number(node.etcd?.dbSize);
     return isSparse && getPercent(node) >= ETCD_ALARM_PERCENT / 2 && !(last && isWithin(seen, last.at, DAY_MINUTES));
@@ -126,6 +150,7 @@ function decideSpace(seen: Observation, history: History, quota?: number): Heali
   return hasRoom ? { do: "disarm", node: first } : wait("etcd is full, and defragmenting does not free enough");
 }
 
+/** Replaces a decision by "wait" if the node's instance has reached the rate limit for that kind of event. */
 function applyLimits(decision: HealingDecision, seen: Observation, history: History): HealingDecision {
   const limit = RATE_LIMITS.find(({ events }) => events.some((event) => event === decision.do));
   if (limit === undefined || !("node" in decision)) return decision;
@@ -135,12 +160,15 @@ function applyLimits(decision: HealingDecision, seen: Observation, history: Hist
   return wait(`${decision.do} of ${decision.node.target.identity} is limited to ${count} in ${hours} hours`);
 }
 
-/** A member that is cut off from the others still answers, but knows no leader. */
+/**
+ * Returns whether a node's etcd member votes and knows a leader. A member that is cut off from the others still
+ * responds, but knows no leader.
+ */
 export function isHealthy(node: NodeObservation, { members = [] }: Observation): boolean {
   return isVoting(node, members) && hasLeader(node.etcd);
 }
 
-/** The latest record of the node's current outage. */
+/** Returns the latest healing record of a node's current outage, or undefined if no outage is on record. */
 function findOutage(node: NodeObservation, history: History): HealingRecord | undefined {
   const last = listRecords(node, history, ["down", "start", "reboot", "recovered"]).at(-1);
   return last?.do === "recovered" ? undefined : last;

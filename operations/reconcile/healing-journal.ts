@@ -1,6 +1,7 @@
 /**
- * The audit trail of automatic healing, and its lock: objects `healing/<UTC day>/<number>.json` beside the cluster's
- * other records. They can only be created, so of two invocations that read the same history, one may add to it.
+ * Reads and writes the healing journal, which is both the audit trail of automatic healing and its lock. The records
+ * are the S3 objects `healing/<UTC day>/<number>.json` next to the cluster's other records. An object can only be
+ * created and never overwritten, so if two invocations read the same history, only one of them can add to it.
  */
 import { z } from "zod";
 import { StepError } from "../step-error";
@@ -20,13 +21,17 @@ const schema = z.object({
   minutes: z.number().optional(),
 });
 
+/** The healing journal as it was read at one moment. */
 export interface Journal {
-  /** Of yesterday and today, oldest first. */
+  /** The healing records of yesterday and today, oldest first. */
   readonly records: readonly HealingRecord[];
-  /** False if someone else has added a record since the journal was read. */
+  /**
+   * Adds a record to the journal. Returns false if another invocation has added a record since the journal was read.
+   */
   append(event: HealingEvent, node?: NodeObservation, reason?: string, minutes?: number): Promise<boolean>;
 }
 
+/** Reads yesterday's and today's healing records from S3. */
 export async function readJournal({ target, cloud }: Store): Promise<Journal> {
   const now = Date.now();
   const keyOf = (time: number, index: number): string =>
@@ -51,13 +56,19 @@ export async function readJournal({ target, cloud }: Store): Promise<Journal> {
   };
 }
 
-/** Adds a record that does not depend on the earlier ones. */
+/**
+ * Adds a healing record that doesn't depend on the earlier records. If another invocation adds a record first, the
+ * journal is read again, for up to three attempts.
+ */
 export async function addRecord(store: Store, ...record: Parameters<Journal["append"]>): Promise<void> {
   for (let attempt = 0; attempt < 3; attempt++) if (await (await readJournal(store)).append(...record)) return;
   throw new StepError("heal", undefined, "others keep adding healing records", "try again");
 }
 
-/** No repair starts for this time. The pause ends by itself, because its caller may be killed. */
+/**
+ * Pauses automatic healing, so that no repair starts for `minutes`. The pause expires by itself, because the caller may
+ * be killed before it can end the pause.
+ */
 export async function pauseHealing(store: Store, reason: string, minutes = DEFAULT_PAUSE_MINUTES): Promise<void> {
   if (store.target.autoHeal === true) await addRecord(store, "pause", undefined, reason, minutes);
 }

@@ -1,9 +1,14 @@
-/** How long automatic healing is paused. Pure. */
+/** Works out from the healing records whether automatic healing is paused, and until when. */
 import type { HealingRecord } from "./healing-record";
 
-/** Longer than the function can run. Also the length of a stored pause that states none. */
+/**
+ * The default length of a healing pause, which is longer than a Lambda function can run. It also applies to a stored
+ * pause that has no length.
+ */
 export const DEFAULT_PAUSE_MINUTES = 20;
-/** The journal is read for yesterday and today, so a longer pause could be missed. */
+/**
+ * The longest allowed healing pause. Only yesterday's and today's records are read, so a longer pause could be missed.
+ */
 export const MAX_PAUSE_MINUTES = 24 * 60;
 
 export interface Pause {
@@ -11,7 +16,10 @@ export interface Pause {
   readonly reason: string;
 }
 
-/** The pause in effect that ends last. A short pause never ends a longer one, but one of zero minutes ends them all. */
+/**
+ * Returns the active healing pause that ends last, or undefined if healing isn't paused. A short pause never ends a
+ * longer one, but a pause of zero minutes ends all earlier pauses.
+ */
 export function findPause(history: readonly HealingRecord[], now: Date): Pause | undefined {
   const pauses = history.filter((record) => record.do === "pause");
   return pauses

@@ -1,22 +1,29 @@
 /**
- * A second opinion on a node that the function does not see voting, from sources that do not depend on the function's
- * network path to that node.
+ * Gets a second opinion on a control plane node that the reconcile Lambda function doesn't see voting, from sources
+ * that don't depend on the Lambda function's network path to that node.
  *
  * The main source is the Lease that each API server renews every 10 seconds and deletes when it shuts down
  * (pkg/controlplane/apiserver/server.go of Kubernetes). Talos connects an API server only to the etcd member on its own
- * node, so a renewal proves that this member commits writes. A kubelet's Lease would not: it goes through any server.
+ * node, so a renewal proves that this member commits writes. A kubelet's Lease wouldn't prove that, because it is
+ * renewed through any API server.
  */
 import { list } from "../kubernetes/api";
 import { memberOf, type NodeObservation, type Observation } from "./observation";
 import type { Session } from "./session";
 
-/** When each API server last renewed its Lease, by hostname, which is also the name of the node's etcd member. */
+/**
+ * The time at which each API server last renewed its Lease, by hostname. The hostname is also the name of the node's
+ * etcd member.
+ */
 export type Renewals = ReadonlyMap<string, Date>;
 
 const LEASES =
   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases?labelSelector=apiserver.kubernetes.io/identity%3Dkube-apiserver";
 const STALE_SECONDS = 60;
-/** Shorter, so that Leases which all stop at once are never compared with each other. */
+/**
+ * The age below which another API server's Lease counts as current. It is shorter than the age of a stale Lease, so
+ * that Leases that all stop at once are never compared with each other.
+ */
 const CURRENT_SECONDS = 30;
 
 interface Lease {
@@ -24,7 +31,7 @@ interface Lease {
   readonly spec?: { readonly renewTime?: string };
 }
 
-/** Empty if no API server is ready. */
+/** Reads when each API server last renewed its Lease. The result is empty if no API server is ready. */
 export async function readRenewals(session: Session, { nodes }: Observation): Promise<Renewals> {
   const server = nodes.find(({ apiRelease }) => apiRelease !== undefined);
   const leases = server ? await list<Lease>(await session.kubernetes(server.target.address), LEASES) : [];
@@ -36,22 +43,31 @@ export async function readRenewals(session: Session, { nodes }: Observation): Pr
   );
 }
 
+/**
+ * Returns whether EC2, etcd's member list or the API servers' Leases confirm that a node is down or alive. The result
+ * is "unknown" if they confirm neither.
+ */
 export function askWitness(node: NodeObservation, seen: Observation, renewals: Renewals): "down" | "alive" | "unknown" {
   const { members, nodes, now } = seen;
   if (node.instance?.isRunning !== true) return "down";
   if (members === undefined) return "unknown";
-  // The list comes from another member.
+  // A node that is missing from the member list, or is only a learner, counts as down, because the list comes from
+  // another etcd member.
   if (memberOf(node, members)?.isLearner !== false) return "down";
   const hasRenewed = (one: NodeObservation, seconds: number): boolean => {
     const renewed = renewals.get(omitDomain(memberOf(one, members)?.hostname));
     return renewed !== undefined && now.getTime() - renewed.getTime() < seconds * 1000;
   };
   if (hasRenewed(node, STALE_SECONDS)) return "alive";
-  // An old or missing Lease means nothing unless others are renewed: etcd may reject all writes.
+  // An old or missing Lease proves nothing unless other Leases are being renewed, because etcd may be rejecting all
+  // writes.
   return nodes.some((other) => hasRenewed(other, CURRENT_SECONDS)) ? "down" : "unknown";
 }
 
-/** A Lease has the kernel's hostname, which includes the domain where Talos runs in a container. */
+/**
+ * Removes the domain from a hostname. A Lease has the kernel's hostname, which includes the domain when Talos runs in a
+ * container.
+ */
 function omitDomain(hostname = ""): string {
   return hostname.split(".")[0] ?? "";
 }

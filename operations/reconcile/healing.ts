@@ -1,4 +1,4 @@
-/** Runs at most one repair, after each scheduled health check. */
+/** Runs automatic healing, which starts at most one repair of the control plane after each scheduled health check. */
 import { EC2Client, RebootInstancesCommand, StartInstancesCommand } from "@aws-sdk/client-ec2";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { asked } from "../aws-call";
@@ -11,9 +11,13 @@ import { readRenewals } from "./healing-witness";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
 
+/** The functions that start and reboot an EC2 instance, given its ID. */
 export type InstanceRepairs = Readonly<Record<"start" | "reboot", (id: string) => Promise<unknown>>>;
 
-/** Never rejects: Lambda would retry the event, and the health alarms fire for what is not repaired. */
+/**
+ * Runs the next automatic repair, if healing is turned on and a repair is due. A failure is only logged, because Lambda
+ * would retry the event after a rejection, and the health alarms fire for whatever isn't repaired.
+ */
 export async function heal(target: ClusterTarget, dependencies: Dependencies, repairs: InstanceRepairs): Promise<void> {
   if (target.autoHeal !== true) return;
   try {
@@ -24,7 +28,8 @@ export async function heal(target: ClusterTarget, dependencies: Dependencies, re
 }
 
 async function runNextRepair(session: Session, repairs: InstanceRepairs): Promise<void> {
-  // Read first: whatever starts during the observation then takes the next record's number.
+  // The journal is read before the cluster is observed. A repair or pause that starts during the observation then takes
+  // the next record's number, so that this invocation can't add its own record.
   const journal = await readJournal(session);
   const seen = await observe(session);
   const quota = seen.nodes.every(({ etcd }) => etcd !== undefined)
@@ -48,17 +53,19 @@ async function runNextRepair(session: Session, repairs: InstanceRepairs): Promis
   if (decision.do === "disarm") await session.withTalos(target.address, (talos) => talos.disarmEtcd());
   if (decision.do === "defragment") {
     await session.withTalos(target.address, async (talos) => {
-      // A leader would hold up every write. Talos ignores the call on a follower, and rejects it on the only member.
+      // The member gives up its leadership first, because defragmenting a leader would hold up every write. Talos
+      // ignores the call on a follower, and rejects it if etcd has only one member.
       if (seen.nodes.length > 1) await talos.forfeitEtcdLeadership();
       await talos.defragmentEtcd();
     });
-    // Not after an error, because etcd may still be at work.
+    // "recovered" is recorded only after a successful call, because after an error etcd may still be defragmenting.
     await addRecord(session, "recovered", decision.node);
   }
 }
 
+/** Returns the functions that start and reboot control plane instances through EC2. */
 export function createEc2Repairs({ region }: ClusterTarget): InstanceRepairs {
-  // Patient, because the retry of a slow call would reboot twice.
+  // The EC2 client has a long timeout, because retrying a slow call would reboot the instance twice.
   const ec2 = createClient(EC2Client, { region }, { idleSeconds: 60 });
   return {
     start: (id) =>

@@ -1,4 +1,7 @@
-/** The health check behind the alarms of model/monitoring/health.ts. It runs every minute, so it also reconciles identities and manifests. */
+/**
+ * Runs the health check whose metrics feed the alarms in model/monitoring/health.ts. Because the check runs every
+ * minute, it also reconciles bootstrap tokens, CSRs, CA bundles and Talos' bootstrap manifests.
+ */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
@@ -31,21 +34,24 @@ import { observeReadiness } from "./readiness";
 import { type Dependencies, Session } from "./session";
 import { describeEtcdAlarms, stuck } from "./stuck";
 
-/** Time for a new instance to boot and join etcd. */
+/** The time that a new instance gets to boot and join etcd before the metrics count it. */
 const JOINING_MILLISECONDS = 10 * 60_000;
 
-/** Whatever could not be read is absent. */
+/** The result of one health check. A field is absent if its data couldn't be read. */
 export interface Health {
   readonly status?: ClusterStatus;
   readonly nodes?: NodeSurvey;
   readonly addOnOutages?: readonly string[];
-  /** Unlike the metrics, these include the problems of a new cluster. */
+  /** The value and description of each check. Unlike `metrics`, the readings include the problems of a new cluster. */
   readonly readings?: Readings;
   readonly metrics: Readonly<Partial<Record<HealthMetric, number>>>;
   readonly errors: readonly string[];
 }
 
-/** Never rejects: Lambda would retry the event, although the next one comes in a minute. */
+/**
+ * Checks the health of the control plane, nodes, add-ons and certificates. Failed checks are listed in `errors` instead
+ * of causing a rejection, because Lambda would retry the event although the next one comes in a minute.
+ */
 export async function checkHealth(target: ClusterTarget, dependencies: Dependencies): Promise<Health> {
   const errors: string[] = [];
   const attempt = <T>(what: string, work: Promise<T>): Promise<T | undefined> =>
@@ -121,7 +127,10 @@ function describeDisks(
   return value === undefined ? undefined : { value, detail: `${each.join(", ")} used` };
 }
 
-/** Also without etcd, which a full disk stops. */
+/**
+ * Returns the used percentage of the disk that holds a node's etcd data. The disk is measured even if etcd isn't
+ * running, because a full disk stops etcd.
+ */
 async function readDiskPercent(
   session: Session,
   { target, talosRelease }: NodeObservation,
@@ -137,7 +146,10 @@ async function readQuotaPercent(session: Session, { target, etcd }: NodeObservat
   return Math.floor((100 * Number(etcd.dbSize)) / quota);
 }
 
-/** CloudWatch's embedded metric format, which needs neither an IAM permission nor a VPC endpoint. */
+/**
+ * Formats a health check's metrics as a log entry in CloudWatch's embedded metric format, which needs neither an IAM
+ * permission nor a VPC endpoint.
+ */
 export function formatMetrics(
   environment: string,
   { metrics, readings = {}, nodes, addOnOutages, errors }: Health,

@@ -1,4 +1,7 @@
-/** Keeps Kubernetes' bootstrap tokens and CA bundles as the stored configuration has them, and approves the CSRs of new nodes. */
+/**
+ * Keeps Kubernetes' bootstrap tokens and CA bundles in line with the stored machine configuration, and approves the
+ * CSRs of new nodes.
+ */
 import { ask, type KubernetesApi, list, remove } from "../kubernetes/api";
 import { applyChange, type BootstrapTokens, planCredentials } from "../kubernetes/credentials";
 import { planTrust } from "../kubernetes/trust";
@@ -8,7 +11,10 @@ import type { Session } from "./session";
 
 const CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
 
-/** May be repeated, or run in two calls at once. Rejects with a StepError. */
+/**
+ * Updates the bootstrap tokens, approves or denies pending kubelet CSRs, and publishes the trusted CAs. The function is
+ * idempotent, and may run in two invocations at once. Rejects with a `StepError`.
+ */
 export async function reconcileIdentities(session: Session, api: KubernetesApi): Promise<void> {
   const tokens = session.bootstrapTokens;
   if (tokens === undefined) return;
@@ -52,7 +58,7 @@ async function answerCsrs(session: Session, api: KubernetesApi, tokens: Bootstra
     const type = decideCsr(csr, { tokens, region, controlPlanes, workers, nodes, now: new Date() });
     if (type === undefined) continue;
     const { name } = csr.metadata;
-    // With its resourceVersion, so that the answer applies only to the CSR that was read.
+    // The update includes the CSR's resourceVersion, so that the decision applies only to the CSR that was read.
     const content = { ...csr, status: { conditions: [{ type, status: "True", reason: "PalisadeReconcile" }] } };
     const { status } = await ask(api, "PUT", `${CSRS}/${encodeURIComponent(name)}/approval`, {
       type: "application/json",

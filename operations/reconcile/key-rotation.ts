@@ -1,4 +1,7 @@
-/** What `up`, `status` and `rotate` ask the function about the cluster's keys. No answer contains a key or a Secret. */
+/**
+ * Answers the requests about key rotation that the `up`, `status` and `rotate` commands send to the reconcile Lambda
+ * function. No response contains a secret key or the data of a Secret.
+ */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { FIRST_KEYS, KEYS_ANNOTATION, parseRotation, UNKNOWN_KEYS } from "../../model/control-plane/key-rotation";
@@ -12,23 +15,33 @@ import { planTrust } from "../kubernetes/trust";
 import { abridge } from "../readings";
 import { type Dependencies, Session } from "./session";
 
+/** The addresses of the nodes, grouped by the name of the set of keys that they run with. */
 type NodesByKeys = Readonly<Record<string, readonly string[]>>;
 
+/** The progress of a key rotation, as the reconcile Lambda function reports it to the `rotate` command. */
 export interface KeyReport {
+  /** The name of the set of keys in the stored machine configuration. */
   readonly stored: string;
   readonly nodes: NodesByKeys;
-  /** Of backups: that of the issuing keys, that of the accepted ones, and then the former ones. */
+  /**
+   * The backup signers that are derived from the etcd encryption keys: first that of the issuing keys, then that of the
+   * accepted keys, and then those of former keys.
+   */
   readonly signers: readonly string[];
-  /** What the next stage would break, each with its fix. */
+  /** What the next stage of the rotation would break, each as a message that includes the fix. */
   readonly obstacles: readonly string[];
-  /** When the newest control plane node was launched. No API server of the previous stage has run since. */
+  /**
+   * The launch time of the newest control plane instance, in epoch milliseconds. No API server of the previous rotation
+   * stage has run since then.
+   */
   readonly rolled: number;
 }
 
+/** The result of one request to store Secrets again with the current encryption key. */
 export interface Rewritten {
   readonly count: number;
   readonly failed: readonly string[];
-  /** Where the next call continues. Empty after the last Secret. */
+  /** The continue token for the next request. It is empty after the last Secret. */
   readonly next: string;
 }
 
@@ -37,10 +50,11 @@ interface Secret {
   readonly data?: { readonly token?: string };
 }
 
-/** A Secret can have 1 MiB. */
+/** The number of Secrets in each page of the list. It is small, because one Secret can be as large as 1 MiB. */
 const SECRETS_AT_ONCE = "10";
 const REWRITE_MILLISECONDS = 20_000;
 
+/** Returns the fields of the cluster's status that contain the digests of its keys and the state of a key rotation. */
 export function describeKeys(
   { keyDigests: keys, keys: { rotation: stored } }: Session,
   nodes?: NodesByKeys,
@@ -48,13 +62,19 @@ export function describeKeys(
   return { keys, ...(stored !== undefined && { rotation: { stored, ...defined({ nodes }) } }) };
 }
 
-/** With the nodes' stages, if the cluster has any and its API answers. */
+/**
+ * Returns the key digests and the rotation state for the cluster's status. If the keys were ever rotated and the
+ * Kubernetes API responds, the result also shows which keys each node runs with.
+ */
 export async function observeKeys(session: Session): Promise<Pick<ClusterStatus, "keys" | "rotation">> {
   const api = session.keys.rotation === undefined ? undefined : await session.readyKubernetes();
   return describeKeys(session, api && (await surveyKeys(session, api).catch(() => undefined)));
 }
 
-/** By instance, because a terminated one may have left its Node, and a new one may not have one yet. */
+/**
+ * Groups the nodes' addresses by the keys that they run with. The addresses come from the plan and EC2 instead of the
+ * Node objects, because a terminated instance may have left its Node behind, and a new one may not have a Node yet.
+ */
 async function surveyKeys({ cloud, target }: Session, api: KubernetesApi): Promise<NodesByKeys> {
   const [nodes, workers] = await Promise.all([allNodes(api), cloud.workers()]);
   const annotated = new Map(
@@ -67,7 +87,7 @@ async function surveyKeys({ cloud, target }: Session, api: KubernetesApi): Promi
   return Object.fromEntries(byKeys);
 }
 
-/** Changes nothing. */
+/** Reports the progress of a key rotation, and what blocks its next stage. It changes nothing. */
 export async function inspectKeys(target: ClusterTarget, dependencies: Dependencies): Promise<KeyReport> {
   const session = await Session.open(target, dependencies);
   const api = await requireApi(session);
@@ -86,7 +106,10 @@ export async function inspectKeys(target: ClusterTarget, dependencies: Dependenc
   };
 }
 
-/** Most programs read the CAs only when they start. */
+/**
+ * Returns a message if a namespace lacks the new CA, or if pods started before the new CA was published. Such pods
+ * block the rotation, because most programs read their CAs only when they start.
+ */
 async function listUntrustingPods(
   { keys }: Session,
   api: KubernetesApi,
@@ -99,7 +122,8 @@ async function listUntrustingPods(
   const hosts = new Set(Object.values(nodes).flat());
   for await (const { metadata, spec, status } of listPods(api)) {
     if (!mountsToken(spec) || !hosts.has(status?.hostIP ?? "")) continue;
-    // By container, because a pod outlives the replacement of a control plane node, which keeps its name.
+    // The start times of containers are checked instead of the pod's, because a pod outlives the replacement of a
+    // control plane node, which keeps its name.
     const starts = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? []);
     if (starts.some((start) => Date.parse(start) < Date.parse(published)))
       pods.push(`${metadata.namespace}/${metadata.name}`);
@@ -107,7 +131,10 @@ async function listUntrustingPods(
   return pods.length === 0 ? [] : [`pods started before they could read the new CA: ${abridge(pods)}; restart them`];
 }
 
-/** Kubernetes never renews the token in a Secret. */
+/**
+ * Returns a message if Secrets contain service account tokens that were signed with an old key. Kubernetes never renews
+ * the token in a Secret.
+ */
 async function listOldTokens({ keys }: Session, api: KubernetesApi): Promise<readonly string[]> {
   const { kid = "" } = describeKey(keys.serviceAccountKey);
   const readHeader = (token: string): string => String(Buffer.from(atob(token).split(".")[0] ?? "", "base64url"));
@@ -121,7 +148,11 @@ async function listOldTokens({ keys }: Session, api: KubernetesApi): Promise<rea
       ];
 }
 
-/** An empty patch changes no object, but the API server stores one again that another key has encrypted. */
+/**
+ * Stores Secrets again with the current encryption key, for about 20 seconds, starting at the continue token `from`.
+ * Each Secret gets an empty patch, which changes nothing, but causes the API server to store the Secret again if
+ * another key has encrypted it.
+ */
 export async function rewriteSecrets(
   from: string,
   target: ClusterTarget,

@@ -1,10 +1,16 @@
-/** Before the cluster is destroyed: nothing else would name the volumes of its claims afterwards, and they cost money and hold data. */
+/**
+ * Stops the destruction of a cluster while its PVCs still have EBS volumes. Nothing would point to those volumes
+ * afterwards, although they cost money and contain data.
+ */
 import { StepError } from "../step-error";
 import type { Cloud } from "./cloud";
 
 const MOST_NAMED = 10;
 
-/** Throws if there are volumes. `pulumi destroy` shows the message, and deletes nothing. */
+/**
+ * Throws a `StepError` if the cluster's PVCs still have EBS volumes. `pulumi destroy` then shows the message, and
+ * deletes nothing.
+ */
 export async function refuseWithVolumes(cloud: Cloud): Promise<void> {
   const volumes = await cloud.claimedVolumes();
   if (volumes.length === 0) return;

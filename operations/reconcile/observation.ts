@@ -1,81 +1,94 @@
-/** What the function sees before it decides, as plain data. */
+/**
+ * Defines the observed state of the control plane as plain data, on which the reconcile Lambda function bases its
+ * decisions.
+ */
 import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import { type EtcdMember, type EtcdMemberStatus, hasLeader } from "../talos/machine-service";
 import type { Instance } from "./cloud";
 
 /**
- * - `silent`: nothing answers
- * - `waiting`: something answers that isn't part of the cluster, as a new control plane does
- * - `configured`: the node has a certificate from the cluster
+ * The state of the Talos API at a node's address.
+ *
+ * - `silent`: nothing responds.
+ * - `waiting`: the server's certificate isn't from the cluster's CA, as on a new control plane node in maintenance
+ *   mode.
+ * - `configured`: the node has a certificate from the cluster's CA.
  */
 export type TalosState = "silent" | "waiting" | "configured";
 
+/** The observed state of one planned control plane node. */
 export interface NodeObservation {
   readonly target: ControlPlaneTarget;
-  /** The newest instance with this identity. */
+  /** The newest EC2 instance that has this node's identity. */
   readonly instance?: Instance;
   readonly talos: TalosState;
-  /** Whether Talos would start etcd at once if asked. */
+  /** Whether Talos would start etcd immediately after a Bootstrap call. */
   readonly isReadyForEtcd: boolean;
-  /** Releases of Talos, and of its API server if that is ready. */
+  /** The Talos version that the node reports. */
   readonly talosRelease?: string;
+  /** The Kubernetes version of the node's API server. It is present only if the API server is ready. */
   readonly apiRelease?: string;
-  /** Only from readiness.ts. */
+  /**
+   * The node's control plane pods that aren't Ready, plus "Node" if its Node isn't. Only readiness.ts sets this field.
+   */
   readonly unready?: readonly string[];
-  /** What the node's own etcd member reports, if it runs. */
+  /** The status of the node's own etcd member, if the member is running and responds. */
   readonly etcd?: EtcdMemberStatus;
 }
 
-/** Records that an instance was allowed to start etcd. */
+/** A record in S3 that allows one instance to bootstrap etcd. */
 export interface StartRecord {
   readonly node: string;
   readonly instance: string;
   readonly at: Date;
-  /** Number of the permission: 1 for the first. */
+  /** The number of the bootstrap attempt, starting at 1. */
   readonly attempt: number;
 }
 
+/** The observed state of the control plane nodes and of etcd at one moment. */
 export interface Observation {
   readonly now: Date;
-  /** In the order of the plan. */
+  /** The planned control plane nodes, in the order of the plan. */
   readonly nodes: readonly NodeObservation[];
-  /** Undefined if no voting member answers with a leader. */
+  /** The members of etcd. The list is absent if no voting member that knows a leader responds. */
   readonly members?: readonly EtcdMember[];
-  /** Members whose node isn't in the plan. */
+  /** The etcd members whose address isn't that of a planned node. */
   readonly extra: readonly ExtraMember[];
-  /** Control plane instances whose identity has left the plan. */
+  /** The control plane instances whose identity is no longer in the plan. */
   readonly unplanned?: readonly Instance[];
-  /** Whether a member was ever seen: the cluster has, or had, data. */
+  /** Whether an etcd member was ever seen, which means that the cluster has or had data. */
   readonly hadMembers: boolean;
-  /** The latest permission to start etcd. */
+  /** The latest record that allows an instance to bootstrap etcd. It is read only while no member was ever seen. */
   readonly start?: StartRecord;
-  /** Fingerprint of the Talos CA. */
+  /** The SHA-256 fingerprint of the Talos CA. */
   readonly authority: string;
 }
 
+/** An etcd member whose address isn't that of a planned control plane node. */
 export interface ExtraMember {
   readonly member: EtcdMember;
   readonly address: string;
   readonly votes: boolean;
-  /** Whether nothing answers at its address. */
+  /** Whether nothing responds at the member's address. */
   readonly isGone: boolean;
 }
 
-/** The address that other members use for it. Palisade's members have only one. */
+/** Returns the address at which the other etcd members reach a member. Palisade's members have only one peer URL. */
 export function addressOf({ peerUrls: [url = ""] }: EtcdMember): string {
   return URL.parse(url)?.hostname ?? "";
 }
 
+/** Returns the etcd member that has the node's planned address, or undefined if there is none. */
 export function memberOf({ target }: NodeObservation, members: readonly EtcdMember[]): EtcdMember | undefined {
   return members.find((member) => addressOf(member) === target.address);
 }
 
-/** Whether the node votes, according to itself and to the other members. */
+/** Returns whether a node is a voting etcd member, according to both its own status and the cluster's member list. */
 export function isVoting(node: NodeObservation, members: readonly EtcdMember[]): boolean {
   return node.etcd?.isLearner === false && memberOf(node, members)?.isLearner === false;
 }
 
-/** Addresses of the members that vote and name a leader, planned or not. */
+/** Returns the addresses of the etcd members that vote and know a leader, whether they are planned or not. */
 export function listVoters({ nodes, extra }: Observation, members: readonly EtcdMember[]): readonly string[] {
   return [
     ...nodes.filter((one) => isVoting(one, members) && hasLeader(one.etcd)).map(({ target }) => target.address),
@@ -83,12 +96,17 @@ export function listVoters({ nodes, extra }: Observation, members: readonly Etcd
   ];
 }
 
-/** A member still names its leader for a moment after the quorum is gone, so the answers are counted. */
+/**
+ * Returns whether a majority of etcd's voting members responds and knows a leader. The responses are counted, because a
+ * member still reports its leader for a moment after the quorum is lost.
+ */
 export function hasVotingMajority(observation: Observation, members: readonly EtcdMember[]): boolean {
   return listVoters(observation, members).length > members.filter(({ isLearner }) => !isLearner).length / 2;
 }
 
-/** Whether a member is learning, or a configured node is about to join. */
+/**
+ * Returns whether etcd's membership is changing, because a member is a learner or a configured node is about to join.
+ */
 export function isChanging({ nodes }: Pick<Observation, "nodes">, members: readonly EtcdMember[]): boolean {
   return (
     members.some(({ isLearner }) => isLearner) ||

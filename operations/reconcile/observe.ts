@@ -1,4 +1,7 @@
-/** Looks at instances, nodes, etcd and the API. Changes nothing. */
+/**
+ * Reads the current state of the control plane's instances, Talos nodes, etcd members and API servers. It changes
+ * nothing.
+ */
 
 import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
@@ -10,6 +13,7 @@ import type { Instance } from "./cloud";
 import { addressOf, type ExtraMember, type NodeObservation, type Observation } from "./observation";
 import type { Session } from "./session";
 
+/** Collects the state of every planned control plane node and of etcd. A node that doesn't respond causes no error. */
 export async function observe(session: Session): Promise<Observation> {
   const { controlPlanes } = session.target;
   const [instances, hadMembers] = await Promise.all([session.cloud.instances(), session.records.hadMembers()]);
@@ -30,7 +34,7 @@ export async function observe(session: Session): Promise<Observation> {
   };
 }
 
-/** An identity may have two instances while one is being replaced. */
+/** Returns the most recently launched instance of a node. A node may have two instances while it is being replaced. */
 function newest(instances: readonly Instance[], { identity }: ControlPlaneTarget): Instance | undefined {
   return instances
     .filter((instance) => instance.identity === identity)
@@ -44,7 +48,7 @@ async function observeNode(
 ): Promise<NodeObservation> {
   const silent = { target, talos: "silent", isReadyForEtcd: false } as const;
   if (instance === undefined) return silent;
-  // An isolated node is neither believed nor given a configuration.
+  // An isolated node isn't contacted, so that its responses are never trusted and it never gets a configuration.
   const peer = instance.isRunning && instance.isIsolated !== true ? await session.talosPeer(target.address) : undefined;
   if (peer === undefined) return { ...silent, instance };
   if (!peer.isOfCluster) return { ...silent, instance, talos: "waiting" };
@@ -68,14 +72,15 @@ async function observeNode(
 async function etcdState(talos: TalosClient): Promise<Pick<NodeObservation, "isReadyForEtcd" | "etcd">> {
   const services = await talos.services();
   const service = services.find(({ id }) => id === "etcd");
-  // "Preparing" comes after everything that etcd waits for. It lasts until the node has joined a cluster or is told to start one.
+  // Talos puts the etcd service in "Preparing" once everything that etcd waits for is ready. The state lasts until the
+  // node has joined a cluster or gets a Bootstrap call.
   if (service?.state !== "Running")
     return { isReadyForEtcd: service?.state === "Preparing" || isEtcdStopped(services) };
   const etcd = await answered(talos.etcdStatus());
   return { isReadyForEtcd: false, ...defined({ etcd }) };
 }
 
-/** Asks the first member that votes and knows a leader. */
+/** Returns etcd's member list from the first responding node whose member votes and knows a leader. */
 async function membersOf(
   session: Session,
   nodes: readonly NodeObservation[],
@@ -101,7 +106,10 @@ async function extraMembers(session: Session, members: readonly EtcdMember[]): P
   );
 }
 
-/** Whatever doesn't answer counts as absent. The node itself can tell why. */
+/**
+ * Returns the result of a call to a node, or undefined if the call fails. Whatever doesn't respond counts as absent,
+ * and the reason can be found on the node itself.
+ */
 async function answered<T>(question: Promise<T>): Promise<T | undefined> {
   try {
     return await question;

@@ -1,4 +1,7 @@
-/** Checks each node's control plane pods and its Node. The leaders on other nodes would hide a pod that can't start. */
+/**
+ * Checks the control plane pods and the Node object of each control plane node. Each node is checked on its own,
+ * because the leaders on other nodes would hide a pod that can't start.
+ */
 import { minorOf } from "../../model/control-plane/cluster-target";
 import { UNREADABLE } from "../../model/control-plane/roll";
 import { find, isReady, type KubernetesApi, type KubernetesNode, list, nodePath } from "../kubernetes/api";
@@ -7,9 +10,12 @@ import { observe } from "./observe";
 import type { Session } from "./session";
 
 const COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-/** The mirror pods of Talos' static pods. */
+/** The API path that lists the mirror pods of Talos' static control plane pods. */
 const PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=tier%3Dcontrol-plane";
-/** A container in a crash loop can be ready between two crashes. */
+/**
+ * How long a restarted container must have been running to count as stable, because a container in a crash loop can be
+ * ready between two crashes.
+ */
 const STABLE_SECONDS = 30;
 
 interface Pod {
@@ -25,10 +31,14 @@ interface Pod {
   };
 }
 
-/** Like `observe`, with `unready` for the nodes that serve the API. What can't be read is not Ready. */
+/**
+ * Observes the cluster like `observeCluster`, and also fills in `unready` for each node that serves the Kubernetes API.
+ * Pods that can't be read count as not Ready.
+ */
 export async function observeReadiness(session: Session): Promise<Observation> {
   const seen = await observe(session);
-  // A new scheduler may be connected to an older API server, and wait for APIs that only the rest of the roll brings.
+  // While the API servers run different minor versions, a pod only has to be started, not ready. A new scheduler may be
+  // connected to an older API server, and wait for APIs that only the rest of the rolling update brings.
   const minors = new Set(seen.nodes.flatMap(({ apiRelease }) => (apiRelease === undefined ? [] : minorOf(apiRelease))));
   const probe = minors.size > 1 ? "started" : "ready";
   const read = await Promise.all(
@@ -43,7 +53,8 @@ export async function observeReadiness(session: Session): Promise<Observation> {
       }));
     }),
   );
-  // Without a working CNI no Node is Ready, and only the add-ons, which follow the roll, can change that.
+  // A NotReady Node counts only if another Node is Ready. Without a working CNI no Node is Ready, and only the add-ons,
+  // which are deployed after the rolling update, can change that.
   const hasCni = read.some((one) => one?.isNodeReady);
   const nodes = seen.nodes.map((node, index) => {
     const { unreadyPods = [], isNodeReady = true } = read[index] ?? {};
@@ -53,9 +64,11 @@ export async function observeReadiness(session: Session): Promise<Observation> {
   return { ...seen, nodes };
 }
 
+/** Returns the control plane pods of a node that aren't stable, and whether its Node object is Ready. */
 async function readNode(api: KubernetesApi, hostname: string, isUp: (pod: Pod) => boolean) {
   const up = (await list<Pod>(api, PODS)).filter(isUp);
-  // The name of a Node may include the domain. After a restore in another region, an old Node differs only in that.
+  // The Node's name is taken from a running pod, because the name may include the domain. After a restore in another
+  // region, an old Node differs only in that domain.
   const name = up.map(({ spec }) => spec?.nodeName).find((one) => one?.split(".")[0] === hostname.split(".")[0]);
   const node = name === undefined ? undefined : await find<KubernetesNode>(api, nodePath(name));
   const stable = up.map(({ metadata }) => metadata.name);
@@ -65,7 +78,10 @@ async function readNode(api: KubernetesApi, hostname: string, isUp: (pod: Pod) =
   };
 }
 
-/** The pods of the previous instance have the same names, and can outlive it. */
+/**
+ * Returns whether a pod's container started after the instance's launch, passes the probe, and hasn't just restarted.
+ * The start time matters because the pods of the previous instance have the same names, and can outlive it.
+ */
 function isStable({ status }: Pod, launched: Date, probe: "started" | "ready"): boolean {
   const { [probe]: passes = false, restartCount, state } = status?.containerStatuses?.[0] ?? {};
   const start = Date.parse(state?.running?.startedAt ?? "");

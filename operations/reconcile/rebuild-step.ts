@@ -1,4 +1,7 @@
-/** The parts of a rebuild that touch nodes in maintenance mode, which only the function reaches. None of them starts etcd. */
+/**
+ * Runs the steps of a cluster rebuild that touch nodes in maintenance mode, which only the reconcile Lambda function
+ * can reach. None of these steps bootstraps etcd.
+ */
 import { byRelease, type ClusterStatus, type ClusterTarget } from "../../model/control-plane/cluster-target";
 import { readContract } from "../../model/machine/contract";
 import { StepError } from "../step-error";
@@ -10,16 +13,27 @@ import { reconcile } from "./reconcile";
 import { type Dependencies, Session } from "./session";
 import { Steps } from "./steps";
 
-/** `configure` configures one node although there is no quorum, unless one is configured. `join` brings in the others. */
+/**
+ * A step that the `rebuild` command requests from the reconcile Lambda function.
+ *
+ * - `look` only reports the cluster's status.
+ * - `configure` configures one node although etcd has no quorum, unless a node is already configured.
+ * - `join` brings the other nodes into the cluster.
+ */
 export type RebuildStep = "look" | "configure" | "join";
 
-/** The marker's bucket may be what was lost. A marker that exists only keeps an empty etcd from being started. */
+/**
+ * An `AwsCloud` that reports the marker of an existing cluster (`<cluster>.lives.json`) as present without reading S3,
+ * because the marker's bucket may be what was lost. Assuming the marker is safe, because its only effect is to keep an
+ * empty etcd from being started.
+ */
 export class CloudAssumingMarker extends AwsCloud {
   override async record(key: string): Promise<string | undefined> {
     return key.endsWith(".lives.json") ? "" : await super.record(key);
   }
 }
 
+/** Runs one step of a cluster rebuild, and returns the cluster's status. */
 export async function takeRebuildStep(
   step: RebuildStep,
   target: ClusterTarget,
@@ -41,8 +55,9 @@ export async function takeRebuildStep(
 }
 
 /**
- * After a stalled upgrade, etcd must start in the oldest version, which all others can join. Of those nodes this takes
- * the last one that waits, because a roll begins with the first, which may have a configuration that doesn't work.
+ * Selects the node in maintenance mode on which a rebuild starts etcd. After a stalled upgrade, etcd must start in the
+ * oldest version, which all other nodes can join. Among the nodes with that version, the last one is selected, because
+ * a rolling update begins with the first node, which may have a configuration that doesn't work.
  */
 export async function selectFirstMember(
   session: Pick<Session, "configuration">,

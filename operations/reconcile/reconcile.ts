@@ -1,4 +1,6 @@
-/** Observes, decides and acts until the cluster is as planned or time runs out. */
+/**
+ * Runs the reconcile loop, which observes, decides and acts until the control plane matches the plan or time runs out.
+ */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { StepError } from "../step-error";
@@ -14,10 +16,10 @@ import { Steps } from "./steps";
 import { isEarly, stuck } from "./stuck";
 
 const PAUSE_MILLISECONDS = 500;
-/** For the step that is running when the time is over. */
+/** The extra time for the step that is still running when the reconcile loop's time is over. */
 const GRACE_MILLISECONDS = 5_000;
 
-/** Changes nothing. */
+/** Returns the current status of the cluster, without changing anything. */
 export async function look(target: ClusterTarget, dependencies: Dependencies): Promise<ClusterStatus> {
   return await answered(async () => {
     const session = await Session.open(target, dependencies);
@@ -26,7 +28,11 @@ export async function look(target: ClusterTarget, dependencies: Dependencies): P
   });
 }
 
-/** Answers a few seconds after the given time at the latest, unless a member is leaving. If something is still running then, the answer is what it saw last. */
+/**
+ * Brings the control plane in line with the plan for up to `seconds`, and returns the cluster's status. It returns at
+ * most a few seconds late, unless an etcd member is leaving. If a step is still running at that point, the result is
+ * the last observed status.
+ */
 export async function reconcile(
   target: ClusterTarget,
   dependencies: Dependencies,
@@ -49,7 +55,8 @@ export async function reconcile(
       if (summary !== seen) dependencies.log({ step: "look", what: summary });
       seen = summary;
       const actions = decide(observation, scaleDown);
-      // Lambda would freeze a removal halfway if the function answered on time.
+      // The time limit is lifted while a member leaves, because Lambda would freeze the removal halfway once the
+      // handler has responded.
       if (actions.some((action) => action.do === "leave")) clearTimeout(timer);
       const [failed, unjoinable, outdated] = await Promise.all([
         act(session, observation, actions),
@@ -69,7 +76,10 @@ export async function reconcile(
   }
 }
 
-/** One failing node doesn't hold up the others. Returns the first problem that isn't normal for a new instance. */
+/**
+ * Runs the actions in parallel, so that one failing node doesn't hold up the others. Returns the first problem that
+ * isn't normal for a new instance.
+ */
 async function act(
   session: Session,
   observation: Observation,
@@ -85,7 +95,10 @@ async function act(
     .find(({ when, node }) => when === "always" || !isEarly(node, observation));
 }
 
-/** As soon as an API server answers, because a restored backup brings its bootstrap tokens back. */
+/**
+ * Reconciles the bootstrap tokens and CSRs, and returns the problem if that fails. This runs as soon as an API server
+ * is ready, because a restored backup brings its old bootstrap tokens back.
+ */
 async function admitNodes(session: Session, { nodes }: Observation): Promise<StepError | undefined> {
   const server = nodes.find(({ apiRelease }) => apiRelease !== undefined);
   if (server === undefined) return undefined;
@@ -95,13 +108,13 @@ async function admitNodes(session: Session, { nodes }: Observation): Promise<Ste
   );
 }
 
-/** "degraded: a voting, b learning, c waiting; API ready". */
+/** Summarizes a status for the log, as in "degraded: a voting, b learning, c waiting; API ready". */
 function summaryOf({ cluster, controlPlanes, apiReady }: ClusterStatus): string {
   const states = controlPlanes.map(({ identity, state }) => `${identity} ${state}`);
   return `${cluster}: ${states.join(", ")}${apiReady ? "; API ready" : ""}`;
 }
 
-/** Problems become part of the answer. */
+/** Runs `work`, and turns a `StepError` into a status that reports the error as its problem. */
 async function answered(work: () => Promise<ClusterStatus>): Promise<ClusterStatus> {
   try {
     return await work();

@@ -1,19 +1,24 @@
-/** Decides whether etcd can spare a control plane node's disk right now. Pure. */
+/** Decides whether etcd can safely do without a control plane node and its disk right now. The functions are pure. */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { findEtcdRunbook, listCorruptMembers, listEtcdAlarms } from "../talos/etcd-alarms";
 import type { EtcdMember } from "../talos/machine-service";
 import { addressOf, hasVotingMajority, isChanging, listVoters, type Observation } from "./observation";
 
+/** Whether and how a control plane node is removed from etcd. */
 export type RemovalDecision =
   | { readonly do: "refuse"; readonly reason: string; readonly next: string }
-  /** The node is known not to be a member. */
+  /** No removal is needed, because the node is known not to be an etcd member. */
   | { readonly do: "nothing" }
-  /** `leave`: the member votes, and leaves by itself. `evict`: it doesn't, and the member at `via` removes it. */
+  /**
+   * With `leave`, the member votes and leaves etcd by itself. With `evict`, the member doesn't vote, and the member at
+   * the address `via` removes it.
+   */
   | { readonly do: "leave" | "evict"; readonly member: EtcdMember; readonly via: string };
 
 const WAIT = `check the cluster with ${spellCommand("status")}, and try again when every member votes`;
 
+/** Decides whether the node at `address` may be removed from etcd now, and how. */
 export function decideRemoval(observation: Observation, address: string): RemovalDecision {
   const { nodes, members, hadMembers, start } = observation;
   const node = nodes.find(({ target }) => target.address === address);
@@ -37,7 +42,8 @@ export function decideRemoval(observation: Observation, address: string): Remova
   if (via === undefined || !hasVotingMajority(observation, members))
     return refuse(`only ${voters.length} of ${members.length} etcd members vote`, WAIT);
   if (member === undefined) return { do: "nothing" };
-  // An alarm keeps every member but a corrupt one. NOSPACE doesn't keep one that is down: the rest have its data.
+  // An etcd alarm blocks the removal of every member except a corrupt one. NOSPACE doesn't block the removal of a
+  // member that is down, because the other members have its data.
   const alarms = listEtcdAlarms(nodes).filter(({ type }) => type !== "NOSPACE" || voters.includes(address));
   if (alarms.length > 0 && !listCorruptMembers(nodes).includes(member.id)) {
     const types = [...new Set(alarms.map(({ type }) => type))].join(" and ");
@@ -47,11 +53,14 @@ export function decideRemoval(observation: Observation, address: string): Remova
 
   if (voters.length < members.length) return refuse("another etcd member does not vote", WAIT);
   if (isChanging(observation, members)) return refuse("another node has yet to join etcd", WAIT);
-  // Counted, because a node that moves to another address still votes at the old one.
+  // Voters are counted instead of matched to the planned nodes, because a node that moves to another address still
+  // votes at the old one.
   if (voters.length < nodes.length) return refuse("another planned node is missing from etcd", WAIT);
   if (node?.apiRelease !== undefined && nodes.every((one) => one === node || one.apiRelease === undefined))
     return refuse("it has the only API server that is ready", WAIT);
-  // The run may have taken this node for down from a single probe. A node that moves has no member at its new address.
+  // A node with a ready API server stays while another voter's API server isn't ready, because the `up` run may have
+  // taken this node for down from a single probe. A node that moves is left out of the search, because it has no member
+  // at its new address.
   const unready = nodes.find(({ target, apiRelease }) => others.includes(target.address) && apiRelease === undefined);
   if (node?.apiRelease !== undefined && unready !== undefined)
     return refuse(

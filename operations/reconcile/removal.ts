@@ -1,4 +1,4 @@
-/** Takes a control plane node out of service before its disk is destroyed. Each step may be repeated. */
+/** Takes a control plane node out of service before its disk is destroyed. Each step is safe to repeat. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { spellCommand } from "../../policy/spelling";
@@ -13,30 +13,43 @@ import { observe } from "./observe";
 import { decideRemoval, type RemovalDecision } from "./removal-decision";
 import { type Dependencies, Session } from "./session";
 
+/** The control plane node that is being removed. */
 export interface LeavingNode {
   readonly address: string;
-  /** For messages. A node that has left the plan has none. */
+  /** The node's identity, which is used in messages. A node that is no longer in the plan has none. */
   readonly identity?: string;
 }
 
-/** A Network Load Balancer may take minutes longer than the deregistration delay. */
+/**
+ * How long to wait for a change of the load balancers' targets. A Network Load Balancer may take minutes longer than
+ * its deregistration delay.
+ */
 const BALANCER_SECONDS = 300;
 const POLL_SECONDS = 2;
-/** Until the Lease of a node that has only just failed is stale. */
+/** How long to wait for an API server's Lease to become stale, in case its node has only just failed. */
 const LEASE_SECONDS = 70;
-/** The default grace period of a pod, and the time to replace one that a disruption budget waits for. */
+/**
+ * How long a control plane node is drained. This covers a pod's default grace period, and the time to replace a pod
+ * that a disruption budget waits for.
+ */
 const DRAIN_SECONDS = 60;
-/** After a long backup, a drain could take the function past Lambda's limit of 900 seconds. */
+/**
+ * The time since the start of a removal after which the drain is skipped. After a long backup, a drain could take the
+ * Lambda function past its limit of 900 seconds.
+ */
 const LATEST_DRAIN_SECONDS = 720;
 
-/** Resolves if Pulumi may delete the instance with this identity (components/nodes/member-guard.ts). Throws a StepError. */
+/**
+ * Removes the control plane node with this identity from etcd, and resolves when Pulumi may delete its instance (see
+ * components/nodes/member-guard.ts). Otherwise it rejects with a `StepError`.
+ */
 export async function releaseInstance(
   identity: string,
   target: ClusterTarget,
   dependencies: Dependencies,
 ): Promise<void> {
   const instances = (await dependencies.cloud.instances()).filter((one) => one.identity === identity);
-  // The address is EC2's: the plan already has the new one of a node that moves to another zone.
+  // The address comes from EC2, because the plan already has the new address of a node that moves to another zone.
   for (const { id, address } of instances) {
     if (address === undefined)
       throw new StepError(
@@ -50,7 +63,10 @@ export async function releaseInstance(
   }
 }
 
-/** Resolves when the node is no member of etcd, and the others have a quorum. Takes minutes. Throws a StepError. */
+/**
+ * Backs up etcd, deregisters a node from the load balancers, drains it, and removes it from etcd, which takes minutes.
+ * Resolves when the node is no longer a member and the other members have a quorum. Rejects with a `StepError`.
+ */
 export async function removeMember(session: Session, node: LeavingNode): Promise<void> {
   const { cloud, target, log } = session;
   const start = Date.now();
@@ -75,7 +91,8 @@ async function endMembership(
   node: LeavingNode,
   first: Extract<RemovalDecision, { do: "leave" | "evict" }>,
 ): Promise<void> {
-  // Minutes may have passed. If the node has to stay, the next `reconcile` registers it again.
+  // The removal is checked again, because minutes may have passed. If the node has to stay, the next reconcile run
+  // registers it with the load balancers again.
   const decision = await check(session, node);
   if (decision.do === "nothing") return;
   if (decision.member.id !== first.member.id || (first.do === "evict" && decision.do === "leave"))
@@ -88,7 +105,7 @@ async function endMembership(
   }
   await runStep(session, node, "leave", () =>
     session.withTalos(node.address, async (talos) => {
-      // Otherwise writes would wait for an election.
+      // The member gives up its leadership first, because writes would otherwise wait for an election.
       await talos.forfeitEtcdLeadership();
       await talos.leaveEtcd();
     }),
@@ -126,6 +143,10 @@ async function undoDrain(session: Session, { address, identity }: LeavingNode): 
   }
 }
 
+/**
+ * Observes the cluster and returns how the node is to be removed. Throws a `StepError` if the removal isn't safe, or if
+ * the node seems down but its API server keeps renewing its Lease.
+ */
 async function check(session: Session, node: LeavingNode): Promise<Exclude<RemovalDecision, { do: "refuse" }>> {
   const reject = (reason: string, next: string): StepError =>
     new StepError("members", node.identity, `${node.address} was not removed: ${reason}`, next);
@@ -144,13 +165,21 @@ async function check(session: Session, node: LeavingNode): Promise<Exclude<Remov
   }
 }
 
-/** A replacement would be just as unreachable, and never get its configuration. Without a witness, the user decides. */
+/**
+ * Returns whether a node's API server still renews its Lease. If so, the node must not be evicted, because a
+ * replacement would be just as unreachable and never get its configuration. If the Leases prove nothing, the result is
+ * false, so that the user's decision to remove the node applies.
+ */
 async function isServing(session: Session, seen: Observation, address: string): Promise<boolean> {
   const node = seen.nodes.find(({ target }) => target.address === address);
   const renewals = await readRenewals(session, seen).catch(() => undefined);
   return node !== undefined && renewals !== undefined && askWitness(node, seen, renewals) === "alive";
 }
 
+/**
+ * Deregisters a node from the API's target groups. If the node is serving, this first waits until it isn't the only
+ * healthy target, and afterwards until its connections have drained.
+ */
 async function deregister({ cloud: { targets } }: Session, node: LeavingNode, isServing: boolean): Promise<void> {
   const { address, identity } = node;
   const waitFor = async (isDone: (group: TargetGroup) => boolean, problem: string): Promise<void> => {

@@ -1,42 +1,53 @@
-/** The requests that the function accepts. */
+/** Defines and parses the requests and events that the reconcile Lambda function accepts. */
 import { z } from "zod";
 import { defined } from "../../model/defined";
 import { StepError } from "../step-error";
 import { MAX_PAUSE_MINUTES } from "./healing-pause";
 import type { RebuildStep } from "./rebuild-step";
 
+/** A parsed request or event of the reconcile Lambda function. */
 export type Request =
-  /** A step of the command `rebuild`. It never starts etcd, and needs no bucket. */
+  /** Runs a step of the `rebuild` command. The step never bootstraps etcd, and needs no S3 bucket. */
   | { readonly request: "rebuild"; readonly step: RebuildStep }
   | { readonly request: "look" }
-  /** For the command `rotate`. */
+  /** Reports the progress of a key rotation to the `rotate` command. */
   | { readonly request: "inspect-keys" }
   | { readonly request: "rewrite-secrets"; readonly from: string }
-  /** Pauses automatic healing, and then answers like `look`. Zero minutes end every pause. */
+  /**
+   * Pauses automatic healing, and then responds with the cluster's status. A pause of zero minutes ends every pause.
+   */
   | { readonly request: "pause"; readonly minutes: number; readonly reason: string }
-  /** A step of changing the only control plane node in place. */
+  /** Runs one step of changing the only control plane node in place. */
   | { readonly request: "single-node"; readonly step: "inspect" | "backup" | "apply" }
-  /** Runs the health check. The schedule's event also runs healing. */
+  /** Runs the health check. If the schedule triggered the check, automatic healing runs afterwards. */
   | { readonly request: "health"; readonly isScheduled?: true }
-  /** Works until everything is as planned, or for this many seconds. Live members leave only with `scaleDown`. */
+  /**
+   * Reconciles until the cluster matches the plan, or for `seconds`. Running etcd members are removed only if
+   * `scaleDown` is set.
+   */
   | { readonly request: "reconcile"; readonly seconds: number; readonly scaleDown?: true }
-  /** From EC2 or a schedule; nobody reads the answer. */
+  /** Reconciles after an event from EC2 or from a schedule. No caller reads the response. */
   | { readonly request: "event"; readonly instance?: string }
-  /** From a resource of the stack that is made, changed or deleted (components/kubernetes/volume-guard.ts). */
+  /**
+   * Reports that the volume guard resource is created, updated or deleted (components/kubernetes/volume-guard.ts).
+   * `isLast` is true for the deletion.
+   */
   | { readonly request: "volumes"; readonly isLast: boolean }
-  /** Its group waits to hear that the instance is Ready. */
+  /** Reports that a new worker is in its launch lifecycle hook, where Auto Scaling waits until the node is Ready. */
   | { readonly request: "arrival"; readonly instance: string }
+  /** Runs one drain pass over the workers in the terminating lifecycle hook. */
   | { readonly request: "drains" }
-  /** A schedule's event that waited too long. */
+  /** Stands for a scheduled event that was queued for too long, and is skipped. */
   | { readonly request: "expired"; readonly time: string }
-  /** AWS reclaims the Spot Instance. */
+  /** Reports that AWS is about to reclaim a Spot Instance. */
   | { readonly request: "departure"; readonly instance: string };
 
-/** Callers get an answer within a minute. */
+/** The longest time that a reconcile request may ask for, so that callers get a response within a minute. */
 const MOST_SECONDS = 50;
 /**
- * Lambda queues throttled events for six hours, and then runs them together. Its own maximum event age would also apply
- * to lifecycle actions and Spot warnings, and EventBridge's ends when Lambda has queued the event.
+ * The age after which a scheduled event is skipped. Lambda queues throttled events for six hours, and then runs them
+ * together. Lambda's own maximum event age would also apply to lifecycle actions and Spot warnings, and EventBridge's
+ * maximum age ends when Lambda has queued the event.
  */
 const MAX_SCHEDULE_AGE_SECONDS = 120;
 
@@ -70,12 +81,15 @@ const asked = z.discriminatedUnion("request", [
   z.strictObject({
     request: z.literal("volumes"),
     environment: z.string().exactOptional(),
-    // Added by Pulumi's provider.
+    // Pulumi's AWS provider adds the `tf` field to the payload of a Lambda invocation resource.
     tf: z.object({ action: z.string() }).exactOptional(),
   }),
 ]);
 
-/** An instance changed its state, or its group has launched it or is about to terminate it. A schedule's event has no instance. */
+/**
+ * The schema of an EventBridge event. An event reports that an instance has changed its state, or that its Auto Scaling
+ * group has launched it or is about to terminate it. A scheduled event has no instance.
+ */
 const event = z.object({
   source: z.string(),
   time: z.string().default(""),
@@ -90,13 +104,19 @@ const event = z.object({
 
 const memberRequest = z.object({ identity: z.string().min(1), tf: z.object({ action: z.string() }) });
 
-/** A call from components/nodes/member-guard.ts, or undefined. Throws if it is malformed. */
+/**
+ * Parses a request from the member guard (components/nodes/member-guard.ts). Returns undefined for any other payload,
+ * and throws if a member request is malformed.
+ */
 export function parseMemberRequest(payload: unknown): z.infer<typeof memberRequest> | undefined {
   const { success } = z.object({ request: z.literal("member") }).safeParse(payload);
   return success ? memberRequest.parse(payload) : undefined;
 }
 
-/** Throws a StepError for anything else. An `environment` in the request must be the function's own. */
+/**
+ * Parses the payload of an invocation, which is a direct request or an EventBridge event. Throws a `StepError` for
+ * anything else, and for a request that names an environment other than the Lambda function's own.
+ */
 export function parseRequest(payload: unknown, environment: string): Request {
   const isAsked = typeof payload === "object" && payload !== null && "request" in payload;
   if (!isAsked) {
@@ -105,14 +125,14 @@ export function parseRequest(payload: unknown, environment: string): Request {
     const { detail, source, resources, time } = parsed.data;
     if (source === "aws.events" && Date.now() - Date.parse(time) > MAX_SCHEDULE_AGE_SECONDS * 1000)
       return { request: "expired", time };
-    // A scheduled event has the ARN of its rule.
+    // A scheduled event has the ARN of its EventBridge rule in `resources`, which identifies the schedule.
     if (source === "aws.events" && resources[0]?.endsWith("-reconcile-health"))
       return { request: "health", isScheduled: true };
     const instance = detail.EC2InstanceId ?? detail["instance-id"];
     if (instance !== undefined && detail.LifecycleTransition === "autoscaling:EC2_INSTANCE_LAUNCHING")
       return { request: "arrival", instance };
     if (resources[0]?.endsWith("-reconcile-drains") || "EC2InstanceId" in detail) return { request: "drains" };
-    // Only the warning that a spot instance will be taken back has an action.
+    // Only the interruption warning of a Spot Instance has the field `instance-action`.
     const isLeaving = "instance-action" in detail;
     return instance !== undefined && isLeaving
       ? { request: "departure", instance }

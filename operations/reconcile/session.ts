@@ -1,4 +1,7 @@
-/** What one call of the function knows about the cluster, and how it connects to it. */
+/**
+ * Defines the session, which has the cluster's keys for one invocation of the reconcile Lambda function or one step of
+ * a command, and connects to the Talos and Kubernetes APIs.
+ */
 
 import { X509Certificate } from "node:crypto";
 import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
@@ -14,17 +17,19 @@ import type { Cloud } from "./cloud";
 import { type ClusterAccess, type ClusterIdentity, clusterAccess, clusterIdentity } from "./cluster-identity";
 import { StartRecords } from "./start-records";
 
+/** The AWS access, network access and log that the reconcile code gets from its caller. */
 export interface Dependencies {
   readonly cloud: Cloud;
   readonly reach: Reach;
   readonly log: Log;
-  /** Milliseconds between two looks at the cluster. */
+  /** The pause in milliseconds between two observations of the cluster in the reconcile loop. */
   readonly pause?: number;
 }
 
 export const KUBERNETES_PORT = 6443;
 const PEER_MILLISECONDS = 2_000;
 
+/** Access to one cluster's Talos and Kubernetes APIs, with administrator certificates that are valid for 15 minutes. */
 export class Session {
   readonly target: ClusterTarget;
   readonly cloud: Cloud;
@@ -49,7 +54,7 @@ export class Session {
     this.records = new StartRecords(cloud, `${target.markerPrefix}${identity.key}`);
   }
 
-  /** Reads the cluster's CAs from the configuration of the first control plane. */
+  /** Opens a session with the CAs from the stored machine configuration of the first control plane node. */
   static async open(target: ClusterTarget, dependencies: Dependencies): Promise<Session> {
     const [first] = target.controlPlanes;
     if (first === undefined) throw new Error("the target has no control plane node");
@@ -58,14 +63,17 @@ export class Session {
     return new Session(target, dependencies, identity, await accessOf(identity, first));
   }
 
-  /** The same certificates, for a cluster that has only this control plane node. */
+  /** Returns a session with the same certificates, whose target has only the control plane node at this address. */
   narrowTo(address: string): Session {
     const controlPlanes = this.target.controlPlanes.filter((node) => node.address === address);
     const dependencies = { cloud: this.cloud, reach: this.#reach, log: this.log };
     return new Session({ ...this.target, controlPlanes }, dependencies, this.#identity, this.#access);
   }
 
-  /** Returns the node's configuration. Throws a StepError if it belongs to another cluster than the first control plane's. */
+  /**
+   * Returns a node's stored machine configuration. Throws a `StepError` if the configuration has a different cluster ID
+   * than that of the first control plane node.
+   */
   async configuration(node: ControlPlaneTarget): Promise<string> {
     const text = await this.cloud.secret(node.configSecret, node.identity);
     if (clusterIdentity(text, this.target, node).key === this.#identity.key) return text;
@@ -78,8 +86,9 @@ export class Session {
   }
 
   /**
-   * Throws a StepError if the first node doesn't trust this configuration's Talos CA, as when an `up` that began before
-   * `revoke` has stored the revoked one. With that CA in the first node's own, the function finds no cluster to join.
+   * Throws a `StepError` if the first node's stored configuration doesn't trust the Talos CA in `configuration`. That
+   * happens when an `up` that began before `revoke` has stored the revoked CA. If the first node's own configuration
+   * has the revoked CA, the Lambda function finds no cluster to join.
    */
   async requireTrustedAuthority(configuration: string, node: ControlPlaneTarget): Promise<void> {
     const { publicKey } = new X509Certificate(clusterIdentity(configuration, this.target, node).talosAuthority.crt);
@@ -94,7 +103,7 @@ export class Session {
     );
   }
 
-  /** Fingerprint of the Talos CA. */
+  /** The SHA-256 fingerprint of the Talos CA. */
   get authority(): string {
     return new X509Certificate(this.#identity.talosAuthority.crt).fingerprint256;
   }
@@ -115,7 +124,10 @@ export class Session {
     return this.#identity;
   }
 
-  /** Whether `revoke` or `up` has stored other keys since this call began. It must then not bring its own back. */
+  /**
+   * Returns whether `revoke` or `up` has stored other keys since this session was opened. If so, the caller must not
+   * write the session's old keys back to the cluster.
+   */
   async isOutdated(): Promise<boolean> {
     const { bootstrapTokens, rotation } = await this.#readStored();
     return bootstrapTokens?.worker !== this.bootstrapTokens?.worker || rotation !== this.keys.rotation;
@@ -126,7 +138,7 @@ export class Session {
     return first === undefined ? this.#identity : clusterIdentity(await this.configuration(first), this.target, first);
   }
 
-  /** Digest of the cluster's ID. */
+  /** The digest of the cluster's ID. */
   get clusterKey(): string {
     return this.#identity.key;
   }
@@ -135,7 +147,10 @@ export class Session {
     return [this.#identity.talosAuthority.crt, ...this.#identity.acceptedAuthorities];
   }
 
-  /** The certificate of whatever answers for Talos at the address, and whether the cluster's CA signed it. */
+  /**
+   * Returns the certificate of the server on the Talos port of an address, and whether one of the cluster's Talos CAs
+   * signed it. Returns undefined if no server responds.
+   */
   async talosPeer(
     address: string,
   ): Promise<{ readonly certificate: X509Certificate; readonly isOfCluster: boolean } | undefined> {
@@ -147,7 +162,7 @@ export class Session {
     };
   }
 
-  /** Connects to Talos on a node that waits for its configuration, if it has exactly this certificate. */
+  /** Runs `use` with a Talos client for a node in maintenance mode. The node must present exactly this certificate. */
   async withWaiting<T>(
     address: string,
     certificate: X509Certificate,
@@ -156,12 +171,13 @@ export class Session {
     return await used(TalosClient.waiting(await this.#server(address, TALOS_PORT), certificate), use);
   }
 
-  /** Connects to Talos on a node of the cluster. */
+  /** Runs `use` with a Talos client for a configured node of the cluster, and closes the client afterwards. */
   async withTalos<T>(address: string, use: (talos: TalosClient) => Promise<T>): Promise<T> {
     const server = await this.#server(address, TALOS_PORT);
     return await used(TalosClient.configured(server, address, this.#authorities.join(""), this.#access.talos), use);
   }
 
+  /** Returns the connection settings for the Kubernetes API server on the node at this address. */
   async kubernetes(address: string): Promise<KubernetesApi> {
     return {
       server: await this.#server(address, KUBERNETES_PORT),
@@ -171,7 +187,7 @@ export class Session {
     };
   }
 
-  /** The first API server that is ready. */
+  /** Returns the connection settings for the first API server that is ready, or undefined if none is. */
   async readyKubernetes(): Promise<KubernetesApi | undefined> {
     for (const { address } of this.target.controlPlanes) {
       const api = await this.kubernetes(address);
@@ -201,6 +217,7 @@ async function accessOf(
   }
 }
 
+/** Runs `use` with a Talos client, and closes the client afterwards. */
 export async function used<T>(talos: TalosClient, use: (talos: TalosClient) => Promise<T>): Promise<T> {
   try {
     return await use(talos);

@@ -1,4 +1,7 @@
-/** The steps with which `pulumi up` changes the only control plane node in place (components/run/single-node.ts). */
+/**
+ * Runs the steps with which `pulumi up` changes the only control plane node in place (see
+ * components/run/single-node.ts).
+ */
 import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
@@ -11,7 +14,10 @@ import { createEc2Repairs } from "./healing";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
 
-/** Returns the node's state before the step. Throws a StepError. */
+/**
+ * Runs one step of changing the only control plane node in place, and returns the node's state from before the step.
+ * Throws a `StepError`.
+ */
 export async function changeSingleNode(
   step: "inspect" | "backup" | "apply",
   target: ClusterTarget,
@@ -42,8 +48,9 @@ export async function changeSingleNode(
     throw new StepError("connect", identity, "Talos does not answer", `see ${spellDocs("docs/runbooks/lost-node.md")}`);
   }
   if (step === "apply" && !isCurrent) {
-    // Talos accepts most changes live, but etcd reads its arguments only at its start and has no restart call. After a
-    // reboot all settings are in effect, and until then the node stays outdated, so an interrupted run resumes.
+    // The configuration is staged and the node rebooted. Talos accepts most changes live, but etcd reads its arguments
+    // only at its start and has no restart call. After a reboot all settings are in effect, and until then the node is
+    // reported as outdated, so an interrupted run resumes.
     session.log({ step: "configure", node: identity, what: "begins" });
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))
@@ -60,7 +67,7 @@ export async function changeSingleNode(
   };
 }
 
-/** The active configuration, and the one for the next boot. */
+/** Returns a node's active machine configuration, followed by the one for its next boot if Talos has one. */
 async function readConfigurations(talos: TalosClient): Promise<readonly string[]> {
   const active = await talos.configuration();
   try {

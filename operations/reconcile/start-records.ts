@@ -1,9 +1,10 @@
 /**
- * Records that make sure that etcd is started only once in the life of a cluster. They outlive every instance. They are
- * created, but never changed:
+ * Reads and creates the S3 records that ensure that etcd is bootstrapped only once in the life of a cluster. The
+ * records outlive every instance, and are never changed after their creation:
  *
- * - `<cluster>.json`: which instance may start etcd; `<cluster>.2.json` and so on: the same instance may try again
- * - `<cluster>.lives.json`: a member was seen, so nothing starts etcd again
+ * - `<cluster>.json` names the instance that may start etcd. `<cluster>.2.json` and so on allow the same instance to
+ *   try again.
+ * - `<cluster>.lives.json` records that a member was seen, so that nothing starts etcd again.
  */
 import { z } from "zod";
 import { StepError } from "../step-error";
@@ -12,10 +13,11 @@ import type { StartRecord } from "./observation";
 
 const record = z.object({ node: z.string(), instance: z.string(), at: z.iso.datetime() });
 
+/** The S3 records of one cluster that control whether etcd may be bootstrapped. */
 export class StartRecords {
   readonly #cloud: Cloud;
   readonly #prefix: string;
-  /** Never becomes false again. */
+  /** Whether the cluster is known to have had an etcd member. Once true, the value never becomes false again. */
   #hadMembers = false;
 
   constructor(cloud: Cloud, prefix: string) {
@@ -33,7 +35,7 @@ export class StartRecords {
     this.#hadMembers = true;
   }
 
-  /** The latest permission to start etcd. */
+  /** Returns the latest record that allows an instance to bootstrap etcd, or undefined if there is none. */
   async newest(): Promise<StartRecord | undefined> {
     let newest: StartRecord | undefined;
     for (let attempt = 1; ; attempt += 1) {
@@ -43,7 +45,10 @@ export class StartRecords {
     }
   }
 
-  /** Whether this call, and no other, may now ask the instance to start etcd. */
+  /**
+   * Tries to create the record of a bootstrap attempt. Returns true if this invocation created it, in which case this
+   * invocation and no other may now bootstrap etcd on the instance.
+   */
   async permit(attempt: number, { id, identity }: Instance): Promise<boolean> {
     return await this.#cloud.createRecord(this.startKey(attempt), textOf({ node: identity, instance: id }));
   }

@@ -1,4 +1,7 @@
-/** The changes that the function makes. Each step may be repeated, or run in two calls at once. */
+/**
+ * Carries out the actions that the reconcile loop has decided on. Each action is safe to repeat, and may run in two
+ * invocations at once.
+ */
 import { status } from "@grpc/grpc-js";
 import { deleteFormerNodes } from "../kubernetes/api";
 import { type Step, StepError } from "../step-error";
@@ -11,9 +14,13 @@ import { isVoting, type NodeObservation, type Observation } from "./observation"
 import { removeMember } from "./removal";
 import type { Session } from "./session";
 
-/** Well below the time after which another permission can be given. */
+/**
+ * The time after requesting a start record within which the Bootstrap call must be sent. It is well below the time
+ * after which another invocation can create the next record.
+ */
 const PERMITTED_MILLISECONDS = 10_000;
 
+/** Carries out reconcile actions on the cluster, based on one observation. */
 export class Steps {
   readonly #session: Session;
   readonly #observation: Observation;
@@ -23,7 +30,7 @@ export class Steps {
     this.#observation = observation;
   }
 
-  /** Throws a StepError if the step fails. */
+  /** Carries out one action. Throws a `StepError` if the action fails. */
   async take(action: Action): Promise<void> {
     switch (action.do) {
       case "configure":
@@ -39,7 +46,10 @@ export class Steps {
     }
   }
 
-  /** Sends the configuration only to a peer whose certificate has the fingerprint that the instance itself wrote to its console. */
+  /**
+   * Sends a node its machine configuration, but only if the server's certificate has the fingerprint that the instance
+   * itself wrote to its console.
+   */
   async #configure(node: NodeObservation): Promise<void> {
     const { target, instance } = node;
     if (instance === undefined) return;
@@ -54,6 +64,7 @@ export class Steps {
     );
   }
 
+  /** Throws a `StepError` unless `fingerprint` is the last one in the instance's console output. */
   async #verify(fingerprint: string, instance: Instance, address: string): Promise<void> {
     const written = lastFingerprint(await this.#session.cloud.console(instance));
     if (written === fingerprint) return;
@@ -72,8 +83,9 @@ export class Steps {
   }
 
   /**
-   * Deletes the Kubernetes node of an instance that is gone. Otherwise the next node with that name would take it over,
-   * with the old provider ID. If no API answers, the function carries on: the etcd member matters more.
+   * Deletes the Kubernetes Node of an instance that is gone. Otherwise the next node with that name would take over the
+   * Node with its old provider ID. If no API server responds, the failure is only logged, because restoring the etcd
+   * member matters more.
    */
   async #deleteFormerNodes(address: string, { identity, launched }: Instance): Promise<void> {
     const { members = [], nodes } = this.#observation;
@@ -102,13 +114,14 @@ export class Steps {
     log({ step: "record-start", node: target.identity, what: "begins", attempt });
     const isPermitted = await records.permit(attempt, instance);
     log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
-    // Lambda may have suspended the process in the meantime, so another call could have the next permission by now.
+    // The elapsed time is checked because Lambda may have suspended the process, so that another invocation could have
+    // created the next start record by now.
     if (!isPermitted || Date.now() - begun > PERMITTED_MILLISECONDS) return;
     await this.#step("bootstrap", target.identity, `if this continues, ${adviseOnEtcd(target.address)}`, async () => {
       try {
         await this.#session.withTalos(target.address, (talos) => talos.bootstrap());
       } catch (error) {
-        // There is data already, so etcd was started before.
+        // ALREADY_EXISTS is ignored, because it means that the node has data, so etcd was started before.
         if (codeOf(error) !== status.ALREADY_EXISTS) throw error;
       }
     });
@@ -122,11 +135,13 @@ export class Steps {
   }
 
   async #removeMember({ member, waiting }: Extract<Action, { do: "remove-member" }>): Promise<void> {
-    // A node that still waits was no member when the members were listed, so the member to remove is its predecessor's.
+    // The node is probed again. If it is still in maintenance mode, it wasn't a member when the members were listed, so
+    // the member to remove belongs to its previous instance.
     if (waiting?.instance !== undefined) {
       const peer = await this.#session.talosPeer(waiting.target.address);
       if (peer?.isOfCluster !== false) return;
-      // A healthy member whose CA has just been replaced looks the same, but its console has another fingerprint.
+      // The console is checked because a healthy member whose CA has just been replaced also looks like a node in
+      // maintenance mode, but its console shows another fingerprint.
       await this.#verify(fingerprintOf(peer.certificate), waiting.instance, waiting.target.address);
     }
     const node = waiting?.target.identity;
@@ -141,6 +156,7 @@ export class Steps {
     if (voter !== undefined) await this.#session.withTalos(voter.target.address, change);
   }
 
+  /** Runs a change through the Talos API, logs its start and result, and converts a failure to a `StepError`. */
   async #step(step: Step, node: string | undefined, next: string, change: () => Promise<void>): Promise<void> {
     const { log } = this.#session;
     log({ step, node, what: "begins" });
@@ -149,7 +165,8 @@ export class Steps {
     } catch (error) {
       const reason = reasonOf(error);
       log({ step, node, what: "failed", reason });
-      // Talos restarts its API when it gets its configuration, and another call may have been faster.
+      // UNAVAILABLE is normal for a new node, because Talos restarts its API when it gets its configuration, and
+      // another invocation may have been faster.
       const when = codeOf(error) === status.UNAVAILABLE ? "early" : "always";
       throw new StepError(step, node, `Talos failed: ${reason}`, next, when);
     }
@@ -160,7 +177,7 @@ export class Steps {
 const CONFIGURE_NEXT = "if this continues, read the node's console";
 const MEMBER_NEXT = "if this continues, check the members: talosctl etcd status";
 
-/** Long enough to find it on a console. */
+/** Shortens a fingerprint for a message, and leaves it long enough to be found in the console output. */
 function short(fingerprint: string): string {
   return `${fingerprint.slice(0, 12)}...`;
 }

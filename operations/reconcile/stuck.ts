@@ -1,4 +1,4 @@
-/** Finds problems that won't go away by themselves, as far as the function can tell. */
+/** Finds control plane problems that won't go away by themselves, as far as the reconcile Lambda function can tell. */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { StepError } from "../step-error";
@@ -7,32 +7,38 @@ import { findEtcdRunbook, listEtcdAlarms } from "../talos/etcd-alarms";
 import { BOOTSTRAP_SECONDS } from "./decision";
 import { isVoting, memberOf, type NodeObservation, type Observation } from "./observation";
 
-/** A new instance answers within two minutes; its console may take a little longer. */
+/**
+ * How long an instance counts as starting. A new instance responds within two minutes, and its console output may take
+ * a little longer.
+ */
 const EARLY_MINUTES = 5;
-/** Talos tries for ten minutes to make a new member vote. */
+/**
+ * How long a configured node may take to become a voting etcd member. Talos tries for ten minutes to promote a new
+ * member.
+ */
 const JOINING_MINUTES = 15;
 
-/** Whether the node's instance is so new that nothing about it counts as a problem yet. */
+/** Returns whether a node's instance was launched so recently that its startup errors don't count as problems yet. */
 export function isEarly(node: string | undefined, { nodes, now }: Observation): boolean {
   const found = nodes.find(({ target }) => target.identity === node);
   return found !== undefined && !isOlder(found, now, EARLY_MINUTES);
 }
 
-/** The first problem of the cluster, or else of a node. */
+/** Returns the first lasting problem of the cluster as a whole, or else of a node, or undefined if there is none. */
 export function stuck(observation: Observation): StepError | undefined {
   return (
     stuckCluster(observation) ?? observation.nodes.map((node) => stuckNode(node, observation)).find((found) => found)
   );
 }
 
-/** One line for each alarm of etcd, such as "CORRUPT for control plane node b". */
+/** Returns one line for each etcd alarm, such as "CORRUPT for control plane node b". */
 export function describeEtcdAlarms({ nodes, members = [] }: Observation): readonly string[] {
   return listEtcdAlarms(nodes).map(({ type, memberId }) => {
     if (memberId === undefined) return `${type} for the whole cluster`;
     const node = nodes.find((one) => (memberOf(one, members)?.id ?? one.etcd?.memberId) === memberId);
     if (node !== undefined) return `${type} for control plane node ${node.target.identity}`;
     const isFormer = members.length > 0 && !members.some(({ id }) => id === memberId);
-    // talosctl prints IDs in this form.
+    // The member ID is shown as 16 hexadecimal digits, as talosctl prints it.
     return `${type} for the ${isFormer ? "former " : ""}member ${BigInt(memberId).toString(16).padStart(16, "0")}`;
   });
 }
@@ -103,7 +109,10 @@ function isOlder({ instance }: NodeObservation, now: Date, minutes: number): boo
   return instance !== undefined && now.getTime() - instance.launched.getTime() > minutes * 60_000;
 }
 
-/** Talos promotes a learner only after a start with an empty data directory (services/etcd.go in 1.14.1). */
+/**
+ * Returns the advice to replace a node whose etcd member stays a learner. A restart doesn't help, because Talos
+ * promotes a learner only after a start with an empty data directory (services/etcd.go in Talos 1.14.1).
+ */
 export function adviseReplacement(environment: string, identity: string): string {
   return `a restart does not promote a learner, so run ${spellCommand("up", environment, `--replace '**aws:ec2/instance:Instance::control-plane-${identity}'`)}`;
 }

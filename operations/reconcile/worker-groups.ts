@@ -1,4 +1,7 @@
-/** The Auto Scaling groups of an environment's workers. */
+/**
+ * Lists the Auto Scaling groups of an environment's workers, extends their lifecycle hooks, and cancels their instance
+ * refreshes.
+ */
 import {
   AutoScalingClient,
   CancelInstanceRefreshCommand,
@@ -11,26 +14,29 @@ import { createClient } from "../aws-client";
 import { AwsTargets } from "./api-targets";
 import type { TargetGroup, Targets } from "./cloud";
 
+/** An Auto Scaling group of workers, with the instances that wait in its lifecycle hooks. */
 export interface WorkerGroup {
   readonly name: string;
-  /** Its maximum size is 0, which is how the provider begins to delete a group. */
+  /** Whether the group's maximum size is 0, which is how Pulumi's AWS provider begins to delete a group. */
   readonly isRemoved: boolean;
-  /** Instances that wait in the terminating lifecycle hook. */
+  /** The IDs of the instances that wait in the terminating lifecycle hook. */
   readonly leaving: readonly string[];
-  /** Instances that wait in the launch lifecycle hook. */
+  /** The IDs of the instances that wait in the launch lifecycle hook. */
   readonly arriving: readonly string[];
   readonly targetGroupArns: readonly string[];
 }
 
+/** The operations on the workers' Auto Scaling groups and on the gateways' target groups. */
 export interface WorkerGroups {
   readonly gateways: Targets;
   list(): Promise<readonly WorkerGroup[]>;
-  /** Restarts the timeout of the lifecycle hook, if the instance still waits. */
+  /** Restarts the timeout of the terminating lifecycle hook, if the instance is still waiting in it. */
   extendHook(group: string, instance: string): Promise<void>;
-  /** Instances that are already in the hook stay there. */
+  /** Cancels a group's instance refresh. Instances that are already in a lifecycle hook stay there. */
   cancelRefresh(group: string): Promise<void>;
 }
 
+/** Creates the client for the Auto Scaling groups of an environment's workers. */
 export function connectWorkerGroups({ region, environment, clusterName }: ClusterTarget): WorkerGroups {
   const client = createClient(AutoScalingClient, { region });
   const change = async (action: string, harmless: string, call: Promise<unknown>): Promise<void> => {
@@ -77,7 +83,8 @@ export function connectWorkerGroups({ region, environment, clusterName }: Cluste
       return change("RecordLifecycleActionHeartbeat", "ValidationError", call);
     },
     cancelRefresh: (group) => {
-      // Otherwise the refresh stays in Cancelling until the blocked node has left, and no other can start.
+      // The cancellation doesn't wait for transitioning instances. Otherwise the refresh would stay in Cancelling until
+      // the blocked node has left, and no other refresh could start.
       const input = { AutoScalingGroupName: group, WaitForTransitioningInstances: false };
       const call = client.send(new CancelInstanceRefreshCommand(input));
       return change("CancelInstanceRefresh", "ActiveInstanceRefreshNotFound", call);
@@ -85,7 +92,7 @@ export function connectWorkerGroups({ region, environment, clusterName }: Cluste
   };
 }
 
-/** The target groups of the group's gateways in which another instance than this one is healthy. */
+/** Returns those gateway target groups of a worker group in which an instance other than `instance` is healthy. */
 export async function listServedByOthers(
   gateways: Targets,
   group: WorkerGroup | undefined,
