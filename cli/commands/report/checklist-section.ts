@@ -53,7 +53,11 @@ function ruleText(
   apart: boolean,
 ): Markup {
   const looked = checked === 0 ? "nothing to check" : `${count(checked, "resource")} checked`;
-  return html`<p class="rule"><code>${policy}</code> ${looked}${apart && result !== "passed" ? html`: ${badge(result)}` : ""}${referenceText(references)}</p>${result === "advice" ? adviceText(findings) : findingList(findings)}${describeAssumptions(assumptions).map((text) => html`<p class="remedy">Assumed: ${text}.</p>`)}`;
+  const ownResult = apart && result !== "passed" ? html`: ${badge(result)}` : "";
+  const headline = html`<p class="rule"><code>${policy}</code> ${looked}${ownResult}${referenceText(references)}</p>`;
+  const details = result === "advice" ? adviceText(findings) : findingList(findings);
+  const assumed = describeAssumptions(assumptions).map((text) => html`<p class="remedy">Assumed: ${text}.</p>`);
+  return html`${headline}${details}${assumed}`;
 }
 
 /**
@@ -85,10 +89,12 @@ function findingList(findings: readonly ReportedFinding[]): Content {
   if (findings.length === 0) return [];
   const shown = findings.slice(0, SHOWN);
   const remedies = [...new Set(findings.map(({ remediation }) => remediation))];
-  return html`<ul class="findings">${[...grouped(shown, saidOf)].map(
-    ([, same]) =>
-      html`<li>${same.map(({ urn }, place) => html`${place === 0 ? "" : ", "}<b>${resourceName(urn)}</b>`)}: ${messageOf(same[0])}</li>`,
-  )}${findings.length > SHOWN ? html`<li>and ${findings.length - SHOWN} more</li>` : []}</ul><p class="remedy">${remedies.join(" ")}</p>`;
+  const entries = [...grouped(shown, saidOf).values()].map((group) => {
+    const resources = group.map(({ urn }, index) => html`${index === 0 ? "" : ", "}<b>${resourceName(urn)}</b>`);
+    return html`<li>${resources}: ${messageOf(group[0])}</li>`;
+  });
+  const remainder = findings.length > SHOWN ? html`<li>and ${findings.length - SHOWN} more</li>` : [];
+  return html`<ul class="findings">${entries}${remainder}</ul><p class="remedy">${remedies.join(" ")}</p>`;
 }
 
 /**

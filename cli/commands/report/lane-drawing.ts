@@ -87,12 +87,12 @@ export function drawLane(lane: DrawnLane, rows: readonly PlacedRow[], x: number)
   const own = rows.filter(({ key }) => lane.from.includes(key) || lane.to.includes(key));
   const marks = own.map((row) => marksOf(lane, row));
   const ends = marks.flatMap(({ dot, label }) => [dot, label]).filter((y) => y !== undefined);
-  return html`<g class="lane ${lane.colour}"><line x1="${x}" x2="${x}" y1="${Math.min(...ends)}" y2="${Math.max(...ends)}"/>${marks.map(
-    ({ dot, label }) => [
-      ...(dot === undefined ? [] : [html`<circle cx="${x}" cy="${dot}" r="4.5"/>`]),
-      ...(label === undefined ? [] : [labelMark(lane.labels, x, label)]),
-    ],
-  )}</g>`;
+  const line = html`<line x1="${x}" x2="${x}" y1="${Math.min(...ends)}" y2="${Math.max(...ends)}"/>`;
+  const shapes = marks.map(({ dot, label }) => [
+    ...(dot === undefined ? [] : [html`<circle cx="${x}" cy="${dot}" r="4.5"/>`]),
+    ...(label === undefined ? [] : [labelMark(lane.labels, x, label)]),
+  ]);
+  return html`<g class="lane ${lane.colour}">${line}${shapes}</g>`;
 }
 
 /** Draws a lane's title, one word on each line, with the last line at `bottom`. */
@@ -107,11 +107,13 @@ export function drawTitle({ title, colour }: DrawnLane, x: number, bottom: numbe
  */
 function marksOf({ from, to, labels }: DrawnLane, { key, top, height }: PlacedRow) {
   const middle = top + height / 2;
-  const both = from.includes(key) && to.includes(key);
-  return {
-    dot: from.includes(key) ? middle - (both ? (labels.length * LINE + 6) / 2 : 0) : undefined,
-    label: to.includes(key) ? middle + (both ? DOT / 2 : 0) : undefined,
-  };
+  const isSource = from.includes(key);
+  const isDestination = to.includes(key);
+  if (isSource && isDestination) {
+    const labelHeight = labels.length * LINE + 6;
+    return { dot: middle - labelHeight / 2, label: middle + DOT / 2 };
+  }
+  return { dot: isSource ? middle : undefined, label: isDestination ? middle : undefined };
 }
 
 function labelMark(labels: readonly string[], x: number, middle: number): Markup {

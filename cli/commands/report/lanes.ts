@@ -18,14 +18,15 @@ export interface Lane {
 
 /** Groups flows with the same sources and destinations into lanes, in the order of the port matrix. */
 export function lanesOf(flows: readonly Flow[]): readonly Lane[] {
-  const destinations = [...grouped(flows, ({ service, to }) => `${service} ${to}`).values()].map((same) => ({
+  const byDestination = grouped(flows, ({ service, to }) => `${service} ${to}`);
+  const destinations = [...byDestination.values()].map((same) => ({
     flow: same[0],
     from: same.map(({ from }) => from),
   }));
-  const services = [...grouped(destinations, ({ flow, from }) => `${flow.service} ${endsOf(from)}`).values()].map(
-    (same) => ({ ...same[0], to: same.map(({ flow }) => flow.to) }),
-  );
-  return [...grouped(services, ({ from, to }) => `${endsOf(from)} > ${endsOf(to)}`).values()].map((same) => ({
+  const bySources = grouped(destinations, ({ flow, from }) => `${flow.service} ${endsOf(from)}`);
+  const services = [...bySources.values()].map((same) => ({ ...same[0], to: same.map(({ flow }) => flow.to) }));
+  const bySourcesAndDestinations = grouped(services, ({ from, to }) => `${endsOf(from)} > ${endsOf(to)}`);
+  return [...bySourcesAndDestinations.values()].map((same) => ({
     from: same[0].from,
     to: same[0].to,
     services: same.map(({ flow }) => flow),

@@ -124,10 +124,7 @@ function place(
   const placed: PlacedRow[] = [];
   let top = head;
   for (const row of rows) {
-    const above = placed.at(-1);
-    const crossed = above !== undefined && (above.segment === undefined) !== (row.segment === undefined);
-    const first = above === undefined && row.segment !== undefined;
-    top += crossed || first ? BORDER : above === undefined || above.segment === row.segment ? 0 : GAP;
+    top += measureGapAbove(row, placed.at(-1));
     const alike = rows.filter(({ segment }) => segment === row.segment).length;
     const lines = row.segment === undefined || form.zone === 0 ? 0 : mostLines(plan, row.segment);
     const height = Math.max(ROW, heightFor(row.key, lanes), (lines * LINE + 24) / alike);
@@ -137,10 +134,19 @@ function place(
   return placed;
 }
 
+/** Returns the space above a row, which leaves room for the VPC's border or separates two subnet tiers. */
+function measureGapAbove(row: PictureRow, above: PictureRow | undefined): number {
+  const isInVpc = row.segment !== undefined;
+  if (above === undefined) return isInVpc ? BORDER : 0;
+  const isAboveInVpc = above.segment !== undefined;
+  if (isInVpc !== isAboveInVpc) return BORDER;
+  return above.segment === row.segment ? 0 : GAP;
+}
+
 /** Returns the number of text lines in the fullest subnet of a tier, including the line with the CIDR block. */
 function mostLines(plan: Plan, segment: NonNullable<PictureRow["segment"]>): number {
-  const subnets = plan.network.segments.find(({ name }) => name === segment)?.subnets ?? [];
-  return 1 + Math.max(0, ...subnets.map(({ zoneKey }) => contentsOf(plan, segment, zoneKey).length));
+  const tierSubnets = plan.network.segments.find(({ name }) => name === segment)?.subnets ?? [];
+  return 1 + Math.max(0, ...tierSubnets.map(({ zoneKey }) => contentsOf(plan, segment, zoneKey).length));
 }
 
 /** Draws the border of the VPC. A lane that crosses the border is a connection into or out of the VPC. */
@@ -171,7 +177,11 @@ function names({ title, note, top, height, segment }: PlacedRow, form: Form): Ma
     return html`<text class="name" x="${x}" y="${note === "" ? middle + 4 : middle - 3}">${title}</text><text class="note" x="${x}" y="${middle + 12}">${note}</text>`;
   }
   const lines = title.split(/(?<=-)(?=[^-]+$)/);
-  return html`${lines.map((line, index) => html`<text class="name" x="${x}" y="${middle + 4 + (index - (lines.length - 1) / 2) * 13}">${line}</text>`)}`;
+  const texts = lines.map((line, index) => {
+    const y = middle + 4 + (index - (lines.length - 1) / 2) * 13;
+    return html`<text class="name" x="${x}" y="${y}">${line}</text>`;
+  });
+  return html`${texts}`;
 }
 
 function subnets(plan: Plan, rows: readonly PlacedRow[], zoneKey: string, x: number, form: Form): Content {

@@ -37,11 +37,11 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
   const { flows, facts, access, network } = plan;
   const gateway = hasCentralEgress(network) ? "transit gateway" : "NAT";
   const has = (peer: Peer) => flows.some(({ from, to }) => from === peer || to === peer);
-  const outside = (key: PictureRow["key"], note: string): readonly PictureRow[] =>
-    key === "people" || has(key as Peer) ? [{ key, title: key === "people" ? "users" : key, note }] : [];
+  const outside = (key: Peer, note: string): readonly PictureRow[] => (has(key) ? [{ key, title: key, note }] : []);
   const ways = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
+  const usersRow: PictureRow = { key: "people", title: "users", note: `by ${ways.join(" and ")}` };
   return [
-    ...(ways.length === 0 ? [] : outside("people", `by ${ways.join(" and ")}`)),
+    ...(ways.length === 0 ? [] : [usersRow]),
     ...outside("admin-network", firstNames(facts.adminCidrs, 1)),
     ...outside("api-client", firstNames(facts.apiAllowListCidrs, 1)),
     ...outside("web-client", "applications only"),

@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { describeAssumptions } from "../../../policy/assumptions";
+import type { Evidence } from "../../../policy/checklist/evidence";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import type { FindingSuppression } from "../../evaluate/verdict";
 import { count } from "../../lib/render/findings";
@@ -106,7 +107,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
               "target-id": controlId(item),
               status: {
                 state: item.result === "passed" ? "satisfied" : "not-satisfied",
-                reason: item.result === "passed" ? "pass" : item.result === "failed" ? "fail" : "other",
+                reason: toStatusReason(item),
                 remarks: reasonOf(item),
               },
             },
@@ -157,6 +158,16 @@ function controlId({ id }: Pick<ReportedItem, "id">): string {
   return id.toLowerCase();
 }
 
+function toStatusReason({ result }: ReportedItem): string {
+  if (result === "passed") return "pass";
+  return result === "failed" ? "fail" : "other";
+}
+
+function describeRequiredEvidence({ longestDays, what, command }: Evidence): string {
+  const howToCollect = command === undefined ? "" : ` (${line(command)})`;
+  return `Needs evidence, at most ${count(longestDays, "day")} old: ${what}${howToCollect}.`;
+}
+
 /** Explains why a checklist item has its result. */
 function reasonOf({ result, rules, evidence, unsupported }: ReportedItem): string {
   if (unsupported !== undefined) return `Not supported: ${unsupported}.`;
@@ -167,11 +178,7 @@ function reasonOf({ result, rules, evidence, unsupported }: ReportedItem): strin
   return [
     ...said,
     ...describeAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => `Assumed: ${text}.`),
-    ...(evidence === undefined
-      ? []
-      : [
-          `Needs evidence, at most ${count(evidence.longestDays, "day")} old: ${evidence.what}${evidence.command === undefined ? "" : ` (${line(evidence.command)})`}.`,
-        ]),
+    ...(evidence === undefined ? [] : [describeRequiredEvidence(evidence)]),
     ...(result === "no-rule" ? ["There is no rule for it yet."] : []),
   ].join(" ");
 }

@@ -17,6 +17,7 @@ import { formatJson, progressDone } from "../../lib/terminal";
 import { withEmptiness } from "../gate/empty-stack";
 import { subjectOf } from "../gate/gate";
 import { gateReport } from "../gate/report";
+import type { ReportSubject } from "./section";
 
 export type ReportFormat = "html" | "oscal";
 
@@ -34,16 +35,16 @@ export async function report(source: StackSource, format: ReportFormat, out: str
     made,
     ...defined({ plan }),
   };
-  writeOutputFile("--out", out, textOf());
+  writeOutputFile("--out", out, renderInFormat(subject, format));
   process.stdout.write(`${verdictLine(stack, verdict, disposable)}\nReport: ${visible(out)}\n`);
   return verdict.passed ? ExitCode.passed : ExitCode.failed;
+}
 
-  function textOf(): string {
-    if (format === "oscal") {
-      const { assessmentResults } = require("./oscal") as typeof import("./oscal");
-      return formatJson(assessmentResults(subject, palisadeVersion()));
-    }
-    const { reportPage } = require("./page") as typeof import("./page");
-    return reportPage(subject);
+function renderInFormat(subject: ReportSubject, format: ReportFormat): string {
+  if (format === "oscal") {
+    const { assessmentResults } = require("./oscal") as typeof import("./oscal");
+    return formatJson(assessmentResults(subject, palisadeVersion()));
   }
+  const { reportPage } = require("./page") as typeof import("./page");
+  return reportPage(subject);
 }

@@ -25,6 +25,10 @@ export function summary(
           ["Versions", `Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}`],
         ] as const)),
   ];
+  const warnings = [
+    ...report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`),
+    ...describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`),
+  ];
   return html`<header>
 <p class="product">Palisade</p>
 <h1>${report.stack}</h1>
@@ -34,7 +38,7 @@ export function summary(
   }</p>
 <p>${OWN_CHECKLIST}</p>
 <p>${describePin(report)}</p>
-${report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`)}${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
+${warnings}
 ${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : ""}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
 <table role="table" class="groups">
@@ -58,9 +62,12 @@ function ruleCounts(report: GateReport): string {
 function groupRow({ id, title, items }: ReportedGroup): Markup {
   const counts = countsOf(items);
   const present = [...RESULTS].reverse().filter((result) => counts[result] > 0);
-  return html`<tr role="row"><th role="rowheader" scope="row"><a href="#${id}">${title}</a></th><td role="cell" class="share">${counts.passed}<span class="of"> of ${items.length}</span></td><td role="cell"><span class="bar" aria-hidden="true">${present.map(
-    (result) => html`<i class="${result}" style="flex:${counts[result]}"></i>`,
-  )}</span><span class="counts">${present.map((result, place) => part(result, counts[result], place))}</span></td></tr>
+  const heading = html`<th role="rowheader" scope="row"><a href="#${id}">${title}</a></th>`;
+  const share = html`<td role="cell" class="share">${counts.passed}<span class="of"> of ${items.length}</span></td>`;
+  const barParts = present.map((result) => html`<i class="${result}" style="flex:${counts[result]}"></i>`);
+  const bar = html`<span class="bar" aria-hidden="true">${barParts}</span>`;
+  const labels = present.map((result, index) => part(result, counts[result], index));
+  return html`<tr role="row">${heading}${share}<td role="cell">${bar}<span class="counts">${labels}</span></td></tr>
 `;
 }
 
