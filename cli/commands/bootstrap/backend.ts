@@ -102,7 +102,8 @@ export class Backend {
         .filter(({ Key = "" }) => pattern.test(Key.slice(this.#stateFile.length)))
         .toSorted((a, b) => (a.LastModified?.getTime() ?? 0) - (b.LastModified?.getTime() ?? 0))
         .at(-1);
-    const [state, backup] = [findNewest(/^(?:\.gz|\.zst)?$/), findNewest(/^(?:\.gz|\.zst)?\.bak$/)];
+    const state = findNewest(/^(?:\.gz|\.zst)?$/);
+    const backup = findNewest(/^(?:\.gz|\.zst)?\.bak$/);
     // A backup without a state file means an interrupted change of format only if the stack is locked. Pulumi removes
     // the old format before it writes the new one, and `pulumi stack rm` also leaves a backup, but no lock.
     if (state !== undefined || backup === undefined || !(await this.isLocked())) return state;

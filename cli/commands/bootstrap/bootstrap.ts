@@ -112,9 +112,8 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   const next = options.skipIam
     ? spellCommand("bootstrap", environment, "--print")
     : spellCommand("doctor", environment);
-  process.stdout.write(
-    `${steps.length > 0 ? `Done. Commit any change of ${file.name}.` : "Nothing to change."}\nBackend: ${backend.url}\nNext: ${next}\n`,
-  );
+  const summary = steps.length > 0 ? `Done. Commit any change of ${file.name}.` : "Nothing to change.";
+  process.stdout.write(`${summary}\nBackend: ${backend.url}\nNext: ${next}\n`);
   return ExitCode.passed;
 }
 

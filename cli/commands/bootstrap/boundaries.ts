@@ -54,12 +54,14 @@ export function listForeignBoundaries(
     statements: listAllowed(role.policies),
     usesOwnKeys: true,
   }));
-  return [
+  const boundaries = [
     { key: "account.permissionsBoundaryArn", arn: permissionsBoundaryArn, roles: ofEnvironment },
     { key: "account.podBoundaryArn", arn: podBoundaryArn, roles: [ofPods] },
     { key: "account.deployBoundaryArn", arn: deployBoundaryArn, roles: listDeployRoles(config, policies) },
-  ].flatMap(({ arn, ...rest }) =>
-    arn === undefined || policies.some((own) => own.arn === arn) ? [] : { ...rest, arn },
+  ];
+  const isWrittenByBootstrap = (arn: string): boolean => policies.some((policy) => policy.arn === arn);
+  return boundaries.flatMap(({ arn, ...rest }) =>
+    arn === undefined || isWrittenByBootstrap(arn) ? [] : { ...rest, arn },
   );
 }
 

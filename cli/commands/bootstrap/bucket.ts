@@ -49,7 +49,7 @@ export async function planBucket(config: StackConfig, backend: Backend, key: Key
   const { Statement, ...rest } = parseDocument(policy?.Policy);
   const { kept, deleted } = dropDeletedPrincipals(Statement);
   const missing = buildBucketStatements(config, bucket.Bucket).filter(
-    ({ Sid }) => !Statement.some((one) => one.Sid === Sid),
+    ({ Sid }) => !Statement.some((existing) => existing.Sid === Sid),
   );
   const blocks = Object.values(access?.PublicAccessBlockConfiguration ?? {}).filter((value) => value === true);
   return [

@@ -5,6 +5,9 @@ import { arn, bucketArn, rootArn } from "../../../model/names";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { listDeployDocuments } from "../deploy-role/deploy-role";
 
+/** Matches the unique ID of an IAM user (AIDA...) or role (AROA...). */
+const UNIQUE_ID_PATTERN = /^A(?:ID|RO)A[A-Z0-9]+$/;
+
 /** One statement of an IAM, bucket or key policy, in AWS' JSON form. */
 export interface Statement {
   readonly Sid?: string;
@@ -46,10 +49,11 @@ export function dropDeletedPrincipals(statements: readonly Statement[]): {
   const deleted = new Set<string>();
   const kept = statements.flatMap((statement) => {
     const { AWS = [], ...others } = (statement.Principal ?? {}) as { readonly AWS?: string | string[] };
-    const ids = [AWS].flat().filter((one) => /^A(?:ID|RO)A[A-Z0-9]+$/.test(one));
+    const principals = [AWS].flat();
+    const ids = principals.filter((principal) => UNIQUE_ID_PATTERN.test(principal));
     if (ids.length === 0) return [statement];
     for (const id of ids) deleted.add(id);
-    const rest = [AWS].flat().filter((one) => !ids.includes(one));
+    const rest = principals.filter((principal) => !ids.includes(principal));
     const Principal = { ...others, ...(rest.length > 0 && { AWS: rest }) };
     return Object.keys(Principal).length === 0 ? [] : [{ ...statement, Principal }];
   });
@@ -61,14 +65,17 @@ export function dropDeletedPrincipals(statements: readonly Statement[]): {
  * replaces a list of one item with the item.
  */
 export function isEquivalent(one: unknown, other: unknown): boolean {
-  const normalize = (value: unknown): string => {
-    if (Array.isArray(value)) return value.length === 1 ? normalize(value[0]) : `[${value.map(normalize).sort()}]`;
-    if (typeof value !== "object" || value === null) return JSON.stringify(value);
-    return `{${Object.entries(value)
-      .map(([key, child]) => `${key}:${normalize(child)}`)
-      .sort()}}`;
-  };
-  return normalize(one) === normalize(other);
+  return toCanonicalText(one) === toCanonicalText(other);
+}
+
+/** Serializes a JSON value with sorted lists and keys, and with each list of one item replaced by that item. */
+function toCanonicalText(value: unknown): string {
+  if (Array.isArray(value)) {
+    return value.length === 1 ? toCanonicalText(value[0]) : `[${value.map(toCanonicalText).sort()}]`;
+  }
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const entries = Object.entries(value).map(([key, child]) => `${key}:${toCanonicalText(child)}`);
+  return `{${entries.sort()}}`;
 }
 
 /** A customer managed IAM policy that `bootstrap` creates. */

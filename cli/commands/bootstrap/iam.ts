@@ -16,6 +16,7 @@ import {
   isEquivalent,
   type ManagedPolicy,
   parseDocument,
+  type Statement,
   toDocument,
 } from "./documents";
 import { planIf, type Step } from "./step";
@@ -103,9 +104,11 @@ async function planPolicy(
     `Update the policy ${name} (${describeChange(current, document)})`,
     async () => {
       const { Versions = [] } = await iam.listPolicyVersions({ PolicyArn });
-      const unused = Versions.filter((one) => !one.IsDefaultVersion).map((one) => Number(one.VersionId?.slice(1)));
-      if (Versions.length >= MOST_VERSIONS)
-        await iam.deletePolicyVersion({ PolicyArn, VersionId: `v${Math.min(...unused)}` });
+      if (Versions.length >= MOST_VERSIONS) {
+        const unused = Versions.filter((version) => !version.IsDefaultVersion);
+        const oldestNumber = Math.min(...unused.map((version) => Number(version.VersionId?.slice(1))));
+        await iam.deletePolicyVersion({ PolicyArn, VersionId: `v${oldestNumber}` });
+      }
       await iam.createPolicyVersion({ PolicyArn, PolicyDocument: render(), SetAsDefault: true });
     },
   );
@@ -113,18 +116,21 @@ async function planPolicy(
 
 /** Summarizes which allowed actions a new version of an IAM policy adds and removes. */
 function describeChange(before: Document, after: Document): string {
-  const listAllowed = ({ Statement }: Document) =>
-    new Set(Statement.flatMap(({ Effect, Action = [] }) => (Effect === "Allow" ? Action : [])));
-  const compare = (verb: string, one: Document, other: Document) => {
-    const known = listAllowed(other);
-    const actions = [...listAllowed(one)].filter((action) => !known.has(action));
-    const more = actions.length > 4 ? ` and ${actions.length - 4} more` : "";
-    return actions.length === 0 ? [] : [`${verb} ${actions.slice(0, 4).join(", ")}${more}`];
-  };
-  return (
-    [...compare("adds", after, before), ...compare("removes", before, after)].join("; ") ||
-    "other resources, conditions or denials"
-  );
+  const changes = [...describeExtraActions("adds", after, before), ...describeExtraActions("removes", before, after)];
+  return changes.join("; ") || "other resources, conditions or denials";
+}
+
+/** Returns a phrase that starts with `verb` and lists the actions which `document` allows and `baseline` doesn't. */
+function describeExtraActions(verb: string, document: Document, baseline: Document): readonly string[] {
+  const baselineActions = listAllowedActions(baseline);
+  const actions = [...listAllowedActions(document)].filter((action) => !baselineActions.has(action));
+  if (actions.length === 0) return [];
+  const more = actions.length > 4 ? ` and ${actions.length - 4} more` : "";
+  return [`${verb} ${actions.slice(0, 4).join(", ")}${more}`];
+}
+
+function listAllowedActions(document: Document): ReadonlySet<string> {
+  return new Set(document.Statement.flatMap(({ Effect, Action = [] }) => (Effect === "Allow" ? Action : [])));
 }
 
 /**
@@ -145,33 +151,24 @@ async function planRole(
   if (role !== undefined && role.Arn !== arn) {
     throw new ExpectedError(`account.deployRoleArns: must have the role's path, got ${arn}; write ${role.Arn}`);
   }
-  const attached =
-    role === undefined
-      ? []
-      : await collect(paginateListAttachedRolePolicies({ client: iam }, { RoleName }), (page) =>
-          page.AttachedPolicies?.flatMap(({ PolicyArn }) => PolicyArn ?? []),
-        );
+  const attached = role === undefined ? [] : await listAttachedPolicyArns(iam, RoleName);
   const missing = policies.filter((policy) => !attached.includes(policy));
   const { kept: current, deleted } = dropDeletedPrincipals(parseDocument(role?.AssumeRolePolicyDocument).Statement);
   const wanted = role === undefined && trust.named.length === 0 ? await trust.findDefault() : trust.named;
-  const added = wanted.filter(
-    (principal) => !current.some(({ Sid: _, ...one }) => isEquivalent(one, buildTrustStatement(config, principal))),
-  );
+  const isTrusted = (principal: string): boolean =>
+    current.some(({ Sid: _, ...statement }) => isEquivalent(statement, buildTrustStatement(config, principal)));
+  const added = wanted.filter((principal) => !isTrusted(principal));
   if (deleted.length > 0 && added.length === 0 && !current.some(({ Effect }) => Effect === "Allow")) {
     throw new ExpectedError(
       `${RoleName}: trusts only principals that no longer exist (${deleted.join(", ")}); name a successor with ${spellCommand("bootstrap", config.environment, "--trust")} ARN`,
     );
   }
-  const document = JSON.stringify(toDocument([...current, ...added.map((one) => buildTrustStatement(config, one))]));
+  const addedStatements = added.map((principal) => buildTrustStatement(config, principal));
+  const document = JSON.stringify(toDocument([...current, ...addedStatements]));
   const who = added
     .map((principal) => (principal.includes(":user/") ? `${principal} (with MFA)` : principal))
     .join(", ");
-  const trusted = current
-    .map(
-      ({ Principal, Condition }) =>
-        `${Object.values(Principal ?? {}).join(", ")}${Condition ? " (with conditions)" : ""}`,
-    )
-    .join(", ");
+  const trusted = current.map(describeTrustedPrincipals).join(", ");
   const PermissionsBoundary = config.account.deployBoundaryArn;
   const boundary = role?.PermissionsBoundary?.PermissionsBoundaryArn;
   const bounded = PermissionsBoundary === undefined ? "" : `, with the boundary ${PermissionsBoundary}`;
@@ -217,6 +214,17 @@ async function planRole(
     ),
     ...(await planInlinePolicy(iam, config, RoleName)),
   ];
+}
+
+function listAttachedPolicyArns(iam: IAM, RoleName: string): Promise<readonly string[]> {
+  return collect(paginateListAttachedRolePolicies({ client: iam }, { RoleName }), (page) =>
+    page.AttachedPolicies?.flatMap(({ PolicyArn }) => PolicyArn ?? []),
+  );
+}
+
+function describeTrustedPrincipals({ Principal, Condition }: Statement): string {
+  const principals = Object.values(Principal ?? {}).join(", ");
+  return Condition ? `${principals} (with conditions)` : principals;
 }
 
 /**

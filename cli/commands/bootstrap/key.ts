@@ -120,7 +120,8 @@ export class Key {
       collect(paginateListKeys({ client }, {}), (page) => page.Keys),
       collect(paginateListAliases({ client }, {}), (page) => page.Aliases),
     ]);
-    for (const { KeyId } of keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId))) {
+    const keysWithoutAlias = keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId));
+    for (const { KeyId } of keysWithoutAlias) {
       // Keys that can't be described are skipped, because the policy of an unrelated key may deny even administrators.
       const key = (await client.describeKey({ KeyId }).catch(ignoreHidden))?.KeyMetadata;
       if (key?.Description === this.#description && key.KeyState === "Enabled") return key;

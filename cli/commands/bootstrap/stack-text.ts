@@ -11,6 +11,9 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { findMarks } from "../init/marks";
 import { describeUnfinished } from "./backend";
 
+/** Matches the position before a stack file's top-level `config` key, after a byte order mark if there is one. */
+const BEFORE_CONFIG_KEY = /(?<=^\uFEFF?)(?=["']?config["']? *:)/m;
+
 /**
  * The text of an environment's stack file. The constructor doesn't validate the file, so call `loadEnvironment` first.
  */
@@ -64,10 +67,6 @@ export class StackText {
     }
     const line = `secretsprovider: ${provider}${text.includes("\r\n") ? "\r\n" : "\n"}`;
     const isMissing = this.secrets.secretsprovider === undefined;
-    writeOutputFile(
-      "stack file",
-      this.#path,
-      isMissing ? text.replace(/(?<=^\uFEFF?)(?=["']?config["']? *:)/m, line) : text,
-    );
+    writeOutputFile("stack file", this.#path, isMissing ? text.replace(BEFORE_CONFIG_KEY, line) : text);
   }
 }

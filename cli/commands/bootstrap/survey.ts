@@ -35,7 +35,8 @@ export async function surveyBackend(
 ): Promise<BackendSurvey> {
   rejectOtherBackend(config);
   const { environment, account } = config;
-  const [stateKey, configKey] = [new Key(config, "state"), new Key(config, "config")];
+  const stateKey = new Key(config, "state");
+  const configKey = new Key(config, "config");
   const [keySteps, bucketSteps, state] = await Promise.all([
     configKey.plan(file.findConfigKey()),
     planBucket(config, backend, stateKey),

@@ -14,6 +14,7 @@ import { collect, connect } from "../../lib/aws/client";
 import { gather, type Results, report, type Surroundings } from "./result";
 
 type GetManaged = Surroundings["getManaged"];
+type ResourceNames = readonly (string | undefined)[];
 
 /**
  * Checks that the account's S3 Block Public Access settings allow the public OIDC issuer bucket, if the plan has one.
@@ -56,21 +57,12 @@ export async function checkGuardDuty({ account, audit }: Plan, getManaged: GetMa
  */
 export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results> {
   const { account, roles, storage, backups, talosAccess } = plan;
-  type Names = readonly (string | undefined)[];
-  const compare = async (type: string, planned: Names, listing: Promise<Names>): Promise<Results> => {
-    const existing = (await listing).filter((name) => planned.includes(name));
-    const managed = existing.length === 0 ? new Set() : await getManaged();
-    const taken = existing.filter((name) => !managed.has(name));
-    if (taken.length === 0) return [];
-    return report(
-      "fail",
-      `${type} ${taken.join(", ")}: exists, but not in this stack's state; delete it, use another name for the environment, or after a killed up run ${spellCommand("recover")}`,
-    );
-  };
+  const compare = (type: string, planned: ResourceNames, listing: Promise<ResourceNames>): Promise<Results> =>
+    reportTakenNames(type, planned, listing, getManaged);
   const iam = { client: connect(IAM, account) };
   const listAliases = (region: string) =>
     collect(paginateListAliases({ client: connect(KMS, { region }) }, {}), (page) =>
-      page.Aliases?.map((one) => one.AliasName),
+      page.Aliases?.map((alias) => alias.AliasName),
     );
   const functions = [plan.reconcile, talosAccess, talosAccess.monitor, backups?.backup, backups?.restoreTest];
   const logGroupNamePrefix = `/${plan.project}/${plan.environment}/`;
@@ -79,13 +71,13 @@ export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results>
       compare(
         "IAM role",
         [...roles.map(({ name }) => name), `AWSServiceRoleForAutoScaling_${plan.autoscalingRoleSuffix}`],
-        collect(paginateListRoles(iam, {}), (page) => page.Roles?.map((one) => one.RoleName)),
+        collect(paginateListRoles(iam, {}), (page) => page.Roles?.map((role) => role.RoleName)),
       ),
       compare(
         "instance profile",
         roles.map(({ instanceProfile }) => instanceProfile),
         collect(paginateListInstanceProfiles(iam, {}), (page) =>
-          page.InstanceProfiles?.map((one) => one.InstanceProfileName),
+          page.InstanceProfiles?.map((profile) => profile.InstanceProfileName),
         ),
       ),
       compare(
@@ -99,21 +91,21 @@ export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results>
         plan.audit.logGroups.map(({ name }) => name),
         collect(
           paginateDescribeLogGroups({ client: connect(CloudWatchLogs, account) }, { logGroupNamePrefix }),
-          (page) => page.logGroups?.map((one) => one.logGroupName),
+          (page) => page.logGroups?.map((group) => group.logGroupName),
         ),
       ),
       compare(
         "Lambda function",
-        functions.map((one) => one?.name),
+        functions.map((lambda) => lambda?.name),
         collect(paginateListFunctions({ client: connect(Lambda, account) }, {}), (page) =>
-          page.Functions?.map((one) => one.FunctionName),
+          page.Functions?.map((lambda) => lambda.FunctionName),
         ),
       ),
       compare(
         "Auto Scaling group",
         plan.workers.map(({ name }) => name),
         collect(paginateDescribeAutoScalingGroups({ client: connect(AutoScaling, account) }, {}), (page) =>
-          page.AutoScalingGroups?.map((one) => one.AutoScalingGroupName),
+          page.AutoScalingGroups?.map((group) => group.AutoScalingGroupName),
         ),
       ),
       ...[...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)].map(({ name, region }) =>
@@ -121,6 +113,23 @@ export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results>
       ),
     ],
     "no collision of roles, keys, buckets, log groups, functions or Auto Scaling groups",
+  );
+}
+
+/** Reports the planned names of one resource type that are in the account's `listing` but not in the stack's state. */
+async function reportTakenNames(
+  type: string,
+  planned: ResourceNames,
+  listing: Promise<ResourceNames>,
+  getManaged: GetManaged,
+): Promise<Results> {
+  const existing = (await listing).filter((name) => planned.includes(name));
+  const managed = existing.length === 0 ? new Set() : await getManaged();
+  const taken = existing.filter((name) => !managed.has(name));
+  if (taken.length === 0) return [];
+  return report(
+    "fail",
+    `${type} ${taken.join(", ")}: exists, but not in this stack's state; delete it, use another name for the environment, or after a killed up run ${spellCommand("recover")}`,
   );
 }
 

@@ -59,15 +59,17 @@ export function compareBoundary(
   const fix = `ask its owner to allow them (${spellCommand("bootstrap", config.environment, "--print")} lists all)`;
   const measured = roles.map((role) => ({ role, actions: [...measureActions(config, role, document)] }));
   const describe = (extent: Extent, status: "fail" | "warn", verb: string, advice: string): Results => {
-    const lists = measured
-      .map(({ role, actions }) => ({ role, list: actions.flatMap(([action, one]) => (one === extent ? action : [])) }))
+    const affectedRoles = measured
+      .map(({ role, actions }) => ({
+        role,
+        list: actions.flatMap(([action, allowed]) => (allowed === extent ? action : [])),
+      }))
       .filter(({ list }) => list.length > 0);
-    return [...grouped(lists, ({ list }) => abridge(list))].flatMap(([actions, alike]) =>
-      report(
-        status,
-        `${key}: ${name} ${verb} ${alike.map(({ role }) => nameRole(role)).join(", ")}: ${actions}; ${advice}`,
-      ),
-    );
+    const rolesByActions = grouped(affectedRoles, ({ list }) => abridge(list));
+    return [...rolesByActions].flatMap(([actions, group]) => {
+      const roleNames = group.map(({ role }) => nameRole(role)).join(", ");
+      return report(status, `${key}: ${name} ${verb} ${roleNames}: ${actions}; ${advice}`);
+    });
   };
   const results = [
     // A denial by the pod boundary is only a warning, because `account.podPermissions` is an upper limit, and possibly
@@ -116,21 +118,30 @@ function narrowPath(resource: string): string {
 function predictContext(config: StackConfig, role: BoundedRole, action: string, resource: string): Context {
   const { account, environment } = config;
   const secondAccount = planSecondAccount(config);
-  const regions = [...keyRegions(config), ...(secondAccount === undefined ? [] : [secondAccount.region])];
-  // A bucket's ARN has no region field, but the names of Palisade's buckets end with their region.
-  const named = [resource.split(":")[3] || regions.filter((region) => resource.includes(region))].flat();
-  const ofService = /^(?:iam|route53):/.test(action)
-    ? [arnPartition(account.region) === "aws" ? "us-east-1" : "us-gov-west-1"]
-    : [account.region];
   const isOwnKey = role.usesOwnKeys === true && action.startsWith("kms:") && resource !== secondAccount?.keyArn;
   return {
     "aws:principalaccount": [account.id],
     "aws:securetransport": ["true"],
-    "aws:requestedregion": named.length === 0 ? ofService : named.flatMap((one) => (one.includes("*") ? regions : one)),
+    "aws:requestedregion": predictRequestedRegions(config, action, resource),
     ...(role.arn.includes("*") ? {} : { "aws:principalarn": [role.arn] }),
     ...(account.permissionsBoundaryArn === undefined ? { "iam:permissionsboundary": [] } : {}),
     ...(isOwnKey ? { [`aws:resourcetag/${ENVIRONMENT_TAG}`]: [environment] } : {}),
   };
+}
+
+/** Returns the values that `aws:RequestedRegion` may have in the requests for an action on a resource. */
+function predictRequestedRegions(config: StackConfig, action: string, resource: string): readonly string[] {
+  const secondAccount = planSecondAccount(config);
+  const usedRegions = [...keyRegions(config), ...(secondAccount === undefined ? [] : [secondAccount.region])];
+  const arnRegion = resource.split(":")[3];
+  // A bucket's ARN has no region field, but the names of Palisade's buckets end with their region.
+  const resourceRegions = arnRegion ? [arnRegion] : usedRegions.filter((region) => resource.includes(region));
+  if (resourceRegions.length > 0) {
+    return resourceRegions.flatMap((region) => (region.includes("*") ? usedRegions : region));
+  }
+  const isGlobalService = /^(?:iam|route53):/.test(action);
+  if (!isGlobalService) return [config.account.region];
+  return [arnPartition(config.account.region) === "aws" ? "us-east-1" : "us-gov-west-1"];
 }
 
 function nameRole({ arn }: BoundedRole): string {

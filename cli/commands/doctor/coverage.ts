@@ -21,10 +21,14 @@ export interface Need {
   readonly context: Context;
 }
 
-const negate = (extent: Extent): Extent => (extent === "some" ? extent : extent === "all" ? "none" : "all");
+function negate(extent: Extent): Extent {
+  if (extent === "some") return extent;
+  return extent === "all" ? "none" : "all";
+}
 
 function intersect(extents: readonly Extent[]): Extent {
-  return extents.includes("none") ? "none" : extents.includes("some") ? "some" : "all";
+  if (extents.includes("none")) return "none";
+  return extents.includes("some") ? "some" : "all";
 }
 
 function unite(extents: readonly Extent[]): Extent {
@@ -40,17 +44,19 @@ export function combine(extents: readonly Extent[]): Extent {
 export function evaluateBoundary(boundary: readonly Statement[], need: Need): Extent {
   const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
   const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
-  const measure = (effect: Statement["effect"]): Extent =>
-    unite(boundary.filter((one) => one.effect === effect).map((one) => matchStatement(one, { ...need, context })));
+  const measure = (effect: Statement["effect"]): Extent => {
+    const statements = boundary.filter((statement) => statement.effect === effect);
+    return unite(statements.map((statement) => matchStatement(statement, { ...need, context })));
+  };
   return intersect([measure("Allow"), negate(measure("Deny"))]);
 }
 
 /** Returns how many of the needed requests a statement applies to, by its actions, resources and conditions. */
 function matchStatement(statement: Statement, need: Need): Extent {
-  const listed = unite(statement.actions.map((one) => matchText(one.toLowerCase(), need.action.toLowerCase())));
+  const listed = unite(statement.actions.map((pattern) => matchText(pattern.toLowerCase(), need.action.toLowerCase())));
   const action = statement.allBut ? negate(listed) : listed;
   if (action === "none") return action;
-  const resource = unite(statement.resources.map((one) => matchResource(one, need)));
+  const resource = unite(statement.resources.map((pattern) => matchResource(pattern, need)));
   return intersect([
     action,
     statement.allResourcesBut ? negate(resource) : resource,
@@ -88,19 +94,26 @@ const MATCHES: Readonly<Record<string, Match>> = {
 /** Returns how many of the needed requests satisfy one condition of a boundary statement. */
 function matchCondition(condition: Condition, { conditions, context }: Need): Extent {
   const { operator, key, values } = condition;
-  const spell = (one: Condition): string => JSON.stringify([one.operator, one.key, one.values.toSorted()]);
-  if (conditions.some((own) => spell(own) === spell(condition))) return "all";
+  const isRequiredByRole = conditions.some((own) => serializeCondition(own) === serializeCondition(condition));
+  if (isRequiredByRole) return "all";
   const actual = Object.hasOwn(context, key) ? context[key] : undefined;
   if (actual === undefined) return "some";
   if (operator === "null") return unite(values.map((value) => matchIgnoringCase(value, String(actual.length === 0))));
   const [, set, name = "", ifExists] = /^(?:(\w+):)?(\w+?)(ifexists)?$/.exec(operator) ?? [];
   const isNegated = name.includes("not");
-  if (actual.length === 0)
-    return set === "forallvalues" || ifExists !== undefined || (isNegated && set === undefined) ? "all" : "none";
+  if (actual.length === 0) {
+    const matchesMissingKey = set === "forallvalues" || ifExists !== undefined || (isNegated && set === undefined);
+    return matchesMissingKey ? "all" : "none";
+  }
   const match = MATCHES[name.replace("not", "")];
   if (match === undefined) return "some";
-  const matched = combine(actual.map((text) => unite(values.map((value) => matchWith(match, value, text, context)))));
+  const matchAnyValue = (text: string): Extent => unite(values.map((value) => matchWith(match, value, text, context)));
+  const matched = combine(actual.map(matchAnyValue));
   return isNegated ? negate(matched) : matched;
+}
+
+function serializeCondition({ operator, key, values }: Condition): string {
+  return JSON.stringify([operator, key, values.toSorted()]);
 }
 
 /**
@@ -111,8 +124,9 @@ function matchWith(match: Match, pattern: string, text: string, context: Context
   let isKnown = true;
   const replaced = pattern.replace(/\$\{([^}]*)\}/g, (_, key: string) => {
     const [value, ...others] = Object.hasOwn(context, key.toLowerCase()) ? (context[key.toLowerCase()] ?? []) : [];
-    isKnown &&= value !== undefined && others.length === 0;
-    return value !== undefined && others.length === 0 ? value : "*";
+    if (value !== undefined && others.length === 0) return value;
+    isKnown = false;
+    return "*";
   });
   if (isKnown) return match(replaced, text);
   return match === matchArn && match(replaced, text) === "none" ? "none" : "some";
@@ -144,11 +158,13 @@ function matchText(pattern: string, wanted: string): Extent {
  * a wildcard that is at least as wide, which tests whether `pattern` covers `wanted`.
  */
 function canAlign(pattern: string, wanted: string, isMutual: boolean): boolean {
+  // A position in both strings is encoded as one number: the index in `pattern` times `width`, plus that in `wanted`.
   const width = wanted.length + 1;
   const reached = new Set([0]);
   // The set serves as the search's queue, because iterating over a Set also visits the entries that the loop adds.
   for (const place of reached) {
-    const [left, right] = [pattern[Math.floor(place / width)], wanted[place % width]];
+    const left = pattern[Math.floor(place / width)];
+    const right = wanted[place % width];
     if (left === undefined && right === undefined) return true;
     if (left === "*" || (isMutual && right === "*")) {
       if (left !== undefined) reached.add(place + width);

@@ -1,8 +1,16 @@
 /** The `doctor` check that compares the environment's DNS names with the account's hosted zones and their records. */
-import { paginateListHostedZones, type ResourceRecordSet, Route53, type VPCRegion } from "@aws-sdk/client-route-53";
+import {
+  type HostedZone,
+  type HostedZoneSummary,
+  paginateListHostedZones,
+  type ResourceRecordSet,
+  Route53,
+  type VPCRegion,
+} from "@aws-sdk/client-route-53";
 import { renderPath } from "../../../config/read/secret-text";
-import { listGateways } from "../../../config/schema/gateways";
+import { type Gateway, type GatewayName, listGateways } from "../../../config/schema/gateways";
 import { isWithin } from "../../../config/schema/host-schema";
+import type { StackConfig } from "../../../config/schema/schema";
 import { planDns } from "../../../model/network/dns";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { collect, connect } from "../../lib/aws/client";
@@ -17,85 +25,151 @@ interface Zone {
   readonly isInAccount: boolean;
 }
 
+/** The inputs that the parts of the DNS check share. */
+interface DnsCheckContext {
+  readonly client: Route53;
+  readonly config: StackConfig;
+  /** The IDs and names of the resources in the stack's state. */
+  readonly managed: readonly string[];
+}
+
 /** Converts a DNS name from Route 53's form, which ends with a dot and has the octal code `\052` for an asterisk. */
 function normalize(name = ""): string {
   return name.replace(/\.$/, "").replace("\\052", "*");
 }
 
+/**
+ * Checks that the environment's private zone hides no names from the VPC, and that no existing record or private zone
+ * conflicts with the names of the application gateways.
+ */
 export async function checkDns({ config, getManaged }: Surroundings): Promise<Results> {
-  const { account, applications, network } = config;
-  const client = connect(Route53, account);
+  const client = connect(Route53, config.account);
   const managed = [...(await getManaged())].map(String);
-  const dns = planDns(config);
-  const zones = new Map<string, Zone>();
-  const inAccount = await collect(paginateListHostedZones({ client }, {}), (page) => page.HostedZones);
-  const add = (path = "", name = "", isPrivate = true): void => {
-    const id = path.replace("/hostedzone/", "");
-    const isInAccount = inAccount.some(({ Id }) => Id?.endsWith(id));
-    zones.set(id, { id, name: normalize(name), isPrivate, isInAccount });
-  };
-  for (const { Id, Name, Config: { PrivateZone = false } = {} } of inAccount) {
-    if (!PrivateZone || Id?.endsWith(`/${dns.hostedZoneId}`)) add(Id, Name, PrivateZone);
-  }
-  const VPCId = network.vpcId ?? managed.find((id) => /^vpc-[0-9a-f]+$/.test(id));
-  const addAssociated = async (): Promise<Results> => {
-    if (VPCId === undefined) return [];
-    const found = await client.listHostedZonesByVPC({ VPCId, VPCRegion: account.region as VPCRegion });
-    for (const { HostedZoneId, Name } of found.HostedZoneSummaries ?? []) add(HostedZoneId, Name);
-    return [];
-  };
-  const associated = addAssociated().catch(tolerateDenial(`ask the owner of ${VPCId} which private zones it has`));
-  await Promise.allSettled([associated]);
+  const context: DnsCheckContext = { client, config, managed };
+  const accountZones = await collect(paginateListHostedZones({ client }, {}), (page) => page.HostedZones);
 
-  /**
-   * Returns the first page of a zone's records, starting at `name`. One page is enough, because Route 53 sorts records
-   * by their reversed labels, so that those at and below the name come first.
-   */
-  const listRecords = async (HostedZoneId: string, name: string): Promise<readonly ResourceRecordSet[]> => {
-    const page = await client.listResourceRecordSets({ HostedZoneId, StartRecordName: name }).catch(ignoreMissing);
-    return page?.ResourceRecordSets ?? [];
-  };
-  const checkHidden = async ({ id, name, isPrivate, isInAccount }: Zone): Promise<Results> => {
-    if (dns.hostedZoneId !== undefined || managed.includes(id)) return [];
-    const records = isInAccount && isWithin(dns.zone, name) ? await listRecords(id, dns.zone) : [];
-    // Another private zone is hidden only if it has the same name, because of two private zones the more specific one
-    // answers.
-    const names = [...(isPrivate && name !== dns.zone ? [] : [name]), ...records.map(({ Name }) => normalize(Name))];
-    const hidden = names.find((one) => isWithin(one, dns.zone) && one !== dns.apiName);
-    if (hidden === undefined) return [];
-    const found = `network.dnsZone: ${dns.zone} hides ${hidden} (zone ${id}) from the whole VPC`;
-    return managed.includes(dns.zone)
-      ? report("warn", `${found}; add the records that the VPC needs to the private zone`)
-      : report("fail", `${found}; choose an unused name before the first up`);
-  };
-  // Names without a `hostedZoneId` are skipped, because the team provides their record and certificate, which may be
-  // private.
-  const names = listGateways(applications).flatMap(({ names, dnsRecord }) =>
-    names.map(async ({ name, hostedZoneId, path }): Promise<Results> => {
-      if (hostedZoneId === undefined) return [];
-      // A standby's records aren't checked for conflicts, because a standby overwrites the records of its primary.
-      const records = dnsRecord === "none" || config.standby !== undefined ? [] : await listRecords(hostedZoneId, name);
-      // A record's ID in the state doesn't follow changes of its set identifier, so the alias target shows which record
-      // is the stack's.
-      const isInState = managed.some((id) => id.startsWith(`${hostedZoneId}_${name}_A`));
-      const conflict = records
-        .filter(({ Name, Type }) => normalize(Name) === name && (Type === "A" || Type === "CNAME"))
-        .filter(({ AliasTarget }) => !(isInState && AliasTarget && managed.includes(normalize(AliasTarget.DNSName))))
-        .find(({ Type, Weight }) => dnsRecord !== "shared" || Type !== "A" || Weight === undefined);
-      const fix =
-        dnsRecord === "shared" ? "make it a weighted A record" : "delete it, or set dnsRecord to shared or none";
-      return [
-        ...(conflict
-          ? [`the stack does not own the ${conflict.Type} record of ${name} in ${hostedZoneId}; ${fix}`]
-          : []),
-        ...[...zones.values()]
-          .filter((zone) => zone.isPrivate && isWithin(name, zone.name))
-          .map(
-            (zone) =>
-              `the VPC's private zone ${zone.name} (${zone.id}) hides ${name} from pods and cert-manager, so no certificate is issued; use a name outside it, or your own certificate and record instead of hostedZoneId`,
-          ),
-      ].flatMap((problem) => report("fail", `${renderPath(path).replace("palisade:", "")}: ${problem}`));
-    }),
+  const vpcId = config.network.vpcId ?? managed.find((id) => /^vpc-[0-9a-f]+$/.test(id));
+  const vpcZonesRequest = listVpcZones(context, vpcId);
+  const vpcZonesCheck = vpcZonesRequest.then(
+    (): Results => [],
+    tolerateDenial(`ask the owner of ${vpcId} which private zones it has`),
   );
-  return gather([associated, ...[...zones.values()].map(checkHidden), ...names], "no zone or record is in the way");
+  // If the VPC's zones can't be listed, `vpcZonesCheck` reports that, and the other checks run without those zones.
+  const [vpcZones] = await Promise.allSettled([vpcZonesRequest, vpcZonesCheck]);
+  const zones = listResolvedZones(config, accountZones, vpcZones.status === "fulfilled" ? vpcZones.value : []);
+
+  const nameChecks = listGateways(config.applications).flatMap(({ names, dnsRecord }) =>
+    names.map((gatewayName) => checkGatewayName(context, zones, gatewayName, dnsRecord)),
+  );
+  const zoneChecks = zones.map((zone) => checkHiddenNames(context, zone));
+  return gather([vpcZonesCheck, ...zoneChecks, ...nameChecks], "no zone or record is in the way");
+}
+
+/** Returns the private hosted zones that are associated with a VPC, or none if the VPC doesn't exist yet. */
+async function listVpcZones(
+  { client, config }: DnsCheckContext,
+  VPCId: string | undefined,
+): Promise<readonly HostedZoneSummary[]> {
+  if (VPCId === undefined) return [];
+  const response = await client.listHostedZonesByVPC({ VPCId, VPCRegion: config.account.region as VPCRegion });
+  return response.HostedZoneSummaries ?? [];
+}
+
+/**
+ * Returns each zone that the VPC resolves once: the account's public zones, the zone of `network.hostedZoneId`, and the
+ * private zones that are associated with the VPC.
+ */
+function listResolvedZones(
+  config: StackConfig,
+  accountZones: readonly HostedZone[],
+  vpcZones: readonly HostedZoneSummary[],
+): readonly Zone[] {
+  const { hostedZoneId } = planDns(config);
+  const toZone = (path = "", name = "", isPrivate = true): Zone => {
+    const id = path.replace("/hostedzone/", "");
+    const isInAccount = accountZones.some(({ Id }) => Id?.endsWith(id));
+    return { id, name: normalize(name), isPrivate, isInAccount };
+  };
+  const publicOrNamedZones = accountZones
+    .filter(({ Id, Config }) => !Config?.PrivateZone || Id?.endsWith(`/${hostedZoneId}`))
+    .map(({ Id, Name, Config }) => toZone(Id, Name, Config?.PrivateZone ?? false));
+  const associatedZones = vpcZones.map(({ HostedZoneId, Name }) => toZone(HostedZoneId, Name));
+  const zonesById = new Map([...publicOrNamedZones, ...associatedZones].map((zone) => [zone.id, zone]));
+  return [...zonesById.values()];
+}
+
+/**
+ * Returns the first page of a zone's records, starting at `name`. One page is enough, because Route 53 sorts records by
+ * their reversed labels, so that those at and below the name come first.
+ */
+async function listRecords(client: Route53, HostedZoneId: string, name: string): Promise<readonly ResourceRecordSet[]> {
+  const page = await client.listResourceRecordSets({ HostedZoneId, StartRecordName: name }).catch(ignoreMissing);
+  return page?.ResourceRecordSets ?? [];
+}
+
+/** Checks that the private zone which Palisade creates doesn't hide another zone, or its records, from the VPC. */
+async function checkHiddenNames({ client, config, managed }: DnsCheckContext, zone: Zone): Promise<Results> {
+  const dns = planDns(config);
+  if (dns.hostedZoneId !== undefined || managed.includes(zone.id)) return [];
+  const mayHaveHiddenRecords = zone.isInAccount && isWithin(dns.zone, zone.name);
+  const records = mayHaveHiddenRecords ? await listRecords(client, zone.id, dns.zone) : [];
+  // A private zone as a whole is hidden only by a zone of the same name, because the more specific of two private zones
+  // answers a query.
+  const zoneNames = zone.isPrivate && zone.name !== dns.zone ? [] : [zone.name];
+  const names = [...zoneNames, ...records.map(({ Name }) => normalize(Name))];
+  const hiddenName = names.find((name) => isWithin(name, dns.zone) && name !== dns.apiName);
+  if (hiddenName === undefined) return [];
+  const problem = `network.dnsZone: ${dns.zone} hides ${hiddenName} (zone ${zone.id}) from the whole VPC`;
+  const isDeployed = managed.includes(dns.zone);
+  return isDeployed
+    ? report("warn", `${problem}; add the records that the VPC needs to the private zone`)
+    : report("fail", `${problem}; choose an unused name before the first up`);
+}
+
+/** Checks that one of a gateway's names has no conflicting record, and that no private zone of the VPC hides it. */
+async function checkGatewayName(
+  context: DnsCheckContext,
+  zones: readonly Zone[],
+  { name, hostedZoneId, path }: GatewayName,
+  dnsRecord: Gateway["dnsRecord"],
+): Promise<Results> {
+  // A name without a `hostedZoneId` is skipped, because the team provides its record and certificate, which may be
+  // private.
+  if (hostedZoneId === undefined) return [];
+  const problems: string[] = [];
+  const conflict = await findConflictingRecord(context, hostedZoneId, name, dnsRecord);
+  if (conflict !== undefined) {
+    const fix =
+      dnsRecord === "shared" ? "make it a weighted A record" : "delete it, or set dnsRecord to shared or none";
+    problems.push(`the stack does not own the ${conflict.Type} record of ${name} in ${hostedZoneId}; ${fix}`);
+  }
+  const hidingZones = zones.filter((zone) => zone.isPrivate && isWithin(name, zone.name));
+  for (const zone of hidingZones) {
+    problems.push(
+      `the VPC's private zone ${zone.name} (${zone.id}) hides ${name} from pods and cert-manager, so no certificate is issued; use a name outside it, or your own certificate and record instead of hostedZoneId`,
+    );
+  }
+  return problems.flatMap((problem) => report("fail", `${renderPath(path).replace("palisade:", "")}: ${problem}`));
+}
+
+/** Returns an A or CNAME record of the name that isn't the stack's, and that can't coexist with the stack's record. */
+async function findConflictingRecord(
+  { client, config, managed }: DnsCheckContext,
+  hostedZoneId: string,
+  name: string,
+  dnsRecord: Gateway["dnsRecord"],
+): Promise<ResourceRecordSet | undefined> {
+  // Existing records are no conflict for a standby, because a standby overwrites the records of its primary.
+  if (dnsRecord === "none" || config.standby !== undefined) return undefined;
+  const records = await listRecords(client, hostedZoneId, name);
+  const isInState = managed.some((id) => id.startsWith(`${hostedZoneId}_${name}_A`));
+  // The alias target identifies the stack's record, because a record's ID in the state doesn't follow changes of its
+  // set identifier.
+  const isOwnRecord = ({ AliasTarget }: ResourceRecordSet): boolean =>
+    isInState && AliasTarget !== undefined && managed.includes(normalize(AliasTarget.DNSName));
+  const canCoexist = ({ Type, Weight }: ResourceRecordSet): boolean =>
+    dnsRecord === "shared" && Type === "A" && Weight !== undefined;
+  return records
+    .filter(({ Name, Type }) => normalize(Name) === name && (Type === "A" || Type === "CNAME"))
+    .find((record) => !isOwnRecord(record) && !canCoexist(record));
 }

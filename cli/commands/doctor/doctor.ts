@@ -36,6 +36,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const { config, plan } = loaded;
   const file = new StackText(environment);
   const backend = new Backend(config);
+  // Without valid credentials, `caller` is the error's message, so that the checks which need none still run.
   const caller = await withProgress(requireCaller(config.account)).catch(messageOf);
   const getPolicies = memoize(() => preparePolicies(loaded, backend.bucket.Bucket));
   const getSurvey = memoize(() => surveyBackend(loaded, backend, file));
@@ -48,6 +49,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const inAccount = async (check: (caller: Caller) => Promise<Results>, why = "needs credentials of the account") =>
     typeof caller === "string" ? report("unknown", why) : await check(caller);
   const problem = file.findProblem();
+  const hasDnsSettings = (config.network.dnsZone ?? config.network.vpcId ?? config.applications.domain) !== undefined;
   const checks: Readonly<Record<string, Promise<Results>>> = {
     tools: checkTools(plan),
     "stack file": Promise.resolve(report(problem === undefined ? "pass" : "fail", problem ?? "no unverified value")),
@@ -62,9 +64,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
     GuardDuty: inAccount(() => checkGuardDuty(plan, getManaged)),
     names: inAccount(() => checkNames(plan, getManaged)),
     references: inAccount(() => checkReferences({ config, getManaged })),
-    ...((config.network.dnsZone ?? config.network.vpcId ?? config.applications.domain) !== undefined && {
-      DNS: inAccount(() => checkDns({ config, getManaged })),
-    }),
+    ...(hasDnsSettings && { DNS: inAccount(() => checkDns({ config, getManaged })) }),
     ...(plan.network.vpcId !== undefined && { network: inAccount(() => checkExistingVpc(loaded, record)) }),
     boundaries: inAccount(async () => {
       // If the KMS keys can't be found, placeholders for their ARNs are enough here. The "backend" check reports the
@@ -76,7 +76,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
     "deploy role": inAccount(async () => checkDeployRole(config, await getSurvey(), await getPolicies())),
   };
   const named = Object.entries(checks).map(async ([check, run]) =>
-    (await gather([run])).map((one) => ({ check, ...one })),
+    (await gather([run])).map((result) => ({ check, ...result })),
   );
   const results = (await withProgress(Promise.all(named))).flat();
   const count = (status: Result["status"]) => results.filter((result) => result.status === status).length;
@@ -84,7 +84,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const summary = ready
     ? `Ready. Next: ${spellCommand("up", environment)}`
     : `Not ready: ${count("fail")} failed, ${count("unknown")} unknown`;
-  const rows = results.map(({ message, ...one }) => renderRow({ ...one, summary: visible(message) }));
+  const rows = results.map(({ message, ...row }) => renderRow({ ...row, summary: visible(message) }));
   const lines = json ? [JSON.stringify({ environment, ready, results }, null, 2)] : [...rows, "", summary];
   process.stdout.write(`${lines.join("\n")}\n`);
   if (ready) return ExitCode.passed;

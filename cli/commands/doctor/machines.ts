@@ -12,7 +12,7 @@ import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { describeMissingImage, findImage, listOfferings } from "../../lib/aws/catalog";
 import { collect, connect } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
-import { BASTION, listInstances } from "../../lib/instances";
+import { BASTION, listInstances, type PlannedInstances } from "../../lib/instances";
 import { decodeContents, listDifferences } from "../ami/tags";
 import { type ImageUse, listImageUses } from "../upgrade/images";
 import { gather, type Results, report } from "./result";
@@ -30,37 +30,53 @@ export function describeTypes(ec2: EC2, types: readonly string[]): Promise<reado
 export function checkImages({ config, plan }: LoadedEnvironment): Promise<Results> {
   const ec2 = connect(EC2, plan.account);
   const needsTpm = config.encryption.diskKey === "tpm";
-  const uses = new Map(listInstances(plan).map((one) => [one.key, one]));
-  const parts = [...uses.values()].map(async ({ key, image, instanceType }) => {
-    const ami = await findImage(ec2, image);
-    if (ami === undefined) return report("fail", describeMissingImage(image, plan.account.region));
-    const isArm = isKnownFamily(instanceType)
-      ? architectureOf(instanceType) === "arm64"
-      : (await describeTypes(ec2, [instanceType]))[0]?.ProcessorInfo?.SupportedArchitectures?.includes("arm64");
-    const architecture = isArm === true ? "arm64" : "x86_64";
-    if (ami.Architecture !== architecture) {
-      return report(
-        "fail",
-        `${key}: ${ami.ImageId} is for ${ami.Architecture}; use an AMI for ${architecture}, as ${instanceType} needs`,
-      );
-    }
-    if (!needsTpm || key === BASTION) return [];
-    const [type] = await describeTypes(ec2, [instanceType]);
-    return [
-      ...(ami.TpmSupport === "v2.0" ? [] : [`the AMI ${ami.ImageId}`]),
-      ...(type?.NitroTpmSupport === "supported" ? [] : [instanceType]),
-    ].flatMap((what) =>
-      report(
-        "fail",
-        `${what} has no NitroTPM; ${what === instanceType ? "use one that has" : `run ${spellCommand("ami", config.environment, "--pin")}`} (${spellDocs("docs/guides/nodes.md")}), or set encryption.diskKey to node-id`,
-      ),
-    );
-  });
-  const records = listImageUses(config).map((use) => checkCustomImage(ec2, use, config));
+  const instancesByKey = new Map(listInstances(plan).map((instances) => [instances.key, instances]));
+  const instanceChecks = [...instancesByKey.values()].map((instances) =>
+    checkInstanceImage(ec2, instances, config, plan.account.region),
+  );
+  const customImageChecks = listImageUses(config).map((use) => checkCustomImage(ec2, use, config));
   return gather(
-    [...parts, ...records],
+    [...instanceChecks, ...customImageChecks],
     `all exist and fit their instances; ${needsTpm ? "nodes have a TPM" : "no TPM is needed"}`,
   );
+}
+
+/** Checks that the AMI of a group of instances exists, fits their instance type, and has a TPM if they need one. */
+async function checkInstanceImage(
+  ec2: EC2,
+  { key, image, instanceType }: PlannedInstances,
+  config: StackConfig,
+  region: string,
+): Promise<Results> {
+  const ami = await findImage(ec2, image);
+  if (ami === undefined) return report("fail", describeMissingImage(image, region));
+  const architecture = (await isArmInstanceType(ec2, instanceType)) ? "arm64" : "x86_64";
+  if (ami.Architecture !== architecture) {
+    return report(
+      "fail",
+      `${key}: ${ami.ImageId} is for ${ami.Architecture}; use an AMI for ${architecture}, as ${instanceType} needs`,
+    );
+  }
+  if (config.encryption.diskKey !== "tpm" || key === BASTION) return [];
+  const [type] = await describeTypes(ec2, [instanceType]);
+  const reportMissingTpm = (subject: string, fix: string): Results =>
+    report(
+      "fail",
+      `${subject} has no NitroTPM; ${fix} (${spellDocs("docs/guides/nodes.md")}), or set encryption.diskKey to node-id`,
+    );
+  return [
+    ...(ami.TpmSupport === "v2.0"
+      ? []
+      : reportMissingTpm(`the AMI ${ami.ImageId}`, `run ${spellCommand("ami", config.environment, "--pin")}`)),
+    ...(type?.NitroTpmSupport === "supported" ? [] : reportMissingTpm(instanceType, "use one that has")),
+  ];
+}
+
+/** Returns whether an instance type has an ARM processor. It asks EC2 only if Palisade doesn't know the family. */
+async function isArmInstanceType(ec2: EC2, instanceType: string): Promise<boolean> {
+  if (isKnownFamily(instanceType)) return architectureOf(instanceType) === "arm64";
+  const [type] = await describeTypes(ec2, [instanceType]);
+  return type?.ProcessorInfo?.SupportedArchitectures?.includes("arm64") === true;
 }
 
 /**
@@ -72,11 +88,15 @@ async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config
   const ami = await findImage(ec2, image);
   if (ami?.OwnerId !== account.id) return [];
   const command = `${spellCommand("ami", environment)}${pool === undefined ? "" : ` --pool ${pool}`} --pin`;
-  const [pinned, actual] = [readContents(image), decodeContents(ami)];
+  const pinned = readContents(image);
+  const actual = decodeContents(ami);
   const differences = pinned && actual ? listDifferences(pinned, actual) : [];
   const SnapshotIds = (ami.BlockDeviceMappings ?? []).flatMap(({ Ebs }) => Ebs?.SnapshotId ?? []);
   const Filters = [{ Name: "snapshot-id", Values: SnapshotIds }];
   const { Snapshots = [] } = SnapshotIds.length === 0 ? {} : await ec2.describeSnapshots({ Filters });
+  const untaggedSnapshots = Snapshots.filter(
+    (snapshot) => snapshot.OwnerId === account.id && tagOf(snapshot, ENVIRONMENT_TAG) !== environment,
+  );
   return [
     ...differences.flatMap((field) =>
       report(
@@ -89,12 +109,11 @@ async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config
       : []),
     // A snapshot without the environment's tag is only a warning, because the deploy role may have additional IAM
     // policies.
-    ...Snapshots.filter((one) => one.OwnerId === account.id && tagOf(one, ENVIRONMENT_TAG) !== environment).flatMap(
-      ({ SnapshotId }) =>
-        report(
-          "warn",
-          `${key}: the deploy role can launch from ${SnapshotId} only with the tag ${ENVIRONMENT_TAG}=${environment}; add it, or run ${command}`,
-        ),
+    ...untaggedSnapshots.flatMap(({ SnapshotId }) =>
+      report(
+        "warn",
+        `${key}: the deploy role can launch from ${SnapshotId} only with the tag ${ENVIRONMENT_TAG}=${environment}; add it, or run ${command}`,
+      ),
     ),
   ];
 }

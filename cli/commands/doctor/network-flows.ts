@@ -85,7 +85,10 @@ export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
 function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
   const readPrefix = ({ address }: End) => addresses.blockOf(address)?.prefix ?? 0;
   const widest = Math.min(...outside.filter(({ name }) => name === "internet").map(readPrefix));
-  return (end) => "place" in end || (end.name === "internet" ? readPrefix(end) === widest : end.name !== "other-hosts");
+  return (end) => {
+    if ("place" in end) return true;
+    return end.name === "internet" ? readPrefix(end) === widest : end.name !== "other-hosts";
+  };
 }
 
 /**
@@ -99,14 +102,13 @@ function findObstacles(network: Network, pair: Pair, expected: Traffic): readonl
   const [path] = paths;
   if (path === undefined) return [];
   const tcp = intersection(expected, EVERY_TCP);
-  const found = [
-    ...path.requests.map((gate) => ({ gate, ports: expected, isReply: false })),
-    ...(isEmpty(tcp) ? [] : path.answers).map((gate) => ({
-      gate,
-      ports: gate.clientPorts ?? path.clientPorts,
-      isReply: true,
-    })),
-  ].flatMap(({ gate, ports, isReply }): readonly Obstacle[] => {
+  const requestFilters = path.requests.map((gate) => ({ gate, ports: expected, isReply: false }));
+  const replyFilters = (isEmpty(tcp) ? [] : path.answers).map((gate) => ({
+    gate,
+    ports: gate.clientPorts ?? path.clientPorts,
+    isReply: true,
+  }));
+  const found = [...requestFilters, ...replyFilters].flatMap(({ gate, ports, isReply }): readonly Obstacle[] => {
     // Security groups and listeners are skipped, because they belong to the stack, and the `gate` command evaluates
     // them.
     if (gate.resource?.isExisting !== true && !gate.what.includes("NAT gateway")) return [];
@@ -114,7 +116,9 @@ function findObstacles(network: Network, pair: Pair, expected: Traffic): readonl
     const traffic = isReply ? tcp : stopped;
     if (!isEmpty(stopped) && overlaps(blocked, traffic))
       return [{ status: "fail", pair, traffic, ...proposeFix(network, pair, gate, stopped, isReply) }];
-    if (!isEmpty(stopped) || (covers(gate.passes.sure, ports) && !gate.isAssumed)) return [];
+    if (!isEmpty(stopped)) return [];
+    const isKnownToPass = covers(gate.passes.sure, ports) && !gate.isAssumed;
+    if (isKnownToPass) return [];
     return [{ status: "warn", pair, traffic: expected, where: describeUnseen(network.stack, gate), fix: "" }];
   });
   if (found.length > 0 || paths.length === 1 || covers(works.sure, expected)) return found;
@@ -186,23 +190,26 @@ function describeUnseen(stack: StackView, { what, resource, isAssumed }: Gate): 
 /** Returns one result for a group of obstacles that have the same status, location and fix. */
 function describeObstacles(same: readonly [Obstacle, ...Obstacle[]]): readonly Result[] {
   const [first] = same;
-  const flows = [...grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`)]
-    .map(([ends, own]) => `${ends} (${trafficText(own.map(({ traffic }) => traffic).reduce(union, NONE))})`)
+  const obstaclesByHosts = grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`);
+  const flows = [...obstaclesByHosts]
+    .map(([hosts, group]) => `${hosts} (${describeCombinedTraffic(group.map(({ traffic }) => traffic))})`)
     .join(", ");
   if (first.status === "warn") return report("warn", `not checked: ${flows}, beyond ${first.where}`);
-  const entries = [
-    ...grouped(
-      same.flatMap(({ entry }) => entry ?? []),
-      ({ cidr }) => cidr,
-    ),
-  ].map(([cidr, own]) => ({
+  const missingEntries = same.flatMap(({ entry }) => entry ?? []);
+  const portsOfEachCidr = [...grouped(missingEntries, ({ cidr }) => cidr)].map(([cidr, group]) => ({
     cidr,
-    ports: first.fix.includes("PORTS") ? trafficText(own.map(({ ports }) => ports).reduce(union, NONE)) : "",
+    ports: first.fix.includes("PORTS") ? describeCombinedTraffic(group.map(({ ports }) => ports)) : "",
   }));
-  const fixes = [...grouped(entries, ({ ports }) => ports)].map(([ports, own]) =>
-    first.fix.replace("PORTS", ports).replace("CIDRS", mergeCidrs(own.map(({ cidr }) => cidr)).join(", ")),
-  );
+  // CIDR blocks that need the same ports share one request.
+  const fixes = [...grouped(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
+    const cidrs = mergeCidrs(group.map(({ cidr }) => cidr)).join(", ");
+    return first.fix.replace("PORTS", ports).replace("CIDRS", cidrs);
+  });
   return report("fail", `${first.where} blocks ${flows}; ${fixes.join("; ") || first.fix}`);
+}
+
+function describeCombinedTraffic(parts: readonly Traffic[]): string {
+  return trafficText(parts.reduce(union, NONE));
 }
 
 function listOnce(names: readonly string[]): string {

@@ -81,7 +81,7 @@ export async function readNetwork(
     props: { ...endpoint.props, routeTableIds: [...toEndpoint, ...toAnywhere], cidrBlocks: s3?.cidrs ?? [] },
   });
   const existing = [
-    ...declared.map((one) => (one.type === VPC_ENDPOINT ? addRoutes(one) : one)),
+    ...declared.map((resource) => (resource.type === VPC_ENDPOINT ? addRoutes(resource) : resource)),
     ...parts.map(([type, name = "", props]) => viewExisting(planned, type, name, properties(props))),
   ];
   return {
@@ -93,8 +93,10 @@ export async function readNetwork(
 function convertRouteTable({ RouteTableId, Routes = [] }: RouteTable): Part {
   // Routes are sorted by EC2's priority among routes with the same prefix: a static route comes before a propagated
   // one, and a CIDR block before a prefix list.
-  const rank = ({ Origin, DestinationPrefixListId }: Route) =>
-    Origin === "EnableVgwRoutePropagation" ? 2 : Number(DestinationPrefixListId !== undefined);
+  const rank = ({ Origin, DestinationPrefixListId }: Route): number => {
+    if (Origin === "EnableVgwRoutePropagation") return 2;
+    return DestinationPrefixListId === undefined ? 0 : 1;
+  };
   const routes = Routes.toSorted((a, b) => rank(a) - rank(b)).map((route) => ({
     cidrBlock: route.DestinationCidrBlock,
     destinationPrefixListId: route.DestinationPrefixListId,
@@ -172,16 +174,20 @@ async function listGateways(client: EC2, { vpc: { VpcId = "" } }: DescribedVpc):
   const found = await Promise.all([
     collect(paginateDescribeNatGateways({ client }, { Filter: Filters }), ({ NatGateways }) =>
       NatGateways?.map(
-        (one): Part => [
+        (gateway): Part => [
           NAT_GATEWAY,
-          one.NatGatewayId,
-          { subnetId: one.SubnetId, connectivityType: one.ConnectivityType },
+          gateway.NatGatewayId,
+          { subnetId: gateway.SubnetId, connectivityType: gateway.ConnectivityType },
         ],
       ),
     ).catch(ignoreHidden),
     collect(paginateDescribeTransitGatewayVpcAttachments({ client }, { Filters }), (page) =>
       page.TransitGatewayVpcAttachments?.map(
-        (one): Part => [TRANSIT_ATTACHMENT, one.TransitGatewayAttachmentId, { vpcId: VpcId, subnetIds: one.SubnetIds }],
+        (attachment): Part => [
+          TRANSIT_ATTACHMENT,
+          attachment.TransitGatewayAttachmentId,
+          { vpcId: VpcId, subnetIds: attachment.SubnetIds },
+        ],
       ),
     ).catch(ignoreHidden),
   ]);

@@ -47,6 +47,18 @@ interface Demand {
   readonly usedByOthers: number;
 }
 
+/** Running or planned instances of one instance type and purchase option. */
+interface InstanceCounts {
+  readonly type: string;
+  readonly isSpot: boolean;
+  /** The number of instances that the environment starts with. */
+  readonly size: number;
+  /** The number of the environment's instances when every worker pool is at its `max`. */
+  readonly max: number;
+  /** The number of running instances that don't belong to the environment. */
+  readonly others: number;
+}
+
 interface Tagged {
   readonly Tags?: Tag[] | undefined;
 }
@@ -88,12 +100,13 @@ function keepOthers<T extends Tagged>({ environment }: Plan, resources: readonly
   return resources.filter((resource) => tagOf(resource, ENVIRONMENT_TAG) !== environment);
 }
 
-async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand[]> {
+/** Counts the environment's planned instances, and the other instances that run in the region. */
+async function countInstances(client: EC2, plan: Plan): Promise<readonly InstanceCounts[]> {
   const Filters = [{ Name: "instance-state-name", Values: ["pending", "running"] }];
   const running = await collect(paginateDescribeInstances({ client }, { Filters }), ({ Reservations }) =>
     Reservations?.flatMap(({ Instances = [] }) => keepOthers(plan, Instances)),
   );
-  const uses = [
+  return [
     ...running.map(({ InstanceType, InstanceLifecycle }) => ({
       type: String(InstanceType),
       isSpot: InstanceLifecycle === "spot",
@@ -110,12 +123,16 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand
       ];
     }),
   ];
-  const types = await describeTypes(
-    client,
-    uses.map(({ type }) => type),
-  );
+}
+
+/** Returns the demand on each of EC2's On-Demand and Spot vCPU quotas. */
+async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand[]> {
+  const uses = await countInstances(client, plan);
+  const typeNames = uses.map(({ type }) => type);
+  const types = await describeTypes(client, typeNames);
+  // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkQuotaDemand` then reports "unknown".
   const readVcpus = (type: string) =>
-    types.find((one) => one.InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
+    types.find(({ InstanceType }) => InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
   return VCPU_QUOTAS.flatMap((quota) =>
     [false, true].flatMap((isSpot) => {
       const [, family, onDemand, spot] = quota;
@@ -154,9 +171,11 @@ export async function compareQuota({ account }: Pick<Plan, "account">, demand: D
     (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissing)) ??
     (await quotas.getAWSDefaultServiceQuota({ ServiceCode, QuotaCode }));
   const free = Math.max(0, Number(Quota?.Value) - usedByOthers);
-  if (Number.isNaN(free + most))
-    return report("unknown", `${name}: AWS gave no figure; look at ${QuotaCode} in Service Quotas`);
-  const found = `${name}: needs ${needed}${most > needed ? ` (${most} at most)` : ""}, has ${free}${usedByOthers > 0 ? ` left of ${Quota?.Value}` : ""}`;
+  const lacksFigure = Number.isNaN(free) || Number.isNaN(most);
+  if (lacksFigure) return report("unknown", `${name}: AWS gave no figure; look at ${QuotaCode} in Service Quotas`);
+  const neededText = most > needed ? `${needed} (${most} at most)` : `${needed}`;
+  const freeText = usedByOthers > 0 ? `${free} left of ${Quota?.Value}` : `${free}`;
+  const found = `${name}: needs ${neededText}, has ${freeText}`;
   if (most <= free) return report("pass", found);
   return report(
     needed <= free ? "warn" : "fail",

@@ -72,10 +72,11 @@ function listValues(config: StackConfig, pattern: string): readonly Found[] {
     const value = partOf(parent, part);
     return value === undefined ? [] : [{ key: key === "" ? part : `${key}.${part}`, value, parent }];
   };
-  return (pattern.match(/\w+|\[\]/g) ?? []).reduce<readonly Found[]>(
-    (found, part) => found.flatMap((one) => descend(one, part)),
-    [{ key: "", value: config, parent: undefined }],
-  );
+  let matches: readonly Found[] = [{ key: "", value: config, parent: undefined }];
+  for (const part of pattern.match(/\w+|\[\]/g) ?? []) {
+    matches = matches.flatMap((match) => descend(match, part));
+  }
+  return matches;
 }
 
 /** Runs the lookup of each AWS reference in the stack file, and puts the reference's key before each message. */

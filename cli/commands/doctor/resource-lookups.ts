@@ -20,6 +20,7 @@ import { findBucket } from "./account";
 import { type Lookup, type Results, report } from "./result";
 
 const EXPIRY_WARNING_DAYS = 30;
+const MILLISECONDS_PER_DAY = 86_400_000;
 
 /**
  * Returns an error handler that turns a denied lookup into a warning with `advice`. Other accounts usually deny such
@@ -42,7 +43,7 @@ export const checkCertificate: Lookup = async (CertificateArn, { config, key }) 
   if (found?.Certificate === undefined)
     return report("fail", `${CertificateArn} does not exist; aws acm list-certificates prints the account's`);
   const { Status, NotAfter, DomainName } = found.Certificate;
-  const days = ((NotAfter?.getTime() ?? Number.POSITIVE_INFINITY) - Date.now()) / 86_400_000;
+  const days = ((NotAfter?.getTime() ?? Number.POSITIVE_INFINITY) - Date.now()) / MILLISECONDS_PER_DAY;
   if (Status !== "ISSUED" || days < 0)
     return report("fail", `the certificate is ${days < 0 ? "EXPIRED" : Status}; import or request a valid one`);
   if (key.endsWith("serverCertificateArn") && !DomainName)
@@ -59,7 +60,8 @@ export const checkRevocationList: Lookup = async (pem, { config }) => {
   if (states.includes("outdated"))
     return report("warn", `the endpoint does not have this list; run ${spellCommand("up", config.environment)}`);
   if (states.includes("newer")) return report("warn", KEEPS_NEWER);
-  return problem ? [problem] : report("pass", states.length > 0 ? "the endpoint has this list" : "up imports the list");
+  if (problem) return [problem];
+  return report("pass", states.length > 0 ? "the endpoint has this list" : "up imports the list");
 };
 
 export const checkSamlProvider: Lookup = async (SAMLProviderArn, { config }) =>
@@ -79,7 +81,8 @@ export const checkPrincipal: Lookup = async (pattern, { config }) => {
   const [first, ...more] = arns.filter((arn) => matchesStars(pattern, arn));
   if (first !== undefined)
     return report("pass", `matches ${first}${more.length > 0 ? ` and ${more.length} more` : ""}`);
-  const namesake = arns.find((arn) => matchesStars(`*/${pattern.split("/").at(-1)}`.toLowerCase(), arn.toLowerCase()));
+  const nameWithAnyPath = `*/${pattern.split("/").at(-1)}`.toLowerCase();
+  const namesake = arns.find((arn) => matchesStars(nameWithAnyPath, arn.toLowerCase()));
   const fix = namesake === undefined ? "correct it, or create the role or user" : `did you mean ${namesake}?`;
   return report("warn", `${pattern} matches nobody in the account; ${fix}`);
 };

@@ -27,11 +27,15 @@ export function report(status: Result["status"], message: string): Results {
  * @param otherwise The message of the passing result to return if the checks have no results.
  */
 export async function gather(parts: readonly Promise<Results>[], otherwise?: string): Promise<Results> {
-  const explain = (error: unknown) =>
-    report(error instanceof ExpectedError && !(error instanceof AwsError) ? "fail" : "unknown", messageOf(error));
-  const all = (await Promise.all(parts.map((part) => part.catch(explain)))).flat();
+  const all = (await Promise.all(parts.map((part) => part.catch(toErrorResults)))).flat();
   if (all.length === 0 && otherwise !== undefined) return report("pass", otherwise);
   return [...new Map(all.map((result) => [result.message, result])).values()];
+}
+
+/** Converts an error to a result. It is "fail" for an `ExpectedError` that isn't from AWS, else "unknown". */
+function toErrorResults(error: unknown): Results {
+  const isFailedCheck = error instanceof ExpectedError && !(error instanceof AwsError);
+  return report(isFailedCheck ? "fail" : "unknown", messageOf(error));
 }
 
 /** The inputs that several `doctor` checks share. */

@@ -26,7 +26,8 @@ function filterBy(Name: string, value: string): { Filters: { Name: string; Value
 
 /** Returns whether two CIDR blocks have a relation such as `overlaps`. It returns false if either block is invalid. */
 function relate(relation: typeof overlaps, one = "", other = ""): boolean {
-  const [left, right] = [parseCidr(one), parseCidr(other)];
+  const left = parseCidr(one);
+  const right = parseCidr(other);
   return left !== undefined && right !== undefined && relation(left, right);
 }
 
@@ -51,7 +52,8 @@ export const checkVpcRange: Lookup = async (range, { config, getManaged }) => {
 
 /** Checks that a VPC of `access.podRoleVpcArns` has an STS endpoint. */
 export const checkStsEndpoint: Lookup = async (arn, { config: { account } }) => {
-  const [owner, id = ""] = [arn.split(":")[4], arn.split("/")[1]];
+  const owner = arn.split(":")[4];
+  const id = arn.split("/")[1] ?? "";
   if (owner !== account.id)
     return report("warn", `not checked: ask account ${owner} whether ${id} has an STS endpoint`);
   const { VpcEndpoints = [] } = await connect(EC2, account).describeVpcEndpoints(filterBy("vpc-id", id));
@@ -80,17 +82,20 @@ export const checkTransitGateway: Lookup = async (id, { config: { account }, get
   const attached = TransitGatewayVpcAttachments.filter(({ State: state }) => state === "available");
   const managed = attached.length === 0 ? new Set() : await getManaged();
   if (attached.some(({ VpcId }) => managed.has(VpcId))) return report("pass", `the VPC is attached to ${id}`);
-  const warnings = [
-    ...(OwnerId !== account.id && Options?.AutoAcceptSharedAttachments !== "enable"
-      ? [
-          `${id} does not accept attachments automatically, so up fails at its routes; ask account ${OwnerId} to enable that, or to accept the attachment before you run up again`,
-        ]
-      : []),
-    ...(Options?.DefaultRouteTableAssociation === "enable" && Options.DefaultRouteTablePropagation === "enable"
-      ? []
-      : [`${id} adds no routes for a new attachment; ask its owner to add this one to its route tables`]),
-  ];
-  return warnings.length === 0 ? report("pass", `${id} is available`) : warnings.flatMap((one) => report("warn", one));
+  const warnings: string[] = [];
+  const needsAcceptance = OwnerId !== account.id && Options?.AutoAcceptSharedAttachments !== "enable";
+  if (needsAcceptance) {
+    warnings.push(
+      `${id} does not accept attachments automatically, so up fails at its routes; ask account ${OwnerId} to enable that, or to accept the attachment before you run up again`,
+    );
+  }
+  const addsRoutes =
+    Options?.DefaultRouteTableAssociation === "enable" && Options.DefaultRouteTablePropagation === "enable";
+  if (!addsRoutes) {
+    warnings.push(`${id} adds no routes for a new attachment; ask its owner to add this one to its route tables`);
+  }
+  if (warnings.length === 0) return report("pass", `${id} is available`);
+  return warnings.flatMap((warning) => report("warn", warning));
 };
 
 /**
@@ -174,8 +179,8 @@ async function checkZone(
  * the key. A gateway's zone also covers its additional names that have no zone of their own.
  */
 function listDomains(keys: unknown): readonly string[] {
-  const inheriting = [partOf(keys, "additionalNames")].flat().filter((one) => !partOf(one, "hostedZoneId"));
-  return [keys, ...inheriting].flatMap((one) => partOf(one, "domain") ?? partOf(one, "name") ?? []).map(String);
+  const inheriting = [partOf(keys, "additionalNames")].flat().filter((entry) => !partOf(entry, "hostedZoneId"));
+  return [keys, ...inheriting].flatMap((entry) => partOf(entry, "domain") ?? partOf(entry, "name") ?? []).map(String);
 }
 
 /** Checks that a gateway's hosted zone is public and contains the domains that use it. */

@@ -41,13 +41,10 @@ export async function addVpc(options: InitOptions, folder: string): Promise<numb
     ["--backup-region", options.backupRegion],
   ].filter(([, value]) => value !== undefined);
   if (conflicts.length > 0) {
-    throw new ExpectedError(
-      conflicts
-        .map(
-          ([option, value]) => `${option}: does not change ${name}, which exists, got ${render(value)}; leave it out`,
-        )
-        .join("\n"),
+    const messages = conflicts.map(
+      ([option, value]) => `${option}: does not change ${name}, which exists, got ${render(value)}; leave it out`,
     );
+    throw new ExpectedError(messages.join("\n"));
   }
   await withProgress(requireCaller(account));
   const file = join(folder, name);

@@ -6,7 +6,7 @@
 import { visible } from "../../../config/read/visible-text";
 import { checkRegion } from "../../../config/schema/regions";
 import { createClient } from "../../../operations/aws-client";
-import { identifyCaller, requireCaller } from "../../../operations/aws-identity";
+import { type Caller, identifyCaller, requireCaller } from "../../../operations/aws-identity";
 import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
@@ -52,12 +52,14 @@ export async function gatherAnswers(given: Questions): Promise<Answers> {
   if (mayAsk) region ??= await ask("Region (such as eu-west-1): ");
   validate(account, region);
   const problems: string[] = [];
-  const caller =
-    given.lookUp && region !== undefined
-      ? await withProgress(
-          account === undefined ? identifyCaller({ region }) : requireCaller({ id: account, region }),
-        ).catch(({ message }: Error) => void problems.push(message))
-      : undefined;
+  let caller: Caller | undefined;
+  if (given.lookUp && region !== undefined) {
+    const request = account === undefined ? identifyCaller({ region }) : requireCaller({ id: account, region });
+    caller = await withProgress(request).catch(({ message }: Error) => {
+      problems.push(message);
+      return undefined;
+    });
+  }
   account ??= caller?.account;
   if (mayAsk) account ??= await ask("AWS account (12 digits): ");
   if (account === undefined || region === undefined) {

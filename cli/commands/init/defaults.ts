@@ -56,10 +56,11 @@ export function chooseInstanceType(use: keyof typeof INSTANCE_TYPES, region: str
  */
 export function chooseBackupRegion(home: string, avoided?: string): string {
   if (arnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";
-  const near = /^(?:eu|af|il|me)-/.test(home)
-    ? ["eu-central-1", "eu-west-1", "eu-west-3"]
-    : home.startsWith("ap-")
-      ? ["ap-northeast-1", "ap-northeast-3", "ap-southeast-1"]
-      : ["us-east-2", "us-west-2", "us-east-1"];
-  return near.find((region) => region !== home && region !== avoided) ?? "";
+  return listNearbyRegions(home).find((region) => region !== home && region !== avoided) ?? "";
+}
+
+function listNearbyRegions(home: string): readonly string[] {
+  if (/^(?:eu|af|il|me)-/.test(home)) return ["eu-central-1", "eu-west-1", "eu-west-3"];
+  if (home.startsWith("ap-")) return ["ap-northeast-1", "ap-northeast-3", "ap-southeast-1"];
+  return ["us-east-2", "us-west-2", "us-east-1"];
 }

@@ -246,15 +246,16 @@ export function write(folder: string, files: Files): void {
   const names = Object.keys(files);
   const there = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);
   if (there.length > 0) {
-    throw new ExpectedError(
-      [
-        `init: ${there.length === 1 ? "this file exists" : "these files exist"} already, so nothing was written; move or delete ${there.length === 1 ? "it" : "them"}:`,
-        ...there.map((name) => `  ${name}`),
-        ...(there.some((name) => name.startsWith(IDENTITIES))
-          ? [`Move the files in ${IDENTITIES} instead of deleting them: only they can decrypt existing backups.`]
-          : []),
-      ].join("\n"),
-    );
+    const subject = there.length === 1 ? "this file exists" : "these files exist";
+    const pronoun = there.length === 1 ? "it" : "them";
+    const lines = [
+      `init: ${subject} already, so nothing was written; move or delete ${pronoun}:`,
+      ...there.map((name) => `  ${name}`),
+    ];
+    if (there.some((name) => name.startsWith(IDENTITIES))) {
+      lines.push(`Move the files in ${IDENTITIES} instead of deleting them: only they can decrypt existing backups.`);
+    }
+    throw new ExpectedError(lines.join("\n"));
   }
   const written: string[] = [];
   try {

@@ -58,8 +58,11 @@ export async function resolveMarks(text: string, config: StackConfig, alarmEmail
     if (result.status === "rejected") {
       if (!(result.reason instanceof ExpectedError)) throw result.reason;
       problems.add(result.reason.message);
-    } else if (result.value !== undefined) values.set(key, result.value);
-    else problems.add(`${key}: is marked as unverified, but cannot be looked up; check it, and remove the comment`);
+    } else if (result.value !== undefined) {
+      values.set(key, result.value);
+    } else {
+      problems.add(`${key}: is marked as unverified, but cannot be looked up; check it, and remove the comment`);
+    }
   }
   return { values, problems: [...problems] };
 }
@@ -99,7 +102,7 @@ async function placeInstances(
   const values = new Map<string, Value>();
   for (const { key, types } of needs) {
     const findZones = (type: string) => zones.filter((zone) => offered.get(zone)?.includes(type));
-    const type = types.find((one) => findZones(one).length >= wanted);
+    const type = types.find((candidate) => findZones(candidate).length >= wanted);
     if (type === undefined) {
       throw new ExpectedError(
         `${key}: is not offered in ${wanted} of ${zones.join(", ")}, got ${types[0]}; choose one from aws ec2 describe-instance-type-offerings --location-type availability-zone`,

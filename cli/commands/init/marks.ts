@@ -36,6 +36,7 @@ export function findMarks(text: string): readonly Marked[] {
  * Returns the stack file's text with `values` in place of the marked values of the same keys, and without their marks.
  */
 export function pinValues(text: string, values: ReadonlyMap<string, Value>): string {
+  // The marks are replaced from last to first, so that the offsets of the remaining marks stay valid.
   return findMarks(text).reduceRight((result, { key, value, range: [start, end, markEnd] }) => {
     const pinned = values.get(key);
     if (pinned === undefined) return result;

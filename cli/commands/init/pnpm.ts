@@ -36,7 +36,9 @@ export function hoistSdks(folder: string): string | undefined {
     writeFileSync(file, document.toString());
     return true;
   };
-  return pnpm.root === folder && readsWorkspaceSettings(pnpm) && attempt(write)
+  const mayEdit = pnpm.root === folder && readsWorkspaceSettings(pnpm);
+  const isWritten = mayEdit && attempt(write) === true;
+  return isWritten
     ? `Pulumi needs its SDKs in node_modules, so ${KEY} and allowBuilds were added to ${PNPM_SETTINGS}.`
     : `Pulumi needs its SDKs in node_modules: write ${describeHoisting(pnpm)}.`;
 }

@@ -88,10 +88,11 @@ export class StandbyDraft {
   rewrite(key: string, change: (text: string) => string): void {
     const walk = (value: unknown): unknown => {
       if (typeof value === "string") return change(value);
-      if (isObject(value)) return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, walk(one)]));
+      if (isObject(value)) return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, walk(child)]));
       if (!Array.isArray(value)) return value;
       const changed = value.map(walk);
-      return new Set(value).size === value.length ? [...new Set(changed)] : changed;
+      const hadNoDuplicates = new Set(value).size === value.length;
+      return hadNoDuplicates ? [...new Set(changed)] : changed;
     };
     this.set(key, walk(this.get(key)));
   }

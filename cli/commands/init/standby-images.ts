@@ -54,12 +54,13 @@ function spellAmiCommand({ primary, target }: StandbyDraft, { pool, image }: Ima
   const contents = readContents(image);
   const stated = pool === undefined && contents === undefined ? primary.talos.schematic : undefined;
   const schematic = contents?.schematic ?? (stated === TALOS_IMAGE_SCHEMATIC ? undefined : stated);
+  const secureBootOptions = contents?.secureBoot === true ? ["--secure-boot"] : [];
   return spellCommand(
     "ami",
     target.environment,
     ...(pool === undefined ? [] : ["--pool", pool]),
     ...(schematic === undefined ? ["--file", "FILE"] : ["--schematic", schematic]),
-    ...(contents?.tpm === true ? ["--tpm"] : contents?.secureBoot === true ? ["--secure-boot"] : []),
+    ...(contents?.tpm === true ? ["--tpm"] : secureBootOptions),
     "--pin",
   );
 }
@@ -69,7 +70,8 @@ export function deriveBastion(draft: StandbyDraft): void {
   const { bastion } = draft.primary.access;
   const { region } = draft.target;
   const isNeeded = bastion === undefined && draft.get("access.clientVpn") === undefined;
-  if (!isNeeded && (bastion === undefined || !draft.isElsewhere)) return;
+  const isMoved = bastion !== undefined && draft.isElsewhere;
+  if (!isNeeded && !isMoved) return;
   if (draft.isGiven("access.bastion.image")) {
     draft.remove("access.bastion.image");
     return;
@@ -117,7 +119,9 @@ export function deriveRegistries(draft: StandbyDraft): void {
   const patterns = primary.talos.imageVerification.map(({ image }) => image);
   const rules = moved.flatMap((rule: { readonly image: string }, index) => {
     const image = patterns[index];
-    return image === rule.image ? [rule] : [{ ...rule, image }, ...(patterns.includes(rule.image) ? [] : [rule])];
+    if (image === rule.image) return [rule];
+    const primaryRule = { ...rule, image };
+    return patterns.includes(rule.image) ? [primaryRule] : [primaryRule, rule];
   });
   draft.set("talos.imageVerification", rules);
 }

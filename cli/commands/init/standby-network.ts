@@ -53,10 +53,14 @@ function deriveVpc(draft: StandbyDraft, hasVpc: boolean): void {
   // zone doesn't contain its environment's name, the standby uses the default, which contains the standby's name.
   const renamed = replaceName(dnsZone, primary.environment, target.environment);
   draft.set("network.dnsZone", renamed === dnsZone ? undefined : renamed);
-  if (hasVpc) draft.remove("network.nat");
-  else if (draft.isGiven("network.vpcCidr")) return;
-  else if (vpcId === undefined) draft.set("network.vpcCidr", target.chooseVpcRange());
-  else {
+  if (hasVpc) {
+    draft.remove("network.nat");
+    return;
+  }
+  if (draft.isGiven("network.vpcCidr")) return;
+  if (vpcId === undefined) {
+    draft.set("network.vpcCidr", target.chooseVpcRange());
+  } else {
     draft.questions.push(
       `network.vpcId: ${primary.environment} runs in an existing VPC, so the standby needs subnets of its own in ${target.region}; add --vpc and --subnets, as ${spellCommand("init --help")} explains`,
     );

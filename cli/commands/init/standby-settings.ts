@@ -82,7 +82,8 @@ function removeSecrets({ settings, target }: StandbyDraft): readonly string[] {
 
 function deriveAccount(draft: StandbyDraft): void {
   const { primary, target } = draft;
-  const [oldPrefix, newPrefix] = [primary, target].map((one) => physicalName(one, "")) as [string, string];
+  const oldPrefix = physicalName(primary, "");
+  const newPrefix = physicalName(target, "");
   const move = (text: string): string =>
     replaceName(replaceName(text, primary.account.region, target.region), primary.account.id, target.account);
   // Deploy roles that aren't named after the primary are left out. `bootstrap` writes a deploy role's policies for one
@@ -105,7 +106,7 @@ function deriveBackups(draft: StandbyDraft): void {
   const { region, backupRegions } = primary.account;
   // The primary's region is avoided as the standby's backup region, because a standby is deployed while that region is
   // down, and can't create a bucket there.
-  const others = backupRegions.filter((one) => one !== target.region);
+  const others = backupRegions.filter((backupRegion) => backupRegion !== target.region);
   const isLeftWithout = others.length === 0 && backupRegions.length > 0;
   const chosen = target.backupRegion ?? (isLeftWithout ? chooseBackupRegion(target.region, region) : undefined);
   const regions = chosen === undefined ? others : [chosen];

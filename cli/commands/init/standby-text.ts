@@ -98,7 +98,8 @@ export class StandbyText {
 
   #updateMap(map: YAMLMap, before: unknown, after: Readonly<Settings>): void {
     for (const name of new Set([...Object.keys(isObject(before) ? before : {}), ...Object.keys(after)])) {
-      const [old, value] = [partOf(before, name), partOf(after, name)];
+      const old = partOf(before, name);
+      const value = partOf(after, name);
       if (isSameValue(old, value)) continue;
       const pair = this.#findPair(map, name);
       if (value === undefined) {
@@ -118,7 +119,7 @@ export class StandbyText {
       const old: readonly unknown[] = Array.isArray(before) ? before : [];
       const hasSameLength = old.length === after.length;
       node.items = after.map((value, place) => {
-        const index = hasSameLength ? place : old.findIndex((one) => isSameValue(one, value));
+        const index = hasSameLength ? place : old.findIndex((oldValue) => isSameValue(oldValue, value));
         return index in node.items ? this.#updateNode(node.items[index], old[index], value) : this.#createNode(value);
       });
     } else if (isScalar(node) && typeof node.value === "string" && typeof after === "string") node.value = after;

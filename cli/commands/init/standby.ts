@@ -35,6 +35,9 @@ import { deriveSettings } from "./standby-settings";
 import { type Settings, StandbyText } from "./standby-text";
 import { type Files, IDENTITIES, listIdentityFiles } from "./template";
 
+/** Matches a `--set` option such as `workers[0].size=3`, and captures its key and its value. */
+const SET_OPTION_PATTERN = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is;
+
 export interface StandbyOptions extends InitOptions {
   readonly standbyOf: string;
   /** The `--set` options, each as KEY=VALUE. The value `null` removes the key. */
@@ -169,7 +172,7 @@ function checkOptions(options: StandbyOptions, folder: string): ReadonlyMap<stri
   ].filter((problem) => problem !== false);
   const given = new Map<string, unknown>();
   for (const option of options.set ?? []) {
-    const [, key, text = ""] = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is.exec(option) ?? [];
+    const [, key, text = ""] = SET_OPTION_PATTERN.exec(option) ?? [];
     const value: unknown = attempt(() => parse(text, { logLevel: "error" }));
     if (key !== undefined && value !== undefined) given.set(key.replace(`${NAMESPACE}:`, ""), value ?? undefined);
     else

@@ -30,7 +30,7 @@ export function parseTierOptions(options: readonly string[]): TierIds {
   const problems: string[] = [];
   for (const option of options) {
     const [, name, list = ""] = /^([^=]*)=(.*)$/s.exec(option) ?? [];
-    const tier = TIER_NAMES.find((one) => one === name);
+    const tier = TIER_NAMES.find((tierName) => tierName === name);
     const ids = splitList(list);
     if (tier === undefined || ids.length === 0 || !ids.every((id) => /^subnet-[0-9a-f]+$/.test(id))) {
       problems.push(
@@ -73,20 +73,13 @@ export async function assignTiers(
   const listMissing = (): readonly Tier[] => REQUIRED_TIERS.filter((tier) => !tiers.has(tier));
   if (mayAsk && listMissing().length > 0 && described.subnets.length > 0) {
     process.stderr.write(`${listSubnets(described).join("\n")}\n\nName one subnet in each zone, by number or ID.\n`);
-    for (const tier of listMissing()) {
-      const words = splitList(await ask(`${tier} (${TIERS[tier].purpose}): `));
-      if (words.length === 0) throw new ExpectedError(`init: got no ${tier} subnets, so nothing was written`);
-      const rows = sortSubnets(described);
-      tiers.set(tier, [
-        ...new Set(words.map((word) => (/^\d+$/.test(word) && rows[Number(word) - 1]?.SubnetId) || word)),
-      ]);
-    }
+    for (const tier of listMissing()) tiers.set(tier, await askForSubnetIds(described, tier));
   }
   const subnets = TIER_NAMES.flatMap((tier) =>
     (tiers.get(tier) ?? [])
       .flatMap((id): ExistingSubnet | [] => {
         const { AvailabilityZone: zone = "", CidrBlock: cidr } =
-          described.subnets.find((one) => toId(one) === id) ?? {};
+          described.subnets.find((subnet) => toId(subnet) === id) ?? {};
         if (cidr !== undefined) return { tier, zone, id, cidr };
         problems.push(describeUnusable(described, tier, id));
         return [];
@@ -107,6 +100,18 @@ export async function assignTiers(
   );
 }
 
+/** Prompts for a tier's subnets, and returns their IDs. The user may answer with IDs or with row numbers. */
+async function askForSubnetIds(described: DescribedVpc, tier: Tier): Promise<readonly string[]> {
+  const words = splitList(await ask(`${tier} (${TIERS[tier].purpose}): `));
+  if (words.length === 0) throw new ExpectedError(`init: got no ${tier} subnets, so nothing was written`);
+  const rows = sortSubnets(described);
+  const ids = words.map((word) => {
+    const row = /^\d+$/.test(word) ? rows[Number(word) - 1] : undefined;
+    return row?.SubnetId || word;
+  });
+  return [...new Set(ids)];
+}
+
 function toId({ SubnetId = "" }: Subnet): string {
   return SubnetId;
 }
@@ -116,13 +121,12 @@ function hasOneInEachZone(subnets: readonly Subnet[]): boolean {
 }
 
 function describeUnusable({ vpc, subnets, otherSubnets }: DescribedVpc, tier: Tier, id: string): string {
+  const describe = (reason: string): string =>
+    `--subnets ${tier}: ${reason}, got ${render(id)}; use a subnet of ${vpc.VpcId}`;
+  if (subnets.some((subnet) => toId(subnet) === id)) return describe("has no IPv4 range");
   const other = otherSubnets.find((subnet) => toId(subnet) === id);
-  const wrong = subnets.some((subnet) => toId(subnet) === id)
-    ? "has no IPv4 range"
-    : other === undefined
-      ? "does not exist or is not shared with this account"
-      : `is a subnet of ${other.VpcId}`;
-  return `--subnets ${tier}: ${wrong}, got ${render(id)}; use a subnet of ${vpc.VpcId}`;
+  if (other === undefined) return describe("does not exist or is not shared with this account");
+  return describe(`is a subnet of ${other.VpcId}`);
 }
 
 function sortSubnets({ subnets }: DescribedVpc): readonly Subnet[] {

@@ -66,7 +66,9 @@ export function chooseEgress(config: StackConfig, described: DescribedVpc): Egre
   ];
   if (missing.length === 0) {
     const ids = interfaces.flatMap(({ endpoint }) => endpoint?.SubnetIds ?? []);
-    const isInTier = ids.every((id) => network.subnets?.some((one) => one.id === id && one.tier === "endpoints"));
+    const isInTier = ids.every((id) =>
+      network.subnets?.some((subnet) => subnet.id === id && subnet.tier === "endpoints"),
+    );
     const cidrs = described.subnets.flatMap(({ SubnetId = "", CidrBlock = [] }) =>
       ids.includes(SubnetId) ? CidrBlock : [],
     );

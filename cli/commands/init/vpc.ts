@@ -220,9 +220,10 @@ function nameOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Prob
   const path = rename(problem.path, ({ tier, id }) => `--subnets ${tier}=${id}`);
   const key = /^palisade:network\.(\w+)/.exec(path)?.[1] ?? "";
   const { got, ...rest } = problem;
+  const showsValue = got !== undefined && key !== "subnets" && !path.includes(got.slice(1, -1));
   return {
     ...rest,
-    ...(got !== undefined && key !== "subnets" && !path.includes(got.slice(1, -1)) && { got }),
+    ...(showsValue && { got }),
     path: OPTIONS[key] ?? path,
     message: rename(problem.message, ({ id }) => id),
   };

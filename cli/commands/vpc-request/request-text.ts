@@ -33,11 +33,14 @@ export function renderRequest(config: StackConfig, plan: Plan, isProposal: boole
     ["Network ACLs", describeAcls(config, plan)],
     ...(isProposal ? [["Please send back", describeReply(config)] as const] : []),
   ];
+  const location = isProposal
+    ? `one VPC, for example from ${network.vpcCidr}`
+    : `${network.vpcId} (${network.vpcCidr})`;
   const lines = [
     `Network request for the Kubernetes cluster ${plan.prefix}`,
     "",
     ...wrap(
-      `The cluster runs in account ${account.id}, in ${account.region}. It needs subnets in ${isProposal ? `one VPC, for example from ${network.vpcCidr}` : `${network.vpcId} (${network.vpcCidr})`}. If another account owns the VPC, please share them with ours through AWS RAM. We create security groups, network interfaces and load balancers in them, and change nothing else. Please turn on a flow log of all traffic, and remove the rules of the VPC's default security group if nothing uses them.`,
+      `The cluster runs in account ${account.id}, in ${account.region}. It needs subnets in ${location}. If another account owns the VPC, please share them with ours through AWS RAM. We create security groups, network interfaces and load balancers in them, and change nothing else. Please turn on a flow log of all traffic, and remove the rules of the VPC's default security group if nothing uses them.`,
     ),
     "",
     ...wrap(
@@ -104,14 +107,11 @@ function describeRoutes(config: StackConfig, { network }: Plan): Lines {
     ];
     return [`  ${nameTiers([name])}:`, ...(rows.length === 0 ? ["    only the local route"] : align(rows, "    "))];
   });
-  const isIsolated = config.network.mode === "isolated";
-  return [
-    ...groups,
-    "",
-    ...wrap(
-      `A wider route that leads to the same place will do. ${isIsolated ? "The cluster needs no way to the internet." : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${spellCommand("images", config.environment)}" lists the hosts.`}`,
-    ),
-  ];
+  const internetNote =
+    config.network.mode === "isolated"
+      ? "The cluster needs no way to the internet."
+      : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${spellCommand("images", config.environment)}" lists the hosts.`;
+  return [...groups, "", ...wrap(`A wider route that leads to the same place will do. ${internetNote}`)];
 }
 
 function describeEndpoints(config: StackConfig, { endpoints }: Plan): Lines {

@@ -53,11 +53,12 @@ export function printRequest(selection: EnvironmentSelection, range: string | un
  * are placeholders, which the request doesn't show.
  */
 export function planProposal(stackFile: StackFile, given: string | undefined): LoadedEnvironment {
-  const [account, network, access, applications] = ["account", "network", "access", "applications"].map((name) =>
-    readSection(stackFile, name),
-  );
-  const range = given ?? network?.["vpcCidr"];
-  const zones = account?.["zones"];
+  const account = readSection(stackFile, "account");
+  const network = readSection(stackFile, "network");
+  const access = readSection(stackFile, "access");
+  const applications = readSection(stackFile, "applications");
+  const range = given ?? network["vpcCidr"];
+  const zones = account["zones"];
   // A stack file without a range or zones is invalid, so validating it throws an error with the file's own problems.
   if (typeof range !== "string" || !Array.isArray(zones) || zones.length === 0) return checkedEnvironment(stackFile);
   const source = given === undefined ? "palisade:network.vpcCidr" : "--cidr";
@@ -67,16 +68,17 @@ export function planProposal(stackFile: StackFile, given: string | undefined): L
       `${source}: must be a private CIDR block from /16 to /24, got ${render(range)}; write one such as 10.60.0.0/22`,
     );
   }
-  const destinations = network?.["destinations"];
-  const hasDatabase = Array.isArray(destinations) && destinations.some((one) => partOf(one, "subnets") === "database");
+  const destinations = network["destinations"];
+  const hasDatabase =
+    Array.isArray(destinations) && destinations.some((entry) => partOf(entry, "subnets") === "database");
   const isPublic =
-    partOf(access?.["api"], "exposure") === "allow-list" || listGatewayKinds(applications).includes("public");
+    partOf(access["api"], "exposure") === "allow-list" || listGatewayKinds(applications).includes("public");
   const subnets = proposeSubnets(range, {
     ...Object.fromEntries(REQUIRED_TIERS.map((tier) => [tier, zones])),
     ...(isPublic && { public: zones }),
     // The database tier gets at least two zones, because an RDS subnet group needs two.
     ...(hasDatabase && {
-      database: [...new Set([...zones, ...zonesOf(String(account?.["region"]))])].slice(0, Math.max(2, zones.length)),
+      database: [...new Set([...zones, ...zonesOf(String(account["region"]))])].slice(0, Math.max(2, zones.length)),
     }),
   });
   const tooSmall = (reason: string): ExpectedError =>
@@ -89,7 +91,7 @@ export function planProposal(stackFile: StackFile, given: string | undefined): L
       ...Object.fromEntries(CLUSTER_RANGE_KEYS.map((key) => [key, chooseClusterRange(key, taken)])),
       ...omit(network, OWN_VPC_KEYS.network),
       ...(Array.isArray(destinations) && {
-        destinations: destinations.map((one) => (isObject(one) ? omit(one, ["peeringConnectionId"]) : one)),
+        destinations: destinations.map((entry) => (isObject(entry) ? omit(entry, ["peeringConnectionId"]) : entry)),
       }),
       vpcId: "vpc-00000000",
       vpcCidr: range,
