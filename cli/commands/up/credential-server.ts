@@ -20,13 +20,17 @@ const RENEW_MILLISECONDS = 30 * 60_000;
 
 /** The environment variables, without their `AWS_` prefix, that SDKs would prefer to the credential endpoint. */
 const OTHER_SOURCES = [
-  ...["PROFILE", "DEFAULT_PROFILE", "ACCESS_KEY_ID", "ACCESS_KEY", "SECRET_ACCESS_KEY", "SECRET_KEY", "SESSION_TOKEN"],
-  ...[
-    "ROLE_ARN",
-    "WEB_IDENTITY_TOKEN_FILE",
-    "CONTAINER_CREDENTIALS_RELATIVE_URI",
-    "CONTAINER_AUTHORIZATION_TOKEN_FILE",
-  ],
+  "PROFILE",
+  "DEFAULT_PROFILE",
+  "ACCESS_KEY_ID",
+  "ACCESS_KEY",
+  "SECRET_ACCESS_KEY",
+  "SECRET_KEY",
+  "SESSION_TOKEN",
+  "ROLE_ARN",
+  "WEB_IDENTITY_TOKEN_FILE",
+  "CONTAINER_CREDENTIALS_RELATIVE_URI",
+  "CONTAINER_AUTHORIZATION_TOKEN_FILE",
 ];
 
 /** A running local endpoint from which child processes fetch the deploy role's credentials. */

@@ -24,7 +24,8 @@ export async function restoreDownloads(
     warn(`The downloads in the state bucket cannot be listed: ${messageOf(error)}`);
   });
   const restore = async (chart: Chart): Promise<boolean> => {
-    const [Key, file] = [nameKey(backend, chart), join(root, chartFiles(chart)[0])];
+    const Key = nameKey(backend, chart);
+    const file = join(root, chartFiles(chart)[0]);
     if (!kept?.includes(Key)) return false;
     try {
       if (isThere(file, chart)) return true;

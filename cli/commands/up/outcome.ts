@@ -40,7 +40,8 @@ export async function reportOutcome(
   // Only a run with error events is diagnosed, which excludes a declined prompt. Pulumi's own output already explains a
   // policy violation, and a failure before the preview.
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
-  if (isCancelled || (code === 0 ? isPreview : !hasFailed)) return;
+  const hasUpdated = code === 0 && !isPreview;
+  if (isCancelled || !(hasUpdated || hasFailed)) return;
   const run = hasFailed
     ? { ended: new Date().toISOString(), errors: errors.filter(({ message }) => !REPETITION.test(message)) }
     : undefined;

@@ -68,9 +68,11 @@ export async function runAsRole(options: RoleProcess): Promise<number> {
     server?.close();
     // The earlier signal listeners are restored, so that a signal ends what the caller does next. After a signal they
     // are not restored, because a late repetition of that signal must not replace the program's exit code.
-    for (const [signal, listeners] of isSignalled ? [] : former) {
-      process.removeAllListeners(signal);
-      for (const listener of listeners) process.on(signal, listener);
+    if (!isSignalled) {
+      for (const [signal, listeners] of former) {
+        process.removeAllListeners(signal);
+        for (const listener of listeners) process.on(signal, listener);
+      }
     }
   }
 }

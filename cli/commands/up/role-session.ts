@@ -66,12 +66,11 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
   // allowed to call it.
   const iam = connect(IAM, account);
   const RoleName = roles[0]?.split("/").at(-1);
-  if (
-    !(await iam
-      .getRole({ RoleName })
-      .catch(ignoreMissing)
-      .catch(() => "unknown"))
-  ) {
+  const existingRole = await iam
+    .getRole({ RoleName })
+    .catch(ignoreMissing)
+    .catch(() => "unknown");
+  if (!existingRole) {
     throw new ExpectedError(describeUnfinished(environment, `the role ${RoleName} does not exist`));
   }
   if (await hasLongTermKeys(sts, caller)) {
@@ -80,8 +79,10 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
   const retried = retryUntilVisible(() => assumeAny(sts, roles, caller), isDenied, PROPAGATION_SECONDS);
   const session = await withProgress(retried).catch(ignoreDenied);
   if (session !== undefined) return session;
+  const mfaAdvice = caller.type === "user" ? "sign in with MFA, or " : "";
+  const trustCommand = spellCommand("bootstrap", environment, "--trust");
   throw new ExpectedError(
-    `${caller.arn} may not assume ${roles.join(" or ")}; ${caller.type === "user" ? "sign in with MFA, or " : ""}have an administrator run ${spellCommand("bootstrap", environment, "--trust")} with your user or role, and allow you sts:AssumeRole`,
+    `${caller.arn} may not assume ${roles.join(" or ")}; ${mfaAdvice}have an administrator run ${trustCommand} with your user or role, and allow you sts:AssumeRole`,
   );
 }
 

@@ -62,28 +62,7 @@ const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PUL
 
 /** Deploys an environment with `pulumi up`, checks the result, and returns the exit code. */
 export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
-  const selector = more.find((arg) => SELECTORS.test(arg));
-  if (selector !== undefined) {
-    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out`);
-  }
-  const skip = more.find((arg) => SKIPS_PREVIEW.test(arg));
-  if (skip !== undefined) {
-    throw new ExpectedError(
-      `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
-    );
-  }
-  // `--exclude` is rejected, because Pulumi checks for dependencies on a skipped creation only with `--target`
-  // (validateSteps in step_generator.go).
-  const exclusion = findOption(more, "--exclude", ["PULUMI_OPTION_EXCLUDE"]);
-  if (exclusion !== undefined) {
-    throw new ExpectedError(
-      `up: ${exclusion} can write an invalid state; turn the part off in palisade:disabledParts or palisade:addOns instead`,
-    );
-  }
-  const variables = OPTION_VARIABLES.filter(isSet);
-  if (variables.length > 0) {
-    throw new ExpectedError(`up: selects the stack file itself and needs the preview; unset ${variables.join(", ")}`);
-  }
+  rejectUnsafePulumiOptions(more);
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
   rejectOtherBackend(config);
@@ -96,19 +75,7 @@ export async function up(environment: string, more: readonly string[], options: 
   if (untested !== undefined) tell(`Warning: ${untested}`);
   const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
   const backend = new Backend(config, session?.first);
-  const state = await withProgress(
-    retryUntilVisible(
-      () => backend.findState(),
-      (error) => isFailure(error, "denied"),
-      PROPAGATION_SECONDS,
-    ),
-  ).catch((error: unknown) => {
-    if (!isFailure(error, "denied")) throw error;
-    throw new ExpectedError(describeUnfinished(environment, `the deploy role may not read ${backend.bucket.Bucket}`));
-  });
-  if (state === undefined) {
-    throw new ExpectedError(describeUnfinished(environment, `${backend.bucket.Bucket} has no stack ${environment}`));
-  }
+  await requireStackInBackend(backend, environment);
   if (!loaded.plan.disabledParts.includes("dashboard")) {
     await withProgress(requireCurrentRole(loaded.plan, session?.first, PROPAGATION_SECONDS));
   }
@@ -191,6 +158,45 @@ export async function up(environment: string, more: readonly string[], options: 
   return code === 0 && hasDeployed ? await awaitWorkers(loaded.plan, session, options.wait !== false) : code;
 }
 
+/** Throws if an argument or a variable would make Pulumi select another stack, skip the preview or exclude resources. */
+function rejectUnsafePulumiOptions(pulumiArgs: readonly string[]): void {
+  const selector = pulumiArgs.find((arg) => SELECTORS.test(arg));
+  if (selector !== undefined) {
+    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out`);
+  }
+  const skip = pulumiArgs.find((arg) => SKIPS_PREVIEW.test(arg));
+  if (skip !== undefined) {
+    throw new ExpectedError(
+      `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
+    );
+  }
+  // `--exclude` is rejected, because Pulumi checks for dependencies on a skipped creation only with `--target`
+  // (validateSteps in step_generator.go).
+  const exclusion = findOption(pulumiArgs, "--exclude", ["PULUMI_OPTION_EXCLUDE"]);
+  if (exclusion !== undefined) {
+    throw new ExpectedError(
+      `up: ${exclusion} can write an invalid state; turn the part off in palisade:disabledParts or palisade:addOns instead`,
+    );
+  }
+  const variables = OPTION_VARIABLES.filter(isSet);
+  if (variables.length > 0) {
+    throw new ExpectedError(`up: selects the stack file itself and needs the preview; unset ${variables.join(", ")}`);
+  }
+}
+
+/** Throws unless the deploy role can read the state bucket, and the bucket has the environment's stack. */
+async function requireStackInBackend(backend: Backend, environment: string): Promise<void> {
+  const isDenied = (error: unknown): boolean => isFailure(error, "denied");
+  const lookup = retryUntilVisible(() => backend.findState(), isDenied, PROPAGATION_SECONDS);
+  const state = await withProgress(lookup).catch((error: unknown) => {
+    if (!isDenied(error)) throw error;
+    throw new ExpectedError(describeUnfinished(environment, `the deploy role may not read ${backend.bucket.Bucket}`));
+  });
+  if (state === undefined) {
+    throw new ExpectedError(describeUnfinished(environment, `${backend.bucket.Bucket} has no stack ${environment}`));
+  }
+}
+
 /** Returns whether the run's only error is the expected one with which the Pulumi program of a standby ends. */
 function isWaitingStandby(environment: string, { errors, violatesPolicy }: RunEvents): boolean {
   const expected = describeWaiting(environment);
@@ -206,7 +212,8 @@ function isSet(variable: string): boolean {
  * does.
  */
 function findOption(args: readonly string[], option: string, variables: readonly string[]): string | undefined {
-  return args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`) ? option : variables.find(isSet);
+  const isOn = args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`);
+  return isOn ? option : variables.find(isSet);
 }
 
 /**
@@ -227,5 +234,7 @@ export function stopOnError(args: readonly string[]): readonly string[] {
  */
 function findEventLog(args: readonly string[]): string | undefined {
   const index = args.findLastIndex((arg) => /^--event-log(?:=|$)/.test(arg));
-  return index < 0 ? undefined : (/=(.*)/s.exec(args[index] ?? "")?.[1] ?? args[index + 1]);
+  if (index < 0) return undefined;
+  const inlineValue = /=(.*)/s.exec(args[index] ?? "")?.[1];
+  return inlineValue ?? args[index + 1];
 }

@@ -108,22 +108,14 @@ export async function chooseImage(
     if (naming === undefined) {
       return `${key}: ${"id" in image ? image.id : image.name} is gone or has no Talos release in its name, so its successor is unknown; create one with ${create}, and name it with ${option}`;
     }
+    const thenName = pinned?.schematic === undefined ? ", and name it" : ", or name another";
     const fix = isOfficial
       ? "choose another release with --talos"
-      : `create it with ${create}${pinned?.schematic === undefined ? ", and name it" : ", or name another"} with ${option}`;
+      : `create it with ${create}${thenName} with ${option}`;
     return `${key}: ${account.region} has no AMI ${name} of owner ${naming.owner}; ${fix}`;
   }
-  const architecture = family.architecture === "arm64" ? "arm64" : "x86_64";
-  const labeled = /talos-v?(1\.\d+\.\d+)/i.exec(ami.Name ?? "")?.[1];
   const contents = decodeContents(ami);
-  const wrong = [
-    ...((contents?.version ?? release) === release ? [] : [`has Talos ${contents?.version} instead of ${release}`]),
-    ...(ami.Architecture === architecture ? [] : [`is for ${ami.Architecture} instead of ${architecture}`]),
-    ...(contents !== undefined || labeled === undefined || `v${labeled}` === release
-      ? []
-      : [`is named for Talos v${labeled} instead of ${release}`]),
-    ...(encryption.diskKey !== "tpm" || ami.TpmSupport === "v2.0" ? [] : ["has no NitroTPM for encryption.diskKey"]),
-  ];
+  const wrong = listAmiProblems(ami, family, release, encryption.diskKey === "tpm");
   if (wrong.length > 0) return `${key}: ${ami.ImageId} ${wrong.join(", and ")}; name another AMI with ${option}`;
   if (field === "name") return [{ path: [...path, field], value: String(ami.Name) }];
   // The old AMI's `contents` are replaced, or removed if the new AMI has no record of its contents.
@@ -131,4 +123,21 @@ export async function chooseImage(
     { path: [...path, field], value: String(ami.ImageId) },
     ...((contents ?? pinned) === undefined ? [] : [{ path: [...path, "contents"] as const, value: contents }]),
   ];
+}
+
+/** Lists the reasons why an AMI doesn't fit: another Talos release, another architecture, or no NitroTPM. */
+function listAmiProblems(ami: Ami, family: ImageFamily, release: string, needsTpm: boolean): readonly string[] {
+  const architecture = family.architecture === "arm64" ? "arm64" : "x86_64";
+  const releaseInName = /talos-v?(1\.\d+\.\d+)/i.exec(ami.Name ?? "")?.[1];
+  const contents = decodeContents(ami);
+  const problems: string[] = [];
+  if (contents !== undefined && contents.version !== release) {
+    problems.push(`has Talos ${contents.version} instead of ${release}`);
+  }
+  if (ami.Architecture !== architecture) problems.push(`is for ${ami.Architecture} instead of ${architecture}`);
+  if (contents === undefined && releaseInName !== undefined && `v${releaseInName}` !== release) {
+    problems.push(`is named for Talos v${releaseInName} instead of ${release}`);
+  }
+  if (needsTpm && ami.TpmSupport !== "v2.0") problems.push("has no NitroTPM for encryption.diskKey");
+  return problems;
 }

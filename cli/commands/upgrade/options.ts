@@ -6,6 +6,9 @@ import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
 import type { ImageUse } from "./images";
 
+const AMI_ID_PATTERN = /^ami-[0-9a-f]+$/;
+const AMI_NAME_PATTERN = /^(?!ami-)[\w ()[\]./'@-]+$/;
+
 /** The command line options of the `upgrade` command. */
 export interface UpgradeOptions extends ConfigOption {
   readonly dryRun?: true;
@@ -37,7 +40,8 @@ export function readRequest(options: UpgradeOptions, uses: readonly ImageUse[]):
     const given = options[product];
     if (given === undefined) continue;
     versions[product] = given.replace(/^v/, "");
-    if (/^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(given) && findSeries(product, given) !== undefined) continue;
+    const isWellFormed = /^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(given);
+    if (isWellFormed && findSeries(product, given) !== undefined) continue;
     const minors = RELEASES[product].map(({ minor }) => `1.${minor}`).join(", ");
     problems.push(
       `--${product}: is not a version that Palisade supports, got ${render(given)}; use one of ${minors}, or a release such as ${RELEASES[product].at(-1)?.release}`,
@@ -55,11 +59,14 @@ export function readRequest(options: UpgradeOptions, uses: readonly ImageUse[]):
         "names no pool with its own image",
         `give only the AMI for talos.image${pools.map((name) => `, or ${name}=AMI`).join("")}`,
       );
-    } else if (images.has(use.key)) reject(`is given twice for ${use.key}`, "keep one");
-    else if ("id" in use.image ? !/^ami-[0-9a-f]+$/.test(ami) : !/^(?!ami-)[\w ()[\]./'@-]+$/.test(ami)) {
+    } else if (images.has(use.key)) {
+      reject(`is given twice for ${use.key}`, "keep one");
+    } else if (!("id" in use.image ? AMI_ID_PATTERN : AMI_NAME_PATTERN).test(ami)) {
       const form = "id" in use.image ? "ID" : "name";
       reject(`must be the ${form} of an AMI, because ${use.key} has one`, `give the ${form}`);
-    } else images.set(use.key, ami);
+    } else {
+      images.set(use.key, ami);
+    }
   }
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   return { versions, images };

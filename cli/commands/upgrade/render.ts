@@ -43,9 +43,11 @@ export function renderList(title: string, items: readonly string[]): readonly st
 
 /** Describes a changed setting as "key: old → new". */
 export function describeChange({ key, before, after }: SettingChange): string {
-  // The account ID of an AMI's owner is left out of both values, because the owner doesn't change.
-  const [from, to] = [before, after].map((value) =>
-    typeof value === "string" ? value.replace(/ of \d{12}$/, "") : value === null ? "not set" : JSON.stringify(value),
-  );
-  return `${key}: ${from} → ${to}`;
+  return `${key}: ${formatSettingValue(before)} → ${formatSettingValue(after)}`;
+}
+
+function formatSettingValue(value: unknown): string {
+  // The account ID of an AMI's owner is left out, because the owner doesn't change.
+  if (typeof value === "string") return value.replace(/ of \d{12}$/, "");
+  return value === null ? "not set" : JSON.stringify(value);
 }

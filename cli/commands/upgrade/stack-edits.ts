@@ -94,9 +94,11 @@ function removeEntry(text: string, map: unknown, key: string): string {
   const index = map.items.findIndex((item) => String(item.key) === key);
   const pair = map.items[index];
   if (pair === undefined) return text;
-  const [start, end] = [pair.key.range[0], findEnd(pair.value ?? pair.key)];
+  const start = pair.key.range[0];
+  const end = findEnd(pair.value ?? pair.key);
   if (map.flow) {
-    const [before, after] = [text.slice(0, start), text.slice(end)];
+    const before = text.slice(0, start);
+    const after = text.slice(end);
     return index === 0 ? before + after.replace(/^\s*, */, "") : before.replace(/,[ ]*$/, "") + after;
   }
   const from = Math.max(text.lastIndexOf("\n", start), text.lastIndexOf("\r", start)) + 1;
@@ -134,15 +136,17 @@ function descend(
   let node = document.get("config", true);
   for (const [depth, step] of steps.entries()) {
     const matches = (name: string): boolean => (depth === 0 ? qualifyKey(name, project) : name) === step;
-    const child: unknown = isMap(node)
-      ? node.items.find(({ key }) => matches(String(key)))?.value
-      : isSeq(node)
-        ? node.items[Number(step)]
-        : undefined;
+    const child: unknown = findChild(node, step, matches);
     if (child === undefined) return { node, depth };
     node = isAlias(child) ? child.resolve(document) : child;
   }
   return { node, depth: steps.length };
+}
+
+/** Returns the value of a YAML map's matching key, or the item of a YAML list at the index `step`. */
+function findChild(node: unknown, step: string | number, matchesKey: (name: string) => boolean): unknown {
+  if (isMap(node)) return node.items.find(({ key }) => matchesKey(String(key)))?.value;
+  return isSeq(node) ? node.items[Number(step)] : undefined;
 }
 
 /** Replaces the value of a YAML scalar. Returns the text unchanged if the node is not a scalar. */

@@ -77,7 +77,8 @@ export function prepareStep(
     if (!(error instanceof ConfigError)) throw error;
     return { problems: error.problems.map(formatProblem) };
   }
-  const [before, after] = [describe(source), describe(result)];
+  const before = describe(source);
+  const after = describe(result);
   const problems = listRejections(before, after, process.env[SKIP_BACKUP] === "true" ? ["backups"] : []);
   if (problems.length > 0 && !source.isNew) return { problems };
   return {

@@ -66,7 +66,9 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
     throw new ExpectedError(`--image: is for a new Talos release, but the step keeps ${current.talos}; add --talos`);
   }
   const newestTalos = available.talos.at(-1) ?? current.talos;
-  if (isSingle && !hasNewTalos && chooseStep(current, { ...available, kubernetes: [] }).talos !== current.talos) {
+  const isTalosHeldBack =
+    isSingle && !hasNewTalos && chooseStep(current, { ...available, kubernetes: [] }).talos !== current.talos;
+  if (isTalosHeldBack) {
     print(
       renderParagraph(
         `A single control plane node cannot change Talos in place. For a newer one, up to ${newestTalos}, set controlPlane.count to 3 and deploy that, upgrade, and set it to 1 again.`,
@@ -90,38 +92,35 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   const images = await withProgress(Promise.all(lookups));
   const missing = images.filter((image) => typeof image === "string");
   if (missing.length > 0) return fail(source, missing);
-  const step = prepareStep({ ...source, isNew }, [
-    ...(["talos", "kubernetes"] as const)
-      .filter((product) => target[product] !== current[product])
-      .map((product): Edit => ({ path: [product, "version"], value: target[product] })),
-    ...images.flatMap((edits) => (typeof edits === "string" ? [] : edits)),
-  ]);
+  const versionEdits = (["talos", "kubernetes"] as const)
+    .filter((product) => target[product] !== current[product])
+    .map((product): Edit => ({ path: [product, "version"], value: target[product] }));
+  const imageEdits = images.flatMap((edits) => (typeof edits === "string" ? [] : edits));
+  const step = prepareStep({ ...source, isNew }, [...versionEdits, ...imageEdits]);
   if ("problems" in step) return fail(source, step.problems);
 
   if (!options.dryRun) await save(file, source, step.text);
-  const none = "None: up accepts a revert of a patch release.";
   const points = listPointsOfNoReturn(current, target, isSingle);
+  const pointsOrNone = points.length > 0 ? points : ["None: up accepts a revert of a patch release."];
+  const deploymentEffects = isNew ? ["creates the cluster with these versions"] : step.effects.map(({ text }) => text);
+  const warnings = [
+    ...(hasNewTalos && ec2 === undefined
+      ? [`The AMIs were not looked up: run ${spellCommand("doctor", environment)}.`]
+      : []),
+    ...step.overridden.map(
+      (key) => `${key} now overrides ${PROJECT_FILE}, so that other environments stay as they are.`,
+    ),
+    ...(rejections.length > 0 ? ["In a pull request, the gate needs an entry in protection.acceptedChanges."] : []),
+    ...step.warnings,
+  ];
+  const nextCommands = options.dryRun ? ["the same command without --dry-run"] : listNextCommands(source, step);
   print(
     ...renderList(`${options.dryRun ? "Would write" : "Written"} to ${source.name}`, step.changes.map(describeChange)),
-    ...renderList(
-      "The deployment",
-      isNew ? ["creates the cluster with these versions"] : step.effects.map(({ text }) => text),
-    ),
-    ...(isNew ? [] : renderList("Point of no return", points.length > 0 ? points : [none])),
-    ...renderList("Warnings", [
-      ...(hasNewTalos && ec2 === undefined
-        ? [`The AMIs were not looked up: run ${spellCommand("doctor", environment)}.`]
-        : []),
-      ...step.overridden.map(
-        (key) => `${key} now overrides ${PROJECT_FILE}, so that other environments stay as they are.`,
-      ),
-      ...(rejections.length > 0 ? ["In a pull request, the gate needs an entry in protection.acceptedChanges."] : []),
-      ...step.warnings,
-    ]),
+    ...renderList("The deployment", deploymentEffects),
+    ...(isNew ? [] : renderList("Point of no return", pointsOrNone)),
+    ...renderList("Warnings", warnings),
     heading("Next"),
-    ...(options.dryRun ? ["the same command without --dry-run"] : listNextCommands(source, step)).map(
-      (line) => `  ${line}`,
-    ),
+    ...nextCommands.map((line) => `  ${line}`),
   );
   return ExitCode.passed;
 }
