@@ -1,10 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Type tokens are part of every child's URN: changing one renames, and so replaces, a running environment. */
+/**
+ * The Pulumi type token of a Palisade component. The token is part of every child's URN, so changing it renames, and
+ * therefore replaces, the resources of a running environment.
+ */
 export type ComponentType = `palisade:${"aws" | "index" | "kubernetes" | "talos"}:${string}`;
 
 /**
- * Base class of every component: a constant type token, a name, and nothing else.
+ * The base class of Palisade's components. It registers a constant type token and a name, and no inputs.
  * @param type The type token, such as `palisade:aws:Network`. It is part of every child's URN.
  * @param name The component's name.
  * @param opts Pulumi's resource options.
@@ -18,13 +21,19 @@ export abstract class Component extends pulumi.ComponentResource {
     this.name = name;
   }
 
-  /** Options for a direct child. This component becomes its parent, so that no resource sits outside its component. */
+  /**
+   * Returns the resource options for a direct child. This component becomes the parent, so that no resource sits
+   * outside its component.
+   */
   protected child(opts: pulumi.CustomResourceOptions = {}): pulumi.CustomResourceOptions {
     return { ...opts, parent: this };
   }
 }
 
-/** Tags for one resource: the environment's tags, its name in the console, and the role or segment that policies and people look for. */
+/**
+ * Returns the AWS tags of one resource: the environment's tags (`base`), the `Name` that the console shows, and `extra`
+ * tags, such as the role or subnet tier that policies and users look for.
+ */
 export function tagged(
   base: Readonly<Record<string, string>>,
   name: string,
@@ -34,8 +43,8 @@ export function tagged(
 }
 
 /**
- * Returns a value that the plan must have for the resource that is being made. Throws an error that names it if the
- * plan doesn't have it.
+ * Returns a value that the plan must contain for the resource that is being created. If the value is undefined, throws
+ * an error that names it as `what`.
  */
 export function planned<T>(value: T | undefined, what: string): T {
   if (value === undefined) throw new Error(`environment: the plan has no ${what}`);

@@ -2,17 +2,16 @@ import type * as pulumi from "@pulumi/pulumi";
 import { Component } from "./component";
 
 export interface DestroyGuardArgs {
-  /** Whether to refuse a destroy. */
+  /** Whether to reject `pulumi destroy`. */
   readonly protect: boolean;
-  /** Everything that a destroy must not delete before it is refused. */
+  /** The resource, with all its children, that a destroy must not delete before it is rejected. */
   readonly guards: pulumi.Resource;
 }
 
 /**
- * The first resource that a destroy reaches. Pulumi checks `protect` only when it is about to delete a resource:
- * destroying an environment with protected keys and buckets would delete every node and the network, and only then
- * stop. This resource depends on everything else, so it is deleted first and alone. Because it's protected, the destroy
- * stops before anything is gone.
+ * A protected resource that stops `pulumi destroy` before anything is deleted. Pulumi checks `protect` only when it is
+ * about to delete a resource, so destroying an environment with protected keys and buckets would delete every node and
+ * the network, and only then stop. This resource depends on everything else, so a destroy reaches it first and alone.
  */
 export class DestroyGuard extends Component {
   constructor(name: string, { protect, guards }: DestroyGuardArgs) {

@@ -33,28 +33,34 @@ import { whenResolved } from "./when-resolved";
 export interface EnvironmentArgs {
   /** The result of `buildPlan`. */
   readonly plan: Plan;
-  /** The https address that alarms are posted to; secret. */
+  /** The HTTPS URL that alarms are posted to, as a secret output. */
   readonly alarmWebhook?: pulumi.Output<string>;
-  /** Secrets bundle of an existing cluster. Without it, a new one is created. */
+  /** The Talos secrets bundle of an existing cluster. If it is omitted, a new bundle is created. */
   readonly imported?: MachinesArgs["imported"];
-  /** Replaces the Talos CA of the bundle; secret. */
+  /** A Talos CA that replaces the CA in the secrets bundle, as a secret output. */
   readonly talosAuthority?: pulumi.Output<string>;
-  /** Passwords of `registryLogins`, as a JSON map; secret. By default those of the stack's configuration. */
+  /**
+   * The passwords of `registryLogins`, as a JSON map in a secret output. The default is the value in the stack's
+   * configuration.
+   */
   readonly registryPasswords?: pulumi.Output<string>;
-  /** The bundle of the functions. By default Palisade's own. */
+  /** The bundled code of the Lambda functions. The default is Palisade's own code. */
   readonly functionCode?: pulumi.asset.Asset;
-  /** The cluster before this run. By default the environment asks for it, and changes nothing until it has the answer. */
+  /**
+   * The watcher that knows the cluster's status before this run. By default the environment asks for the status itself,
+   * and changes nothing until it has the answer.
+   */
   readonly watch?: ClusterWatch | Promise<ClusterWatch>;
-  /** The time that certificates are checked against. */
+  /** The time against which the validity of certificates is checked. */
   readonly now: Date;
-  /** Resolves when the machine that runs Pulumi can reach the Kubernetes API. */
+  /** A function whose promise resolves when the machine that runs Pulumi can reach the Kubernetes API. */
   readonly reachKubernetes?: KubernetesProviderArgs["reach"];
-  /** File that starts Palisade's commands, from the project's folder. */
+  /** Path of the file that starts Palisade's CLI, relative to the project's folder. */
   readonly commands?: KubernetesProviderArgs["commands"];
 }
 
 /**
- * One environment: creates the components and gives each its part of the plan. Unlike `deploy()`, it creates neither
+ * Creates all components of one environment, and gives each its part of the plan. Unlike `deploy()`, it creates neither
  * the AWS provider nor the `DestroyGuard`.
  *
  * @example
@@ -79,30 +85,33 @@ export interface EnvironmentArgs {
 export class Environment extends Component {
   /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
-  /** ARN of the SNS topic that receives all alarms. Empty if it is turned off. */
+  /** ARN of the SNS topic that receives all alarms. It is an empty string if the topic is disabled. */
   readonly alarmTopicArn: pulumi.Output<string>;
-  /** DNS names of the API's load balancers: `internal`, and `public` if there is an allow-list. */
+  /** DNS names of the Kubernetes API's load balancers: `internal`, and `public` if there is an allowlist. */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
   /** The load balancers of the gateways `internal` and `public`, each with `dnsName`, `zoneId` and `arn`. */
   readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayOutputs>>>;
-  /** IDs of the ways in that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
+  /** IDs of the access methods that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
-  /** Machine configurations without their secrets, by name. */
+  /** The Talos machine configurations without their secrets, by name. */
   readonly machineConfigs: Machines["redacted"];
-  /** SHA-256 of the CA certificates `talos` and `kubernetes`. */
+  /** SHA-256 fingerprints of the CA certificates `talos` and `kubernetes`. */
   readonly caFingerprints: pulumi.Output<Readonly<Record<string, string>>>;
-  /** Contains no secret. */
+  /** The cluster's kubeconfig. It contains no secret, because it uses a credential plugin. */
   readonly kubeconfig: pulumi.Output<string>;
-  /** Resolves when the etcd members match the plan and the Kubernetes API answers. */
+  /** A promise that resolves when the etcd members match the plan and the Kubernetes API answers. */
   readonly clusterReady: Promise<void>;
-  /** Subnets by "<segment>-<zoneKey>", and the nodes' security groups. */
+  /**
+   * IDs of the subnets, by tier and zone letter such as `worker-a`, and of the security groups of nodes and
+   * destinations.
+   */
   readonly networkIds: {
     readonly subnetIds: Network["subnetIds"];
     readonly databaseSubnetIds: pulumi.Output<string>[];
     readonly destinations: ReturnType<SecurityGroups["listDestinations"]>;
     readonly securityGroupIds: Readonly<Record<"controlPlane" | "worker", pulumi.Output<string>>>;
   };
-  /** Of everything that is made in the cluster. */
+  /** The resource options for every Kubernetes resource that is created in the cluster. */
   readonly kubernetesOptions: ApplicationHome["kubernetes"];
   /** The component with the CloudWatch log groups. */
   readonly logGroups: LogGroups;
@@ -111,7 +120,8 @@ export class Environment extends Component {
 
   constructor(name: string, given: EnvironmentArgs, opts?: pulumi.ComponentResourceOptions) {
     const args = completeArgs(given, () => ({ parent: this }));
-    // Children wait for their parent, so a rejected upgrade changes none of them.
+    // The environment depends on the cluster check, and children wait for their parent. So a rejected upgrade changes
+    // none of the environment's resources.
     const dependsOn = whenResolved(args.watch, (): pulumi.Resource[] => []);
     super("palisade:index:Environment", name, pulumi.mergeOptions(opts, { dependsOn }));
     const { plan, functionCode, watch } = args;
@@ -134,7 +144,7 @@ export class Environment extends Component {
     const web = createWebLoadBalancers(base, child);
     const machines = createMachines(base, args, child);
     if (!plan.disabledParts.includes("irsa")) createTokenIssuer(plan, storage, machines, child);
-    // Set further down: the backup schedule waits for the nodes.
+    // `this.backups` is read later, because it is set further down: the backup schedule waits for the nodes.
     const backupFunction = Promise.resolve().then(() => this.backups?.function);
     const nodes = createNodes(base, { machines, web, watch, backupFunction }, child);
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));
@@ -182,9 +192,12 @@ export class Environment extends Component {
     });
   }
 
-  /** The SDK awaits this before it lists the children for a `dependsOn`, such as that of the destroy guard. */
+  /**
+   * Waits until the environment's last children have been created. The Pulumi SDK awaits this method before it lists
+   * the children for a `dependsOn`, such as that of the destroy guard.
+   */
   protected override async initialize(): Promise<void> {
-    // The base class calls this before the constructor above has set any field.
+    // The base class calls `initialize` before the constructor has set any field, so let the constructor finish first.
     await Promise.resolve();
     await this.lastChildren;
   }

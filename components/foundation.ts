@@ -6,10 +6,13 @@ import type { ClusterNetwork } from "./network/existing-network";
 import type { SecurityGroups } from "./network/security-groups";
 import type { Keys } from "./storage/keys";
 
-/** What an environment has first, and its other components build on. */
+/**
+ * The plan and the resources that an environment creates first, such as IAM roles, KMS keys and the network. Its other
+ * components build on them.
+ */
 export interface Foundation {
   readonly plan: Plan;
-  /** The bundle of the Lambda functions. */
+  /** The bundled JavaScript code of Palisade's Lambda functions. */
   readonly functionCode: pulumi.asset.Asset;
   readonly roles: Roles;
   readonly keyArns: Keys["arns"];

@@ -5,7 +5,10 @@ import { toPeer } from "../model/network/destinations";
 import type { Plan } from "../model/plan";
 import type { PolicyFacts } from "../policy/stack/environment";
 
-/** What the policy rules need to know about the plan. A stack policy never sees a component's arguments, but does see what it registers. */
+/**
+ * Returns the values from the plan that the CrossGuard policies need. `Environment` registers them as outputs, because
+ * a stack policy sees a component's outputs but never its arguments.
+ */
 export function policyFacts(plan: Plan): PolicyFacts {
   const { disabledParts, networks, pins, scraper, segments, ...unchanged } = plan.facts;
   return {
@@ -54,7 +57,7 @@ function describeComponentScraper({ facts: { scraper } }: Plan): PolicyFacts["co
   return scraper === undefined || components.length === 0 ? undefined : { ...scraper, components };
 }
 
-/** Kept short, because every state of the stack contains it. */
+/** Returns the port matrix in a compact form, because every saved state of the stack contains it. */
 function describePortMatrix({ flows, facts }: Plan): PolicyFacts["portMatrix"] {
   const destinations = [...new Set(flows.flatMap(({ destination }) => destination ?? []))];
   const networks = destinations.filter(({ segment, cidrs }) => segment === undefined && cidrs.length > 0);

@@ -1,4 +1,4 @@
-/** Warnings about input that is accepted, but ambiguous or risky. */
+/** Reports warnings about input that is accepted, but ambiguous or risky. */
 import * as pulumi from "@pulumi/pulumi";
 
 /**

@@ -1,17 +1,23 @@
 import * as pulumi from "@pulumi/pulumi";
 
-/** Synchronous for a plain value. Resource options such as `ignoreChanges` take no promise, so nodes may have to wait. */
+/**
+ * Calls `next` with a value: synchronously if the value is plain, or once it resolves if it is a promise. Resource
+ * options such as `ignoreChanges` take no promise, so the creation of nodes may have to wait like this.
+ */
 export function whenResolved<T, R>(value: T | Promise<T>, next: (value: T) => R | Promise<R>): R | Promise<R> {
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** For a preview: the value or, if it depends on something that doesn't exist yet, the fallback. */
+/**
+ * Returns an output that a preview can always read. It has the value of `output`, or `fallback` if `output` or
+ * `prerequisite` is unknown because it depends on a resource that doesn't exist yet.
+ */
 export function alwaysKnown(
   output: pulumi.Output<string>,
   fallback: pulumi.Input<string>,
   prerequisite = output,
 ): pulumi.Output<string> {
-  // The SDK has this property but doesn't declare it.
+  // Outputs of the Pulumi SDK have the property `isKnown`, but the SDK's types don't declare it.
   const { isKnown } = pulumi.all([output, prerequisite]) as unknown as { readonly isKnown: Promise<boolean> };
   return pulumi.output(isKnown.then((is) => (is ? output : pulumi.output(fallback))));
 }

@@ -1,9 +1,9 @@
 /**
- * `Environment` and its parts, for programs that assemble a cluster without `deploy()`. Their arguments come from the
- * result of `buildPlan`, whose types (`NetworkPlan` and so on) are not described here. `opts` are Pulumi's
- * `ComponentResourceOptions`.
+ * This entry point exports `Environment` and its components, for programs that assemble a cluster without `deploy()`.
+ * The components' arguments come from the result of `buildPlan`, whose types (`NetworkPlan` and so on) are not
+ * described here. `opts` are Pulumi's `ComponentResourceOptions`.
  */
-// A separate entry point, so that a program that only calls `deploy()` loads none of these types.
+// The components have their own entry point, so that a program that only calls `deploy()` loads none of their types.
 import "./node-version";
 
 export { Bastion, type BastionArgs } from "../components/access/bastion";

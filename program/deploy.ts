@@ -1,4 +1,7 @@
-/** What most programs need: the cluster, and namespaces and IAM roles for its applications. */
+/**
+ * The main entry point exports what most programs need: `deploy()`, which creates the cluster, and components for the
+ * namespaces and IAM roles of its applications.
+ */
 import "./node-version";
 import type { Region } from "@pulumi/aws";
 import { Provider } from "@pulumi/aws/provider";
@@ -34,44 +37,59 @@ export type { Quota } from "../config/schema/quota-schema";
 
 /** The outputs of the stack. Return them from the program, with any of your own. A policy requires `caFingerprints`. */
 export interface ClusterOutputs {
-  /** URL of the Kubernetes API, inside the VPC. */
+  /** URL of the Kubernetes API, for clients inside the VPC. */
   readonly apiEndpoint: string;
   /** Private IP addresses of the control plane nodes. */
   readonly controlPlaneAddresses: readonly string[];
   /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
-  /** ARN of the SNS topic that receives all alarms. Empty if it is turned off. */
+  /** ARN of the SNS topic that receives all alarms. It is an empty string if the topic is disabled. */
   readonly alarmTopicArn: pulumi.Output<string>;
   /**
-   * DNS names of the API's load balancers, for clients that can't resolve the API's own name: `internal`, and `public`
-   * if there is an allow-list.
+   * DNS names of the Kubernetes API's load balancers, for clients that can't resolve the API's own name. The keys are
+   * `internal`, and `public` if there is an allowlist.
    */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
   /** The load balancers of the gateways `internal` and `public`, each with `dnsName`, `zoneId` and `arn`. */
   readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayOutputs>>>;
   /** IDs of the access methods that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
-  /** SHA-256 of the CA certificates `talos` and `kubernetes`. The daily check compares the nodes with them. */
+  /**
+   * SHA-256 fingerprints of the CA certificates `talos` and `kubernetes`. The daily certificate check compares the
+   * nodes' CAs with them.
+   */
   readonly caFingerprints: pulumi.Output<Readonly<Record<string, string>>>;
-  /** The machine configurations, with a keyed digest in place of each secret, so that a preview shows what changes. */
+  /**
+   * The Talos machine configurations, with a keyed digest in place of each secret, so that a preview shows what
+   * changes.
+   */
   readonly machineConfigs: pulumi.Output<Readonly<Record<string, string>>>;
 }
 
-/** The result of `deploy()`: what your own resources build on. Pass it to `ApplicationNamespace` and `PodRole`. */
+/**
+ * The deployed cluster, as `deploy()` returns it. Use it to configure your own resources, and pass it to
+ * `ApplicationNamespace` and `PodRole`.
+ */
 export interface Cluster extends ApplicationHome {
   /** The outputs of the stack. */
   readonly outputs: ClusterOutputs;
-  /** IDs for resources in the cluster's VPC. */
+  /** The network IDs that you need to create your own resources in the cluster's VPC. */
   readonly network: {
     /** ID of the VPC. */
     readonly vpcId: pulumi.Output<string>;
     /** Subnet IDs by tier and zone letter, such as `worker-a`, `endpoints-a` and `public-a`. */
     readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
-    /** For a subnet group, in at least two zones. Empty unless a destination has `subnets: database`. */
+    /**
+     * IDs of the database subnets, in at least two zones, for use in a subnet group. The list is empty unless a
+     * destination has `subnets: database`.
+     */
     readonly databaseSubnetIds: pulumi.Output<string>[];
-    /** The entries of `network.destinations` that have `subnets`, by name. Attach the security group to the resource. */
+    /**
+     * The security group of each entry of `network.destinations` that has `subnets`, by the entry's name. Attach it to
+     * the resource that the entry describes.
+     */
     readonly destinations: Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>>;
-    /** Security groups of the nodes. */
+    /** IDs of the security groups of the control plane nodes and the workers. */
     readonly securityGroupIds: {
       readonly controlPlane: pulumi.Output<string>;
       readonly worker: pulumi.Output<string>;
@@ -87,7 +105,10 @@ export interface Cluster extends ApplicationHome {
   readonly kubernetes: {
     /** The Kubernetes provider, which waits until the API answers. */
     readonly provider: pulumi.ProviderResource;
-    /** The nodes. When they are deleted too, Pulumi doesn't call the cluster to delete the resource. */
+    /**
+     * The component that contains the nodes. When it is deleted in the same run, Pulumi doesn't call the cluster to
+     * delete your resource.
+     */
     readonly deletedWith: pulumi.Resource;
     /** The add-ons that workloads need: CRDs, the StorageClass, admission policies and network policies. */
     readonly dependsOn?: pulumi.Resource[];
@@ -97,7 +118,8 @@ export interface Cluster extends ApplicationHome {
 /**
  * Creates the cluster. Call it once in a program. It has no options: all settings come from the `palisade:` keys of the
  * stack file. If they are invalid, it fails with one message that lists every problem. In an update of a standby that
- * waits for its failover, it rejects once the cluster is deployed, so that the program creates nothing else.
+ * waits for its failover, the returned promise rejects once the cluster is deployed, so that the program creates
+ * nothing else.
  *
  * @example
  * ```ts
@@ -120,11 +142,13 @@ async function makeCluster(): Promise<Cluster> {
   const plan = buildPlan(config);
   const deployed = await prepareDeployment(plan);
 
-  // The account is refused before anything is created: credentials of another environment cannot build this one.
+  // The provider rejects any other AWS account before anything is created, so that the credentials of another
+  // environment can't build this one.
   const provider = new Provider("aws", {
     region: plan.account.region as Region,
     allowedAccountIds: [plan.account.id],
-    // For a team's resources: the deploy role and the policies require these tags. Palisade's own set them anyway.
+    // Default tags are for a team's own resources, on which the deploy role and the policies require these tags.
+    // Palisade's resources set the tags themselves.
     defaultTags: { tags: plan.tags },
     ...defined({ ignoreTags: planIgnoredTags(config) }),
   });
@@ -149,11 +173,13 @@ async function makeCluster(): Promise<Cluster> {
     { providers: { aws: provider } },
   );
 
-  // After the environment, whose own charts have no digest.
+  // `recordChartOutputs` is registered after the environment is created, because the policies compute no digest of
+  // Palisade's own charts.
   pulumi.runtime.registerStackTransformation(recordChartOutputs);
 
   const guard = new DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
-  // Protected like the guard: a refused destroy would delete it otherwise, and the next run make it again.
+  // `ReadyCluster` is protected like the destroy guard. Otherwise a rejected destroy would delete it, and the next run
+  // would create it again.
   new ReadyCluster("cluster", { ready: environment.clusterReady }, { protect: plan.storage.protect });
   await holdStandby(config, guard);
 
@@ -189,14 +215,18 @@ async function makeCluster(): Promise<Cluster> {
       endpoints: plan.endpoints,
       buckets: watchBuckets(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,
-      // The S3 endpoint of an existing VPC has its owner's policy.
+      // The requirements version is left out for an existing VPC, because the VPC's owner sets the policy of its S3
+      // endpoint.
       ...(config.network.vpcId === undefined && { requirements: config.requirements.version }),
       ...selectPodBoundary(config),
     },
   };
 }
 
-/** Every problem of the configuration, without a stack trace: the reader wrote a stack file, not this program. */
+/**
+ * Loads and validates the stack's configuration. An invalid one fails with a list of all its problems and no stack
+ * trace, because the reader wrote a stack file and not this program.
+ */
 function load(): ReturnType<typeof loadConfig> {
   try {
     return loadConfig(pulumiConfigSource(), planProblems);

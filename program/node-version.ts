@@ -1,6 +1,11 @@
-/** Imported first: libraries that have ES modules alone are required, which older versions of Node refuse in the middle of loading them. */
+/**
+ * Fails with a clear message if Node.js is too old. The entry points import this file first, because Palisade uses
+ * `require` on libraries that ship only ES modules, and older versions of Node.js would fail in the middle of loading
+ * them.
+ */
 import { RunError } from "@pulumi/pulumi/errors";
 
+/** Returns whether a Node.js version can't `require` ES modules, which needs 20.19, or 22.12 and later. */
 export function isNodeTooOld(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major < 20 || (major === 20 && minor < 19) || major === 21 || (major === 22 && minor < 12);

@@ -1,15 +1,21 @@
-/** S3 allows an object 10 tags. The provider's default tags count, and an environment can have more than that. */
+/**
+ * Keeps S3 objects within S3's limit of 10 tags for each object. The AWS provider's default tags count toward the
+ * limit, and an environment can have more than 10 of them.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { PalisadeError } from "../components/palisade-error";
 
 const MOST_TAGS = 10;
 const WITH_OVERRIDE = ["aws:s3/bucketObjectv2:BucketObjectv2", "aws:s3/objectCopy:ObjectCopy"];
-/** Deprecated, and without `overrideProvider`. */
+/** The type of the deprecated `BucketObject` resource, which has no `overrideProvider` input. */
 const WITHOUT_OVERRIDE = "aws:s3/bucketObject:BucketObject";
 
 type Tags = Readonly<Record<string, unknown>>;
 
-/** Leaves out the default tags of `provider` from an object that S3 would reject with them. */
+/**
+ * Returns a resource transformation that leaves out the default tags of `provider` from an S3 object that would have
+ * too many tags with them. For a `BucketObject`, which can't leave them out, the transformation throws an error.
+ */
 export function limitObjectTags(provider: pulumi.ProviderResource, defaults: Tags): pulumi.ResourceTransformation {
   return ({ type, name, props, opts }) => {
     if (![...WITH_OVERRIDE, WITHOUT_OVERRIDE].includes(type)) return undefined;

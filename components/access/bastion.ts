@@ -7,27 +7,36 @@ import type { Foundation } from "../foundation";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "../nodes/instance";
 
 export interface BastionArgs {
-  /** From `plan.access.bastion`. */
+  /** The bastion's plan, from `plan.access.bastion`. */
   readonly bastion: BastionPlan;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
-  /** The admin group, which has no inbound rule. */
+  /** ID of the `admin` security group, which has no inbound rule. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
-  /** The volumes key. */
+  /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
-  /** What its SSM agent calls at start: an agent that can't register waits longer and longer before it tries again. */
+  /**
+   * Resources that must exist before the bastion, because its SSM agent needs them when it starts. An agent that can't
+   * register waits longer and longer before it tries again.
+   */
   readonly after: readonly pulumi.Resource[];
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** A bastion behind Session Manager: it connects out to SSM and accepts no connections. Its disk holds nothing that needs to be kept. */
+/**
+ * A bastion host that users reach through Session Manager. It connects out to SSM and accepts no inbound connections.
+ * Its disk contains nothing that needs to be kept.
+ */
 export class Bastion extends Component {
   /** ID of the EC2 instance. */
   readonly instanceId: pulumi.Output<string>;
-  /** In another zone. It always runs, so that access doesn't depend on a launch while a zone is down. */
+  /**
+   * ID of the standby instance in another zone, if the plan has one. The standby always runs, so that access doesn't
+   * depend on a launch while a zone is down.
+   */
   readonly standbyInstanceId: pulumi.Output<string> | undefined;
 
   constructor(name: string, args: BastionArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -35,8 +44,9 @@ export class Bastion extends Component {
     const { bastion } = args;
     const ami = resolveImage(bastion.image, undefined, { parent: this });
     const createInstance = (suffix: string, zoneKey: string, otherZoneKey = zoneKey): ec2.Instance => {
-      // EC2 may be unable to change an instance there, or to create one, and the Kubernetes provider would wait for it.
-      // So an existing one stays as it is, and a terminated one is created in the other zone.
+      // In a zone that is marked unavailable, EC2 may be unable to change or create an instance, and the Kubernetes
+      // provider would wait for it. So an existing bastion there stays as it is, and a terminated one is created in the
+      // other zone.
       const isUnavailable = zoneKey === bastion.unavailableZoneKey;
       const tags = tagged(args.tags, bastion.name + suffix, { "palisade:role": "bastion" });
       return new ec2.Instance(
@@ -86,7 +96,10 @@ export class Bastion extends Component {
   }
 }
 
-/** `waysToAws`: what leads to AWS, which the bastion's agent calls when it starts. */
+/**
+ * Creates the bastion, or returns undefined if the plan has none. `awsApiPaths` are the resources through which the
+ * bastion's SSM agent reaches AWS when it starts.
+ */
 export function createBastion(
   { plan, network, securityGroups, roles, keyArns }: Foundation,
   waysToAws: readonly pulumi.Resource[],

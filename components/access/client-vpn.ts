@@ -8,25 +8,25 @@ import type { Foundation } from "../foundation";
 import { type SubnetIds, subnetOf } from "../nodes/instance";
 
 export interface ClientVpnArgs {
-  /** From `plan.access.clientVpn`. */
+  /** The Client VPN's plan, from `plan.access.clientVpn`. */
   readonly clientVpn: ClientVpnPlan;
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
-  /** The admin group. It limits what clients can reach, whatever the authorization rules say. */
+  /** ID of the `admin` security group. It limits what VPN clients can reach, regardless of the authorization rules. */
   readonly securityGroupId: pulumi.Input<string>;
-  /** Log group for the connection log. */
+  /** Name of the CloudWatch log group for the connection log. */
   readonly logGroupName: pulumi.Input<string>;
-  /** SNS topic for the alarm on the revocation list. */
+  /** ARN of the SNS topic for the alarm that warns before the certificate revocation list expires. */
   readonly alarmTopicArn?: pulumi.Input<string> | undefined;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /**
- * Client VPN: certificate (and SAML) sign-in, split tunnel, a log of every connection, and one authorization rule for
- * each reachable network.
+ * An AWS Client VPN endpoint with certificate (and optionally SAML) authentication, a split tunnel, a log of every
+ * connection, and one authorization rule for each reachable network.
  */
 export class ClientVpn extends Component {
   /** ID of the Client VPN endpoint. */
@@ -36,7 +36,7 @@ export class ClientVpn extends Component {
     super("palisade:aws:ClientVpn", name, opts);
     const { clientVpn } = args;
     this.endpointId = this.endpoint(args).id;
-    // In every zone, so that losing one zone locks nobody out.
+    // The VPN endpoint is associated with a subnet in every zone, so that losing one zone locks nobody out.
     for (const zoneKey of clientVpn.zoneKeys) {
       new ec2clientvpn.NetworkAssociation(
         `${name}-${zoneKey}`,
@@ -110,7 +110,8 @@ export class ClientVpn extends Component {
           cloudwatchLogGroup: args.logGroupName,
           cloudwatchLogStream: stream.name,
         },
-        // Only traffic for the networks below enters the tunnel. Clients' own internet traffic stays out of it.
+        // With a split tunnel, only traffic for the cluster's networks enters the VPN. Clients' own internet traffic
+        // stays out of it.
         splitTunnel: true,
         transportProtocol: "udp",
         vpnPort: 443,
@@ -127,6 +128,7 @@ export class ClientVpn extends Component {
   }
 }
 
+/** Creates the Client VPN, or returns undefined if the plan has none. */
 export function createClientVpn(
   { plan, network, securityGroups, logGroups }: Foundation,
   alarmTopicArn: pulumi.Input<string> | undefined,

@@ -4,19 +4,22 @@ import { renderKubeconfig } from "../../model/kubeconfig";
 import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
 import { Component } from "../component";
 
-/** Hours that a client certificate is good for. */
+/** The number of hours for which a client certificate is valid. */
 const VALID_HOURS = 24;
-/** Hours after which the next run makes another one and another key, so that a run never begins with less than half a day left. */
+/**
+ * The length of a renewal period, in hours. The first run in a new period creates a new key and certificate, so that a
+ * run never begins with less than half a day of validity left.
+ */
 const PERIOD_HOURS = 12;
 
 export interface KubernetesAccessArgs {
-  /** The cluster's secrets bundle; secret. */
+  /** The cluster's Talos secrets bundle, as a secret output. */
   readonly bundle: pulumi.Output<SecretsBundle>;
-  /** https URL of the Kubernetes API. */
+  /** HTTPS URL of the Kubernetes API. */
   readonly endpoint: string;
   /** Name of the cluster in the kubeconfig. */
   readonly cluster: string;
-  /** The time that certificates are checked against. */
+  /** The current time, which selects the certificate's renewal period. */
   readonly now: Date;
 }
 
@@ -24,12 +27,13 @@ export interface KubernetesAccessArgs {
  * A kubeconfig with a `system:masters` client certificate that is valid for a day, for programs that need one without a
  * credential plugin. `Environment` doesn't create it, because it puts an administrator's key into the state.
  *
- * The provider's own early renewal does nothing under Pulumi (pulumi/pulumi-tls#39). Here the period is a part of the certificate's subject:
- * another period is another request, and so another certificate. The key goes with its period, and the certificate is a secret of the state:
- * a key that was lost is worth nothing a day later, even to whoever reads the state that later runs write.
+ * The TLS provider's own early renewal does nothing under Pulumi (pulumi/pulumi-tls#39). Instead, the current 12-hour
+ * period is part of the certificate's subject, so a new period causes a new request and a new certificate. The key is
+ * replaced in each period too, and the certificate is a secret in the state. So a leaked key is useless a day later,
+ * even to someone who reads the state that later runs write.
  */
 export class KubernetesAccess extends Component {
-  /** Secret. */
+  /** The kubeconfig, as a secret output. */
   readonly kubeconfig: pulumi.Output<string>;
 
   constructor(name: string, args: KubernetesAccessArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -38,7 +42,7 @@ export class KubernetesAccess extends Component {
     const key = new tls.PrivateKey(
       name,
       { algorithm: "ECDSA", ecdsaCurve: "P256" },
-      // Engines before 3.215 do not know the option and would keep the key: Pulumi.yaml asks for that version.
+      // Pulumi before 3.215 ignores `replacementTrigger` and would keep the key, so Pulumi.yaml requires that version.
       this.child({ replacementTrigger: period }),
     );
     const request = new tls.CertRequest(
@@ -73,13 +77,16 @@ export class KubernetesAccess extends Component {
   }
 }
 
-/** Start of the period, in UTC: "2026-11-25T12". */
+/** Returns the start of the renewal period that contains `now`, in UTC, such as "2026-11-25T12". */
 function periodOf(now: Date): string {
   const hour = now.getUTCHours() - (now.getUTCHours() % PERIOD_HOURS);
   return `${now.toISOString().slice(0, 10)}T${String(hour).padStart(2, "0")}`;
 }
 
-/** JSON is YAML: every client reads it. */
+/**
+ * Renders a kubeconfig with a client certificate. The result is JSON, which every client reads because it is valid
+ * YAML.
+ */
 function kubeconfigOf(
   { cluster, endpoint }: KubernetesAccessArgs,
   authority: string,

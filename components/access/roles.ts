@@ -7,23 +7,32 @@ import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
 
 export interface RolesArgs {
-  /** From `plan.roles`. */
+  /** The plans of the IAM roles, from `plan.roles`. */
   readonly roles: readonly RolePlan[];
   /** Suffix of the environment's own Auto Scaling service-linked role. */
   readonly autoscalingRoleSuffix: string;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Pulumi `protect` for the service-linked role: a key policy that names a deleted role doesn't work for a new role of the same name. */
+  /**
+   * Whether to set Pulumi's `protect` option on the service-linked role. A KMS key policy that names a deleted role
+   * doesn't work for a new role of the same name.
+   */
   readonly protect: boolean;
 }
 
-/** IAM roles with their inline policies, instance profiles, and the Auto Scaling service-linked role. */
+/**
+ * The environment's IAM roles with their inline policies, its instance profiles, and its Auto Scaling service-linked
+ * role.
+ */
 export class Roles extends Component {
-  /** Only roles that are in the plan. */
+  /** ARNs of the IAM roles, by key. Roles that aren't in the plan have no entry. */
   readonly arns: Readonly<Partial<Record<RoleKey, pulumi.Output<string>>>>;
-  /** For the roles that instances use. */
+  /** Names of the instance profiles, by role key. Only the roles that EC2 instances use have one. */
   readonly instanceProfileNames: Readonly<Partial<Record<RoleKey, pulumi.Output<string>>>>;
-  /** Inline policies. They have to exist before a service that checks the role's permissions gets the role. */
+  /**
+   * The inline IAM policies of each role, for `dependsOn`. They must exist before the role is passed to a service that
+   * checks its permissions.
+   */
   readonly policies: Readonly<Partial<Record<RoleKey, readonly pulumi.Resource[]>>>;
   /** The environment's own Auto Scaling service-linked role. */
   readonly autoscalingServiceRole: iam.ServiceLinkedRole;

@@ -8,7 +8,10 @@ import { buildJobArgs, Job, type JobSurroundings } from "../functions/job";
 import { buildFunctionSetting, functionInputs } from "../functions/management-function";
 import type { Machines } from "../nodes/machines";
 
-/** The signing key in KMS, the function that issues users' certificates, and the daily check. */
+/**
+ * Gives users access to the Talos API. It creates the signing key in KMS, the Lambda function that issues users'
+ * certificates, and the daily certificate check.
+ */
 export class TalosAccess extends Component {
   constructor(name: string, base: JobSurroundings, machines: Machines, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:TalosAccess", name, opts);
@@ -45,7 +48,8 @@ export class TalosAccess extends Component {
         description: "Issues short-lived certificates for talosctl and kubectl",
         handler: "index.talosconfig",
         memorySize: 512,
-        // It waits for the health check, which is slow while nodes are down.
+        // The timeout is long because the Lambda function waits for the cluster's health check, which is slow while
+        // nodes are down.
         timeout: 120,
         environment: { variables: { ...access.variables, ...variables, BUNDLE_ARN: bundleSecretArn } },
         tags: tagged(issuer.tags, access.name),

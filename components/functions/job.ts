@@ -10,19 +10,22 @@ import { buildFunctionSetting, callOnEvents, type FunctionSetting, functionInput
 
 export interface JobArgs extends FunctionSetting {
   readonly job: JobPlan;
-  /** Variables that the plan can't know. */
+  /** Environment variables of the Lambda function whose values the plan can't know. */
   readonly variables?: Readonly<Record<string, pulumi.Input<string>>>;
-  /** Without it, the job has no alarm. */
+  /** ARN of the SNS topic for the job's alarm. If it is undefined, the job has no alarm. */
   readonly alarmTopicArn: pulumi.Input<string> | undefined;
-  /** Schedule and alarm wait for these: a `rate()` first fires when it is created, and missing data can raise the alarm. */
+  /**
+   * Resources that the job's schedule and alarm wait for, because a `rate()` schedule first fires when it is created,
+   * and missing data can raise the alarm.
+   */
   readonly after?: readonly pulumi.Resource[];
 }
 
-/** The most that Lambda allows. */
+/** The longest timeout that AWS Lambda allows. */
 const TIMEOUT_SECONDS = 900;
 const HOUR = 3600;
 
-/** A function with its schedule and its alarm. */
+/** A Lambda function that runs on a schedule, with its EventBridge rule and its CloudWatch alarm. */
 export class Job extends Component {
   readonly function: lambda.Function;
 
@@ -69,7 +72,8 @@ export class Job extends Component {
         threshold: 0,
         period: HOUR,
         alarmActions: topics,
-        // Lambda reports 0 or 1 for each run. So a minimum above 0, or no data, means that no run succeeded in that hour.
+        // Lambda's `Errors` metric is 0 or 1 for each run. So a minimum above 0, or no data, means that no run
+        // succeeded in that hour.
         ...(overdueHours === undefined
           ? { statistic: "Maximum", evaluationPeriods: 1, treatMissingData: "notBreaching" }
           : {
@@ -85,17 +89,21 @@ export class Job extends Component {
   }
 }
 
+/** The parts of the environment that a scheduled job needs. */
 export interface JobSurroundings extends Foundation {
   readonly alarmTopicArn: JobArgs["alarmTopicArn"];
   readonly kubernetes: KubernetesProvider;
 }
 
-/** `files` go into the function's code, beside the bundle. */
+/**
+ * Builds the arguments of a `ScheduledJob`. `files` are added to the Lambda function's archive, beside the bundled
+ * code.
+ */
 export function buildJobArgs(base: JobSurroundings, job: JobPlan, files?: pulumi.asset.AssetMap): JobArgs {
   return {
     ...buildFunctionSetting(base, job.key, files),
     job,
-    // It is registered when the Kubernetes API answers.
+    // The job's schedule waits for the Kubernetes provider, which is registered only when the Kubernetes API answers.
     after: [base.kubernetes.provider],
     alarmTopicArn: base.alarmTopicArn,
   };

@@ -1,4 +1,4 @@
-/** What the functions in the management segment have in common. */
+/** Builds the settings and triggers that Palisade's Lambda functions in the management tier have in common. */
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
@@ -7,23 +7,28 @@ import type { TriggerPlan } from "../../model/control-plane/reconcile";
 import { planned, tagged } from "../component";
 import type { Foundation } from "../foundation";
 
+/** The code, network placement, IAM role and logging of a Lambda function in the management tier. */
 export interface FunctionSetting {
-  /** Has the bundle as `index.js`. */
+  /** The Lambda function's archive, which contains the bundled code as `index.js`. */
   readonly code: pulumi.asset.Archive;
-  /** Subnets of the management segment, one per zone. */
+  /** IDs of the subnets in the management tier, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
   readonly securityGroupId: pulumi.Input<string>;
   readonly roleArn: pulumi.Input<string>;
-  /** Lambda refuses a role that isn't allowed to connect the function to its subnets. */
+  /**
+   * The role's inline IAM policies. They must exist first, because Lambda rejects a role that isn't allowed to connect
+   * the function to its subnets.
+   */
   readonly rolePolicies: readonly pulumi.Resource[];
-  /** Security groups and network ACLs, for a function that the same run invokes. */
+  /** The security groups and network ACLs that must exist first if the same run invokes the Lambda function. */
   readonly networkRules?: readonly pulumi.Resource[];
   readonly logGroupName: pulumi.Input<string>;
-  /** Encrypts the function's environment variables. */
+  /** ARN of the KMS key that encrypts the Lambda function's environment variables. */
   readonly keyArn: pulumi.Input<string>;
   readonly tags: Readonly<Record<string, string>>;
 }
 
+/** Returns the `lambda.Function` inputs that all of Palisade's Lambda functions share. */
 export function functionInputs(setting: FunctionSetting): lambda.FunctionArgs {
   return {
     runtime: "nodejs24.x",
@@ -43,7 +48,7 @@ interface Call {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** Creates an EventBridge rule that calls the function. */
+/** Creates an EventBridge rule that invokes a Lambda function, with its target and its invoke permission. */
 export function callOnEvents(logicalName: string, call: Call, opts: pulumi.CustomResourceOptions): void {
   const { name, arn, description, when } = call.rule;
   const rule = new cloudwatch.EventRule(
@@ -74,7 +79,10 @@ export function callOnEvents(logicalName: string, call: Call, opts: pulumi.Custo
   );
 }
 
-/** `files` go into the function's code, beside the bundle. */
+/**
+ * Collects the settings of the Lambda function `key` from the environment's base infrastructure. `files` are added to
+ * the function's archive, beside the bundled code.
+ */
 export function buildFunctionSetting(
   base: Foundation,
   key: FunctionKey,

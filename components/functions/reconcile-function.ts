@@ -7,18 +7,25 @@ import { callOnEvents, type FunctionSetting, functionInputs } from "./management
 
 export interface ReconcileFunctionArgs extends FunctionSetting {
   readonly reconcile: ReconcilePlan;
-  /** ARNs of the machine configurations, by control plane identity. */
+  /** ARNs of the secrets that contain the machine configurations, by control plane node identity. */
   readonly configArns: Readonly<Record<string, pulumi.Input<string>>>;
 }
 
-/** The removal of an etcd member waits for a backup and the load balancers. Other calls end within a minute. */
+/**
+ * The timeout of the `reconcile` Lambda function. It is long because the removal of an etcd member waits for a backup
+ * and the load balancers. Other calls end within a minute.
+ */
 const TIMEOUT_SECONDS = 900;
-/** Lambda assigns processor time by memory, and most of the work is TLS and a cold start. */
+/**
+ * The memory of the `reconcile` Lambda function. Lambda assigns CPU time in proportion to memory, and most of the work
+ * is TLS and a cold start.
+ */
 const MEMORY_MIB = 512;
 
 /**
- * The function that joins control planes to the cluster, and what triggers it. It reserves no concurrency, because a
- * new account has only ten concurrent calls for all of its functions. Two calls at once do no harm.
+ * The `reconcile` Lambda function, which joins control plane nodes to the cluster, and its EventBridge triggers. It
+ * reserves no concurrency, because a new AWS account has only ten concurrent executions for all of its functions. Two
+ * calls at once do no harm.
  */
 export class ReconcileFunction extends Component {
   readonly function: lambda.Function;
@@ -48,6 +55,9 @@ export class ReconcileFunction extends Component {
   }
 }
 
+/**
+ * Returns the plan's description of the cluster, with the ARN of each control plane node's configuration secret added.
+ */
 function targetOf({ reconcile, configArns }: ReconcileFunctionArgs): pulumi.Output<ClusterTarget> {
   const { target } = reconcile;
   const controlPlanes = target.controlPlanes.map((node) => ({

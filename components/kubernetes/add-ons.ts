@@ -1,4 +1,6 @@
 import { createHash } from "node:crypto";
+// `Release` is imported from its own file, because the index of helm/v3 loads a hundred modules for an older kind of
+// chart, which would slow every preview.
 import { Release } from "@pulumi/kubernetes/helm/v3/release";
 import * as pulumi from "@pulumi/pulumi";
 import { type AddOnsPlan, isRelease } from "../../model/add-ons/plan";
@@ -12,16 +14,20 @@ import type { KubernetesProvider } from "./kubernetes-provider";
 
 export interface AddOnsArgs {
   readonly addOns: AddOnsPlan;
-  /** Provider for the cluster's API, registered once the API answers. */
+  /** The Kubernetes provider for the cluster, which is registered once the API answers. */
   readonly provider: pulumi.ProviderResource;
   /**
-   * Holds the nodes. When it's deleted, the add-ons count as deleted too, without a call to the API. It is a component
-   * because the add-ons would be replaced together with a resource that they name here.
+   * The component that contains the nodes. When it is deleted, the add-ons count as deleted too, without a call to the
+   * Kubernetes API. It must be a component, because the add-ons would be replaced together with a custom resource that
+   * they name in `deletedWith`.
    */
   readonly nodes: pulumi.ComponentResource;
 }
 
-/** Admission and network policies, and the parts that provide CRDs or volumes. Each waits for what it needs itself. */
+/**
+ * The add-ons that a team's workloads must wait for: admission and network policies, and the add-ons that provide CRDs
+ * or volumes. Each of these waits for its own dependencies.
+ */
 const WORKLOAD_PREREQUISITES = [
   "admission",
   "pod-isolation",
@@ -32,9 +38,9 @@ const WORKLOAD_PREREQUISITES = [
   "flux",
 ];
 
-/** What the stack installs in the cluster. Parts that need no other start at once, side by side. */
+/** Installs the add-ons in the cluster. Add-ons that depend on no other add-on are installed at once, in parallel. */
 export class AddOns extends Component {
-  /** What a team's Kubernetes resources depend on. */
+  /** The add-on resources that a team's Kubernetes resources must depend on. */
   readonly prerequisites: pulumi.Resource[];
 
   constructor(name: string, args: AddOnsArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -67,7 +73,10 @@ export class AddOns extends Component {
   }
 }
 
-/** Makes the objects in their namespaces, if these are among them. */
+/**
+ * Creates a Pulumi resource for each Kubernetes object. An object depends on its Namespace, and a DaemonSet on the
+ * ConfigMaps, if those come earlier in the list.
+ */
 export function makeObjects(
   prefix: string,
   objects: readonly KubernetesObject[],
@@ -84,13 +93,17 @@ export function makeObjects(
       dependsOn: [...after, ...(home === undefined ? [] : [home]), ...(object.kind === "DaemonSet" ? podInputs : [])],
     });
     if (object.kind === "Namespace") namespaces.set(name, resource);
-    // A pod that starts before its ConfigMap has changed keeps the old settings.
+    // DaemonSets wait for ConfigMaps, because a pod that starts before its ConfigMap has changed keeps the old
+    // settings.
     if (object.kind === "ConfigMap") podInputs.push(resource);
     return resource;
   });
 }
 
-/** An object of any kind. The SDK's classes register the same, and it has none for the kinds that add-ons bring. */
+/**
+ * A Pulumi resource for a Kubernetes object of any kind. It registers the same resource as the Kubernetes SDK's classes
+ * do, and also covers the kinds that add-ons define, for which the SDK has no class.
+ */
 class ClusterObject extends pulumi.CustomResource {
   constructor(object: KubernetesObject, name: string, opts: pulumi.CustomResourceOptions) {
     const { apiVersion } = object;
@@ -103,14 +116,16 @@ class ClusterObject extends pulumi.CustomResource {
   }
 }
 
-// Not imported from the folder: its index loads a hundred modules for an older kind of chart, in every preview.
-
-/** All nodes of a new cluster pull the images at the same time. */
+/**
+ * The minimum timeout of a Helm release. It is long because all nodes of a new cluster pull the images at the same
+ * time.
+ */
 const SECONDS = 900;
 
 /**
- * Adds a digest of the chart and its values. A refresh merges the cluster's values over the state's, so it misses a key
- * that a restored release lacks, but sees another digest. Charts with a strict schema still allow any key in `global`.
+ * Returns a chart's Helm values with a digest of the chart and the values added as `global.palisadeDigest`. A Pulumi
+ * refresh merges the cluster's values over the state's, so it misses a key that a restored release lacks, but it does
+ * see a different digest. The digest goes into `global`, because charts with a strict schema still allow any key there.
  */
 export function stampValues({ chart, values }: Pick<ReleasePlan, "chart" | "values">): ChartValues {
   const digest = createHash("sha256").update(chart.digest).update(JSON.stringify(values)).digest("hex");
@@ -118,7 +133,7 @@ export function stampValues({ chart, values }: Pick<ReleasePlan, "chart" | "valu
   return { ...values, global: { ...(values["global"] as ChartValues | undefined), palisadeDigest } };
 }
 
-/** Installs a third-party chart as Helm does. Done when its pods are ready. */
+/** Installs a third-party chart as a Helm release. The resource is complete when the chart's pods are ready. */
 export function installChart(
   resourceName: string,
   { name, namespace, chart, values, rolloutSeconds = 0 }: ReleasePlan,
@@ -133,19 +148,19 @@ export function installChart(
       version: chart.version,
       values: stampValues({ chart, values }),
       timeout: Math.max(SECONDS, rolloutSeconds),
-      // Each revision is a secret in the cluster; without a limit they would stay forever.
+      // Helm stores each revision as a Secret in the cluster, and without a limit they would stay forever.
       maxHistory: 5,
     },
     opts,
   );
 }
 
-/** The nodes, and the add-ons on them. */
+/** The cluster's control plane, its `reconcile` Lambda function and its add-ons. */
 export interface InstalledCluster extends Pick<Nodes, "controlPlane" | "reconcile"> {
   readonly addOns: AddOns;
 }
 
-/** Waits until it is known which Kubernetes version the API servers run after this run. */
+/** Creates the add-ons as soon as it is known which Kubernetes version the API servers will run after this run. */
 export function createAddOns(
   nodes: Nodes | Promise<Nodes>,
   { provider }: KubernetesProvider,

@@ -2,7 +2,10 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { PodLimits } from "../../model/iam/pod-role-problems";
 import type { Surroundings } from "../../model/kubernetes/allowed-traffic";
 
-/** What components for application teams need to know about the cluster. `deploy()` returns it. */
+/**
+ * The providers and cluster settings that `ApplicationNamespace` and `PodRole` need. The result of `deploy()`
+ * implements this interface.
+ */
 export interface ApplicationHome {
   readonly aws: pulumi.ProviderResource;
   readonly kubernetes: {
@@ -13,14 +16,17 @@ export interface ApplicationHome {
   readonly applications: PodLimits & {
     readonly surroundings: Surroundings;
     readonly region: string;
-    /** Beginning of the names of roles for pods. The deploy role may make no others. */
+    /** The name prefix of the IAM roles for pods. The deploy role may create pod roles only with this prefix. */
     readonly rolePrefix: string;
-    /** ARN of the role with this name. It's computed, so that previews know it. */
+    /** Returns the ARN of the IAM role with the given name. The ARN is computed, so that it is known in a preview. */
     readonly roleArn: (name: string) => string;
     readonly tags: Readonly<Record<string, string>>;
-    /** Lets one service account assume a role. */
+    /** Returns an IAM trust policy that lets one Kubernetes service account assume a role. */
     readonly trust: (namespace: string, serviceAccount: string) => object;
-    /** Whether the API server gives pods the role of their service account. Before Kubernetes 1.36, their manifests must have it. */
+    /**
+     * Whether the API server adds a service account's IAM role to its pods at admission. Before Kubernetes 1.36, the
+     * pods' manifests must contain the role's settings.
+     */
     readonly addsRoles: boolean;
   };
 }

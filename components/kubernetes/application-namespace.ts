@@ -14,17 +14,17 @@ const NO_INTERNET =
   'to: "internet" is blocked by the routes of the workers\' subnets, because network.mode is isolated. It reaches only the VPC\'s endpoints; write to: "aws" for those';
 
 export interface ApplicationNamespaceArgs {
-  /** What `deploy()` returned. */
+  /** The cluster that `deploy()` returned. */
   readonly cluster: ApplicationHome;
   /**
-   * Traffic that the default deny lets through. Each entry has a name, and becomes a network policy.
+   * The traffic to allow in spite of the namespace's default deny. Each entry has a name, and becomes a network policy.
    * @default only the cluster's DNS
    */
   readonly allow?: Readonly<Record<string, Allowed>>;
   /**
-   * Limits for all pods together.
-   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods. From the requirements 0.4.0 on, also 50Gi of ephemeral
-   * storage and 300 objects of each counted kind
+   * The resource quota, which limits all pods of the namespace together.
+   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods. From the requirements 0.4.0 on, also 50Gi of
+   * ephemeral storage and 300 objects of each counted kind
    */
   readonly quota?: Partial<Quota>;
   /**
@@ -33,16 +33,17 @@ export interface ApplicationNamespaceArgs {
    */
   readonly podSecurity?: "restricted" | "privileged";
   /**
-   * Lets routes of the namespace use the gateway, so that clients outside the cluster reach its applications. With
-   * two gateways, list them: it is on the public one only if it names it.
+   * Lets the namespace's routes use the gateway, so that clients outside the cluster can reach its applications. With
+   * two gateways, list the ones to use: the namespace is on the public gateway only if the list names it.
    * @default `false`
    */
   readonly reachable?: boolean | readonly ("internal" | "public")[];
   /**
-   * The only host names that its routes may use. No other namespace may use them, unless it lists them too. Each must
-   * be served by one of its gateways. A name without a dot is below their domains.
-   * @default the namespace's own name is reserved. Below the requirements 0.4.0, its routes may also use any name that no
-   * other namespace has
+   * The only host names that the namespace's routes may use. No other namespace may use them, unless it lists them too.
+   * Each name must be served by one of the namespace's gateways. A name without a dot is a subdomain of those gateways'
+   * domains.
+   * @default the namespace's own name is reserved. Below the requirements 0.4.0, its routes may also use any name that
+   * no other namespace has
    */
   readonly hostnames?: readonly string[];
 }
@@ -72,7 +73,8 @@ export class ApplicationNamespace extends Component {
     const options = { name, ...given, allow: allow.value };
     const problems = checkNamespace(options, surroundings);
     if (problems !== undefined) throw new PalisadeError(problems);
-    // Only a warning: before "aws" existed, this was how pods of an isolated cluster reached the VPC's endpoints.
+    // `to: "internet"` in an isolated cluster is only a warning, because before `to: "aws"` existed, it was how pods of
+    // such a cluster reached the VPC's endpoints.
     const lacksInternet =
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
     const warnings = [

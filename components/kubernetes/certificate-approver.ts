@@ -12,12 +12,13 @@ import {
 import { RBAC } from "../../model/kubernetes/object";
 import { Component } from "../component";
 
-/** On the node's loopback interface only. */
+/** The address of the approver's health endpoint, which listens only on the node's loopback interface. */
 const HEALTH = { host: "127.0.0.1", port: 8081 } as const;
 
 /**
- * Approves the serving certificates of kubelets. Its pods run on the host network, because they start before there is a
- * pod network. The upstream chart has no setting for that, so its few objects are defined here.
+ * Deploys the controller that approves the serving certificates of kubelets. Its pods run on the host network, because
+ * they start before there is a pod network. The upstream chart has no setting for that, so its few objects are defined
+ * here.
  */
 export class CertificateApprover extends Component {
   readonly deployment: Deployment;
@@ -43,7 +44,10 @@ export class CertificateApprover extends Component {
     return { name, namespace };
   }
 
-  /** Kubelet serving certificates only: the API server refuses its approval for any other signer. */
+  /**
+   * Creates the ClusterRole and binding that let the approver approve kubelet serving certificates. The API server
+   * rejects its approval for any other signer.
+   */
   private approval(): readonly pulumi.Resource[] {
     const { name } = this.plan;
     const group = "certificates.k8s.io";
@@ -67,7 +71,10 @@ export class CertificateApprover extends Component {
     return [role, new ClusterRoleBinding(this.name, { metadata: { name }, ...this.bind("ClusterRole") }, this.options)];
   }
 
-  /** The replicas elect a leader with a lease, and only the leader works. */
+  /**
+   * Creates the Role and binding for leader election. The approver's replicas elect a leader with a Lease, and only the
+   * leader works.
+   */
   private election(): readonly pulumi.Resource[] {
     const role = new Role(
       this.name,
@@ -98,13 +105,15 @@ export class CertificateApprover extends Component {
         spec: {
           replicas,
           selector: { matchLabels: labels },
-          // There may be no spare control plane for a new pod beside the old ones.
+          // The rollout has no surge, because there may be no spare control plane node for a new pod beside the old
+          // ones.
           strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
           template: {
             metadata: { labels },
             spec: {
               hostNetwork: true,
-              // The VPC resolves the names of nodes; the cluster's own DNS starts later.
+              // The pods use the node's resolver, because the VPC's DNS resolves node names and the cluster's own DNS
+              // starts later.
               dnsPolicy: "Default",
               priorityClassName: "system-cluster-critical",
               serviceAccountName: name,
@@ -128,7 +137,8 @@ export class CertificateApprover extends Component {
                     "-metrics-bind-address=0",
                     `-provider-regex=${names}`,
                     `-provider-ip-prefixes=${networks.join(",")}`,
-                    // Leaves the CSRs of control plane nodes to the reconcile function.
+                    // The approver denies no CSR, so that the CSRs of control plane nodes are left to the `reconcile`
+                    // Lambda function.
                     "-skip-deny-step",
                   ],
                   env: [...API_ON_LOOPBACK],

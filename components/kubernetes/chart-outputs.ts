@@ -6,8 +6,9 @@ const HELM_TYPES = ["kubernetes:helm.sh/v3:Release", "kubernetes:helm.sh/v4:Char
 type Path = readonly string[];
 
 /**
- * Tells the policies which values of a team's chart are outputs, as every secret is. The engine gives them only the
- * resolved values, and a chart's digest must leave these out (policy/kubernetes/helm-render.ts).
+ * A component that records which values of a team's Helm chart are Pulumi outputs, as every secret is. The engine gives
+ * CrossGuard policies only the resolved values, and they must leave outputs out of a chart's digest
+ * (policy/kubernetes/helm-render.ts).
  */
 class ChartOutputs extends Component {
   constructor(name: string, paths: readonly Path[], opts: pulumi.ComponentResourceOptions) {
@@ -16,10 +17,14 @@ class ChartOutputs extends Component {
   }
 }
 
-/** A stack transformation. It creates a component beside each chart, because another input would upgrade the release. */
+/**
+ * A stack transformation that records which values of each Helm chart are Pulumi outputs. It creates a separate
+ * component beside the chart, because an additional input on the chart would upgrade the release.
+ */
 export function recordChartOutputs({ type, name, props, opts }: pulumi.ResourceTransformationArgs): undefined {
   if (!HELM_TYPES.includes(type) || opts.id !== undefined || opts.urn !== undefined) return;
-  // The provider merges the files into the values, so with an output among them any value may be a secret.
+  // The provider merges `valueYamlFiles` into the values. So if one of the files is an output, any value may be a
+  // secret, and the root path is recorded.
   const paths = [props["valueYamlFiles"]].flat().some(isOutput) ? [[]] : listOutputs(props["values"], []);
   const { parent } = opts;
   new ChartOutputs(`${name}-${type.split(":").at(-1)}`, paths, { ...(parent && { parent }), protect: false });
@@ -29,6 +34,7 @@ function isOutput(value: unknown): boolean {
   return pulumi.Output.isInstance(value) || value instanceof Promise;
 }
 
+/** Returns the path of each output, promise or resource inside `value`. Each result starts with `path`. */
 function listOutputs(value: unknown, path: Path): readonly Path[] {
   if (isOutput(value) || pulumi.Resource.isInstance(value)) return [path];
   if (typeof value !== "object" || value === null) return [];

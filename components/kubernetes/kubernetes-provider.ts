@@ -11,35 +11,44 @@ import { alwaysKnown } from "../when-resolved";
 
 export interface KubernetesProviderArgs {
   readonly environment: string;
-  /** File that starts Palisade's commands, from the project's folder; the checkout's by default. */
+  /**
+   * Path of the file that starts Palisade's CLI, relative to the project's folder. The default is its path in a
+   * checkout.
+   */
   readonly commands?: string;
   readonly cluster: string;
   readonly access: KubernetesAccessPlan;
   /** PEM certificate of the cluster's CA. */
   readonly authority: pulumi.Output<string>;
   /**
-   * Unknown in the first preview, when an imported CA is known already. The provider would otherwise run the credential
-   * command again for every object, and fail each time.
+   * ID of the VPC. While it is unknown, as in the first preview, the provider gets a kubeconfig that reaches no
+   * cluster. An imported CA is already known by then, so the provider would otherwise run the credential command again
+   * for every object, and fail each time.
    */
   readonly vpcId?: pulumi.Output<string>;
-  /** What the connection to the API goes through. It has to exist before the first object and until the last one is deleted. */
+  /**
+   * The resources that the connection to the Kubernetes API goes through, such as the bastion. They must exist from
+   * before the first object is created until the last one is deleted.
+   */
   readonly through: readonly pulumi.Resource[];
-  /** The API can be used once each of these has a value. */
+  /** Outputs that must all have a value before the Kubernetes API can be used. */
   readonly ready: readonly pulumi.Output<unknown>[];
-  /** Resolves when the machine that runs Pulumi can reach the API. Not called in a preview. */
+  /** Waits until the machine that runs Pulumi can reach the Kubernetes API. A preview doesn't call this function. */
   readonly reach?: () => Promise<void>;
 }
 
 /**
- * The provider for all Kubernetes objects. It looks for the cluster once, when it's registered. A cluster that it
- * doesn't find then stays unreachable for the whole run, so it is registered when the API answers.
+ * The Pulumi provider for all Kubernetes objects. The provider looks for the cluster only once, when it is registered,
+ * and a cluster that it doesn't find stays unreachable for the whole run. So it is registered only when the API
+ * answers.
  *
- * The settings for clusters that are gone (`deleteUnreachable`, `skipUpdateUnreachable`) and for objects that exist
- * already (`upsertExistingObjects`) are left out, not false: only then do the variables that set them for one run work.
+ * The settings for clusters that are gone (`deleteUnreachable`, `skipUpdateUnreachable`) and for objects that already
+ * exist (`upsertExistingObjects`) are left out instead of set to false, because only then do the environment variables
+ * that set them for one run work.
  */
 export class KubernetesProvider extends Component {
   readonly provider: Provider;
-  /** Contains no secret. */
+  /** The provider's kubeconfig. It contains no secret, because it uses a credential plugin. */
   readonly kubeconfig: pulumi.Output<string>;
 
   constructor(name: string, args: KubernetesProviderArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -60,7 +69,8 @@ export class KubernetesProvider extends Component {
       name,
       {
         kubeconfig: this.kubeconfig,
-        // As long as this stays the same, no other change to the kubeconfig replaces the provider, and every object with it.
+        // While `clusterIdentifier` stays the same, a change to the kubeconfig doesn't replace the provider, which
+        // would replace every Kubernetes object too.
         clusterIdentifier: cluster,
       },
       this.child({ dependsOn: [...args.through] }),
@@ -69,7 +79,10 @@ export class KubernetesProvider extends Component {
   }
 }
 
-/** Waits without leaving a trace in the state. Otherwise the dependencies would differ from those of a preview, which can't wait. */
+/**
+ * Waits until an output has a value, without recording a dependency in the state. A recorded dependency would differ
+ * from those of a preview, which can't wait.
+ */
 function settled(output: pulumi.Output<unknown>): Promise<void> {
   return new Promise((resolve) => {
     output.apply(() => resolve());
@@ -97,7 +110,8 @@ export function createKubernetesProvider(
       access: plan.access.kubernetes,
       authority: machines.kubernetesAuthority,
       vpcId: network.vpcId,
-      // Replacing the bastion ends every session, so the new bastion has to exist first.
+      // The provider depends on the bastion. Replacing the bastion ends every session, so the new bastion has to exist
+      // first.
       through: bastion === undefined ? [] : [bastion],
       ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
       ...defined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),

@@ -14,9 +14,9 @@ import { makeObjects } from "./add-ons";
 import type { ApplicationHome } from "./application-home";
 
 export interface PodRoleArgs {
-  /** What `deploy()` returned. */
+  /** The cluster that `deploy()` returned. */
   readonly cluster: ApplicationHome;
-  /** Namespace of the pods. It must exist: name its component in `dependsOn`. */
+  /** The namespace of the pods. It must already exist, so name its component in `dependsOn`. */
   readonly namespace: string;
   /** Name of the service account that the component creates. Pods set it as `serviceAccountName`. */
   readonly serviceAccount: string;
@@ -49,7 +49,10 @@ export interface PodRoleArgs {
 export class PodRole extends Component {
   /** ARN of the role. It is known in a preview. */
   readonly roleArn: string;
-  /** `env`, `volumes` and `volumeMounts` for a pod. Before Kubernetes 1.36, add them to each pod that uses the role. */
+  /**
+   * The `env`, `volumes` and `volumeMounts` with which a pod assumes the role. Before Kubernetes 1.36, add them to each
+   * pod that uses the role.
+   */
   readonly identity: PodIdentity;
 
   constructor(name: string, args: PodRoleArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -69,7 +72,7 @@ export class PodRole extends Component {
       const entries = isSecret ? [] : describeMissingEntries(text, cluster.applications);
       throw refusal([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
-    // Before anything is registered, if the policy is known already.
+    // An IAM policy that contains no output is validated at once, before the role is registered.
     if (isPlain(policy)) check(policy, false);
     const inAws = this.child({ provider: cluster.aws });
     const role = new iam.Role(
@@ -104,9 +107,11 @@ export class PodRole extends Component {
       data: { serviceAccount, roleArn: this.roleArn, region },
     };
     const settings = makeObjects(name, addsRoles ? [roleSettings] : [], inCluster);
-    // Its token for AWS is of its own kind. Only programs that call the Kubernetes API need another.
+    // The service account's API token isn't mounted, because pods get a separate token for AWS. Only programs that call
+    // the Kubernetes API need the API token.
     const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
-    // Waiting pods are admitted as soon as the service account exists, and get their role only at admission.
+    // The service account waits for the role's ConfigMap, because pending pods are admitted as soon as the service
+    // account exists, and they get their role only at admission.
     makeObjects(name, [account], pulumi.mergeOptions(inCluster, { dependsOn: [...settings] }));
     const warnings = document.apply(async (given) => {
       const found = findPodRoleWarnings(toText(given), await pulumi.isSecret(document), cluster.applications);
@@ -120,6 +125,7 @@ function toText(policy: string | object): string {
   return typeof policy === "string" ? policy : JSON.stringify(policy);
 }
 
+/** Returns whether a value contains no Pulumi output or promise at any depth. */
 function isPlain(value: unknown): boolean {
   if (pulumi.Output.isInstance(value) || value instanceof Promise) return false;
   return typeof value !== "object" || value === null || Object.values(value).every(isPlain);

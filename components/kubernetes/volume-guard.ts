@@ -3,15 +3,16 @@ import type * as pulumi from "@pulumi/pulumi";
 import { Component } from "../component";
 
 export interface VolumeGuardArgs {
-  /** Name of the function that looks for volumes. */
+  /** Name of the Lambda function that looks for remaining volumes. */
   readonly functionName: pulumi.Input<string>;
-  /** What must not be deleted while there are volumes. */
+  /** The resources that must not be deleted while volumes remain. */
   readonly guards: readonly pulumi.Resource[];
 }
 
 /**
- * Volumes that Kubernetes made for claims aren't in the stack. This resource is deleted before the cluster, and calls
- * the function then, which fails if there are any. So `pulumi destroy` names them, and stops with the cluster running.
+ * Stops `pulumi destroy` while volumes that Kubernetes created for PVCs remain, because those volumes aren't in the
+ * stack. This resource is deleted before the cluster, and its deletion invokes a Lambda function that fails if there
+ * are any. So the destroy names the volumes, and stops while the cluster still runs.
  */
 export class VolumeGuard extends Component {
   constructor(name: string, { functionName, guards }: VolumeGuardArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -7,23 +7,25 @@ import type { EventForwardingPlan, EventRulePlan } from "../../model/monitoring/
 import { Component, tagged } from "../component";
 
 export interface AlarmsArgs {
-  /** From `plan.audit.topic`. */
+  /** The plan of the SNS topic, from `plan.audit.topic`. */
   readonly topic: AuditPlan["topic"];
-  /** From `plan.audit.rules`. */
+  /** The EventBridge rules that send events to the topic, from `plan.audit.rules`. */
   readonly rules: AuditPlan["rules"];
-  /** From `plan.audit.forwardings`. */
+  /** The rules that forward events from other regions to the home region, from `plan.audit.forwardings`. */
   readonly forwardings: AuditPlan["forwardings"];
-  /** ARN of the event-forwarding role; needed when the plan forwards. */
+  /** ARN of the `event-forwarding` IAM role. It is required if `forwardings` isn't empty. */
   readonly forwardingRoleArn?: pulumi.Input<string>;
-  /** The alarms key. */
+  /** ARN of the KMS key that encrypts the alarm topic. */
   readonly keyArn: pulumi.Input<string>;
-  /** The https address that alarms are posted to. Anyone who knows it can post, so it must be a secret output. */
+  /**
+   * The HTTPS URL that alarms are posted to. Anyone who knows the URL can post to it, so it must be a secret output.
+   */
   readonly webhook?: pulumi.Output<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** The alarm topic, its subscribers, and the events that are sent to it. */
+/** The SNS topic for alarms, its subscriptions, and the EventBridge rules that send events to it. */
 export class Alarms extends Component {
   /** ARN of the SNS topic. */
   readonly topicArn: pulumi.Output<string>;

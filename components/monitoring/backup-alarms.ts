@@ -13,7 +13,10 @@ export interface BackupAlarmsArgs {
 
 const HOUR = 3600;
 
-/** Alarms on failures, for which AWS publishes no data while nothing fails, and on overdue volume snapshots. */
+/**
+ * CloudWatch alarms on backup failures and on overdue volume snapshots. Missing data raises no alarm, because AWS
+ * publishes no failure metric while nothing fails.
+ */
 export class BackupAlarms extends Component {
   constructor(
     name: string,

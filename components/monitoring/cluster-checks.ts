@@ -5,7 +5,10 @@ import { VolumeGuard } from "../kubernetes/volume-guard";
 import { HealthAlarms, type HealthAlarmsArgs } from "./health-alarms";
 import { LogAlarms } from "./log-alarms";
 
-/** Creates the alarms on a running cluster, and the guard of its volumes. */
+/**
+ * Creates the log and health alarms of a running cluster, and the guard that stops a destroy while volumes of PVCs
+ * remain.
+ */
 export function createClusterChecks(
   plan: Plan,
   { controlPlane, reconcile, addOns }: InstalledCluster,

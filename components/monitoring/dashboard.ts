@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { DashboardPlan } from "../../model/monitoring/dashboard";
 import { Component } from "../component";
 
-/** The environment's CloudWatch dashboard. The provider has no tags for it. */
+/** The environment's CloudWatch dashboard. It has no tags, because the AWS provider supports none for a dashboard. */
 export class Dashboard extends Component {
   constructor(name: string, dashboard: DashboardPlan, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Dashboard", name, opts);

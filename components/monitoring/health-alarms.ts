@@ -16,24 +16,37 @@ export interface HealthAlarmsArgs {
   readonly plan: Pick<Plan, "access" | "environment" | "prefix" | "tags">;
   readonly web?: readonly WebLoadBalancer[];
   readonly topicArn: pulumi.Input<string>;
-  /** The alarms are created after these and deleted before them, so that a first `up` and a destroy raise none. */
+  /**
+   * Resources that the alarms are created after and deleted before, so that neither a first `up` nor a destroy raises
+   * an alarm.
+   */
   readonly after: readonly pulumi.Resource[];
 }
 
 type Subject = Pick<HealthAlarm, "key" | "text" | "runbook">;
 type Condition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
 
-/** Shorter than the others, because CloudWatch looks back some more periods before it treats data as missing. */
+/**
+ * The settings of the `FailedChecks` alarm, which also fires when the health check stops reporting. It has fewer
+ * evaluation periods than the other health alarms, because CloudWatch looks back some more periods before it treats
+ * data as missing.
+ */
 const HEARTBEAT = { evaluationPeriods: 2, ...alarmOnSilence(10) } as const;
 
-/** Each node of a load balancer reports its own count. With these statistics, all of them must agree. */
+/**
+ * The alarm conditions for the number of healthy and unhealthy load balancer targets. Each node of a load balancer
+ * reports its own count, and the statistics are chosen so that an alarm fires only if all nodes agree.
+ */
 const TARGET_CONDITIONS = {
-  // A target group without targets publishes nothing.
+  // Missing data raises this alarm, because a target group without targets publishes no metric.
   HealthyHostCount: { statistic: "Maximum", comparisonOperator: "LessThanThreshold", treatMissingData: "breaching" },
   UnHealthyHostCount: { comparisonOperator: "GreaterThanOrEqualToThreshold", treatMissingData: "notBreaching" },
 } as const;
 
-/** Alarms on the metrics of the health check, on the gateways' targets, and on the expiry of certificates in ACM. */
+/**
+ * CloudWatch alarms on the metrics of the cluster's health check, on the gateways' targets, and on the expiry of
+ * certificates in ACM.
+ */
 export class HealthAlarms extends Component {
   constructor(
     name: string,
@@ -85,7 +98,8 @@ export class HealthAlarms extends Component {
         dimensions: { CertificateArn: alarm.certificateArn },
         comparisonOperator: "LessThanThreshold",
         threshold: alarm.days,
-        // ACM publishes twice a day, and stops when the certificate has expired. The alarm must stay then.
+        // ACM publishes `DaysToExpiry` twice a day, and stops when the certificate has expired. Missing data is
+        // ignored, so that the alarm stays raised then.
         period: 86_400,
         evaluationPeriods: 1,
         treatMissingData: "ignore",

@@ -7,7 +7,9 @@ import { alarmOnSilence } from "./silence-alarm";
 export interface LogAlarmsArgs {
   readonly alarms: readonly LogAlarmPlan[];
   readonly topicArn: pulumi.Input<string>;
-  /** What sends the logs. The alarm on silence exists only while they do. */
+  /**
+   * The resources that send the logs. The alarm on missing logs depends on them, so that it exists only while they do.
+   */
   readonly sources?: readonly pulumi.Resource[];
   readonly tags: Readonly<Record<string, string>>;
 }
@@ -19,7 +21,7 @@ const NO_LINE = {
   ...alarmOnSilence(60),
 } as const;
 
-/** Alarms on the number of lines that reach a log group, which CloudWatch counts by itself. */
+/** CloudWatch alarms on the number of events that reach a log group. CloudWatch publishes that metric by itself. */
 export class LogAlarms extends Component {
   constructor(
     name: string,

@@ -6,30 +6,42 @@ import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
 
 export interface LogGroupsArgs {
-  /** From `plan.logGroups`. */
+  /** The plans of the log groups, from `plan.audit.logGroups`. */
   readonly logGroups: readonly LogGroupPlan[];
-  /** The logs key. Its policy names the groups by ARN pattern, so it can exist before them. */
+  /**
+   * ARN of the KMS key that encrypts logs. Its key policy names the log groups by an ARN pattern, so the key can exist
+   * before them.
+   */
   readonly keyArn: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Pulumi `protect`: a configuration change must not delete the logs of the previous one. */
+  /**
+   * Whether to set Pulumi's `protect` option on the log groups, so that a configuration change can't delete earlier
+   * logs.
+   */
   readonly protect: boolean;
 }
 
-/** Outputs of the resource, so that whatever uses one is created after the group. */
+/**
+ * The name and ARN of a CloudWatch log group. Both are outputs of the resource, so that whatever uses them is created
+ * after the log group.
+ */
 export interface LogGroupIds {
   readonly name: pulumi.Output<string>;
   readonly arn: pulumi.Output<string>;
 }
 
-/** Only `disabledParts` removes those that are named. The others depend on the stack file. */
+/**
+ * The environment's log groups, by key. `gateway`, `kubernetes-audit` and `nodes` exist unless `disabledParts` removes
+ * them. Whether the others exist depends on the stack file.
+ */
 export type LogGroupsByKey = Readonly<
   Record<"gateway" | "kubernetes-audit" | "nodes", LogGroupIds> & Partial<Record<LogGroupKey, LogGroupIds>>
 >;
 
-/** CloudWatch log groups, encrypted and kept for as long as the plan says. */
+/** The environment's CloudWatch log groups, encrypted with a KMS key and with the retention periods of the plan. */
 export class LogGroups extends Component {
-  /** Their ARNs, by key. */
+  /** ARNs of the log groups, by key. */
   readonly arns: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
   /** Names of the log groups, by key. */
   readonly names: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
@@ -57,7 +69,7 @@ export class LogGroups extends Component {
     this.registerOutputs({ arns, names });
   }
 
-  /** The `name` and `arn` of each log group, by key. */
+  /** Returns the `name` and `arn` of each log group, by key. */
   listByKey(): LogGroupsByKey {
     const entries = Object.entries(this.names).map(([key, name]) => [
       key,

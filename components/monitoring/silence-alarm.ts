@@ -1,8 +1,9 @@
 import type * as cloudwatch from "@pulumi/aws/cloudwatch";
 
 /**
- * For an alarm that missing data raises. The periods before its creation have no data, so it would fire at once.
- * CloudWatch starts to evaluate it after this time, or as soon as it has data for all of its periods.
+ * Returns the settings of a CloudWatch alarm that fires when data is missing. The periods before the alarm's creation
+ * have no data, so without a warm-up it would fire at once. CloudWatch starts to evaluate it after `warmUpMinutes`, or
+ * as soon as it has data for all of its periods.
  */
 export function alarmOnSilence(
   warmUpMinutes: number,

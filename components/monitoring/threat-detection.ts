@@ -6,13 +6,17 @@ export interface ThreatDetectionArgs {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** GuardDuty for the account in the home region. A detector has no name, and AWS refuses a second one. */
+/**
+ * Enables GuardDuty for the account in the home region. A GuardDuty detector has no name, and AWS rejects a second one
+ * in the same account and region.
+ */
 export class ThreatDetection extends Component {
   constructor(name: string, args: ThreatDetectionArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:ThreatDetection", name, opts);
     new guardduty.Detector(
       name,
-      // How often an ongoing threat is reported again; AWS defaults to six hours.
+      // `findingPublishingFrequency` is how often GuardDuty reports an ongoing threat again. AWS's default is six
+      // hours.
       { enable: true, findingPublishingFrequency: "FIFTEEN_MINUTES", tags: tagged(args.tags, name) },
       this.child(),
     );

@@ -4,25 +4,34 @@ import type { AuditPlan } from "../../model/monitoring/audit";
 import { Component, tagged } from "../component";
 
 export interface TrailArgs {
-  /** For trails of the environment's own: an existing trail is only referenced. */
+  /** The plan of the environment's own trail. An existing trail is only referenced, and doesn't use this component. */
   readonly trail: Extract<AuditPlan["trail"], { readonly mode: "own" }>;
-  /** Name of the audit bucket, known once its policy is in place. CloudTrail checks at creation that the trail can write. */
+  /**
+   * Name of the audit bucket, as an output that resolves once the bucket policy is in place. CloudTrail checks at
+   * creation that the trail can write to the bucket.
+   */
   readonly bucket: pulumi.Input<string>;
-  /** The logs key. */
+  /** ARN of the KMS key that encrypts logs. */
   readonly keyArn: pulumi.Input<string>;
   /** ARN of the log group that receives the events. */
   readonly logGroupArn: pulumi.Input<string>;
-  /** ARN of the role that writes to the log group. */
+  /** ARN of the IAM role with which CloudTrail writes to the log group. */
   readonly roleArn: pulumi.Input<string>;
-  /** The role's inline policies: CloudTrail writes a test event when it creates the trail. */
+  /**
+   * The role's inline IAM policies. They must exist first, because CloudTrail writes a test event when it creates the
+   * trail.
+   */
   readonly rolePolicies: readonly pulumi.Resource[];
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** The environment's CloudTrail trail: all regions, file validation, management events, and object events for its buckets. */
+/**
+ * The environment's CloudTrail trail. It covers all regions, has log file validation, and records management events and
+ * the S3 object events of the backups and of its own files.
+ */
 export class Trail extends Component {
-  /** Its ARN. */
+  /** ARN of the trail. */
   readonly arn: pulumi.Output<string>;
 
   constructor(name: string, args: TrailArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -38,7 +47,7 @@ export class Trail extends Component {
         includeGlobalServiceEvents: true,
         enableLogFileValidation: true,
         enableLogging: true,
-        // CloudTrail wants the ARN of the group's streams, not of the group.
+        // CloudTrail expects the ARN of the log group's streams, which ends in ":*", and not the ARN of the group.
         cloudWatchLogsGroupArn: pulumi.interpolate`${args.logGroupArn}:*`,
         cloudWatchLogsRoleArn: args.roleArn,
         advancedEventSelectors: [
@@ -57,14 +66,16 @@ export class Trail extends Component {
               { field: "eventCategory", equals: ["Data"] },
               { field: "resources.type", equals: ["AWS::S3::Object"] },
               { field: "resources.ARN", startsWiths: [`${plan.bucketArn}/`] },
-              // Only the trail may write there, and logging each delivery would cause the next one.
+              // `PutObject` isn't logged for the trail's own bucket, because only the trail may write there, and
+              // logging each delivery would cause another delivery.
               { field: "eventName", notEquals: ["PutObject"] },
             ],
           },
         ],
         tags: tagged(args.tags, plan.name),
       },
-      // The role's ARN doesn't tell whether its policy is attached yet.
+      // The trail depends on the role's IAM policies explicitly, because the role's ARN is known before they are
+      // attached.
       this.child({ dependsOn: [...args.rolePolicies] }),
     );
     this.arn = trail.arn;

@@ -7,37 +7,40 @@ import { Dns } from "./dns";
 import { createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
 
 export interface ApiLoadBalancerArgs {
-  /** An entry of `plan.apiLoadBalancers`. */
+  /** The load balancer's plan, which is an entry of `plan.apiLoadBalancers`. */
   readonly loadBalancer: ApiLoadBalancerPlan;
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
-  /** Subnets of the plan's segment, one per zone. */
+  /** IDs of the subnets in the load balancer's tier, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
   /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
-  /** What must exist first: the internet gateway, if the load balancer is internet-facing. */
+  /** Resources that must exist first: the internet gateway, if the load balancer is internet-facing. */
   readonly after: readonly pulumi.Resource[];
-  /** Control planes by identity and planned address. */
+  /** The control plane nodes to register as targets, each with its identity and planned IP address. */
   readonly targets: readonly { readonly identity: string; readonly address: string }[];
-  /** Subnets of the targets. AWS rejects an address that is in no subnet yet. */
+  /**
+   * IDs of the targets' subnets. They must exist first, because AWS rejects a target address that isn't in a subnet
+   * yet.
+   */
   readonly targetSubnetIds?: readonly pulumi.Input<string>[];
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** A network load balancer for port 6443 only. */
+/** A Network Load Balancer for the Kubernetes API. It listens only on port 6443. */
 export class ApiLoadBalancer extends Component {
   /** DNS name of the load balancer. */
   readonly dnsName: pulumi.Output<string>;
-  /** ID of the Route 53 hosted zone that has its name. */
+  /** ID of the Route 53 hosted zone of the load balancer's DNS name, for alias records. */
   readonly zoneId: pulumi.Output<string>;
 
   constructor(name: string, args: ApiLoadBalancerArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:ApiLoadBalancer", name, opts);
     const { loadBalancer: plan } = args;
     const tags = tagged(args.tags, plan.name, { "palisade:role": plan.role });
-    // No access logs: TCP listeners write none. The API server's audit log has the callers, and the flow log has the
-    // connections.
+    // The load balancer has no access logs, because TCP listeners write none. The API server's audit log records the
+    // callers, and the VPC flow log records the connections.
     const balancer = createBalancer(name, { ...args, plan, crossZone: plan.crossZone, tags }, this.child());
     const targets = this.targetGroup(args, tags);
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
@@ -57,10 +60,12 @@ export class ApiLoadBalancer extends Component {
         protocol: "TCP",
         port: plan.port,
         preserveClientIp: String(plan.preserveClientIp),
-        // A node is deregistered before it leaves etcd. Watches never end by themselves, so they are closed after the delay.
+        // Open connections are closed after the deregistration delay, because Kubernetes watches never end by
+        // themselves. A node is deregistered before it leaves etcd.
         connectionTermination: true,
         deregistrationDelay: 30,
-        // TCP, not HTTPS on /readyz: anonymous requests are off, so the API server would answer 401 and count as unhealthy.
+        // The health check uses TCP instead of HTTPS on /readyz. Anonymous requests are disabled, so the API server
+        // would answer 401 and count as unhealthy.
         healthCheck: {
           protocol: "TCP",
           port: String(plan.port),
@@ -72,10 +77,12 @@ export class ApiLoadBalancer extends Component {
       },
       this.child(),
     );
-    // An output passes on the resources that it comes from.
+    // This empty list makes the targets wait for their subnets, because an output carries the resources that it is
+    // derived from as dependencies.
     const dependsOn = pulumi.output(args.targetSubnetIds).apply((): pulumi.Resource[] => []);
     for (const target of args.targets) {
-      // By planned address, which the function `reconcile` registers again after a replacement.
+      // Each node is registered by its planned IP address. The `reconcile` Lambda function registers the address again
+      // after the node is replaced.
       new lb.TargetGroupAttachment(
         `${this.name}-${target.identity}`,
         { targetGroupArn: group.arn, targetId: target.address, port: plan.port },
@@ -86,7 +93,10 @@ export class ApiLoadBalancer extends Component {
   }
 }
 
-/** Also creates the API's DNS record for the internal one. Returns their DNS names by key. */
+/**
+ * Creates the Kubernetes API's load balancers, and the API's DNS record for the internal one. Returns the load
+ * balancers' DNS names by key.
+ */
 export function createApiLoadBalancers(
   base: Foundation,
   opts: pulumi.ComponentResourceOptions,

@@ -4,19 +4,22 @@ import type { DnsPlan } from "../../model/network/dns";
 import { Component, tagged } from "../component";
 
 export interface DnsArgs {
-  /** From `plan.dns`. */
+  /** The plan of the zone and the API's name, from `plan.dns`. */
   readonly dns: DnsPlan;
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
-  /** The internal load balancer's name and hosted zone. */
+  /** The DNS name and hosted zone ID of the Kubernetes API's internal load balancer. */
   readonly loadBalancer: { readonly dnsName: pulumi.Input<string>; readonly zoneId: pulumi.Input<string> };
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** The private hosted zone and the API's name in it. The plan fixes the name, so nothing has to wait for the load balancer. */
+/**
+ * The private Route 53 hosted zone, and the Kubernetes API's record in it. The plan fixes the API's name, so nothing
+ * that uses the name has to wait for the load balancer.
+ */
 export class Dns extends Component {
-  /** ID of the Route 53 hosted zone that has its name. */
+  /** ID of the Route 53 hosted zone that contains the API's record. */
   readonly zoneId: pulumi.Output<string>;
 
   constructor(name: string, args: DnsArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -33,7 +36,8 @@ export class Dns extends Component {
           {
             name: args.loadBalancer.dnsName,
             zoneId: args.loadBalancer.zoneId,
-            // If no control plane is healthy, a refused connection tells more than a name that doesn't resolve.
+            // The API's name resolves even if no control plane node is healthy, because a refused connection is easier
+            // to diagnose than a name that doesn't resolve.
             evaluateTargetHealth: false,
           },
         ],

@@ -4,21 +4,24 @@ import { type SegmentName, type SubnetPlan, toSubnetKey } from "../../model/netw
 import type { Plan } from "../../model/plan";
 import { Component } from "../component";
 
-/** What the other components need to know about the VPC, whoever owns it. */
+/** The VPC and subnet IDs that other components need, whether Palisade creates the VPC or another team owns it. */
 export interface ClusterNetwork extends pulumi.ComponentResource {
   readonly vpcId: pulumi.Output<string>;
-  /** By "<segment>-<zoneKey>". */
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
   readonly provisioningSubnetIds: readonly pulumi.Output<string>[];
-  /** What internet-facing load balancers wait for. */
+  /**
+   * The internet gateway that internet-facing load balancers must wait for. The list is empty if the stack creates
+   * none.
+   */
   readonly internetGateway: readonly pulumi.Resource[];
   readonly s3PrefixListId: pulumi.Output<string>;
   subnetIdsOf(segment: SegmentName): pulumi.Output<string>[];
 }
 
 /**
- * A VPC that another team owns. It has no child resources, not even imported ones, so no update, refresh or destroy
- * can reach the VPC.
+ * Represents a VPC that another team owns. The component has no child resources, not even imported ones, so no update,
+ * refresh or destroy can change the VPC.
  */
 export class ExistingNetwork extends Component implements ClusterNetwork {
   readonly vpcId: pulumi.Output<string>;
@@ -36,7 +39,8 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     this.subnetIds = Object.fromEntries(this.#subnets.map((one) => [toSubnetKey(one), readId(one)]));
     this.provisioningSubnetIds = network.provisioning.subnets.map(readId);
     this.s3PrefixListId = ec2.getPrefixListOutput({ name: endpoints.s3.serviceName }, { parent: this }).id;
-    // No resource in the state shows these, and `up` compares them with the stack file.
+    // The VPC's details are registered as outputs, because `up` compares them with the stack file, and no resource in
+    // the state shows them.
     const declared = { account, vpcId, vpcCidr: network.vpcCidr, subnets: network.declaredSubnets };
     this.registerOutputs({ ...declared, s3PrefixListId: this.s3PrefixListId });
   }

@@ -5,21 +5,27 @@ import { Component, tagged } from "../component";
 import type { Foundation } from "../foundation";
 
 export interface InterfaceEndpointsArgs {
-  /** The interface endpoints of `plan.endpoints`. */
+  /** The plans of the interface endpoints, from `plan.endpoints`. */
   readonly endpoints: readonly InterfaceEndpointPlan[];
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
-  /** Subnets of the endpoints segment, one per zone: AWS allows one interface per zone. */
+  /**
+   * IDs of the subnets in the endpoints tier, one per zone, because AWS allows an endpoint one network interface per
+   * zone.
+   */
   readonly subnetIds: readonly pulumi.Input<string>[];
   /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
-  /** "palisade-<environment>": prefix of console names. */
+  /** The prefix of the resources' `Name` tags, which is `palisade-<environment>`. */
   readonly prefix: string;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** Private addresses for AWS services. With private DNS the services keep their usual names, so clients need no change. */
+/**
+ * VPC interface endpoints, which give AWS services private addresses. With private DNS the services keep their usual
+ * names, so clients need no change.
+ */
 export class InterfaceEndpoints extends Component {
   /** The VPC endpoints, for `dependsOn`. */
   readonly resources: readonly ec2.VpcEndpoint[];
@@ -47,7 +53,10 @@ export class InterfaceEndpoints extends Component {
   }
 }
 
-/** Returns what leads to AWS: the endpoints, or the network if the plan has none. */
+/**
+ * Creates the VPC interface endpoints, and returns the resources through which the VPC reaches AWS APIs: the endpoints,
+ * or the network itself if the plan has no endpoints.
+ */
 export function createEndpoints(
   { plan, network, securityGroups }: Foundation,
   opts: pulumi.ComponentResourceOptions,

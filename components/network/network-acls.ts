@@ -7,19 +7,19 @@ import { Component, tagged } from "../component";
 import type { ClusterNetwork } from "./existing-network";
 
 export interface NetworkAclsArgs {
-  /** From `plan.networkAcls`. */
+  /** The plans of the network ACLs, from `plan.networkAcls`. */
   readonly acls: readonly NetworkAclPlan[];
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
-  /** Subnets of a segment, one per zone. */
+  /** Returns the IDs of a tier's subnets, one per zone. */
   readonly subnetIdsOf: (segment: SegmentName) => pulumi.Input<string>[];
-  /** "palisade-<environment>": prefix of console names. */
+  /** The prefix of the resources' `Name` tags, which is `palisade-<environment>`. */
   readonly prefix: string;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** One network ACL per segment, for its subnets in all zones. */
+/** Creates one network ACL for each subnet tier. Each ACL covers the tier's subnets in all zones. */
 export class NetworkAcls extends Component {
   constructor(name: string, args: NetworkAclsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:NetworkAcls", name, opts);
@@ -45,7 +45,10 @@ export class NetworkAcls extends Component {
     this.registerOutputs({});
   }
 
-  /** Each entry is a resource of its own: a change to one network changes one rule, and a preview shows which. */
+  /**
+   * Creates one rule of a network ACL. Each rule is a separate resource, so that a change to one network changes one
+   * rule, and a preview shows which.
+   */
   private rule(plan: NetworkAclPlan, entry: NetworkAclEntry, acl: ec2.NetworkAcl): void {
     new ec2.NetworkAclRule(
       `${this.name}-${plan.segment}-${entry.direction}-${entry.key}`,

@@ -1,4 +1,4 @@
-/** What the load balancers of the Kubernetes API and of applications have in common. */
+/** Creates the Network Load Balancers and listeners that both the Kubernetes API and the application gateways use. */
 import * as lb from "@pulumi/aws/lb";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ApiLoadBalancerPlan } from "../../model/network/api-load-balancer";
@@ -8,12 +8,13 @@ import type { Foundation } from "../foundation";
 
 type Tags = Readonly<Record<string, string>>;
 
+/** The VPC, subnets and security group of a load balancer, and the resources that it must wait for. */
 export interface Placement {
   readonly vpcId: pulumi.Input<string>;
-  /** Subnets of the plan's segment, one per zone. */
+  /** IDs of the subnets in the load balancer's tier, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
   readonly securityGroupId: pulumi.Input<string>;
-  /** What must exist first: the internet gateway, if the load balancer is internet-facing. */
+  /** Resources that must exist first: the internet gateway, if the load balancer is internet-facing. */
   readonly after: readonly pulumi.Resource[];
 }
 
@@ -51,7 +52,8 @@ export function createBalancer(name: string, args: BalancerArgs, opts: pulumi.Cu
       loadBalancerType: "network",
       internal: plan.internal,
       subnets: [...args.subnetIds],
-      // A network load balancer takes security groups only at creation: one created without any can never get any.
+      // A Network Load Balancer must get its security group at creation, because one that is created without any can
+      // never get one.
       securityGroups: [args.securityGroupId],
       enforceSecurityGroupInboundRulesOnPrivateLinkTraffic: "on",
       enableCrossZoneLoadBalancing: args.crossZone,

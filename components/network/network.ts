@@ -12,19 +12,19 @@ import type { LogGroups } from "../monitoring/log-groups";
 import { type ClusterNetwork, ExistingNetwork } from "./existing-network";
 
 export interface NetworkArgs {
-  /** From `plan.network`. */
+  /** The plan of the VPC, from `plan.network`. */
   readonly network: NetworkPlan;
-  /** The S3 gateway endpoint: its service name, and the policy on what may pass through it. */
+  /** The service name and the endpoint policy of the S3 gateway endpoint. */
   readonly s3: { readonly serviceName: string; readonly policy: PolicyDocument };
-  /** Log group for the VPC's flow logs. */
+  /** ARN of the CloudWatch log group for the VPC's flow logs. */
   readonly flowLogGroupArn: pulumi.Input<string>;
-  /** Role that writes the flow logs. */
+  /** ARN of the IAM role that writes the flow logs. */
   readonly flowLogRoleArn: pulumi.Input<string>;
-  /** "palisade-<environment>": prefix of console names. */
+  /** The prefix of the resources' `Name` tags, which is `palisade-<environment>`. */
   readonly prefix: string;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Tags for the resources that the AWS cloud controller looks at. */
+  /** Tags by which the AWS cloud controller manager finds the cluster's resources. */
   readonly clusterTags?: Readonly<Record<string, string>>;
 }
 
@@ -33,17 +33,26 @@ const BALANCER_ROLES: Readonly<Partial<Record<SegmentName, "elb" | "internal-elb
   endpoints: "internal-elb",
 };
 
-/** The VPC: subnets, routes, NAT, S3 gateway and flow log. The defaults that AWS adds to it are locked. */
+/**
+ * The VPC with its subnets, routes, NAT gateways, S3 gateway endpoint and flow log. The default security group, network
+ * ACL and route table that AWS adds to the VPC are emptied.
+ */
 export class Network extends Component {
   /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
-  /** By "<segment>-<zoneKey>". */
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
-  /** Only for the reconcile function. They need the network ACL of the management segment. */
+  /**
+   * IDs of the provisioning subnets, which only the `reconcile` Lambda function uses. They need the network ACL of the
+   * management tier.
+   */
   readonly provisioningSubnetIds: readonly pulumi.Output<string>[];
-  /** For internet-facing load balancers: AWS refuses one in a VPC without an internet gateway. Empty when isolated. */
+  /**
+   * The internet gateway, for the `dependsOn` of internet-facing load balancers, which AWS rejects in a VPC without
+   * one. The list is empty in an isolated network.
+   */
   readonly internetGateway: readonly ec2.InternetGateway[];
-  /** Prefix list of the S3 gateway endpoint: security group rules name it, because S3's addresses change. */
+  /** ID of the S3 gateway endpoint's prefix list. Security group rules refer to it, because S3's addresses change. */
   readonly s3PrefixListId: pulumi.Output<string>;
   private readonly args: NetworkArgs;
 
@@ -74,7 +83,7 @@ export class Network extends Component {
       this.name,
       {
         cidrBlock: this.args.network.vpcCidr,
-        // Private DNS for interface endpoints and the private zone need both.
+        // Private DNS for interface endpoints and the private hosted zone need both DNS support and DNS hostnames.
         enableDnsSupport: true,
         enableDnsHostnames: true,
         tags: this.tags("vpc"),
@@ -83,7 +92,10 @@ export class Network extends Component {
     );
   }
 
-  /** AWS gives every VPC defaults that allow everything. They're emptied, so that nothing can come to rely on them. */
+  /**
+   * Empties the default security group, network ACL and route table that AWS gives every VPC. The defaults are
+   * permissive, and nothing should come to rely on them.
+   */
   private lockDefaults(vpc: ec2.Vpc): void {
     new ec2.DefaultSecurityGroup(
       `${this.name}-default`,
@@ -98,7 +110,8 @@ export class Network extends Component {
         egress: [],
         tags: this.tags("default-locked"),
       },
-      // A subnet that loses its own ACL falls back to this one. AWS then lists it here, and that isn't for this program to undo.
+      // Changes to `subnetIds` are ignored, because AWS associates a subnet that loses its own ACL with the default
+      // ACL, and this program should not undo that.
       this.child({ ignoreChanges: ["subnetIds"] }),
     );
     new ec2.DefaultRouteTable(
@@ -163,7 +176,10 @@ export class Network extends Component {
     new ec2.RouteTableAssociation(`${this.name}-${key}`, { routeTableId, subnetId }, this.child());
   }
 
-  /** Tells the AWS cloud controller where to put load balancers for the cluster's services: beside those of the API. */
+  /**
+   * Returns the tags that mark a subnet for the load balancers that the AWS cloud controller manager creates for
+   * Services. They go into the same subnets as the Kubernetes API's load balancers.
+   */
   private balancerTags({ segment }: SubnetPlan): Readonly<Record<string, string>> {
     const role = BALANCER_ROLES[segment];
     return role === undefined ? {} : { ...this.args.clusterTags, [`kubernetes.io/role/${role}`]: "1" };
@@ -193,7 +209,7 @@ export class Network extends Component {
         new ec2.Route(
           `${this.name}-${plan.key}-${cidrKey(route.cidr)}`,
           { routeTableId: table.id, destinationCidrBlock: route.cidr, ...this.resolveTarget(route, nat) },
-          // A route names the transit gateway, but not the attachment that it needs.
+          // A route to the transit gateway waits for the VPC attachment, which it needs but doesn't refer to.
           this.child({ dependsOn: route.target.kind === "transit-gateway" ? attachment : [] }),
         );
       }
@@ -239,7 +255,8 @@ export class Network extends Component {
   private natGateways(gateway: ec2.InternetGateway): Readonly<Record<string, ec2.NatGateway>> {
     const make = (zoneKey: string) => {
       const key = `nat-${zoneKey}`;
-      // Neither refers to the internet gateway, and AWS refuses both in a VPC without one.
+      // The Elastic IP and the NAT gateway wait for the internet gateway. Neither refers to it, but AWS rejects both in
+      // a VPC without one.
       const afterGateway = this.child({ dependsOn: [gateway] });
       const address = new ec2.Eip(`${this.name}-${key}`, { domain: "vpc", tags: this.tags(key) }, afterGateway);
       return new ec2.NatGateway(
@@ -271,7 +288,7 @@ export class Network extends Component {
     );
   }
 
-  /** One per zone; empty if the network doesn't have the segment. */
+  /** Returns the IDs of a tier's subnets, one per zone. The list is empty if the network doesn't have the tier. */
   subnetIdsOf(segment: SegmentName): pulumi.Output<string>[] {
     return this.args.network.segments
       .filter((candidate) => candidate.name === segment)
@@ -290,7 +307,7 @@ function of<T>(made: Readonly<Record<string, T>>, key: string): T {
   return found;
 }
 
-/** Creates the VPC, unless the stack file names an existing one. */
+/** Creates the VPC, or a component that only refers to it if the stack file names an existing VPC. */
 export function createNetwork(
   plan: Plan,
   roles: Roles,

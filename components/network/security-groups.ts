@@ -14,22 +14,28 @@ import { Component, tagged } from "../component";
 import type { ClusterNetwork } from "./existing-network";
 
 export interface SecurityGroupsArgs {
-  /** From `plan.securityGroups`. */
+  /** The plans of the security groups, from `plan.securityGroups`. */
   readonly groups: readonly SecurityGroupPlan[];
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
-  /** Prefix list of the S3 gateway endpoint. */
+  /** ID of the S3 gateway endpoint's prefix list. */
   readonly s3PrefixListId: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Tags for the resources that the AWS cloud controller looks at. */
+  /** Tags by which the AWS cloud controller manager finds the cluster's resources. */
   readonly clusterTags?: Readonly<Record<string, string>>;
 }
 
-/** The AWS cloud controller opens these roles' groups for the load balancers that it creates. */
+/**
+ * The roles whose security groups get the cluster's tags. The AWS cloud controller manager opens these groups for the
+ * load balancers that it creates.
+ */
 const NODE_ROLES: readonly GroupRole[] = ["control-plane", "worker"];
 
-/** One security group per role, and one rule resource per flow and peer. No rule is inline: the two forms overwrite each other. */
+/**
+ * Creates one security group for each role, and one rule resource for each flow and peer. No rule is inline, because
+ * inline rules and rule resources overwrite each other.
+ */
 export class SecurityGroups extends Component {
   private readonly groups: ReadonlyMap<GroupRole, ec2.SecurityGroup>;
 
@@ -44,14 +50,14 @@ export class SecurityGroups extends Component {
     });
   }
 
-  /** ID of a role's group. Throws if the plan has no such role. */
+  /** Returns the ID of a role's security group. Throws an error if the plan has no such role. */
   id(role: GroupRole): pulumi.Output<string> {
     const group = this.groups.get(role);
     if (group === undefined) throw new Error(`security groups: the plan has none for ${role}`);
     return group.id;
   }
 
-  /** The groups of the destinations in the VPC, by the destination's name. */
+  /** Returns the security group ID of each destination inside the VPC, by the destination's name. */
   listDestinations(): Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>> {
     return Object.fromEntries(
       [...this.groups]

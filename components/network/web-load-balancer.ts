@@ -6,6 +6,7 @@ import { Component, tagged } from "../component";
 import type { Foundation } from "../foundation";
 import { createBalancer, createTcpListener, type Placement, placeBalancer } from "./network-load-balancer";
 
+/** The DNS name, hosted zone ID and ARN of a gateway's load balancer. */
 export type GatewayOutputs = Readonly<Record<"dnsName" | "zoneId" | "arn", pulumi.Output<string>>>;
 
 export interface WebLoadBalancerArgs extends Placement {
@@ -14,15 +15,15 @@ export interface WebLoadBalancerArgs extends Placement {
 }
 
 /**
- * A network load balancer that passes HTTPS on to the nodes of one pool. It decrypts nothing: the gateway in the cluster
- * has the certificate.
+ * A Network Load Balancer that forwards HTTPS traffic to the nodes of one worker pool. It doesn't terminate TLS,
+ * because the gateway in the cluster has the certificate.
  */
 export class WebLoadBalancer extends Component {
   readonly kind: GatewayPlan["kind"];
   readonly outputs: GatewayOutputs;
-  /** The Auto Scaling groups of the pool register their nodes here. */
+  /** ARN of the target group in which the pool's Auto Scaling groups register their nodes. */
   readonly targetGroupArn: pulumi.Output<string>;
-  /** Of the targets' metrics in CloudWatch. */
+  /** The dimensions of the target group's metrics in CloudWatch. */
   readonly metricDimensions: Readonly<Record<"LoadBalancer" | "TargetGroup", pulumi.Output<string>>>;
 
   constructor(name: string, args: WebLoadBalancerArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -39,16 +40,17 @@ export class WebLoadBalancer extends Component {
         targetType: "instance",
         protocol: "TCP",
         port: applications.gatewayPort,
-        // The client's address arrives in the PROXY protocol's header instead. So nodes accept packets from the load
-        // balancer's segment only, not from any address.
+        // The client's IP address isn't preserved, but arrives in the PROXY protocol header. So nodes accept packets
+        // only from the load balancer's subnet tier, and not from any address.
         preserveClientIp: "false",
         proxyProtocolV2: true,
         deregistrationDelay: GATEWAY_TARGETS.deregistrationDelay,
         healthCheck: { ...GATEWAY_TARGETS.healthCheck, port: String(applications.gatewayPort) },
         tags,
       },
-      // Another exposure renames both, and the provider deletes each first. AWS rejects the deletion of a target group
-      // until the load balancer's replacement has deleted its listener.
+      // The target group depends on the load balancer. A change of the gateway's exposure renames both, and the
+      // provider deletes each before it replaces it. AWS rejects the deletion of a target group until the load
+      // balancer's replacement has deleted its listener.
       this.child({ dependsOn: [balancer] }),
     );
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
@@ -62,7 +64,10 @@ export class WebLoadBalancer extends Component {
     this.registerOutputs({ dnsName: balancer.dnsName });
   }
 
-  /** The provider changes a simple record to a weighted one, and back, in one transaction. */
+  /**
+   * Creates the Route 53 alias records of the gateway's names. The AWS provider changes a simple record to a weighted
+   * one, and back, in one transaction.
+   */
   private createRecords(
     { names, dnsRecord, recordSetId, overwritesRecords }: GatewayPlan,
     balancer: lb.LoadBalancer,

@@ -1,4 +1,7 @@
-/** The keys that nodes get in this run: the cluster's first ones, after every `revoke`, rotation and renewal. */
+/**
+ * Determines the keys and CAs that nodes get in this run, by applying each `revoke`, key rotation and renewal to the
+ * cluster's original secrets bundle.
+ */
 import { X509Certificate } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { parseRotation } from "../../model/control-plane/key-rotation";
@@ -15,12 +18,13 @@ import { alwaysKnown } from "../when-resolved";
 import { checkBundle, type ImportedBundle, importedSecrets, refusal } from "./imported-secrets";
 import { TalosSecrets } from "./talos-secrets";
 
+/** The Talos CA from the stack's configuration, and what the running cluster reports about its keys. */
 export interface TalosAuthority {
-  /** What `revoke --print-authority` prints: the CA and the join tokens. */
+  /** The output of `revoke --print-authority`, which contains the Talos CA and the join tokens. */
   readonly text?: pulumi.Output<string>;
-  /** Fingerprint of the CA that the cluster has now. */
+  /** The fingerprint of the Talos CA that the running cluster has. */
   readonly running?: string | Promise<string | undefined>;
-  /** Digests of its other keys, without which a new node could not join etcd or read Secrets. */
+  /** Digests of the running cluster's other keys, without which a new node could not join etcd or read Secrets. */
   readonly runningKeys?: Promise<KeyDigests | undefined>;
   /** Whether the cluster's CAs may have been renewed. */
   readonly wasRenewed?: Promise<boolean>;
@@ -35,11 +39,15 @@ interface KeySources {
 
 interface ClusterKeys {
   readonly bundle: pulumi.Output<SecretsBundle>;
-  /** What API clients trust. */
+  /** The PEM certificates of the Kubernetes CAs that API clients trust. */
   readonly kubernetesAuthority: pulumi.Output<string>;
 }
 
-/** Every generation stays in the state, so new keys never pass through a stack file or the machine that runs `rotate`. */
+/**
+ * Creates or imports one secrets bundle for each generation of a key rotation, and returns the keys that nodes get in
+ * this run. Every generation stays in the Pulumi state, so new keys never pass through a stack file or the machine that
+ * runs `rotate`.
+ */
 export function createClusterKeys(
   cluster: Pick<ClusterPlan, "keys" | "kubeSpan">,
   { imported, talosAuthority = {}, protect, now }: KeySources,
@@ -49,7 +57,7 @@ export function createClusterKeys(
   const isChanged = cluster.keys !== undefined;
   const generations = Array.from({ length: newest + 1 }, (_, generation) => {
     if (generation === 0 && imported !== undefined) return importedSecrets({ ...imported, now }, isChanged);
-    // A revert of the stage accept deletes the new keys.
+    // The newest keys aren't protected during the rotation stage `accept`, because reverting that stage deletes them.
     const args = { generation, protect: protect && !(isUnused && generation === newest), mayExpire: isChanged };
     return new TalosSecrets(generation === 0 ? "talos-secrets" : `talos-secrets-${generation}`, args, opts).bundle;
   });
@@ -58,13 +66,15 @@ export function createClusterKeys(
     .all([pulumi.all(generations), text, running, runningKeys, wasRenewed])
     .apply(async ([all, revoked, fingerprint, digests = {}, isRenewed]) => {
       const selected = await selectKeys(cluster, all, revoked);
-      // Not `now`: the provider may have created a CA since.
+      // The bundle is validated at the current time instead of `now`, because the TLS provider may have created a CA
+      // since `now`.
       if (isChanged) await checkBundle("keys", readBundle(renderBundle(selected), new Date()));
       rejectOtherKeys(selected, fingerprint, digests, isChanged || isRenewed === true);
       return selected;
     });
   const trusted = bundle.apply((keys) => joinTrusted(keys, "k8s"));
-  // The preview of the stage accept doesn't know the new CA, but must reach the cluster.
+  // A preview of the rotation stage `accept` doesn't know the new CA yet but must reach the cluster, so it falls back
+  // to the CA that issues certificates.
   const known =
     pulumi.runtime.isDryRun() && isUnused
       ? alwaysKnown(trusted, planned(generations[issuing], "issuing keys").certs.k8s.crt)
@@ -72,7 +82,10 @@ export function createClusterKeys(
   return { bundle, kubernetesAuthority: pulumi.unsecret(known) };
 }
 
-/** `revoked`: the value of `talosAuthority`, or empty. */
+/**
+ * Builds the secrets bundle that nodes get from all generations of keys, according to the rotation stage, the renewal
+ * date and the last `revoke`. `revoked` is the value of the `talosAuthority` setting, or an empty string.
+ */
 export async function selectKeys(
   { keys, kubeSpan }: Pick<ClusterPlan, "keys" | "kubeSpan">,
   generations: readonly SecretsBundle[],
@@ -86,7 +99,8 @@ export async function selectKeys(
     const bundle = {
       ...own,
       ...parseJoinTokens(replaced),
-      // Nodes with different discovery secrets don't see each other, which would split a KubeSpan mesh.
+      // With KubeSpan, the cluster keeps its original discovery secret. Nodes with different discovery secrets don't
+      // see each other, which would split the mesh.
       cluster: kubeSpan ? cluster : { ...own.cluster, id: cluster.id },
       certs: { ...own.certs, os: readAuthority(replaced) ?? own.certs.os },
     };
@@ -97,10 +111,13 @@ export async function selectKeys(
   return retired.length === 0 ? bundle : { ...bundle, retired };
 }
 
-/** What `revoke` replaces. */
+/** The paths in the secrets bundle that the `revoke` command replaces. */
 const REVOKED = ["trustdinfo.token", "certs.os.key"];
 
-/** Throws unless the cluster issues with keys of the bundle: new nodes would trust a revoked CA again, or could not join. */
+/**
+ * Throws an error unless the running cluster issues certificates with keys of this bundle. With other keys, new nodes
+ * would trust a revoked CA again, or could not join the cluster.
+ */
 export function rejectOtherKeys(
   bundle: SecretsBundle,
   fingerprint: string | undefined,

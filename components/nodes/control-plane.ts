@@ -10,11 +10,11 @@ import { compareVolume, describeHeldChanges } from "./held-changes";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 
 export interface ControlPlaneArgs {
-  /** From `plan.controlPlane`. */
+  /** The plan of the control plane, from `plan.controlPlane`. */
   readonly controlPlane: ControlPlanePlan;
   /**
-   * Talos documents for the user data: the firewall of a node that waits for its configuration, and no secret. The
-   * configuration comes over the Talos API.
+   * The Talos documents for the instances' user data. They contain the firewall of a node in maintenance mode, and no
+   * secret. The machine configuration arrives later, over the Talos API.
    */
   readonly bootFirewall: readonly HostFirewallDocument[];
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
@@ -23,66 +23,77 @@ export interface ControlPlaneArgs {
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
-  /** The volumes key. */
+  /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
   /**
-   * By identity. A control plane reads the configuration for its own address, so that has to exist first. A function
-   * stores it once the previous turn is over, and returns what the instance waits for.
+   * The stored machine configuration of each node, by identity. It must exist before the node's instance. A value can
+   * also be a function that stores the configuration once the previous node's update is over, and returns the resources
+   * that the instance waits for.
    */
   readonly configs: Readonly<Record<string, pulumi.Resource | ((after: readonly Turn[]) => readonly Turn[])>>;
-  /** Digests of those configurations. Another one replaces the instance, because Talos is configured only at its start. */
+  /**
+   * Digests of the machine configurations, by identity. A changed digest replaces the instance, because Talos is
+   * configured only when it starts.
+   */
   readonly digests?: Readonly<Record<string, string>>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Tags for the resources that the AWS cloud controller looks at. */
+  /** Tags by which the AWS cloud controller manager finds the cluster's resources. */
   readonly clusterTags?: Readonly<Record<string, string>>;
   /**
-   * Without this, a control plane changes as soon as EC2 reports the previous one as running. That is only for clusters
-   * that don't exist yet.
+   * Controls the rolling update of the nodes. If it is omitted, a node changes as soon as EC2 reports the previous one
+   * as running, which is safe only for a cluster that doesn't exist yet.
    */
   readonly turns?: Turns;
 }
 
-/** Keeps etcd's majority while control planes change. */
+/** Controls which control plane nodes change in this run and when, so that etcd keeps its quorum. */
 export interface Turns {
-  /** Identities of the control planes that must not be replaced or stopped in this run. */
+  /** Identities of the control plane nodes that must not be replaced or stopped in this run. */
   readonly held: ReadonlySet<string>;
   /** The order in which nodes are updated, by identity. Defaults to the plan's order. */
   readonly order?: readonly string[];
-  /** The only node is never replaced. It takes a new configuration, instance type and volume in place. */
+  /**
+   * Whether the cluster's only control plane node is changed in place. That node is never replaced, and takes a new
+   * machine configuration, instance type and volume in place.
+   */
   readonly inPlace?: boolean;
-  /** What the first control plane node waits for. */
+  /** The resources that the first control plane node waits for. */
   readonly first?: readonly Turn[];
-  /** Whether a node is known to have no instance, not even a stopped one. */
+  /** Returns whether a node is known to have no EC2 instance, not even a stopped one. */
   isAbsent?(identity: string): boolean;
-  /** Digest of the configuration that a control plane runs now. */
+  /** Returns the digest of the machine configuration that a control plane node runs now. */
   running?(identity: string): string | undefined;
-  /** Returns what everything after this control plane depends on: its instance and, in a running cluster, its vote. */
+  /**
+   * Returns the dependency for everything that changes after this node. It covers the node's instance and, in a running
+   * cluster, the node becoming a voting etcd member.
+   */
   after(identity: string, instance: pulumi.Resource): Turn;
 }
 
-/** Whatever changes next depends on this. */
+/** A resource, or a promise of one, that the next step of a rolling update must depend on. */
 export type Turn = pulumi.Resource | Promise<pulumi.Resource>;
 
 const DIGEST = `tags["${CONFIGURATION_TAG}"]`;
 
 const AT_ONCE: Turns = { held: new Set(), after: (_, instance) => instance };
 
-/** Inputs that can change while the instance runs. A change to any other input replaces or stops it. */
+/** The instance inputs that can change while the instance runs. A change to any other input replaces or stops it. */
 const CHANGED_IN_PLACE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
 /**
- * The control planes: for each identity, a network interface with the planned address and the instance that uses it
- * now. The next instance takes over the interface, so addresses, load balancer targets and etcd peers stay the same.
+ * The control plane nodes. Each node identity has a network interface with the planned IP address, and an EC2 instance
+ * that uses it. A replacement instance takes over the interface, so addresses, load balancer targets and etcd peers
+ * stay the same.
  */
 export class ControlPlane extends Component {
   /** IDs of the EC2 instances, by identity. */
   readonly instanceIds: Readonly<Record<string, pulumi.Output<string>>>;
   /** The EC2 instances. */
   readonly instances: readonly ec2.Instance[];
-  /** For resources that change after the control planes, such as workers. */
+  /** The dependencies for resources that must change after the control plane nodes, such as workers. */
   readonly changed: readonly Turn[];
-  /** The changes that held nodes did not get. */
+  /** Descriptions of the planned changes that were not applied, because this run holds their nodes back. */
   readonly heldChanges: pulumi.Output<string[]>[] = [];
 
   constructor(name: string, args: ControlPlaneArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -96,13 +107,14 @@ export class ControlPlane extends Component {
     const changed: Turn[] = [];
     const order = args.turns?.order ?? [];
     for (const node of controlPlane.nodes.toSorted((a, b) => order.indexOf(a.identity) - order.indexOf(b.identity))) {
-      // One at a time, so that etcd keeps its majority while one member is away. The interface waits too, because
-      // replacing it replaces its instance.
+      // Nodes change one at a time, so that etcd keeps its quorum while one member is away. The network interface waits
+      // for the previous node too, because replacing the interface replaces its instance.
       const before = changed.length === 0 ? (args.turns?.first ?? []) : changed.slice(-1);
       const networkInterface = this.networkInterface(node, args, before);
       const config = planned(args.configs[node.identity], `machine configuration of control plane ${node.identity}`);
       const configured = typeof config === "function" ? config(before) : [config];
-      // EC2 would fail to create it, and workers and add-ons would wait for that.
+      // A node without an instance in an unavailable zone is skipped, because EC2 would fail to create it, and workers
+      // and add-ons would wait for that.
       if (node.isUnavailable && args.turns?.isAbsent?.(node.identity)) continue;
       const instance = this.instance(node, networkInterface, args, shared, [...before, ...configured]);
       instances[node.identity] = instance;
@@ -128,11 +140,13 @@ export class ControlPlane extends Component {
         subnetId: subnetOf(args.subnetIds, "control-plane", node.zoneKey),
         privateIps: [node.address],
         securityGroups: [args.securityGroupId],
-        // Pod traffic between nodes goes through an overlay, so every packet leaves a node with the node's own address.
+        // The source/destination check stays on, because pod traffic between nodes goes through an overlay, so every
+        // packet leaves a node with the node's own address.
         sourceDestCheck: true,
         tags: this.tags(node, args),
       },
-      // Only one interface can have the address. If the subnet or a similar setting changes, the old interface must go first.
+      // Only one network interface can have the node's IP address. So if the subnet or a similar setting changes, the
+      // old interface must be deleted first.
       this.child({
         deleteBeforeReplace: true,
         dependsOn: [...before],
@@ -153,7 +167,7 @@ export class ControlPlane extends Component {
       `${this.name}-${node.identity}`,
       inputs,
       this.child({
-        // An interface can be attached to one instance only.
+        // The old instance is deleted first, because a network interface can be attached to only one instance.
         deleteBeforeReplace: true,
         dependsOn: [...before],
         ...selectChanges(node, args, Object.keys(inputs)),
@@ -171,7 +185,8 @@ export class ControlPlane extends Component {
     return {
       ami: shared.ami,
       instanceType,
-      // Subnet, address and security groups come with the interface, and EC2 refuses them here.
+      // The subnet, IP address and security groups come with the network interface, and EC2 rejects them as inputs of
+      // the instance.
       primaryNetworkInterface: { networkInterfaceId: networkInterface.id },
       iamInstanceProfile: args.instanceProfileName,
       metadataOptions: INSTANCE_METADATA,
@@ -180,7 +195,7 @@ export class ControlPlane extends Component {
       monitoring: true,
       ebsOptimized: true,
       userDataBase64: shared.userData,
-      // Talos reads user data only at its first start, so a change needs another instance.
+      // Talos reads user data only when it first starts, so a change of the user data needs a new instance.
       userDataReplaceOnChange: true,
       rootBlockDevice: {
         volumeType: "gp3",
@@ -190,7 +205,8 @@ export class ControlPlane extends Component {
         encrypted: true,
         kmsKeyId: args.volumesKeyArn,
         deleteOnTermination: true,
-        // Tagged here, not with `volumeTags`, which would also take over volumes that the cluster attaches later.
+        // The root volume is tagged here instead of with `volumeTags`, which would also take over the volumes that the
+        // cluster attaches later.
         tags: this.tags(node, args),
       },
       tags: {
@@ -206,7 +222,10 @@ export class ControlPlane extends Component {
   }
 }
 
-/** Which changes of its `inputs` an instance takes in this run, and which replace it. */
+/**
+ * Returns the resource options that decide which changes an instance ignores in this run, and which changes replace it.
+ * `inputs` are the names of the instance's inputs.
+ */
 function selectChanges(
   node: ControlPlaneNodePlan,
   args: ControlPlaneArgs,
@@ -220,13 +239,16 @@ function selectChanges(
   const running = args.turns?.running?.(node.identity);
   return {
     ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST] } : {}),
-    // A run without an answer from the function drops the trigger, but keeps the tag.
+    // The digest tag also triggers a replacement, because a run in which the `reconcile` Lambda function doesn't answer
+    // drops `replacementTrigger`, but keeps the tag.
     ...(running === undefined ? {} : { replaceOnChanges: [DIGEST] }),
-    // The engine replaces nothing when a trigger appears or disappears, so older stacks keep their instances.
+    // The Pulumi engine replaces nothing when a `replacementTrigger` appears or disappears, so stacks of older releases
+    // keep their instances.
     ...defined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
   };
 }
 
+/** Describes the planned changes that a control plane node doesn't get, because this run holds it back. */
 function compareHeld(
   { identity, zoneKey }: ControlPlaneNodePlan,
   instance: ec2.Instance,
@@ -241,7 +263,8 @@ function compareHeld(
     "instance type": [instance.instanceType, instanceType],
     ...compareVolume(instance.rootBlockDevice, volume),
     subnet: [subnetId, subnetOf(args.subnetIds, "control-plane", zoneKey)],
-    // The only node keeps these for good.
+    // The AMI and the user data are compared only if there are several nodes, because a single control plane node keeps
+    // both permanently.
     ...(nodes.length > 1 && {
       AMI: [instance.ami, shared.ami],
       "user data": [instance.userDataBase64, shared.userData],
@@ -249,11 +272,15 @@ function compareHeld(
   });
 }
 
+/**
+ * Returns whether this run must leave a node unchanged, because its zone is unavailable or the rolling update holds it
+ * back.
+ */
 function isHeld({ identity, isUnavailable }: ControlPlaneNodePlan, { turns }: ControlPlaneArgs): boolean {
   return isUnavailable === true || turns?.held.has(identity) === true;
 }
 
-/** What all control planes have in common. */
+/** The instance inputs that all control plane nodes have in common. */
 interface Shared {
   readonly ami: pulumi.Input<string>;
   readonly userData: string;

@@ -5,6 +5,10 @@ type Value = pulumi.Input<string | number | undefined>;
 
 type Volume = Partial<Record<"volumeSize" | "iops" | "throughput", number | undefined>>;
 
+/**
+ * Returns the deployed and the planned size, IOPS and throughput of an EBS volume, as pairs for
+ * `describeHeldBackChanges`.
+ */
 export function compareVolume(deployed: pulumi.Output<Volume | undefined>, planned: ControlPlanePlan["volume"]) {
   return {
     "volume size": [deployed.apply((volume) => volume?.volumeSize), planned.sizeGiB],
@@ -14,8 +18,9 @@ export function compareVolume(deployed: pulumi.Output<Volume | undefined>, plann
 }
 
 /**
- * Names the properties of a held resource that differ from the plan. With `ignoreChanges`, its outputs are what is
- * deployed. Unlike the exported state, they include secrets, such as the user data of workers.
+ * Describes the properties that differ from the plan on a resource that this run holds back. The result is one
+ * sentence, or an empty list. The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are.
+ * Unlike the exported state, the outputs include secrets, such as the user data of workers.
  */
 export function describeHeldChanges(
   subject: string,

@@ -6,15 +6,18 @@ import { readBundle } from "../../pki/bundle-yaml";
 import { PalisadeError } from "../palisade-error";
 
 export interface ImportedBundle {
-  /** talosctl's secrets.yaml, as plain text or encrypted with age. */
+  /** The content of talosctl's secrets.yaml, as plain text or encrypted with age. */
   readonly text: pulumi.Output<string>;
-  /** The age identity, if the file is encrypted. */
+  /** The age identity (private key) that decrypts the file, if it is encrypted. */
   readonly identity?: pulumi.Output<string>;
-  /** The time that certificates are checked against. */
+  /** The time against which the validity of certificates is checked. */
   readonly now: Date;
 }
 
-/** Reads the secrets bundle of an existing cluster. Rejects with a list of all its problems, which name the part but never its value. */
+/**
+ * Decrypts and validates the Talos secrets bundle of an existing cluster. An invalid bundle fails with a list of all
+ * its problems, which name the faulty part but never quote its value.
+ */
 export function importedSecrets(
   { text, identity, now }: ImportedBundle,
   mayBeExpired = false,
@@ -28,7 +31,10 @@ export function importedSecrets(
   );
 }
 
-/** `key`: of the stack file, for the messages. */
+/**
+ * Returns a parsed secrets bundle and logs its warnings, or throws an error that lists its problems. `key` is the stack
+ * file key that the messages name.
+ */
 export async function checkBundle(key: string, read: ReturnType<typeof readBundle>): Promise<SecretsBundle> {
   if ("bundle" in read) {
     for (const warning of read.warnings) await pulumi.log.warn(`palisade:${key}: ${line(warning)}`);
@@ -54,8 +60,8 @@ async function plainText(file: string, identity: string): Promise<string> {
 }
 
 /**
- * The SDK puts the names of all properties on the way, a dozen of them, in front of an error's message. This keeps the
- * message as it is.
+ * Creates an error that fails the run with exactly this message. The message is read-only, because the Pulumi SDK would
+ * otherwise prefix it with the names of all properties that the error passes through, a dozen of them.
  */
 export function refusal(message: string): pulumi.RunError {
   const error = new PalisadeError(message);

@@ -3,12 +3,13 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { Image } from "../../config/schema/schema";
 import { type SegmentName, toSubnetKey } from "../../model/network/segments";
 
-/** Subnet ids by "<segment>-<zoneKey>". */
+/** Subnet IDs by tier and zone letter, such as `worker-a`. */
 export type SubnetIds = Readonly<Record<string, pulumi.Input<string>>>;
 
 /**
- * Metadata service settings for every instance: session tokens only, and one network hop, so that pods with a network
- * of their own can't reach it. Pods on the host network still can, so the instance roles allow next to nothing.
+ * The instance metadata service settings of every EC2 instance. They require session tokens (IMDSv2) and allow one
+ * network hop, so that pods with their own network namespace can't reach the service. Pods on the host network still
+ * can, so the instance roles have almost no permissions.
  */
 export const INSTANCE_METADATA = {
   httpEndpoint: "enabled",
@@ -18,19 +19,20 @@ export const INSTANCE_METADATA = {
   instanceMetadataTags: "disabled",
 } as const;
 
+/** Returns the ID of a tier's subnet in one zone. Throws an error if the plan has no such subnet. */
 export function subnetOf(subnetIds: SubnetIds, segment: SegmentName, zoneKey: string): pulumi.Input<string> {
   const id = subnetIds[toSubnetKey({ segment, zoneKey })];
   if (id === undefined) throw new Error(`subnets: the plan has none for ${segment}-${zoneKey}`);
   return id;
 }
 
-/** EC2's names for the architectures. */
+/** Maps each CPU architecture to the name that EC2 uses for it. */
 const EC2_ARCHITECTURE = { amd64: "x86_64", arm64: "arm64" } as const;
 
 /**
- * The AMI of a pinned image. An ID is used as it is. A name is looked up among the images of exactly that account, and
- * the lookup fails unless it finds exactly one. Without `architecture` the instance type decides: EC2 refuses an image
- * that doesn't fit it.
+ * Returns the AMI ID of a pinned image, as a Pulumi input. An ID is used as it is. A name is looked up among the images
+ * of the given owner account, and the lookup fails unless it finds exactly one. If `architecture` is undefined, it
+ * isn't checked here, and EC2 rejects an image that doesn't fit the instance type.
  */
 export function resolveImage(
   image: Image,
@@ -41,7 +43,10 @@ export function resolveImage(
   return ec2.getAmiOutput(describeImage(image, architecture), opts).id;
 }
 
-/** The same, for a check before any resource is registered. */
+/**
+ * Returns the AMI ID of a pinned image as a promise instead of an output, for checks that run before the nodes are
+ * registered.
+ */
 export async function findImage(
   image: Image,
   architecture: keyof typeof EC2_ARCHITECTURE,
@@ -62,7 +67,8 @@ function describeImage(
       { name: "state", values: ["available"] },
     ],
     mostRecent: false,
-    // AWS hides deprecated images from everyone but their owner. A pinned image must be found for as long as it can be launched.
+    // The lookup includes deprecated images, which AWS hides from everyone but their owner, because a pinned image must
+    // be found for as long as it can be launched.
     includeDeprecated: true,
   };
 }

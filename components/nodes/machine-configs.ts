@@ -13,11 +13,11 @@ import { Component } from "../component";
 export { configurationDigests } from "../../model/machine/digests";
 
 export interface MachineConfigsArgs {
-  /** From `plan.machines`. */
+  /** The plan of the machine configurations, from `plan.machines`. */
   readonly machines: MachinePlan;
-  /** The cluster's secrets bundle; secret. */
+  /** The cluster's Talos secrets bundle, as a secret output. */
   readonly bundle: pulumi.Output<SecretsBundle>;
-  /** The secret `registryPasswords`, as JSON. */
+  /** The value of the secret setting `registryPasswords`, as JSON. */
   readonly registryPasswords?: pulumi.Output<string>;
 }
 
@@ -26,19 +26,26 @@ interface NodeSecrets {
   readonly passwords: string;
 }
 
-/** YAML by the name of the configuration: "control-plane-<identity>", "worker-<pool>". */
+/** The YAML of each Talos machine configuration, by its name, such as `control-plane-<identity>` or `worker-<pool>`. */
 export type MachineConfigTexts = Readonly<Record<string, string>>;
 
 /**
- * Machine configurations: complete ones, as secrets, for the nodes, and ones without secrets for policies and people.
- * What policies check in a preview (`documents`) depends on no resource, so it is known before the first secret exists.
+ * Renders the Talos machine configurations: complete ones for the nodes, as secrets, and ones without secrets for
+ * policies and users. The output `documents`, which policies check in a preview, depends on no resource, so it is known
+ * before the first secret exists.
  */
 export class MachineConfigs extends Component {
-  /** Complete YAML of each control plane, by identity; secret. */
+  /** The complete machine configuration of each control plane node, by identity, as YAML in a secret output. */
   readonly controlPlanes: Readonly<Record<string, pulumi.Output<string>>>;
-  /** User data of each pool, in the form that EC2 takes. Secret, because it contains tokens, but no CA key. */
+  /**
+   * The user data of each worker pool, encoded for EC2. It is a secret output, because it contains join tokens. It
+   * contains no CA key.
+   */
   readonly workers: Readonly<Record<string, pulumi.Output<string>>>;
-  /** The same configurations with a keyed digest in place of every secret. Equal digests mean equal secrets; they reveal nothing else. */
+  /**
+   * All machine configurations, with a keyed digest in place of every secret. Equal digests mean equal secrets, and
+   * reveal nothing else.
+   */
   readonly redacted: pulumi.Output<MachineConfigTexts>;
 
   constructor(name: string, args: MachineConfigsArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -58,7 +65,8 @@ export class MachineConfigs extends Component {
     );
     this.workers = this.userData(machines, complete);
     const key = new random.RandomBytes(`${name}-digest-key`, { length: 32 }, this.child()).base64;
-    // Without the key, which stays secret, nobody can learn anything about a value from its digest.
+    // The redacted configurations need not be secret. The digest key stays secret, and without it nobody can learn
+    // anything about a value from its digest.
     this.redacted = pulumi.unsecret(
       pulumi.all([bundle, key]).apply(([secrets, digestKey]) => {
         const digests = mapSecrets(secrets, (path, text) => digestOf(path, text, digestKey));
@@ -87,12 +95,13 @@ export class MachineConfigs extends Component {
   }
 }
 
+/** Renders every machine configuration with `render`, and returns the results by configuration name. */
 function texts(machines: MachinePlan, textOf: (node: MachineNodePlan) => string): MachineConfigTexts {
   const once = oncePerConfiguration(textOf);
   return Object.fromEntries(allMachines(machines).map((node) => [node.name, once(node)]));
 }
 
-/** Calls `make` once for nodes whose configurations are alike. */
+/** Memoizes `compute`, so that it is called only once for nodes with the same machine configuration. */
 function oncePerConfiguration<T>(make: (node: MachineNodePlan) => T): (node: MachineNodePlan) => T {
   const made = new Map<string, T>();
   return (node) => {
@@ -104,8 +113,9 @@ function oncePerConfiguration<T>(make: (node: MachineNodePlan) => T): (node: Mac
 }
 
 /**
- * 128 bits. A certificate is public, so it gets a plain digest. The path is part of the digest, so that two parts with
- * the same value don't look alike.
+ * Returns the 128-bit digest that replaces a value in a redacted machine configuration. A certificate is public, so it
+ * gets a plain digest. A secret gets an HMAC that covers its path too, so that two secrets with the same value don't
+ * look alike.
  */
 function digestOf(path: string, text: string, key: string): string {
   const hex = (digest: string) => digest.slice(0, 32);

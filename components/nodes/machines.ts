@@ -14,45 +14,56 @@ import { MachineConfigs, type MachineConfigTexts } from "./machine-configs";
 import { NodeSecrets } from "./node-secrets";
 
 export interface MachinesArgs {
-  /** From `plan.machines`. */
+  /** The plan of the machine configurations, from `plan.machines`. */
   readonly machines: MachinePlan;
-  /** From `plan.secrets`. */
+  /** The plan of the Secrets Manager secrets, from `plan.secrets`. */
   readonly secrets: SecretsPlan;
-  /** The bundle of an existing cluster. Without it, a new one is created. */
+  /** The Talos secrets bundle of an existing cluster. If it is omitted, a new bundle is created. */
   readonly imported?: Omit<ImportedBundle, "now">;
-  /** Replaces the Talos CA of the bundle. */
+  /**
+   * A Talos CA that replaces the CA in the secrets bundle, and the running cluster's keys to compare the result with.
+   */
   readonly talosAuthority?: TalosAuthority;
-  /** The secret `registryPasswords`, as JSON. */
+  /** The value of the secret setting `registryPasswords`, as JSON. */
   readonly registryPasswords?: pulumi.Output<string>;
   /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
-  /** The time that certificates are checked against. */
+  /** The time against which the validity of certificates is checked. */
   readonly now: Date;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** The caller stores each control plane node's configuration with `storeConfiguration`. */
+  /**
+   * If true, the component doesn't store the control plane nodes' machine configurations. The caller stores each one
+   * with `storeConfiguration`.
+   */
   readonly isStoredInTurns?: boolean;
 }
 
-/** Secrets and configurations of the nodes: created or imported, rendered, and stored where each is read. */
+/**
+ * Creates or imports the cluster's Talos secrets, renders the nodes' machine configurations, and stores the secrets
+ * bundle and the control plane's configurations in Secrets Manager.
+ */
 export class Machines extends Component {
-  /** User data by pool, in the form that EC2 takes; secret. */
+  /** The user data of each worker pool, encoded for EC2, as a secret output. */
   readonly workerUserData: Readonly<Record<string, pulumi.Output<string>>>;
-  /** The secret version with each control plane's configuration, by identity. */
+  /** The Secrets Manager secret version with each control plane node's machine configuration, by identity. */
   readonly controlPlaneConfigs: NodeSecrets["machineConfigs"];
-  /** Stores the configuration of one control plane node. */
+  /** Stores the machine configuration of one control plane node in Secrets Manager. */
   readonly storeConfiguration: NodeSecrets["storeConfiguration"];
-  /** ARN of the secret with each control plane's configuration, by identity. */
+  /** ARN of the secret with each control plane node's machine configuration, by identity. */
   readonly controlPlaneConfigArns: NodeSecrets["machineConfigArns"];
-  /** Secret. */
+  /** The cluster's Talos secrets bundle, as a secret output. */
   readonly bundle: pulumi.Output<SecretsBundle>;
-  /** ARN of the Secrets Manager secret with the bundle. */
+  /** ARN of the Secrets Manager secret that contains the secrets bundle. */
   readonly bundleSecretArn: pulumi.Output<string>;
-  /** Configurations with keyed digests in place of secrets. */
+  /** The machine configurations, with keyed digests in place of secrets. */
   readonly redacted: pulumi.Output<MachineConfigTexts>;
-  /** PEM certificate of the cluster's Kubernetes CA, which API clients trust. Two during a rotation. */
+  /**
+   * The PEM certificate of the cluster's Kubernetes CA, which API clients trust. During a key rotation it contains two
+   * certificates.
+   */
   readonly kubernetesAuthority: pulumi.Output<string>;
-  /** PEM private key that signs the tokens of service accounts; secret. */
+  /** The PEM private key that signs service account tokens, as a secret output. */
   readonly tokenSigningKey: pulumi.Output<string>;
   readonly #accessArgs: KubernetesAccessArgs;
   #access: KubernetesAccess | undefined;
@@ -96,7 +107,10 @@ export class Machines extends Component {
     this.registerOutputs({});
   }
 
-  /** Secret. Its key and certificate are created only for a program that reads it. */
+  /**
+   * An administrator's kubeconfig, as a secret output. Its key and certificate are created only if a program reads this
+   * property.
+   */
   get kubeconfig(): pulumi.Output<string> {
     this.#access ??= new KubernetesAccess("kubernetes-access", this.#accessArgs, { parent: this });
     return this.#access.kubeconfig;

@@ -6,16 +6,20 @@ import type { ControlPlane } from "./control-plane";
 export interface MemberGuardArgs {
   readonly controlPlane: ControlPlane;
   readonly reconcile: pulumi.Resource;
-  /** Not an output: a replacement of the function would then replace the guards, which removes members. */
+  /**
+   * Name of the `reconcile` Lambda function. It is a plain string, because with an output, a replacement of the
+   * function would replace the guards, which removes etcd members.
+   */
   readonly functionName: string;
 }
 
 /**
- * One resource for each control plane instance, which the engine must delete before that instance, whatever the reason.
- * Its deletion calls the function, which removes the etcd member or fails the run (operations/reconcile/removal.ts).
- * A `beforeDelete` hook would do the same, but then `pulumi destroy` fails without `--run-program`.
+ * Removes a control plane node from etcd before its instance is deleted. The component has one guard resource for each
+ * instance, which the engine must delete before that instance, whatever the reason. Deleting a guard invokes the
+ * `reconcile` Lambda function, which removes the etcd member or fails the run (operations/reconcile/removal.ts). A
+ * `beforeDelete` hook would do the same, but then `pulumi destroy` fails without `--run-program`.
  *
- * Never change a guard's name or triggers: deleting the old one would remove a member that is meant to stay.
+ * Never change a guard's name or triggers, because deleting the old guard would remove a member that is meant to stay.
  */
 export class MemberGuard extends Component {
   constructor(name: string, args: MemberGuardArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -28,16 +32,18 @@ export class MemberGuard extends Component {
           functionName: args.functionName,
           input: JSON.stringify({ request: "member", identity }),
           lifecycleScope: "CRUD",
-          // Before a replacement the engine treats what depends on the instance as unknown, and so deletes the guard.
-          // The value is constant, so that creating a lost instance again doesn't remove its new member.
+          // The trigger depends on the instance's ID. Before it replaces an instance, the engine treats such values as
+          // unknown, and so deletes the guard. The trigger's value is constant, so that creating a lost instance again
+          // doesn't remove its new etcd member.
           triggers: { instance: instanceId.apply(() => identity) },
         },
         this.child({
           replaceOnChanges: ["triggers"],
           deleteBeforeReplace: true,
-          // A destroy deletes the component too, and then makes no call.
+          // A destroy deletes the control plane component too, and then Pulumi doesn't invoke the Lambda function for
+          // the guard.
           deletedWith: args.controlPlane,
-          // Guards are deleted one at a time.
+          // Each guard depends on the previous guard, so that they are deleted one at a time.
           dependsOn: [previous],
         }),
       );

@@ -7,30 +7,39 @@ import { renderBundle } from "../../pki/bundle-yaml";
 import { Component, planned, tagged } from "../component";
 
 export interface NodeSecretsArgs {
-  /** From `plan.secrets`. */
+  /** The plan of the Secrets Manager secrets, from `plan.secrets`. */
   readonly secrets: SecretsPlan;
-  /** The cluster's secrets bundle; secret. */
+  /** The cluster's Talos secrets bundle, as a secret output. */
   readonly bundle: pulumi.Output<SecretsBundle>;
-  /** Complete configuration of each control plane, by identity. */
+  /** The complete machine configuration of each control plane node, by identity. */
   readonly controlPlanes: Readonly<Record<string, pulumi.Output<string>>>;
   /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** The caller stores each configuration with `storeConfiguration`, in the turn of its node. */
+  /**
+   * If true, the component doesn't store the machine configurations. The caller stores each one with
+   * `storeConfiguration` when its node is updated.
+   */
   readonly isStoredInTurns?: boolean;
 }
 
 /**
- * Secrets Manager: the secrets bundle in talosctl's format, and a configuration for each control plane, which never
- * goes into user data.
+ * The Secrets Manager secrets that contain the Talos secrets bundle, in talosctl's format, and the machine
+ * configuration of each control plane node. Those configurations never go into user data.
  */
 export class NodeSecrets extends Component {
-  /** ARN of each control plane's configuration, by identity. The provisioning function reads these. */
+  /**
+   * ARN of the secret with each control plane node's machine configuration, by identity. The `reconcile` Lambda
+   * function reads these secrets.
+   */
   readonly machineConfigArns: Readonly<Record<string, pulumi.Output<string>>>;
-  /** The secret version of each, by identity. It has to exist before the control plane that reads it. */
+  /**
+   * The secret version with each control plane node's machine configuration, by identity. It must exist before the node
+   * that is configured with it.
+   */
   readonly machineConfigs: Readonly<Record<string, secretsmanager.SecretVersion>>;
-  /** ARN of the Secrets Manager secret with the bundle. */
+  /** ARN of the Secrets Manager secret that contains the secrets bundle. */
   readonly bundleArn: pulumi.Output<string>;
   private readonly args: NodeSecretsArgs;
   private readonly secrets: Readonly<Record<string, EmptySecret>>;
@@ -53,7 +62,7 @@ export class NodeSecrets extends Component {
     this.registerOutputs({ machineConfigArns: this.machineConfigArns });
   }
 
-  /** Stores the configuration of one control plane node. */
+  /** Stores the machine configuration of one control plane node in its secret, and returns the secret version. */
   storeConfiguration(identity: string, turn?: StoreOptions): secretsmanager.SecretVersion {
     const what = `machine configuration of control plane ${identity}`;
     const value = planned(this.args.controlPlanes[identity], what);
@@ -85,7 +94,8 @@ export class NodeSecrets extends Component {
         new secretsmanager.SecretVersion(
           `${this.name}-${part}`,
           { secretId: secret.id, secretString },
-          // Nothing is stored in the secret before the policy says who may read it.
+          // The secret's value waits for its resource policy, so that nothing is stored before the policy restricts who
+          // may read it.
           this.child({ dependsOn: [policy, ...after], ignoreChanges: isHeld ? ["secretString"] : [] }),
         ),
     };
@@ -94,7 +104,7 @@ export class NodeSecrets extends Component {
 
 export interface StoreOptions {
   readonly after?: readonly pulumi.Input<pulumi.Resource>[];
-  /** A value that is already stored stays. */
+  /** If true, a value that is already stored in the secret stays unchanged. */
   readonly isHeld?: boolean;
 }
 

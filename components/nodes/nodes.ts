@@ -27,26 +27,41 @@ export interface NodesArgs {
   readonly securityGroups: SecurityGroups;
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
   readonly roles: Roles;
-  /** Of the function that configures control planes. Without it, they wait until someone configures them. */
+  /**
+   * The settings of the `reconcile` Lambda function, which configures control plane nodes. If they are omitted, the
+   * nodes stay in maintenance mode until someone configures them.
+   */
   readonly reconcileSetting?: FunctionSetting;
-  /** Target groups of the gateways. */
+  /** ARNs of the target groups of the gateways' load balancers. */
   readonly targetGroupArns?: pulumi.Input<string>[];
-  /** Asks that function about the cluster, to keep etcd's majority while control planes change. */
+  /**
+   * The watcher that polls the cluster through the `reconcile` Lambda function, so that etcd keeps its quorum while
+   * control plane nodes change.
+   */
   readonly watch?: ClusterWatch;
-  /** Called before a control plane node changes, so the run must create or update it first. */
+  /**
+   * The Lambda function that backs up etcd. It is called before a control plane node changes, so the run must create or
+   * update it first.
+   */
   readonly backupFunction: Promise<pulumi.Resource | undefined>;
 }
 
 export interface Nodes {
   readonly controlPlane: ControlPlane;
   readonly reconcile?: ReconcileFunction;
-  /** Resolves when the etcd members match the plan and the Kubernetes API answers, or at once without `watch`. */
+  /**
+   * A promise that resolves when the etcd members match the plan and the Kubernetes API answers. Without a
+   * `ClusterWatch` it resolves at once.
+   */
   readonly ready: Promise<ClusterStatus | undefined>;
-  /** Those for the Kubernetes version that the API servers run after this run. */
+  /** The plan of the add-ons for the Kubernetes version that the API servers run after this run. */
   readonly addOns: AddOnsPlan | Promise<AddOnsPlan>;
 }
 
-/** Creates the control planes, the workers and the function that looks after them, each as a component of the environment itself. */
+/**
+ * Creates the control plane, the workers and the `reconcile` Lambda function that manages them. Each is a direct child
+ * of the environment.
+ */
 export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions): Nodes {
   const { machines, network, plan, roles, securityGroups, watch } = args;
   const profile = (key: RoleKey) => planned(roles.instanceProfileNames[key], `instance profile ${key}`);
@@ -117,6 +132,7 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
   return { controlPlane, ...defined({ reconcile }), ready, addOns: watch?.selectAddOns(ready) ?? plan.addOns };
 }
 
+/** Builds the controls for the control plane's rolling update from the cluster's status at the start of the run. */
 function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesArgs): Turns {
   const backup = args.backupFunction.then((created) => created ?? reconcile.function);
   return {
@@ -127,7 +143,8 @@ function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesA
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => {
       const tag = watch.before(identity)?.configuration;
-      // A lost instance that was created again while it was held has the planned tag, but the earlier configuration.
+      // The replacement trigger in the state takes precedence over the instance's tag. If a lost instance was created
+      // again while its node was held back, it has the planned tag but runs the earlier configuration.
       return tag && (watch.deployed?.triggers?.[`control-plane-${identity}`] ?? tag);
     },
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),
@@ -139,7 +156,7 @@ interface NodeSources extends Pick<NodesArgs, "machines" | "backupFunction"> {
   readonly watch: ClusterWatch | Promise<ClusterWatch>;
 }
 
-/** Calls `makeNodes` as soon as the state of the running cluster is known. */
+/** Calls `createNodeComponents` as soon as the status of the running cluster is known. */
 export function createNodes(
   base: Foundation,
   { web, watch, ...sources }: NodeSources,

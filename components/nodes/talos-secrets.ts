@@ -5,21 +5,30 @@ import { CA_HOURS, type CertificateAndKey, SERVICE_ACCOUNT_BITS, type SecretsBun
 import { Component } from "../component";
 
 export interface TalosSecretsArgs {
-  /** Pulumi `protect`: losing these secrets means losing the cluster. */
+  /**
+   * Whether to set Pulumi's `protect` option on the keys, certificates and tokens. Losing these secrets means losing
+   * the cluster.
+   */
   readonly protect: boolean;
-  /** Of a rotation. It becomes part of the CAs' subjects, because TLS libraries find a CA by its subject. */
+  /**
+   * The generation of these keys in a key rotation. It becomes part of the CAs' subjects, because TLS libraries find a
+   * CA by its subject.
+   */
   readonly generation?: number;
-  /** The certificates are not protected: the provider replaces one that expires, even after a renewal or rotation. */
+  /**
+   * If true, the CA certificates are not protected, because the TLS provider replaces a certificate that expires, even
+   * after a renewal or rotation.
+   */
   readonly mayExpire?: boolean;
 }
 
 /**
- * The secrets bundle of a new cluster. Keys, certificates and tokens have the same kinds, subjects, usages and
- * lifetimes as those of `talosctl gen secrets`. Everything secret is a secret output. The values exist only in the
- * stack's state, encrypted by the stack's own secrets provider.
+ * Generates the Talos secrets bundle of a new cluster. Keys, certificates and tokens have the same kinds, subjects,
+ * usages and lifetimes as those of `talosctl gen secrets`. Every secret value is a secret output. The values exist only
+ * in the stack's state, encrypted by the stack's own secrets provider.
  */
 export class TalosSecrets extends Component {
-  /** The cluster's secrets bundle; secret. */
+  /** The cluster's Talos secrets bundle, as a secret output. */
   readonly bundle: pulumi.Output<SecretsBundle>;
   private readonly options: pulumi.CustomResourceOptions;
   private readonly args: TalosSecretsArgs;
@@ -39,7 +48,7 @@ export class TalosSecrets extends Component {
           certs: {
             etcd: this.authority("etcd", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "etcd"),
             k8s: this.authority("kubernetes", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "kubernetes"),
-            // Talos gives this CA no subject, but the TLS provider rejects a CA without one.
+            // Talos gives the aggregator CA no subject, but the TLS provider rejects a CA without one.
             k8sAggregator: this.authority("aggregator", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "aggregator"),
             k8sServiceAccount: {
               key: this.key("service-account", { algorithm: "RSA", rsaBits: SERVICE_ACCOUNT_BITS }).privateKeyPem,
@@ -69,13 +78,16 @@ export class TalosSecrets extends Component {
         allowedUses: ["cert_signing", "digital_signature", "server_auth", "client_auth"],
         setSubjectKeyId: true,
       },
-      // Another subject would replace the CA of an existing cluster.
+      // Changes of the subject are ignored, because a new subject would replace the CA of an existing cluster.
       { ...this.options, ...(mayExpire && { protect: false }), ignoreChanges: ["subject"] },
     );
     return pulumi.output({ crt: certificate.certPem, key: key.privateKeyPem });
   }
 
-  /** 6 and 16 lower-case letters and digits. A RandomPassword, because the result of a RandomString isn't secret. */
+  /**
+   * Creates a token of 6 and 16 lowercase letters and digits, joined by a dot. It uses RandomPassword, because the
+   * result of a RandomString isn't secret.
+   */
   private token(part: string): pulumi.Output<string> {
     const word = (half: string, length: number) =>
       new random.RandomPassword(
@@ -87,7 +99,7 @@ export class TalosSecrets extends Component {
   }
 }
 
-/** Talos expects the cluster ID in URL-safe base64, with padding. */
+/** Converts base64 to URL-safe base64 with padding, which is the form that Talos expects for the cluster ID. */
 function urlSafe(base64: string): string {
   return base64.replaceAll("+", "-").replaceAll("/", "_");
 }

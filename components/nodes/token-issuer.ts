@@ -12,22 +12,28 @@ import type { Storage } from "../storage/storage";
 import type { Machines } from "./machines";
 
 export interface TokenIssuerArgs {
-  /** https URL that service account tokens name as their issuer: the bucket's. */
+  /** The HTTPS URL of the issuer's S3 bucket, which service account tokens name as their issuer. */
   readonly issuer: string;
-  /** Name of the bucket, known once everyone may read these two files. */
+  /** Name of the issuer's bucket, as an output that resolves once the bucket policy makes the two OIDC files public. */
   readonly bucket: pulumi.Input<string>;
-  /** PEM private keys that sign the tokens; secret. Only their public parts are published. */
+  /**
+   * The PEM private keys that sign service account tokens, as a secret output. Only their public keys are published.
+   */
   readonly signingKeys: pulumi.Output<readonly string[]>;
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** Lets AWS verify the tokens of service accounts, so that pods can have roles. */
+/**
+ * Publishes the cluster's OIDC discovery document and public keys in S3, and registers them with IAM. AWS can then
+ * verify service account tokens, so that pods can assume IAM roles (IRSA).
+ */
 export class TokenIssuer extends Component {
   constructor(name: string, args: TokenIssuerArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:TokenIssuer", name, opts);
     const { issuer, bucket, tags } = args;
     const file = (part: keyof typeof ISSUER_FILES, content: pulumi.Input<string>) =>
-      // BucketObject would send the ACL "private" to a bucket that has ACLs disabled.
+      // The files use `BucketObjectv2`, because `BucketObject` would send the ACL "private" to a bucket that has ACLs
+      // disabled.
       new s3.BucketObjectv2(
         `${name}-${part}`,
         {
@@ -35,10 +41,12 @@ export class TokenIssuer extends Component {
           key: ISSUER_FILES[part],
           content,
           contentType: "application/json",
-          // An object can have 10 tags, and the provider may have more default tags.
+          // The provider's default tags are left out, because an S3 object can have only 10 tags, and there may be more
+          // default tags than that.
           overrideProvider: { defaultTags: { tags: {} } },
         },
-        // Without the alias, deleting the former resource would delete the file. The SDK's own alias misspells the type.
+        // The alias names the type that earlier releases used. Without it, deleting that former resource would delete
+        // the file. The SDK's own alias misspells the type.
         this.child({ aliases: [{ type: "aws:s3/bucketObject:BucketObject" }] }),
       );
     const files = [
@@ -48,7 +56,8 @@ export class TokenIssuer extends Component {
     new iam.OpenIdConnectProvider(
       name,
       { url: issuer, clientIdLists: [TOKEN_AUDIENCE], tags: tagged(tags, issuer.replace("https://", "")) },
-      // AWS looks at the address when it is told of it.
+      // The OIDC provider waits for the issuer's files, because AWS contacts the issuer's URL when the provider is
+      // created.
       this.child({ dependsOn: files }),
     );
     this.registerOutputs({});

@@ -12,11 +12,14 @@ import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./ins
 type Tags = Readonly<Record<string, string>>;
 
 export interface WorkersArgs {
-  /** One per pool and zone. */
+  /** The plans of the Auto Scaling groups, one for each pool and zone. */
   readonly workers: readonly WorkerGroupPlan[];
-  /** User data by pool, in the form that EC2 takes: the whole machine configuration, with tokens but without a CA key. */
+  /**
+   * The user data of each pool, encoded for EC2. It is the whole machine configuration, with join tokens but without a
+   * CA key.
+   */
   readonly userData: Readonly<Record<string, pulumi.Input<string>>>;
-  /** Load balancers' target groups by pool. */
+  /** ARNs of the load balancer target groups that the nodes register in, by pool. */
   readonly targetGroupArns?: Readonly<Record<string, pulumi.Input<string> | pulumi.Input<string>[]>>;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
@@ -24,41 +27,58 @@ export interface WorkersArgs {
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
-  /** The volumes key. */
+  /** ARN of the KMS key that encrypts EBS volumes. */
   readonly volumesKeyArn: pulumi.Input<string>;
-  /** The environment's own Auto Scaling role: the volumes key's policy allows no other. */
+  /**
+   * ARN of the environment's own Auto Scaling service-linked role. The key policy of the volumes key allows no other
+   * Auto Scaling role.
+   */
   readonly serviceLinkedRoleArn: pulumi.Input<string>;
   /**
-   * These change before any launch template or group. So a worker is never newer than the control planes, and none is
-   * refreshed if they couldn't be changed.
+   * Resources that change before any launch template or Auto Scaling group. So a worker is never newer than the control
+   * plane, and no worker is refreshed if the control plane couldn't be changed.
    */
   readonly after: readonly pulumi.Input<pulumi.Resource>[];
   /** Whether launch templates stay as they are in this run, because a control plane node is down. */
   readonly held?: boolean;
-  /** By name. A held group keeps its version, even if a failed run of an earlier release has stored a newer one. */
+  /**
+   * What the stack's state records about each Auto Scaling group, by name. A group that is held back keeps its launch
+   * template version, even if a failed run of an earlier release has stored a newer one.
+   */
   readonly deployed?: Readonly<Record<string, DeployedGroup>>;
-  /** Whether a new node counts only when the function reconcile has seen it Ready. */
+  /** Whether a new node goes into service only after the `reconcile` Lambda function has seen it become Ready. */
   readonly waitsForReady?: boolean;
-  /** Shortens the time for which a terminating node waits without a heartbeat. */
+  /**
+   * Whether the environment is disposable, which shortens the heartbeat timeout of the lifecycle hook in which a
+   * terminating node waits.
+   */
   readonly disposable?: boolean;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Tags for the resources that the AWS cloud controller looks at. */
+  /** Tags by which the AWS cloud controller manager finds the cluster's resources. */
   readonly clusterTags?: Readonly<Record<string, string>>;
 }
 
-/** The root device of the official Talos images. A mapping with another name would add a second volume. */
+/**
+ * The root device name of the official Talos AMIs. A block device mapping with another name would add a second volume.
+ */
 const ROOT_DEVICE = "/dev/xvda";
-/** Seconds from launch until a node counts as healthy. Talos needs far less: it starts, installs nothing and joins. */
+/**
+ * The seconds from launch until a worker counts as healthy. Talos needs far less, because it only boots and joins, and
+ * installs nothing.
+ */
 const STARTUP_SECONDS = 300;
-/** Time for deregistration and termination, even if nothing completes the lifecycle hook. */
+/**
+ * The timeout for deleting an Auto Scaling group. It covers the nodes' deregistration and termination, even if nothing
+ * completes the lifecycle hook.
+ */
 const DELETE_TIMEOUT = "45m";
 
-/** Worker groups: a launch template and an Auto Scaling group for each pool and zone. */
+/** The worker nodes: a launch template and an Auto Scaling group for each pool and zone. */
 export class Workers extends Component {
   /** Names of the Auto Scaling groups. */
   readonly groupNames: Readonly<Record<string, pulumi.Output<string>>>;
-  /** The changes that held launch templates did not get. */
+  /** Descriptions of the planned changes that were not applied, because this run holds the launch templates back. */
   readonly heldChanges: pulumi.Output<string[]>[] = [];
   private readonly args: WorkersArgs;
   private readonly images = new Map<string, pulumi.Input<string>>();
@@ -74,15 +94,17 @@ export class Workers extends Component {
       new autoscaling.LifecycleHook(
         `${name}-${plan.key}`,
         {
-          // Of the group, because the function knows no other.
+          // The termination hook has the name of its Auto Scaling group, because that is the only name that the
+          // `reconcile` Lambda function knows.
           name: plan.name,
           autoscalingGroupName: group.name,
           lifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING",
           heartbeatTimeout: args.disposable === true ? DRAIN_SECONDS.disposable : DRAIN_SECONDS.protected,
-          // If nobody says that the pods have moved.
+          // If nothing reports that the node has been drained, it terminates anyway when the hook times out.
           defaultResult: "CONTINUE",
         },
-        // Pulumi would delete the hook before its group, whose nodes would then terminate without being drained.
+        // The hook is deleted with its group. Otherwise Pulumi would delete the hook first, and the group's nodes would
+        // terminate without being drained.
         this.child({ deletedWith: group }),
       );
       if (args.waitsForReady === true) this.arrivalHook(plan, group);
@@ -92,7 +114,10 @@ export class Workers extends Component {
     this.registerOutputs({ groupNames: this.groupNames });
   }
 
-  /** Without the instance type, which the group overrides. */
+  /**
+   * Describes the planned changes that a launch template doesn't get, because this run holds it back. The instance type
+   * isn't compared, because the Auto Scaling group overrides it.
+   */
   private compareHeld(plan: WorkerGroupPlan, template: ec2.LaunchTemplate, userData: pulumi.Input<string>) {
     return describeHeldChanges(`pool ${plan.pool}`, {
       "machine configuration": [template.userData, userData],
@@ -105,6 +130,7 @@ export class Workers extends Component {
     });
   }
 
+  /** Creates the lifecycle hook that keeps a new node out of service until it is Ready in Kubernetes. */
   private arrivalHook(plan: WorkerGroupPlan, group: autoscaling.Group): void {
     new autoscaling.LifecycleHook(
       `${this.name}-${plan.key}-ready`,
@@ -113,14 +139,14 @@ export class Workers extends Component {
         autoscalingGroupName: group.name,
         lifecycleTransition: "autoscaling:EC2_INSTANCE_LAUNCHING",
         heartbeatTimeout: ARRIVAL_SECONDS,
-        // A node that never becomes Ready is terminated, and the one that it should replace stays.
+        // A new node that never becomes Ready is terminated, and the node that it should replace stays.
         defaultResult: "ABANDON",
       },
       this.child(),
     );
   }
 
-  /** Groups with the same image share one lookup. */
+  /** Returns the AMI ID of a worker group. Groups with the same image and architecture share one lookup. */
   private image({ image, architecture }: WorkerGroupPlan): pulumi.Input<string> {
     const key = JSON.stringify([image, architecture]);
     const ami = this.images.get(key) ?? resolveImage(image, architecture, { parent: this });
@@ -134,8 +160,8 @@ export class Workers extends Component {
     const imageId = this.image(plan);
     const inputs: ec2.LaunchTemplateArgs = {
       name: plan.name,
-      // Someone who starts an instance from the template manually gets the version that was reviewed last. The group
-      // names its version itself.
+      // The default version follows the latest, so that someone who launches an instance from the template manually
+      // gets the version that was reviewed last. The Auto Scaling group names its version explicitly.
       updateDefaultVersion: true,
       imageId,
       instanceType: plan.instanceType,
@@ -166,14 +192,16 @@ export class Workers extends Component {
           },
         },
       ],
-      // Instances get their tags from the group, but volumes and interfaces don't.
+      // The launch template tags volumes and network interfaces, because only instances get their tags from the Auto
+      // Scaling group.
       tagSpecifications: ["volume", "network-interface"].map((resourceType) => ({
         resourceType,
         tags: this.selectLaunchTags(plan, imageId),
       })),
       tags,
     };
-    // Without the state, tags that exist must stay. A new template gets them in spite of this option.
+    // If the deployed launch tags can't be read from the state, changes to them are ignored, so that the existing tags
+    // stay. A new launch template still gets its tags in spite of `ignoreChanges`.
     const { launchTags, hasNoGroup } = args.deployed?.[plan.name] ?? {};
     const kept = launchTags !== undefined || hasNoGroup === true ? [] : ["tagSpecifications"];
     const ignoreChanges = args.held === true ? Object.keys(inputs).filter((name) => name !== "tags") : kept;
@@ -185,11 +213,14 @@ export class Workers extends Component {
   }
 
   /**
-   * Other tags are a new version of the template, and a new version replaces every worker. So they wait for a run that
-   * replaces the workers anyway. The user data can't show that, because the state has it encrypted.
+   * Returns the tags that a launch template puts on volumes and network interfaces. Changed tags are a new version of
+   * the template, and a new version replaces every worker. So the deployed tags stay until a run changes the AMI or the
+   * instance type, and replaces the workers anyway. A change of the user data can't be detected, because the state has
+   * it encrypted.
    */
   private selectLaunchTags(plan: WorkerGroupPlan, image: pulumi.Input<string>): pulumi.Input<Tags> {
-    // The permissions of the deploy role and of the EBS driver go by these prefixes, and so do volume snapshots.
+    // The environment's `palisade:` and `kubernetes.io/` tags are left out, because the IAM permissions of the deploy
+    // role and of the EBS driver depend on these prefixes, and so do volume snapshots.
     const ofTeam = Object.entries(this.args.tags).filter(([key]) => !/^(?:palisade:|kubernetes\.io\/)/i.test(key));
     const wanted = { ...Object.fromEntries(ofTeam), Name: plan.name, ...roleTags(plan) };
     const { launchTags, imageId, instanceType } = this.args.deployed?.[plan.name] ?? {};
@@ -208,10 +239,12 @@ export class Workers extends Component {
           launchTemplate: {
             launchTemplateSpecification: {
               launchTemplateId: template.id,
-              // A number, never $Latest: a preview then shows the change, and the change starts the refresh.
+              // The version is a number and never `$Latest`, so that a preview shows the change, and the change starts
+              // an instance refresh.
               version: this.selectVersion(plan, template),
             },
-            // The template's type first. The autoscaler may not read the template, because it has the nodes' tokens.
+            // The group lists all instance types, starting with the launch template's own, because the cluster
+            // autoscaler isn't allowed to read the template, which contains the nodes' tokens.
             overrides: [plan.instanceType, ...(plan.additionalInstanceTypes ?? [])].map((instanceType) => ({
               instanceType,
             })),
@@ -221,46 +254,50 @@ export class Workers extends Component {
             spotAllocationStrategy: "price-capacity-optimized",
           },
         },
-        // Launches a replacement when a Spot Instance is at risk. The old node then drains in the terminating hook.
+        // Capacity rebalancing launches a replacement when a Spot Instance is at risk of interruption. The old node
+        // then drains in the termination hook.
         ...(plan.spotPercent > 0 ? { capacityRebalance: true } : {}),
         vpcZoneIdentifiers: [subnetOf(args.subnetIds, "worker", plan.zoneKey)],
         minSize: plan.min,
         maxSize: plan.max,
         desiredCapacity: plan.size,
-        // Only an empty list detaches: without the input, the provider keeps what is attached.
+        // `targetGroupArns` is always set, because only an empty list detaches target groups. Without the input, the
+        // provider keeps those that are attached.
         targetGroupArns: Array.isArray(targetGroups) ? targetGroups : [targetGroups],
         serviceLinkedRoleArn: args.serviceLinkedRoleArn,
-        // EC2 status checks only: Kubernetes deals with a node that runs but isn't healthy.
+        // The group uses only EC2 status checks, because Kubernetes deals with a node that runs but isn't healthy.
         healthCheckType: "EC2",
         healthCheckGracePeriod: STARTUP_SECONDS,
         defaultInstanceWarmup: STARTUP_SECONDS,
         instanceRefresh: {
           strategy: "Rolling",
           preferences: {
-            // With both at 100, one new node starts before one old node goes.
+            // With both percentages at 100, an instance refresh starts one new node before it terminates one old node.
             minHealthyPercentage: 100,
             maxHealthyPercentage: 100,
             instanceWarmup: String(STARTUP_SECONDS),
             skipMatching: true,
-            // A failed refresh stops where it is. After a rollback the group would run another version than the state
-            // says, and no run would notice.
+            // A failed instance refresh stops where it is. After a rollback, the group would run a different version
+            // from the one in the Pulumi state, and no run would notice.
             autoRollback: false,
           },
         },
-        // It terminates nodes without draining them. And a group has only one zone, so there's nothing to balance.
+        // AZRebalance is suspended, because it terminates nodes without draining them. A group has only one zone, so
+        // there is nothing to balance anyway.
         suspendedProcesses: ["AZRebalance"],
-        // "In service" says nothing about a Kubernetes node, and an unavailable instance type must not fail the whole run.
+        // Pulumi doesn't wait for the group's capacity, because an instance that is in service isn't necessarily a
+        // working Kubernetes node, and an unavailable instance type must not fail the whole run.
         waitForCapacityTimeout: "0",
         forceDelete: false,
-        // Nodes get their tags from here: a changed tag replaces none of them.
+        // Instances get their tags from the Auto Scaling group, so that a changed tag replaces no node.
         tags: Object.entries({ ...this.tags(plan), ...args.clusterTags, ...futureNode(plan) }).map(([key, value]) => ({
           key,
           value,
           propagateAtLaunch: !key.startsWith(NODE_TEMPLATE),
         })),
       },
-      // The plan's size is only the initial one: later runs must not undo what an autoscaler or a person scaled. `min`
-      // and `max` still apply.
+      // Changes of `desiredCapacity` are ignored, because the planned size is only the initial one, and later runs must
+      // not undo scaling by an autoscaler or a user. `min` and `max` still apply.
       this.child({
         ignoreChanges: ["desiredCapacity"],
         dependsOn: [...args.after],
@@ -269,6 +306,10 @@ export class Workers extends Component {
     );
   }
 
+  /**
+   * Returns the launch template version that a group uses. That is the latest, unless this run holds the group back and
+   * the state records its deployed version of this template.
+   */
   private selectVersion({ name }: WorkerGroupPlan, template: ec2.LaunchTemplate): pulumi.Output<string> {
     const { templateId, version } = (this.args.held === true ? this.args.deployed?.[name] : undefined) ?? {};
     return pulumi
@@ -281,17 +322,25 @@ export class Workers extends Component {
   }
 }
 
-/** Tells the autoscaler what a node of a group without nodes would be like. */
+/**
+ * The prefix of the tags that describe a group's nodes to the cluster autoscaler, which needs them while the group is
+ * empty.
+ */
 const NODE_TEMPLATE = "k8s.io/cluster-autoscaler/node-template/";
 
 /**
- * The autoscaler treats the tag as allocatable. Talos' other partitions, the file system and the kubelet's eviction
- * threshold take part of the volume. The estimate is low, because a high one launches nodes on which the pod doesn't fit.
+ * Estimates the allocatable ephemeral storage of a node, for the cluster autoscaler's node template tag. Talos' other
+ * partitions, the file system and the kubelet's eviction threshold take part of the volume. The estimate is low,
+ * because a high one would launch nodes on which the pod doesn't fit.
  */
 function estimateEphemeralGiB(volumeGiB: number): number {
   return Math.floor((volumeGiB - 5) * 0.85);
 }
 
+/**
+ * Returns the tags that describe a group's storage, labels and taints to the cluster autoscaler. A group of fixed size
+ * gets none.
+ */
 function futureNode({ labels, min, max, taints, volume }: WorkerGroupPlan): Record<string, string> {
   if (min === max) return {};
   return Object.fromEntries([

@@ -1,6 +1,6 @@
 /**
- * Watches the cluster while `pulumi up` changes it: calls the function `reconcile` again and again, and waits for the
- * state that it needs.
+ * Watches the cluster while `pulumi up` changes it. It polls the `reconcile` Lambda function, and lets each step of the
+ * update begin only when the cluster is ready for it.
  */
 
 import * as ec2 from "@pulumi/aws/ec2";
@@ -56,29 +56,49 @@ type Question =
   | { readonly request: "pause"; readonly minutes: number; readonly reason: string };
 
 const LOOK: Question = { request: "look" };
-/** Short, so that a lost call costs little. */
+/** The request to reconcile the cluster. Its time limit is short, so that a lost call costs little. */
 const RECONCILE: Question = { request: "reconcile", seconds: 20 };
-/** Sent only when a member has to leave, because the function of an earlier release rejects it. */
+/**
+ * The request to reconcile the cluster and remove extra etcd members. It is sent only when a member has to leave,
+ * because the Lambda function of an earlier release rejects it.
+ */
 const SCALE_DOWN: Question = { ...RECONCILE, scaleDown: true };
 const PAUSE_MILLISECONDS = 2_000;
 const MINUTE = 60_000;
-/** For each control plane to wait for. A new one usually votes after a few minutes. */
+/**
+ * The longest wait for each control plane node. A new node usually becomes a voting etcd member after a few minutes.
+ */
 const LIMIT_MINUTES = 20;
 const PAUSE_HEALING: Question = { request: "pause", minutes: LIMIT_MINUTES, reason: "palisade up restarts a node" };
-/** How long the same problem may last. The calls of a new function fail at first, because it has no network interface yet. */
+/**
+ * How long the same problem may last before the run fails. Calls of a new Lambda function fail at first, because it has
+ * no network interface yet.
+ */
 const PATIENCE_MINUTES = 4;
-/** The function reports a node as silent only when it has had time to boot, so this just covers a lost probe. */
+/**
+ * How long the run tolerates a replacement node that has failed to boot. The Lambda function reports that only after
+ * the node has had time to boot, so this wait just covers a lost probe.
+ */
 const SILENCE_MINUTES = 0.5;
-/** Longer than a controller takes to be Ready again after it has lost its leader election. */
+/**
+ * How long the run waits for a node that isn't Ready to recover. This is longer than a controller takes to be Ready
+ * again after it has lost its leader election.
+ */
 const UNREADY_MINUTES = 1.5;
-/** Lets a run overwrite stored machine configurations that are lost or wrong. */
+/**
+ * The environment variable that skips the check of the running cluster, so that a run can overwrite stored machine
+ * configurations that are lost or wrong.
+ */
 export const SKIP_CHECK = "PALISADE_SKIP_CLUSTER_CHECK";
 const UNCHANGED = "no node or secret was changed";
 
 interface InitialState {
   readonly isUnknown?: boolean;
   readonly first?: ClusterStatus | undefined;
-  /** Nodes exist, but the function could not report on them. */
+  /**
+   * Whether nodes exist but the `reconcile` Lambda function could not report on them, so that the cluster must be
+   * checked later.
+   */
   readonly needsRecheck?: boolean;
   readonly single?: SingleNode | undefined;
   readonly deployed?: Deployed | undefined;
@@ -87,31 +107,38 @@ interface InitialState {
 interface WatchOptions {
   readonly deployed?: Deployed | undefined;
   readonly skipCheck?: boolean;
-  /** More reasons to change nothing, which count only once there is a cluster. */
+  /**
+   * Returns further reasons to reject the run before it changes anything. These reasons apply only once there is a
+   * cluster.
+   */
   listUndeployable?(clusterExists: boolean): Promise<readonly string[]>;
   openSingle?(status: ClusterStatus): Promise<SingleNode | undefined>;
 }
 
+/** Polls the cluster during `pulumi up`, and provides the dependencies that make nodes change one at a time. */
 export class ClusterWatch {
-  /** The cluster that the stack's secrets must match, if there is one. A promise resolves only when `recheck` passes. */
+  /**
+   * The status of the cluster that the stack's secrets must match, or undefined if there is none. If the first check
+   * got no status, this is a promise that resolves only when `recheck` passes.
+   */
   readonly running: ClusterStatus | undefined | Promise<ClusterStatus | undefined>;
   private resolveRunning: ((status: ClusterStatus | undefined) => void) | undefined;
   readonly roll: Roll;
   readonly single: SingleNode | undefined;
-  /** The stack's state before this run, if it could be read. */
+  /** What the stack's state recorded before this run, if the state could be read. */
   readonly deployed: Deployed | undefined;
   private readonly plan: Plan;
   private readonly opts: pulumi.InvokeOptions;
   /**
-   * The control planes were made by a release without a function to configure them. They may be a cluster already, or
-   * still wait to become one.
+   * Whether the control plane nodes come from a release that had no `reconcile` Lambda function. They may already form
+   * a cluster, or still be in maintenance mode.
    */
   private readonly isUnknown: boolean;
-  /** The cluster before this run. */
+  /** The cluster's status before this run changed anything. */
   private readonly first: ClusterStatus | undefined;
-  /** The same from `recheck`, if the function could not report at first. */
+  /** The cluster's status from `recheck`, if the Lambda function could not report it at the start of the run. */
   private rechecked: ClusterStatus | undefined;
-  /** The last answer with the digests of the stored keys. */
+  /** The most recent cluster status that contained the digests of the stored keys. */
   private lastKeys: ClusterStatus | undefined;
 
   private constructor(
@@ -134,7 +161,10 @@ export class ClusterWatch {
       : first && selectRunning(first, plan);
   }
 
-  /** Looks at the cluster before anything changes. A preview makes no call: it holds nothing back and waits for nothing. */
+  /**
+   * Reads the cluster's status before anything changes, and plans the rolling update. A preview doesn't call the
+   * cluster, so it holds no node back and waits for nothing.
+   */
   static async begin(
     plan: Plan,
     opts: pulumi.InvokeOptions,
@@ -167,8 +197,9 @@ export class ClusterWatch {
   }
 
   /**
-   * Runs the checks that `begin` could not, once this run has repaired the function. The function depends on no secret's
-   * value, so everything that does can wait for them. Returns what the first control plane node depends on.
+   * Runs the checks that `begin` could not, once this run has repaired the `reconcile` Lambda function. That function
+   * depends on no secret's value, so every resource that does can wait for the checks. Returns the dependencies of the
+   * first control plane node.
    */
   recheck(reconcile: pulumi.Resource): readonly Turn[] {
     const { plan, resolveRunning } = this;
@@ -189,30 +220,39 @@ export class ClusterWatch {
     return [checked];
   }
 
-  /** A preview asks no cluster, so it goes by the planned number of nodes. */
+  /**
+   * Whether the cluster's only control plane node is changed in place. A preview doesn't call the cluster, so it
+   * decides by the planned number of nodes.
+   */
   get changesInPlace(): boolean {
     return pulumi.runtime.isDryRun() ? this.roll.order.length === 1 : this.single !== undefined;
   }
 
-  /** A control plane before this run. */
+  /** Returns the status that a control plane node had before this run. */
   before(identity: string): ControlPlaneStatus | undefined {
     return findNode(this.first, identity);
   }
 
-  /** Returns what the first control plane node depends on. The functions must know the new plan before they are called. */
+  /**
+   * Returns the dependencies of the first control plane node to be updated. They include the `reconcile` and backup
+   * Lambda functions, which must have the new plan before they are called.
+   */
   beginTurns(reconcile: pulumi.Resource, backup: Promise<pulumi.Resource>): readonly Turn[] {
     if (!this.roll.clusterExists) return this.recheck(reconcile);
     return [...this.recheck(reconcile), backup, this.endTurn(undefined, reconcile, reconcile)];
   }
 
-  /** Returns what the next node depends on: this node's instance and, in a running cluster, that this node is healthy. */
+  /**
+   * Returns the dependency of the next node to be updated: this node's instance and, in a running cluster, this node
+   * being healthy.
+   */
   turnAfter(identity: string, instance: pulumi.Resource, reconcile: pulumi.Resource): Turn {
     return this.roll.clusterExists ? this.endTurn(identity, instance, reconcile) : instance;
   }
 
   /**
-   * Returns what workers depend on besides the control planes, which have changed by then. A kubelet may not be newer
-   * than an API server: throws a RunError if it would be.
+   * Returns a dependency for the workers that resolves after the control plane nodes have changed. Throws a RunError if
+   * the workers' kubelets would be newer than an API server, which Kubernetes doesn't support.
    */
   async turnOfWorkers(controlPlanes: readonly Turn[], reconcile: pulumi.Resource): Promise<pulumi.Resource> {
     if (this.first === undefined || !this.roll.clusterExists || this.roll.reason !== undefined) return reconcile;
@@ -224,7 +264,10 @@ export class ClusterWatch {
     );
   }
 
-  /** Resolves when the etcd members match the plan, except for nodes that were already down, and the Kubernetes API answers. */
+  /**
+   * Waits until the etcd members match the plan, except for nodes that were already down, and the Kubernetes API
+   * answers.
+   */
   async asPlanned(
     instances: readonly pulumi.Resource[],
     reconcile: pulumi.Resource,
@@ -240,10 +283,14 @@ export class ClusterWatch {
     return last;
   }
 
-  /** A change that breaks the last node holds nothing back, but its retry must fail too. */
+  /**
+   * Fails the run at its end if a control plane node that was already down is still down. A node in an unavailable zone
+   * only causes a warning. A change that breaks the last updated node leaves nothing to hold back, but a retry of that
+   * run must fail too.
+   */
   private async failIfDown(last: ClusterStatus): Promise<void> {
     const listDown = (status: ClusterStatus) => listStillDown(this.first ?? this.rechecked, status);
-    // A voter may have just restarted with the fix.
+    // A voting node that is still down gets some time to recover, because it may have just restarted with the fix.
     const end = Date.now() + UNREADY_MINUTES * MINUTE;
     const isFinal = (status: ClusterStatus): boolean =>
       isObserved(status) && (Date.now() >= end || listDown(status).every(({ state }) => state !== "voting"));
@@ -260,7 +307,10 @@ export class ClusterWatch {
     }
   }
 
-  /** A run that holds a change back deploys everything else, and then fails, so that no pipeline goes on. */
+  /**
+   * Fails the run at its end if it held any change back. The run first deploys everything else, and then fails so that
+   * no pipeline continues.
+   */
   failIfHeld(changes: pulumi.Output<string[]>[]): void {
     if (this.roll.reason === undefined) return;
     pulumi.all(changes).apply((found) => {
@@ -270,7 +320,10 @@ export class ClusterWatch {
     });
   }
 
-  /** `ready` is the result of `asPlanned`, which is awaited only if no API server has reported its version yet. */
+  /**
+   * Returns the add-ons that fit the oldest API server after this run. `ready` is the result of `asPlanned`, which is
+   * awaited only if no API server has reported its version yet.
+   */
   selectAddOns(ready: Promise<ClusterStatus | undefined>): AddOnsPlan | Promise<AddOnsPlan> {
     const { deployed, first, plan, roll } = this;
     if (roll.reason === undefined) return plan.addOns;
@@ -279,7 +332,10 @@ export class ClusterWatch {
     return first?.kubernetes === undefined ? ready.then(select) : select(first);
   }
 
-  /** Resolves to `changed` when the next turn may begin. Without a status from the start, every node is held. */
+  /**
+   * Waits until the next control plane node may be updated, and then resolves to `changed`. Without a status from the
+   * start of the run it doesn't wait, because every node is held back.
+   */
   private async endTurn(
     identity: string | undefined,
     changed: pulumi.Resource,
@@ -292,7 +348,8 @@ export class ClusterWatch {
     const next = roll.order[roll.order.indexOf(identity ?? "") + 1];
     if (next === undefined || roll.held.has(next) || !restartsNodes(plan, this.deployed)) return changed;
     const now = await this.until(isObserved, "a pause of automatic healing", 1, [], PAUSE_HEALING, PAUSE_HEALING);
-    // No member guard precedes the stop for a new instance type.
+    // The run checks here that the next node can still be spared, because no etcd member guard runs before an instance
+    // is stopped for a new instance type.
     if (roll.reason !== undefined && isNeededAgain(next, now, listPlannedNodes(plan, this.deployed))) {
       throw refusal(
         `control plane node ${next} was not changed: it votes again, and the cluster can't spare it (${progressOf(now)}); run ${spellCommand("up", plan.environment)} again`,
@@ -301,7 +358,10 @@ export class ClusterWatch {
     return changed;
   }
 
-  /** A run changes the stored keys only with their stage. After any other change, its next turn would undo `revoke`. */
+  /**
+   * Throws an error if something else has changed the cluster's stored keys during this run. A run itself changes them
+   * only together with the rotation stage. After any other change, the next node's update would undo a `revoke`.
+   */
   private rejectOtherWriter(now: ClusterStatus): void {
     const last = this.lastKeys ?? this.first ?? this.rechecked;
     if (last === undefined || now.keys === undefined || selectRunning(last, this.plan) === undefined) return;
@@ -314,12 +374,18 @@ export class ClusterWatch {
     this.lastKeys = now;
   }
 
-  /** Retries until the function reports on the nodes. Changes nothing. */
+  /**
+   * Waits for `resources`, and then polls until the `reconcile` Lambda function reports on the nodes. It changes
+   * nothing in the cluster.
+   */
   private observe(resources: readonly pulumi.Resource[]): Promise<ClusterStatus> {
     return this.until(isObserved, "the cluster's status", 1, resources, LOOK);
   }
 
-  /** Throws a RunError that says what is wrong and what to do. */
+  /**
+   * Waits for `resources`, and then polls the `reconcile` Lambda function until `isReached` accepts the cluster's
+   * status. If a problem persists or the time runs out, throws a RunError that explains what is wrong and what to do.
+   */
   private async until(
     isReached: (status: ClusterStatus) => boolean,
     what: string,
@@ -360,7 +426,7 @@ export class ClusterWatch {
 }
 
 interface Trouble {
-  /** Stays the same while the same thing is wrong. */
+  /** A key that identifies the problem. It stays the same between polls while the same thing is wrong. */
   readonly about: string;
   readonly text: string;
   readonly since: number;
@@ -372,13 +438,16 @@ async function ask(functionName: string, question: Question, opts: pulumi.Invoke
     return parseClusterStatus(result);
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
-    // The engine has stopped, so trying again would never end.
+    // This error means that the Pulumi engine has stopped, so retrying would never end.
     if (message.includes("Resource monitor is terminating")) throw error;
     return message.includes("ResourceNotFoundException") ? "no-function" : { failure: message };
   }
 }
 
-/** A node that is not Ready may be replaced out of turn, so one probe doesn't decide that. */
+/**
+ * Asks for the cluster's status at the start of a run, and asks again for a while if a node is not Ready. Such a node
+ * may be replaced outside the normal order, so a single probe must not decide that.
+ */
 async function askAtStart(functionName: string, opts: pulumi.InvokeOptions): Promise<Answer> {
   const end = Date.now() + UNREADY_MINUTES * MINUTE;
   let answer = await ask(functionName, LOOK, opts);
@@ -394,20 +463,31 @@ function isStatus(answer: Answer): answer is ClusterStatus {
   return typeof answer === "object" && "cluster" in answer;
 }
 
-/** A function that can't read its configuration or call AWS answers with a problem and no nodes. */
+/**
+ * Returns whether a status reports on any node. A Lambda function that can't read its configuration or call AWS answers
+ * with a problem and no nodes.
+ */
 function isObserved({ controlPlanes }: ClusterStatus): boolean {
   return controlPlanes.length > 0;
 }
 
+/**
+ * Throws an error that lists the reasons to reject the run, if there are any. `outcome` is the first line of the
+ * message.
+ */
 export function rejectChanges(reasons: readonly string[], outcome = "nothing was changed"): void {
   if (reasons.length > 0) throw refusal([`${outcome}:`, ...reasons].join("\n  "));
 }
 
+/** Returns the status if it shows that a cluster exists or has existed, and otherwise undefined. */
 function selectRunning(status: ClusterStatus, plan: Plan): ClusterStatus | undefined {
   return planRoll(status, plan.controlPlane.nodes).clusterExists ? status : undefined;
 }
 
-/** Workers count too: they outlive a lost control plane. */
+/**
+ * Asks EC2 whether the environment has nodes, and whether they have the cluster's tag. Workers count too, because they
+ * outlive a lost control plane.
+ */
 async function findNodes({ target }: ReconcilePlan, opts: pulumi.InvokeOptions): Promise<ExistingNodes> {
   const filters = [
     { name: "tag:palisade:environment", values: [target.environment] },
@@ -426,6 +506,10 @@ async function findNodes({ target }: ReconcilePlan, opts: pulumi.InvokeOptions):
 const NOT_FORMED =
   "an earlier release of Palisade created these control plane nodes, and they never formed a cluster. They hold no data";
 
+/**
+ * Returns the problem that a response of the `reconcile` Lambda function shows, with advice for the user, or undefined
+ * if it shows none.
+ */
 function troubleIn(answer: Answer, environment: string, first?: ClusterStatus): Omit<Trouble, "since"> | undefined {
   if (answer === "no-function")
     return {
@@ -437,6 +521,7 @@ function troubleIn(answer: Answer, environment: string, first?: ClusterStatus): 
   if (problem !== undefined) return { about: `${problem.node} ${problem.step}`, text: problemText(problem) };
   const known = listStillDown(first, answer);
   const others = answer.controlPlanes.filter((one) => !known.includes(one));
+  // A node that isn't Ready counts as a problem only once all nodes serve, apart from those that were already down.
   // While a node still joins, the run waits for that, and a key rotation can lock out the kubelets of later nodes.
   const [about] = first !== undefined && others.every(isServing) ? others.flatMap(describeUnready) : [];
   const next = `check it with kubectl -n kube-system get pods -o wide, and fix or revert the change. If a pod is missing, check whether an admission webhook rejects mirror pods (${spellDocs("docs/guides/troubleshooting.md#if-an-upgrade-fails")})`;
@@ -457,7 +542,10 @@ function progressOf(answer: Answer): string {
   ].join(", ");
 }
 
-/** Resolves when the engine has finished with the resource. Its URN is known even if nothing was created. */
+/**
+ * Resolves when the Pulumi engine has finished with the resource. It waits for the URN, which is known even if nothing
+ * was created.
+ */
 function registered({ urn }: pulumi.Resource): Promise<void> {
   return new Promise((resolve) => {
     urn.apply(() => resolve());

@@ -1,6 +1,6 @@
 /**
- * Palisade's own commands that the program needs: each is a process that ends. With a connection or a listener of its own the program would never end, and
- * with it `pulumi up`.
+ * Runs the Palisade commands that the Pulumi program needs, each in a child process that exits. If the program opened a
+ * connection or a listener itself, it would never end, and neither would `pulumi up`.
  */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -8,37 +8,51 @@ import { join, relative } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import type { Chart } from "../../model/add-ons/release";
 
-/** The same file in a checkout and in the installed package. Kubeconfigs in the state of every cluster name it: it must stay where it is. */
+/**
+ * The path of the CLI's entry point, which is the same in a checkout and in the installed package. The file must stay
+ * where it is, because the kubeconfig in every cluster's state names it.
+ */
 const START = join(__dirname, "..", "..", "cli", "start.mjs");
 
-/** From the project's folder, so that the state says the same whoever deploys. */
+/**
+ * Returns the path of the CLI's entry point relative to the project's folder, so that the state has the same path
+ * whoever deploys.
+ */
 export function startFile(): string {
   const path = relative(process.cwd(), START).replaceAll("\\", "/");
-  // The folder of pnpm's store has the version in its name, and is gone after an upgrade. The link to it stays.
+  // With pnpm, the link in node_modules is preferred to the store's folder, which has the version in its name and is
+  // gone after an upgrade.
   const linked = path.replace(/node_modules\/\.pnpm\/[^/]+\//, "");
   return [linked.replace(/^(?:\.\.\/)+/, ""), linked].find((one) => linked !== path && existsSync(one)) ?? path;
 }
 
-/** Rejects where this machine will not reach the Kubernetes API, before anything is made that waits for it. */
+/**
+ * Checks that this machine will be able to reach the Kubernetes API, so that the run fails before it creates anything
+ * that waits for the API.
+ */
 export function checkClusterAccess(environment: string): Promise<void> {
   return run("cluster-access", "check", environment);
 }
 
-/** Settles when the Kubernetes API is ready and this machine reaches it; tells what it waits for. */
+/** Waits until the Kubernetes API is ready and this machine can reach it, and logs what it is waiting for. */
 export function waitForCluster(environment: string): Promise<void> {
   return run("cluster-access", "wait", environment);
 }
 
-/** Gets charts of add-ons: the Kubernetes provider reads them as files, in previews too. */
+/** Downloads the Helm charts of add-ons, because the Kubernetes provider reads them as files, in previews too. */
 export function getCharts(charts: readonly Chart[]): Promise<void> {
   return run("charts", "--planned", JSON.stringify(charts));
 }
 
-/** What the command prints is shown as it comes; what it says on standard error is the reason where it fails. */
+/**
+ * Runs a Palisade command, and logs its standard output as it arrives. If the command fails, its standard error becomes
+ * the error's message.
+ */
 function run(...words: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [START, ...words], {
     stdio: ["ignore", "pipe", "pipe"],
-    // As the CLI and the providers, which are written in Go, do by themselves.
+    // This makes Node.js use the proxy environment variables, as the Pulumi CLI and the providers, which are written in
+    // Go, do by default.
     env: { ...process.env, NODE_USE_ENV_PROXY: "1" },
   });
   let problem = "";

@@ -1,4 +1,7 @@
-/** Compares the plan with the stack's state. The engine shows a program no state, so this asks the Pulumi CLI. */
+/**
+ * Compares the plan with the stack's state. The Pulumi engine doesn't show a program the state, so this module exports
+ * it with the Pulumi CLI.
+ */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { listOutages, listRejections } from "../../model/change/compare";
@@ -9,13 +12,19 @@ import type { Plan } from "../../model/plan";
 import { ExportError, exportState } from "../../operations/state";
 import { spellDocs } from "../../policy/spelling";
 
-/** Keys for which the state is wrong about the account, as after a repair by hand. Separated by commas. */
+/**
+ * The environment variable that lists, separated by commas, the stack file keys whose changes the run accepts. It is
+ * for keys where the state is wrong about the AWS account, such as after a manual repair.
+ */
 export const ACCEPT_CHANGES = "PALISADE_ACCEPT_CHANGES";
 
-/** Undefined, with a warning, if the CLI is not on PATH, as with the Automation API. Secrets stay encrypted. */
+/**
+ * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
+ * warning, if the Pulumi CLI is not on PATH, as with the Automation API.
+ */
 export async function readDeployedState(): Promise<Deployed | undefined> {
   const [organization, stack, root] = [pulumi.getOrganization(), pulumi.getStack(), pulumi.getRootDirectory()];
-  // In a backend of your own, every stack has this organization.
+  // In a self-managed backend, the organization of every stack is "organization".
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
   if (process.env[ACCEPT_CHANGES]) {
     await pulumi.log.warn(`${ACCEPT_CHANGES} is set: this run doesn't reject a change of ${readAccepted().join(", ")}`);
@@ -35,7 +44,10 @@ export async function readDeployedState(): Promise<Deployed | undefined> {
   }
 }
 
-/** `ami`: of the control plane nodes, once a provider exists that can look it up. */
+/**
+ * Returns the reasons why the change from the deployed configuration to the plan must be rejected. `ami` is the planned
+ * AMI of the control plane nodes, once a provider exists that can look it up.
+ */
 export function listUndeployable(
   configuration: Configuration,
   plan: Plan,
@@ -46,14 +58,20 @@ export function listUndeployable(
   return listRejections(configuration, resolveImage(describePlan(plan, hasSecretsBundle), ami), accepted);
 }
 
-/** In the preview, so that the user reads it before confirming, and again in the update. */
+/**
+ * Warns about the outages that the change will cause. It runs in the preview, so that the user reads the warnings
+ * before confirming, and again in the update.
+ */
 export async function warnOfOutages({ configuration }: Deployed, plan: Plan): Promise<void> {
   for (const outage of listOutages(configuration, describePlan(plan, false))) {
     await pulumi.log.warn(`Outage: ${outage}`);
   }
 }
 
-/** For a cluster that runs although the state has none of its resources: the run would create them a second time. */
+/**
+ * Returns the reason to reject a run whose cluster exists although the state has none of its resources, because the run
+ * would create them a second time. The list is empty if the user has accepted a change of `account.stateBucket`.
+ */
 export function rejectEmptyState(): readonly string[] {
   if (readAccepted().includes("account.stateBucket")) return [];
   return [

@@ -8,20 +8,26 @@ import { requireCaller } from "../../operations/aws-identity";
 import { ExpectedError } from "../../operations/expected-error";
 import { rejectChanges } from "./cluster-watch";
 
-/** For a repair that can't wait for the VPC's owner. */
+/**
+ * The environment variable that skips the check of the existing VPC, for a repair that can't wait for the VPC's owner.
+ */
 const SKIP_VPC_CHECK = "PALISADE_SKIP_VPC_CHECK";
 
-/** A check that can't run only warns, so that it never stands in the way of a recovery. */
+/**
+ * Compares the stack file with its existing VPC in AWS, and rejects the run if they don't match. If the check can't
+ * run, it only warns, so that it never blocks a recovery.
+ */
 export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise<void> {
   const unchecked = `The stack file is not compared with ${config.network.vpcId}`;
   if (process.env[SKIP_VPC_CHECK] === "true") return await pulumi.log.warn(`${unchecked}: ${SKIP_VPC_CHECK} is set`);
-  // The EC2 client is slow to load.
+  // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const { checkVpc } =
     require("../../operations/network/check-vpc") as typeof import("../../operations/network/check-vpc");
   const client = createClient(EC2, config.account);
   try {
-    // In another account the VPC would seem to be missing. The AWS provider rejects such credentials itself.
+    // The caller's account is checked first, because in another account the VPC would seem to be missing. The AWS
+    // provider rejects such credentials itself.
     await requireCaller(config.account);
     const { problems, warnings } = await checkVpc(client, config, plan);
     for (const warning of warnings) await pulumi.log.warn(formatProblem(warning));

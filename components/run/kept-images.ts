@@ -1,4 +1,4 @@
-/** Warns of an AMI that a Talos upgrade leaves behind, in the preview and again in the update. */
+/** Warns if the Talos version changes while some nodes keep their AMI, in the preview and again in the update. */
 import * as pulumi from "@pulumi/pulumi";
 import { describeKeptImages, type NodeImages } from "../../model/change/kept-images";
 import type { Plan } from "../../model/plan";

@@ -8,7 +8,10 @@ import { type ClusterWatch, rejectChanges } from "./cluster-watch";
 
 const SKIP = "PALISADE_SKIP_LAUNCH_CHECK";
 
-/** Rejects a run that would stop or terminate a node that can't launch as planned. A check that can't run only warns. */
+/**
+ * Rejects a run that would stop or terminate a control plane node that then can't launch as planned. If the check can't
+ * run, it only warns.
+ */
 export async function checkLaunch(plan: Plan, watch: ClusterWatch, opts: pulumi.InvokeOptions): Promise<void> {
   const deployed = watch.deployed?.configuration.controlPlane;
   if (deployed === undefined || !watch.roll.clusterExists || watch.single || process.env[SKIP] === "true") return;
@@ -23,7 +26,7 @@ export async function checkLaunch(plan: Plan, watch: ClusterWatch, opts: pulumi.
     )
     .flatMap((identity) => (watch.roll.held.has(identity) ? [] : (watch.before(identity)?.instance ?? [])));
   if (instance === undefined) return;
-  // The EC2 client is slow to load.
+  // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const trial = require("../../operations/trial-launch") as typeof import("../../operations/trial-launch");
   const client = createClient(EC2, plan.account, PATIENT);

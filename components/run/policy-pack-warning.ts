@@ -1,19 +1,29 @@
 /**
- * Warns of a deployment that evaluates no policy. The engine tells a program nothing about policy packs (`RunRequest`
- * and `DeploymentInfo` of Pulumi 3.259), so this reads the command line of the CLI that started the program.
+ * Warns about a deployment that evaluates no CrossGuard policy. The engine gives a program no information about policy
+ * packs (see `RunRequest` and `DeploymentInfo` of Pulumi 3.259), so this module reads the command line of the Pulumi
+ * CLI that started the program.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { spellCommand } from "../../policy/spelling";
 
-/** Between the CLI and the program are the language host, and perhaps a version manager's wrappers of Node. */
+/**
+ * The number of ancestor processes to search for the Pulumi CLI. Between the CLI and the program are the language host,
+ * and perhaps a version manager's wrappers of Node.js.
+ */
 const MOST_ANCESTORS = 4;
-/** The organization of every stack in a backend of your own. Pulumi Cloud can require packs that no option names. */
+/**
+ * The organization name of every stack in a self-managed backend. Only those stacks are checked, because Pulumi Cloud
+ * can require policy packs that no command line option names.
+ */
 const OWN_BACKEND = "organization";
 
 const CLI = /^(?:\S*\/)?pulumi /;
-/** The command is the first word that is neither a global option nor its value. */
+/**
+ * Matches a Pulumi command line whose command is `up`, `update` or `watch`. The command is the first word that is
+ * neither a global option nor its value.
+ */
 const DEPLOYS = /^\S+(?: -\S+(?: (?!preview|refresh|destroy)[^-\s]\S*)?)* (?:up|update|watch)(?: |$)/;
 
 export async function warnWithoutPolicyPack(environment: string): Promise<void> {
@@ -30,7 +40,10 @@ export function deploysWithoutPack(commandLine: string, variables: NodeJS.Proces
   return DEPLOYS.test(commandLine) && !hasPack;
 }
 
-/** Undefined where it can't be seen, as on Windows or in a container without `ps`. */
+/**
+ * Returns the command line of the Pulumi CLI that started this program, or undefined if it can't be read, as on Windows
+ * or in a container without `ps`.
+ */
 async function findCommandLine(): Promise<string | undefined> {
   let id = String(process.ppid);
   for (let level = 0; level < MOST_ANCESTORS; level++) {

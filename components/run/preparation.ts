@@ -1,4 +1,7 @@
-/** What an environment needs from the machine that runs Pulumi, and what is checked before any resource changes. */
+/**
+ * Prepares a deployment on the machine that runs Pulumi, and runs the checks that must pass before any resource
+ * changes.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
 import type { Deployed } from "../../model/change/deployed";
@@ -24,22 +27,28 @@ import { checkUnknownTypes } from "./unknown-types";
 const STANDBY_NEEDS_DEPLOY =
   "palisade:standby: only deploy() holds the program's workloads back, and this program creates Environment itself; call deploy(), or remove the section";
 
-/** Downloads missing and altered charts, and reads the state. Rejects if the deployment could not succeed from this machine. */
+/**
+ * Downloads missing and altered Helm charts, and returns what the stack's state records as deployed. Fails if the
+ * deployment could not succeed from this machine.
+ */
 export async function prepareDeployment(plan: Plan): Promise<Deployed | undefined> {
-  // Pulumi sets it for a program that it runs. An offline preview and tests with mocks read no chart.
+  // Pulumi sets this variable for a program that it runs. An offline preview and tests with mocks have no engine, and
+  // read no chart.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   const missing = hasEngine ? listDownloads(plan).filter((chart) => !isIntact(chart)) : [];
   if (hasEngine) refuseSampleRecipients(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && plan.network.vpcId !== undefined) {
-    // The plan lacks the keys that the messages name. Its own limits were checked when it was built.
+    // The configuration is loaded again, because the plan lacks the stack file keys that the check's messages name. The
+    // plan's own limits were checked when it was built.
     await checkExistingVpc(loadConfig(pulumiConfigSource(), () => []).config, plan);
   }
   if (hasEngine) await checkUnknownTypes(plan);
   if (missing.length > 0) await getCharts(missing);
   const deployed = hasEngine ? await readDeployedState() : undefined;
   if (deployed?.hasCluster) {
-    // Before the AWS provider is registered, which a new account or region would already replace in the state.
+    // A change of the account or region is rejected before the AWS provider is registered, because the new value would
+    // already replace the provider in the state.
     const place = Object.entries(deployed.configuration.settings).filter(([key]) => /^account\.(id|region)$/.test(key));
     rejectChanges(listUndeployable({ settings: Object.fromEntries(place) }, plan));
     await warnOfOutages(deployed, plan);
@@ -48,6 +57,7 @@ export async function prepareDeployment(plan: Plan): Promise<Deployed | undefine
   return deployed;
 }
 
+/** Starts the `ClusterWatch` of this run. Fails if the change can't be deployed to the running cluster. */
 export async function watchCluster(
   plan: Plan,
   opts: pulumi.InvokeOptions,
@@ -70,7 +80,7 @@ export async function watchCluster(
   return watch;
 }
 
-/** The arguments of `Environment` that `completeArgs` reads. */
+/** The arguments of `Environment` that `addDefaultEnvironmentArgs` reads. */
 interface GivenArgs {
   readonly plan: Plan;
   readonly imported?: object | undefined;
@@ -79,8 +89,9 @@ interface GivenArgs {
 }
 
 /**
- * Adds the arguments that a program left out. One that creates `Environment` itself, as those of 27aa7bf do, gets the
- * same Lambda functions and safeguards as one that calls `deploy()`.
+ * Adds defaults for the `Environment` arguments that a program left out. So a program that creates `Environment`
+ * itself, as those written for Palisade 0.1.0 (commit 27aa7bf) do, gets the same Lambda functions and safeguards as one
+ * that calls `deploy()`.
  */
 export function completeArgs<Args extends GivenArgs>(
   args: Args,

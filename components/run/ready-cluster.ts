@@ -1,13 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 
 export interface ReadyClusterArgs {
-  /** Resolves when the members match the plan and the API answers. */
+  /** A promise that resolves when the etcd members match the plan and the Kubernetes API answers. */
   readonly ready: Promise<void>;
 }
 
 /**
- * The cluster once it answers: everything made in it depends on this. The program doesn't end before that, and only
- * then does the engine delete what is no longer in the plan. So members leave etcd before their instances are deleted.
+ * A component that finishes initializing only when the cluster is ready, which everything in the cluster needs. The
+ * program doesn't end before that, and only then does the engine delete the resources that are no longer in the plan.
+ * So members leave etcd before their instances are deleted.
  */
 export class ReadyCluster extends pulumi.ComponentResource<void> {
   constructor(name: string, args: ReadyClusterArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -1,4 +1,7 @@
-/** Stops a deployment whose backups nobody could read. */
+/**
+ * Stops a deployment that would encrypt its backups to the age recipients of the sample stack files, because nobody
+ * could decrypt those backups.
+ */
 import { describeSampleRecipients } from "../../model/backups/sample-recipients";
 import type { Plan } from "../../model/plan";
 import { PalisadeError } from "../palisade-error";

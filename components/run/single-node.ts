@@ -1,6 +1,7 @@
 /**
- * Changes the only control plane node in place: a backup, the machine configuration, and then the instance. Its tag
- * with the configuration's digest thus never claims more than the node runs.
+ * Changes a cluster's only control plane node in place: first a backup, then the machine configuration, and then the
+ * EC2 instance. In this order, the instance's tag never has the digest of a configuration that the node doesn't run
+ * yet.
  */
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
@@ -18,13 +19,19 @@ import { refusal } from "../nodes/imported-secrets";
 import { findImage } from "../nodes/instance";
 import { configurationDigests } from "../nodes/machine-configs";
 
-/** For a change that repairs a node which can't be backed up. */
+/** The environment variable that skips the backup, for a change that repairs a node which can't be backed up. */
 export { SKIP_BACKUP };
 
 const PAUSE_MILLISECONDS = 5_000;
-/** Covers new IAM permissions of the function, and a node that is just starting. */
+/**
+ * How long a failing step is retried. This covers the delay until new IAM permissions of the Lambda function apply, and
+ * a node that is just starting.
+ */
 const PATIENCE_MINUTES = 3;
-/** EC2 forces a reboot after four minutes, and the node may have to pull images. */
+/**
+ * How long the run waits for the node to come back from a reboot. EC2 forces a reboot after four minutes, and the node
+ * may have to pull images.
+ */
 const REBOOT_MINUTES = 15;
 const UNCHANGED = "the control plane node was not changed";
 
@@ -40,6 +47,7 @@ interface Start {
   readonly skipBackup: boolean;
 }
 
+/** Updates a cluster's only control plane node in place, through the `reconcile` Lambda function. */
 export class SingleNode {
   private readonly start: Start;
 
@@ -47,7 +55,10 @@ export class SingleNode {
     this.start = start;
   }
 
-  /** Undefined unless the cluster has one node, and keeps one. Throws a RunError for changes that cannot work. */
+  /**
+   * Returns an updater if the cluster has one configured control plane node and the plan keeps one, and otherwise
+   * undefined. Throws a RunError for changes that can't be made in place.
+   */
   static async open(
     plan: Plan,
     status: ClusterStatus,
@@ -71,14 +82,19 @@ export class SingleNode {
     };
     const hasNewDigest = node.configuration !== configurationDigests(plan.machines)[node.identity];
     const single = new SingleNode({ plan, opts, running, talos: status.talos, ami, hasNewDigest, skipBackup });
-    // The function of release 27369fb rejects the request. `change` checks again when the function is updated.
+    // A failed inspection is tolerated here, because the Lambda function of Palisade 0.1.0 (commit 27369fb) rejects the
+    // request. `change` checks again after the Lambda function has been updated.
     const report = await single.ask("inspect");
     single.check(typeof report === "string" ? undefined : report, "nothing was changed");
-    // A node in maintenance mode gets the stored configuration from `rebuild`.
+    // A node in maintenance mode needs no update in place, because it gets the stored configuration from the `rebuild`
+    // command.
     return node.state === "waiting" ? undefined : single;
   }
 
-  /** Returns what the instance depends on. `configs` store the new machine configuration. */
+  /**
+   * Backs up etcd and applies the new machine configuration, where the change needs them, and returns the resource that
+   * the instance must depend on. `configs` are the resources that store the new machine configuration.
+   */
   async change(reconcile: pulumi.Resource, configs: readonly pulumi.Resource[]): Promise<pulumi.Resource> {
     await Promise.all([reconcile, ...configs].map(({ urn }) => new Promise((resolve) => urn.apply(resolve))));
     const { hasNewDigest } = this.start;
@@ -129,7 +145,10 @@ export class SingleNode {
     if (problems.length > 0) throw refusal([`${outcome}:`, ...problems].join("\n  "));
   }
 
-  /** Repeats a step until it succeeds and `findProblem` returns nothing. */
+  /**
+   * Repeats a step until it succeeds and `findProblem` finds no problem. After `minutes`, throws an error that starts
+   * with `outcome`.
+   */
   private async repeat(
     step: Step,
     outcome: string,
@@ -147,7 +166,10 @@ export class SingleNode {
     }
   }
 
-  /** A string is the reason for a failure. */
+  /**
+   * Runs one step in the `reconcile` Lambda function. Returns its report on the node, or a string with the reason for a
+   * failure.
+   */
   private async ask(step: Step): Promise<NodeReport | string> {
     const { plan, opts } = this.start;
     const input = JSON.stringify({ request: "single-node", step });

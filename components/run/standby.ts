@@ -1,4 +1,4 @@
-/** Keeps the program of a standby from starting workloads before their volumes are restored. */
+/** Keeps the program of a standby environment from starting workloads before their volumes are restored. */
 import * as pulumi from "@pulumi/pulumi";
 import type { StackConfig } from "../../config/schema/schema";
 import { getStage } from "../../config/schema/standby-schema";
@@ -6,9 +6,10 @@ import { describeWaiting } from "../../model/standby";
 import { refusal } from "../nodes/imported-secrets";
 
 /**
- * In an update of a waiting standby, rejects as soon as `last` is registered, which depends on the whole cluster. Only a
- * program that fails can leave resources out safely: after a success, the engine would delete those that exist.
- * A preview continues, so that the policies evaluate everything that a failover would create.
+ * Stops the update of a standby that waits for its failover, by throwing an error as soon as `last` is registered.
+ * `last` must depend on the whole cluster. Only a program that fails can leave resources out safely, because after a
+ * success the engine would delete those that exist. A preview continues, so that the policies evaluate everything that
+ * a failover would create.
  */
 export async function holdStandby(config: StackConfig, last: pulumi.Resource): Promise<void> {
   if (getStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;

@@ -1,9 +1,11 @@
 /**
- * Guards what is deployed. A program that ends well without having made anything tells the engine to delete all that there is, and Node ends a program well
- * when only promises are left that nothing will settle.
+ * Runs `work`, and makes the process fail if it is about to exit before `work` has settled. Node.js exits successfully
+ * when only promises are left that nothing will settle, and after a successful program the Pulumi engine deletes every
+ * resource that the program didn't register.
  */
 export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
-  // The SDK tells the engine that the program is done when the event loop is empty for the second time, unless there is an exit code by then.
+  // The handler sets an exit code, because the Pulumi SDK reports the program as done when the event loop is empty for
+  // the second time, unless there is an exit code by then.
   const fail = (code: number) => {
     if (code !== 0) return;
     process.stderr.write(
@@ -22,8 +24,9 @@ export async function failIfUnfinished<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Fails the run without stopping it: the SDK logs an unhandled rejection, and exits with an error once every resource is
- * registered. The engine then deletes nothing. `log.error` alone would not fail the run (pulumi/pulumi#5085).
+ * Makes the run fail at its end, without stopping it now. The Pulumi SDK logs the unhandled rejection, and exits with
+ * an error once every resource is registered. The engine then deletes nothing. `log.error` alone would not fail the run
+ * (pulumi/pulumi#5085).
  */
 export function failAtEnd(error: Error): void {
   void Promise.reject(error);

@@ -6,21 +6,21 @@ import { Bucket } from "./bucket";
 import { keyArgs } from "./keys";
 
 export interface BackupReplicaArgs {
-  /** A replica of the backups bucket, from `plan.storage`. */
+  /** The plan of one replica of the backups bucket, from `plan.storage`. */
   readonly replica: BackupReplicaPlan;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Sets Pulumi's `protect` option. */
+  /** Whether to set Pulumi's `protect` option on the bucket and its KMS key. */
   readonly protect: boolean;
 }
 
-/** A copy of the backups in another region, encrypted with a key of that region. */
+/** An S3 bucket for a copy of the backups in another region, encrypted with a KMS key of that region. */
 export class BackupReplica extends Component {
   /** ARN of the bucket. */
   readonly bucketArn: pulumi.Output<string>;
   /** ARN of the bucket's KMS key. */
   readonly keyArn: pulumi.Output<string>;
-  /** Replication refuses a destination without versioning. */
+  /** The bucket's versioning resource, for `dependsOn`. S3 replication rejects a destination without versioning. */
   readonly versioning: pulumi.Resource;
 
   constructor(name: string, args: BackupReplicaArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -15,7 +15,10 @@ export interface BackupsArgs extends JobSurroundings {
   readonly machines: Machines;
 }
 
-/** Backups of etcd, their monthly test, and scheduled snapshots of the volumes of PVCs. */
+/**
+ * Creates the scheduled backups of etcd, their monthly restore test, and scheduled EBS snapshots of the volumes of
+ * PVCs.
+ */
 export class Backups extends Component {
   readonly function: pulumi.Resource;
 
@@ -36,7 +39,8 @@ export class Backups extends Component {
     });
     this.registerOutputs({});
     const executionRoleArn = args.roles.arns["volume-snapshots"];
-    // Without it, volumes get no snapshots. The keys of earlier copies stay.
+    // If the plan has no `volume-snapshots` role, volumes get no snapshots. The KMS keys of earlier snapshot copies
+    // stay.
     if (executionRoleArn === undefined) return;
     const hasCopies = crossRegionCopyRules.length > 0;
     const schedule = new dlm.LifecyclePolicy(
@@ -50,12 +54,12 @@ export class Backups extends Component {
           targetTags: volumes.targetTags,
           schedules: [
             {
-              // Snapshots are tagged with this name, so it stays the same for every interval.
+              // Snapshots are tagged with the schedule's name, so the name stays "daily" whatever the interval is.
               name: "daily",
               createRule: { interval: volumes.everyHours, intervalUnit: "HOURS", times: "02:00" },
               retainRule,
               ...(hasCopies ? { crossRegionCopyRules } : {}),
-              // They name the claim, by which a person finds its snapshot.
+              // Snapshots copy the volume's tags, because the tags name the PVC, by which a user finds its snapshot.
               copyTags: true,
             },
           ],

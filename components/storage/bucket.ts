@@ -4,25 +4,40 @@ import type { BucketPlan } from "../../model/storage";
 import { Component, tagged } from "../component";
 
 export interface BucketArgs {
-  /** A bucket from `plan.storage`. */
+  /** The plan of one bucket, from `plan.storage`. */
   readonly bucket: BucketPlan;
-  /** A key in the bucket's region. Without one, S3 encrypts with its own keys: the only choice for objects that everyone may read. */
+  /**
+   * ARN of a KMS key in the bucket's region. If it is omitted, S3 encrypts with its own keys, which is the only choice
+   * for publicly readable objects.
+   */
   readonly keyArn?: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Pulumi `protect`. Without it the environment is disposable, and a destroy may empty its buckets. */
+  /**
+   * Whether to set Pulumi's `protect` option on the bucket. If false, the environment is disposable, and a destroy may
+   * empty the bucket.
+   */
   readonly protect: boolean;
 }
 
-/** A versioned and encrypted bucket that supports object locks, with all its S3 settings. It is private unless the plan says otherwise. */
+/**
+ * A versioned and encrypted S3 bucket that supports Object Lock, with all its settings. It is private unless the plan
+ * marks it as public.
+ */
 export class Bucket extends Component {
-  /** Its ARN. */
+  /** ARN of the bucket. */
   readonly arn: pulumi.Output<string>;
-  /** The name, known once the bucket's policy is in place: for services that check the policy. */
+  /**
+   * The bucket's name, as an output that resolves once the bucket policy is in place. Use it for services that check
+   * the policy.
+   */
   readonly guardedName: pulumi.Output<string>;
-  /** The name, known once versioning is on: replication refuses a bucket without it. */
+  /**
+   * The bucket's name, as an output that resolves once versioning is enabled. S3 replication rejects a bucket without
+   * versioning.
+   */
   readonly versionedName: pulumi.Output<string>;
-  /** The bucket's versioning, for `dependsOn`. */
+  /** The bucket's versioning resource, for `dependsOn`. */
   readonly versioning: s3.BucketVersioning;
 
   constructor(name: string, args: BucketArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -53,6 +68,10 @@ export class Bucket extends Component {
     this.registerOutputs({ arn: this.arn, name: this.guardedName });
   }
 
+  /**
+   * Creates the public access block, the ownership controls and the bucket policy. Returns the bucket's name as an
+   * output of the bucket policy.
+   */
   private access(plan: BucketPlan, at: Place): pulumi.Output<string> {
     const block = new s3.BucketPublicAccessBlock(
       this.name,
@@ -73,7 +92,8 @@ export class Bucket extends Component {
     const policy = new s3.BucketPolicy(
       this.name,
       { ...at, policy: JSON.stringify(plan.policy) },
-      // S3 rejects two configuration calls on one bucket at the same time, and the policy should never be in place without the block.
+      // The bucket policy waits for the public access block, because S3 rejects two configuration calls on one bucket
+      // at the same time, and because the policy should never be in place without the block.
       this.child({ dependsOn: [block] }),
     );
     return policy.bucket;
@@ -96,7 +116,10 @@ export class Bucket extends Component {
     );
   }
 
-  /** Both need versioning, so they depend on the versioning resource's bucket. */
+  /**
+   * Creates the bucket's Object Lock and lifecycle configurations. Both need versioning, so they take the bucket's name
+   * from the versioning resource.
+   */
   private retention(plan: BucketPlan): void {
     const at = { bucket: this.versionedName, region: plan.region };
     if (plan.lockDays !== undefined) {
@@ -130,7 +153,8 @@ export class Bucket extends Component {
             filter: { prefix },
             expiration: { days },
           })),
-          // A rule of its own, because S3 doesn't accept this together with `days`.
+          // Expired delete markers need their own lifecycle rule, because S3 doesn't accept `expiredObjectDeleteMarker`
+          // together with `days`.
           { id: "delete-markers", ...everyObject, expiration: { expiredObjectDeleteMarker: true } },
         ],
       },

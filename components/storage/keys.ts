@@ -7,19 +7,24 @@ import type { Roles } from "../access/roles";
 import { Component, tagged } from "../component";
 
 export interface KeysArgs {
-  /** One per purpose. */
+  /** The plans of the KMS keys, one for each purpose. */
   readonly keys: readonly KeyPlan[];
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Pulumi `protect`: losing a key means losing everything that it encrypts. */
+  /**
+   * Whether to set Pulumi's `protect` option on the KMS keys. Losing a key means losing everything that it encrypts.
+   */
   readonly protect: boolean;
-  /** The Auto Scaling service-linked role. The volumes key's policy names it, and KMS refuses a principal that doesn't exist. */
+  /**
+   * The Auto Scaling service-linked role. It must exist first, because the key policy of the volumes key names it, and
+   * KMS rejects a principal that doesn't exist.
+   */
   readonly autoscalingServiceRole: pulumi.Resource;
 }
 
-/** Customer-managed keys of the home region, with their aliases. */
+/** The customer managed KMS keys in the environment's home region, with their aliases. */
 export class Keys extends Component {
-  /** ARNs of the keys, by purpose. */
+  /** ARNs of the KMS keys, by purpose. */
   readonly arns: Readonly<Record<KeyPurpose, pulumi.Output<string>>>;
 
   constructor(name: string, args: KeysArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -41,7 +46,7 @@ export class Keys extends Component {
   }
 }
 
-/** Inputs of a key; the same in every region. */
+/** Returns the `kms.Key` inputs for a planned key. They are the same in every region. */
 export function keyArgs(plan: KeyPlan, tags: Readonly<Record<string, string>>): kms.KeyArgs {
   return {
     description: plan.description,

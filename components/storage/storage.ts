@@ -9,25 +9,31 @@ import { BackupReplica } from "./backup-replica";
 import { Bucket } from "./bucket";
 
 export interface StorageArgs {
-  /** From `plan.storage`. */
+  /** The plan of the buckets and their replicas, from `plan.storage`. */
   readonly storage: StoragePlan;
   /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
-  /** ARN of the backup-replication role; required if the plan has replicas. */
+  /** ARN of the `backup-replication` IAM role. It is required if the plan has replicas. */
   readonly replicationRoleArn?: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** The environment's buckets, and copies of the backups in other regions. */
+/** The environment's S3 buckets, and the copies of its backups in other regions. */
 export class Storage extends Component {
-  /** Name of the audit bucket, known once its policy lets the trail write. Absent if the environment has no trail of its own. */
+  /**
+   * Name of the audit bucket, as an output that resolves once the bucket policy lets CloudTrail write. It is undefined
+   * if the environment has no trail of its own.
+   */
   readonly auditBucket?: pulumi.Output<string>;
   /** Name of the backups bucket. */
   readonly backupsBucket: pulumi.Output<string>;
   /** ARN of the backups bucket. */
   readonly backupsBucketArn: pulumi.Output<string>;
-  /** Name of the token issuer's bucket, known once everyone may read its two files. */
+  /**
+   * Name of the token issuer's bucket, as an output that resolves once the bucket policy makes the issuer's two files
+   * public.
+   */
   readonly issuerBucket: pulumi.Output<string>;
 
   constructor(name: string, args: StorageArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -95,18 +101,19 @@ export class Storage extends Component {
           priority,
           status: "Enabled",
           filter: { prefix: "" },
-          // A deletion in the home region must not reach the copies.
+          // Delete markers aren't replicated, because a deletion in the home region must not reach the copies.
           deleteMarkerReplication: { status: "Disabled" },
           sourceSelectionCriteria: { sseKmsEncryptedObjects: { status: "Enabled" } },
           destination: {
             ...to,
             encryptionConfiguration: { replicaKmsKeyId: keyArn },
-            // For the alarm on failed replication.
+            // Replication metrics are enabled because the alarm on failed replication needs them.
             metrics: { status: "Enabled" },
           },
         })),
       },
-      // The rule names the destination by its planned ARN, but S3 checks that it exists and has versioning.
+      // Replication waits for each replica's versioning. A rule names its destination by the planned ARN, but S3 checks
+      // that the bucket exists and has versioning.
       this.child({ dependsOn: replicas.map(({ versioning }) => versioning) }),
     );
   }

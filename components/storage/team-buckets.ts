@@ -1,7 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { TeamBucket } from "../../model/iam/pod-role-problems";
 
-/** Collects the buckets with a literal name that the program creates from now on. `provider` is that of `homeRegion`. */
+/**
+ * Returns a list that collects the S3 buckets that the program creates from now on, if they have a literal name and use
+ * either `provider` or no explicit provider. `provider` is the AWS provider for `homeRegion`.
+ */
 export function watchBuckets(provider: pulumi.ProviderResource, homeRegion: string): readonly TeamBucket[] {
   const buckets: TeamBucket[] = [];
   pulumi.runtime.registerStackTransformation(({ type, props: { bucket: name, region = homeRegion }, opts }) => {
