@@ -24,8 +24,8 @@ export interface Document {
   readonly Statement: readonly Statement[];
 }
 
-export function toDocument(Statement: readonly Statement[]): Document {
-  return { Version: "2012-10-17", Statement };
+export function toDocument(statements: readonly Statement[]): Document {
+  return { Version: "2012-10-17", Statement: statements };
 }
 
 /**
