@@ -39,7 +39,9 @@ function describeExistingVpc({ network: { vpcId, segments, provisioning } }: Pla
     ...segments.flatMap(({ name, subnets }) => subnets.map((subnet) => ({ ...subnet, tier: name }))),
     ...provisioning.subnets.map((subnet) => ({ ...subnet, tier: "provisioning" })),
   ];
-  const subnets = [...grouped(entries, ({ id = "" }) => id)].flatMap(([id, same]) =>
+  // Several tiers may share a subnet, which is then listed once with all its tiers.
+  const entriesBySubnetId = grouped(entries, ({ id = "" }) => id);
+  const subnets = [...entriesBySubnetId].flatMap(([id, same]) =>
     same.slice(0, 1).map(({ cidr, zone }) => ({ id, cidr, zone, tiers: same.map(({ tier }) => tier) })),
   );
   return { id: vpcId, subnets, provisioningCidrs: provisioning.cidrs };

@@ -7,7 +7,7 @@ import type { Region } from "@pulumi/aws";
 import { Provider } from "@pulumi/aws/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { DestroyGuard } from "../components/destroy-guard";
-import { Environment } from "../components/environment";
+import { Environment, type EnvironmentArgs } from "../components/environment";
 import type { ApplicationHome } from "../components/kubernetes/application-home";
 import { recordChartOutputs } from "../components/kubernetes/chart-outputs";
 import type { LogGroupsByKey } from "../components/monitoring/log-groups";
@@ -159,14 +159,7 @@ async function makeCluster(): Promise<Cluster> {
     {
       plan,
       ...defined({ alarmWebhook: secrets.alarmWebhook, talosAuthority: secrets.talosAuthority }),
-      ...(secrets.secretsBundle === undefined
-        ? {}
-        : {
-            imported: {
-              text: secrets.secretsBundle,
-              ...(secrets.secretsBundleIdentity === undefined ? {} : { identity: secrets.secretsBundleIdentity }),
-            },
-          }),
+      ...selectImportedBundle(secrets),
       now: new Date(),
       watch: await watchCluster(plan, { provider }, deployed, secrets.secretsBundle !== undefined),
     },
@@ -221,6 +214,13 @@ async function makeCluster(): Promise<Cluster> {
       ...selectPodBoundary(config),
     },
   };
+}
+
+/** Returns the `imported` argument of `Environment` if the stack's configuration has a secrets bundle. */
+function selectImportedBundle(secrets: ReturnType<typeof loadConfig>["secrets"]): Pick<EnvironmentArgs, "imported"> {
+  const { secretsBundle: text, secretsBundleIdentity: identity } = secrets;
+  if (text === undefined) return {};
+  return { imported: identity === undefined ? { text } : { text, identity } };
 }
 
 /**

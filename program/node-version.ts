@@ -8,7 +8,9 @@ import { RunError } from "@pulumi/pulumi/errors";
 /** Returns whether a Node.js version can't `require` ES modules, which needs 20.19, or 22.12 and later. */
 export function isNodeTooOld(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
-  return major < 20 || (major === 20 && minor < 19) || major === 21 || (major === 22 && minor < 12);
+  if (major === 20) return minor < 19;
+  if (major === 22) return minor < 12;
+  return major < 22;
 }
 
 if (isNodeTooOld(process.versions.node)) {

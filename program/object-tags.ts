@@ -20,7 +20,9 @@ export function limitObjectTags(provider: pulumi.ProviderResource, defaults: Tag
   return ({ type, name, props, opts }) => {
     if (![...WITH_OVERRIDE, WITHOUT_OVERRIDE].includes(type)) return undefined;
     const isRead = opts.id !== undefined || opts.urn !== undefined;
-    if (isRead || (opts.provider ?? opts.parent?.getProvider(type)) !== provider) return undefined;
+    if (isRead) return undefined;
+    const objectProvider = opts.provider ?? opts.parent?.getProvider(type);
+    if (objectProvider !== provider) return undefined;
     if (props["overrideProvider"] !== undefined) return undefined;
     const selectOverride = (own: Tags | undefined): object | undefined => {
       const count = Object.keys({ ...defaults, ...own }).length;

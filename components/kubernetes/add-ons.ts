@@ -58,15 +58,13 @@ export class AddOns extends Component {
     for (const part of addOns.parts) {
       const after = part.after.flatMap((other) => planned(made.get(other), `add-on ${other} before ${part.name}`));
       const opts = this.child({ ...options, dependsOn: after });
-      made.set(
-        part.name,
-        isRelease(part)
-          ? [installChart(`${name}-${part.name}`, part, opts)]
-          : makeObjects(`${name}-${part.name}`, part.objects, {
-              ...opts,
-              ...(part.retainOnDelete && { retainOnDelete: true }),
-            }),
-      );
+      const resourceName = `${name}-${part.name}`;
+      if (isRelease(part)) {
+        made.set(part.name, [installChart(resourceName, part, opts)]);
+      } else {
+        const objectOpts = { ...opts, ...(part.retainOnDelete && { retainOnDelete: true }) };
+        made.set(part.name, makeObjects(resourceName, part.objects, objectOpts));
+      }
     }
     this.prerequisites = WORKLOAD_PREREQUISITES.flatMap((part) => made.get(part) ?? []);
     this.registerOutputs({});
@@ -107,12 +105,8 @@ export function makeObjects(
 class ClusterObject extends pulumi.CustomResource {
   constructor(object: KubernetesObject, name: string, opts: pulumi.CustomResourceOptions) {
     const { apiVersion } = object;
-    super(
-      `kubernetes:${apiVersion.includes("/") ? apiVersion : `core/${apiVersion}`}:${getResourceKind(object)}`,
-      name,
-      { ...object },
-      opts,
-    );
+    const groupVersion = apiVersion.includes("/") ? apiVersion : `core/${apiVersion}`;
+    super(`kubernetes:${groupVersion}:${getResourceKind(object)}`, name, { ...object }, opts);
   }
 }
 

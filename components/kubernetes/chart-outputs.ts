@@ -25,7 +25,8 @@ export function recordChartOutputs({ type, name, props, opts }: pulumi.ResourceT
   if (!HELM_TYPES.includes(type) || opts.id !== undefined || opts.urn !== undefined) return;
   // The provider merges `valueYamlFiles` into the values. So if one of the files is an output, any value may be a
   // secret, and the root path is recorded.
-  const paths = [props["valueYamlFiles"]].flat().some(isOutput) ? [[]] : listOutputs(props["values"], []);
+  const hasOutputFile = [props["valueYamlFiles"]].flat().some(isOutput);
+  const paths = hasOutputFile ? [[]] : listOutputs(props["values"], []);
   const { parent } = opts;
   new ChartOutputs(`${name}-${type.split(":").at(-1)}`, paths, { ...(parent && { parent }), protect: false });
 }

@@ -58,7 +58,8 @@ export function createClusterKeys(
   const generations = Array.from({ length: newest + 1 }, (_, generation) => {
     if (generation === 0 && imported !== undefined) return importedSecrets({ ...imported, now }, isChanged);
     // The newest keys aren't protected during the rotation stage `accept`, because reverting that stage deletes them.
-    const args = { generation, protect: protect && !(isUnused && generation === newest), mayExpire: isChanged };
+    const isRevertible = isUnused && generation === newest;
+    const args = { generation, protect: protect && !isRevertible, mayExpire: isChanged };
     return new TalosSecrets(generation === 0 ? "talos-secrets" : `talos-secrets-${generation}`, args, opts).bundle;
   });
   const { text = pulumi.output(""), running, runningKeys, wasRenewed } = talosAuthority;

@@ -106,7 +106,8 @@ export class ControlPlane extends Component {
     const instances: Record<string, ec2.Instance> = {};
     const changed: Turn[] = [];
     const order = args.turns?.order ?? [];
-    for (const node of controlPlane.nodes.toSorted((a, b) => order.indexOf(a.identity) - order.indexOf(b.identity))) {
+    const nodesInOrder = controlPlane.nodes.toSorted((a, b) => order.indexOf(a.identity) - order.indexOf(b.identity));
+    for (const node of nodesInOrder) {
       // Nodes change one at a time, so that etcd keeps its quorum while one member is away. The network interface waits
       // for the previous node too, because replacing the interface replaces its instance.
       const before = changed.length === 0 ? (args.turns?.first ?? []) : changed.slice(-1);

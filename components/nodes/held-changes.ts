@@ -29,7 +29,8 @@ export function describeHeldChanges(
   const changed = Object.entries(properties).map(([name, [deployed, planned]]) =>
     pulumi.all([deployed, planned]).apply(([old, now]) => (old && now && old !== now ? [name] : [])),
   );
-  return pulumi
-    .all(changed)
-    .apply((names) => (names.flat().length === 0 ? [] : [`${subject} keeps its earlier ${names.flat().join(", ")}`]));
+  return pulumi.all(changed).apply((namesByProperty) => {
+    const names = namesByProperty.flat();
+    return names.length === 0 ? [] : [`${subject} keeps its earlier ${names.join(", ")}`];
+  });
 }

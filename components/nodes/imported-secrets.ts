@@ -23,11 +23,11 @@ export function importedSecrets(
   mayBeExpired = false,
 ): pulumi.Output<SecretsBundle> {
   return pulumi.secret(
-    pulumi
-      .all([text, identity ?? pulumi.output("")])
-      .apply(async ([file, key]) =>
-        retireAccepted(await checkBundle("secretsBundle", readBundle(await plainText(file, key), now, mayBeExpired))),
-      ),
+    pulumi.all([text, identity ?? pulumi.output("")]).apply(async ([file, key]) => {
+      const yaml = await plainText(file, key);
+      const bundle = await checkBundle("secretsBundle", readBundle(yaml, now, mayBeExpired));
+      return retireAccepted(bundle);
+    }),
   );
 }
 

@@ -224,8 +224,12 @@ export class Workers extends Component {
     const ofTeam = Object.entries(this.args.tags).filter(([key]) => !/^(?:palisade:|kubernetes\.io\/)/i.test(key));
     const wanted = { ...Object.fromEntries(ofTeam), Name: plan.name, ...roleTags(plan) };
     const { launchTags, imageId, instanceType } = this.args.deployed?.[plan.name] ?? {};
-    if (launchTags === undefined || (instanceType ?? plan.instanceType) !== plan.instanceType) return wanted;
-    return pulumi.output(image).apply((id) => ((imageId ?? id) === id ? launchTags : wanted));
+    const changesInstanceType = (instanceType ?? plan.instanceType) !== plan.instanceType;
+    if (launchTags === undefined || changesInstanceType) return wanted;
+    return pulumi.output(image).apply((id) => {
+      const keepsImage = (imageId ?? id) === id;
+      return keepsImage ? launchTags : wanted;
+    });
   }
 
   private group(plan: WorkerGroupPlan, template: ec2.LaunchTemplate): autoscaling.Group {
@@ -311,10 +315,12 @@ export class Workers extends Component {
    * the state records its deployed version of this template.
    */
   private selectVersion({ name }: WorkerGroupPlan, template: ec2.LaunchTemplate): pulumi.Output<string> {
-    const { templateId, version } = (this.args.held === true ? this.args.deployed?.[name] : undefined) ?? {};
-    return pulumi
-      .all([template.id, template.latestVersion])
-      .apply(([id, latest]) => (id === templateId ? version : undefined) ?? String(latest));
+    const heldGroup = this.args.held === true ? this.args.deployed?.[name] : undefined;
+    const { templateId, version } = heldGroup ?? {};
+    return pulumi.all([template.id, template.latestVersion]).apply(([id, latest]) => {
+      const heldVersion = id === templateId ? version : undefined;
+      return heldVersion ?? String(latest);
+    });
   }
 
   private tags(plan: WorkerGroupPlan): Record<string, string> {

@@ -274,8 +274,11 @@ export class ClusterWatch {
   ): Promise<ClusterStatus | undefined> {
     if (pulumi.runtime.isDryRun()) return undefined;
     const isReady = (status: ClusterStatus): boolean => {
-      if (this.isUnknown && status.cluster === "none" && status.controlPlanes.every(({ state }) => state === "waiting"))
+      const hasNeverFormed =
+        this.isUnknown && status.cluster === "none" && status.controlPlanes.every(({ state }) => state === "waiting");
+      if (hasNeverFormed) {
         throw refusal(`${NOT_FORMED}: run ${spellCommand("up", this.plan.environment)} again to start one`);
+      }
       return isRollOver(this.first ?? this.rechecked, status);
     };
     const last = await this.until(isReady, "the cluster", instances.length, [...instances, reconcile]);
@@ -365,7 +368,8 @@ export class ClusterWatch {
   private rejectOtherWriter(now: ClusterStatus): void {
     const last = this.lastKeys ?? this.first ?? this.rechecked;
     if (last === undefined || now.keys === undefined || selectRunning(last, this.plan) === undefined) return;
-    const changed = now.rotation?.stored === last.rotation?.stored ? compareDigests(last.keys ?? {}, now.keys) : [];
+    const isSameStage = now.rotation?.stored === last.rotation?.stored;
+    const changed = isSameStage ? compareDigests(last.keys ?? {}, now.keys) : [];
     if (changed.length > 0) {
       throw refusal(
         `stopped, because something else has changed the cluster's keys during this run (${changed.join(", ")}); after the command revoke, set palisade:talosAuthority (${spellDocs("docs/runbooks/leaked-talosconfig.md")})`,
@@ -401,7 +405,7 @@ export class ClusterWatch {
       const answer = await ask(this.plan.reconcile.name, question, this.opts);
       if (isStatus(answer)) this.rejectOtherWriter(answer);
       if (isStatus(answer) && isReached(answer)) return answer;
-      question = retry ?? (isStatus(answer) && answer.extraMembers.length > 0 ? SCALE_DOWN : RECONCILE);
+      question = retry ?? selectReconcileRequest(answer);
       const now = Date.now();
       const found = troubleIn(answer, this.plan.environment, this.first);
       trouble = found && { ...found, since: found.about === trouble?.about ? trouble.since : now };
@@ -457,6 +461,11 @@ async function askAtStart(functionName: string, opts: pulumi.InvokeOptions): Pro
     if (isStatus(next) && isObserved(next)) answer = confirmUnready(answer, next);
   }
   return answer;
+}
+
+/** Returns the next request to reconcile the cluster, which also scales down if etcd has members that must leave. */
+function selectReconcileRequest(answer: Answer): Question {
+  return isStatus(answer) && answer.extraMembers.length > 0 ? SCALE_DOWN : RECONCILE;
 }
 
 function isStatus(answer: Answer): answer is ClusterStatus {

@@ -23,7 +23,9 @@ export function startFile(): string {
   // With pnpm, the link in node_modules is preferred to the store's folder, which has the version in its name and is
   // gone after an upgrade.
   const linked = path.replace(/node_modules\/\.pnpm\/[^/]+\//, "");
-  return [linked.replace(/^(?:\.\.\/)+/, ""), linked].find((one) => linked !== path && existsSync(one)) ?? path;
+  if (linked === path) return path;
+  const linkedInProject = linked.replace(/^(?:\.\.\/)+/, "");
+  return [linkedInProject, linked].find((candidate) => existsSync(candidate)) ?? path;
 }
 
 /**

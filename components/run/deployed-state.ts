@@ -23,7 +23,9 @@ export const ACCEPT_CHANGES = "PALISADE_ACCEPT_CHANGES";
  * warning, if the Pulumi CLI is not on PATH, as with the Automation API.
  */
 export async function readDeployedState(): Promise<Deployed | undefined> {
-  const [organization, stack, root] = [pulumi.getOrganization(), pulumi.getStack(), pulumi.getRootDirectory()];
+  const organization = pulumi.getOrganization();
+  const stack = pulumi.getStack();
+  const root = pulumi.getRootDirectory();
   // In a self-managed backend, the organization of every stack is "organization".
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
   if (process.env[ACCEPT_CHANGES]) {

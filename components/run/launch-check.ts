@@ -16,15 +16,12 @@ export async function checkLaunch(plan: Plan, watch: ClusterWatch, opts: pulumi.
   const deployed = watch.deployed?.configuration.controlPlane;
   if (deployed === undefined || !watch.roll.clusterExists || watch.single || process.env[SKIP] === "true") return;
   const ami = await findImage(plan.controlPlane.image, plan.controlPlane.architecture, opts);
-  const [instance] = listSteps(
-    "control-plane",
-    deployed,
-    resolveImage(describePlan(plan, false), ami).controlPlane ?? [],
-  )
-    .flatMap(({ name, action }) =>
-      action === "replaced" || action === "restarted" ? name.replace("control-plane-", "") : [],
-    )
-    .flatMap((identity) => (watch.roll.held.has(identity) ? [] : (watch.before(identity)?.instance ?? [])));
+  const plannedNodes = resolveImage(describePlan(plan, false), ami).controlPlane ?? [];
+  const [instance] = listSteps("control-plane", deployed, plannedNodes)
+    .filter(({ action }) => action === "replaced" || action === "restarted")
+    .map(({ name }) => name.replace("control-plane-", ""))
+    .filter((identity) => !watch.roll.held.has(identity))
+    .flatMap((identity) => watch.before(identity)?.instance ?? []);
   if (instance === undefined) return;
   // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");

@@ -78,19 +78,17 @@ export class Storage extends Component {
       return { id: replica.region, priority: replica.priority, keyArn, to: { bucket: replica.bucket.arn }, versioning };
     });
     const second = storage.secondAccount;
-    const rules = [
-      ...replicas,
-      ...(second
-        ? [
-            {
-              id: SECOND_ACCOUNT,
-              priority: replicas.length + 1,
-              keyArn: second.keyArn,
-              to: { bucket: second.bucket.arn, account: second.id },
-            },
-          ]
-        : []),
-    ];
+    const secondAccountRules = second
+      ? [
+          {
+            id: SECOND_ACCOUNT,
+            priority: replicas.length + 1,
+            keyArn: second.keyArn,
+            to: { bucket: second.bucket.arn, account: second.id },
+          },
+        ]
+      : [];
+    const rules = [...replicas, ...secondAccountRules];
     new s3.BucketReplicationConfig(
       `${this.name}-backups`,
       {
