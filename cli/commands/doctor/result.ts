@@ -24,7 +24,7 @@ export function report(status: Result["status"], message: string): Results {
  * Waits for concurrent checks, and returns their results without duplicate messages. A check that throws becomes a
  * "fail" or "unknown" result, so that it doesn't hide the results of the others.
  *
- * @param otherwise The message of the passing result to return if the checks have no results.
+ * @param passMessage The message of the passing result to return if the checks have no results.
  */
 export async function gather(parts: readonly Promise<Results>[], otherwise?: string): Promise<Results> {
   const all = (await Promise.all(parts.map((part) => part.catch(toErrorResults)))).flat();

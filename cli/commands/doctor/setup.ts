@@ -54,7 +54,7 @@ export async function checkDeployRole(
 
 /**
  * Converts pending `bootstrap` steps to results: one failure for all required steps, and a warning for each optional
- * step. `otherwise` is the passing message if no required step is pending.
+ * step. If no required step is pending, the results include a pass with `passMessage`.
  */
 export function reportSteps({ environment }: StackConfig, steps: readonly Step[], otherwise: string): Results {
   const warnings = steps.flatMap(({ text, isOptional }) =>
