@@ -96,8 +96,8 @@ export interface JobSurroundings extends Foundation {
 }
 
 /**
- * Builds the arguments of a `ScheduledJob`. `files` are added to the Lambda function's archive, beside the bundled
- * code.
+ * Builds the arguments of a `ScheduledLambdaJob`. `files` are added to the Lambda function's archive, beside the
+ * bundled code.
  */
 export function buildJobArgs(base: JobSurroundings, job: JobPlan, files?: pulumi.asset.AssetMap): JobArgs {
   return {
