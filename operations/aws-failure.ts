@@ -58,7 +58,10 @@ export function diagnose(action: string, error: unknown): AwsFailure {
   const name = nameOf(error);
   const { message = "" } = (error ?? {}) as Partial<Error>;
   const known = CREDENTIALS.find(([pattern]) => pattern.test(`${name}: ${message}`));
-  if (known !== undefined) return { kind: "credentials", cause: known[1], next: known[2] };
+  if (known !== undefined) {
+    const [, cause, next] = known;
+    return { kind: "credentials", cause, next };
+  }
   if (DENIED.test(name)) {
     const next = /(?:service|resource) control policy/.test(message)
       ? "a policy of the AWS organization forbids it, so ask the organization's administrators"

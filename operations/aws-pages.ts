@@ -33,17 +33,20 @@ export async function readAllPages<Response extends { readonly output: object }>
 ): Promise<Response> {
   let response = await send(input);
   if (TOKENS.some(([, field]) => field in input)) return response;
-  const limit = Number(LIMITS.map((field) => (input as Fields)[field]).find(Boolean) ?? Number.POSITIVE_INFINITY);
-  for (let previous: unknown; ; ) {
+  const requestedLimit = LIMITS.map((field) => (input as Fields)[field]).find(Boolean);
+  const limit = Number(requestedLimit ?? Number.POSITIVE_INFINITY);
+  let previous: unknown;
+  for (;;) {
     const output = response.output as Fields;
     const tokens = TOKENS.find(([field]) => output[field]);
     const lists = Object.entries(output).filter((entry): entry is [string, unknown[]] => Array.isArray(entry[1]));
     if (tokens === undefined || lists.some(([, items]) => items.length >= limit)) return response;
-    const token = output[tokens[0]];
+    const [responseField, requestField] = tokens;
+    const token = output[responseField];
     // A repeated token ends the loop, because the last page of Route 53 and S3 repeats the request's marker.
     if (token === previous) return response;
     previous = token;
-    const next = await send({ ...input, [tokens[1]]: token });
+    const next = await send({ ...input, [requestField]: token });
     const joined = lists.map(([field, items]) => [field, items.concat((next.output as Fields)[field] ?? [])]);
     response = { ...next, output: { ...next.output, ...Object.fromEntries(joined) } };
   }

@@ -50,10 +50,8 @@ function sources(): readonly string[] {
       .sort()
       .map((name) => join(folder, name)),
   );
-  return [...files, SPELLING, ...(existsSync(join(ROOT, INSTALLED)) ? [INSTALLED] : [])].flatMap((file) => [
-    file,
-    readFileSync(join(ROOT, file), "utf8"),
-  ]);
+  const lockFiles = existsSync(join(ROOT, INSTALLED)) ? [INSTALLED] : [];
+  return [...files, SPELLING, ...lockFiles].flatMap((file) => [file, readFileSync(join(ROOT, file), "utf8")]);
 }
 
 function digest(texts: readonly string[]): string {

@@ -24,8 +24,8 @@ export async function findTypeProblems(
     if (type === undefined) return reject(`is not offered in ${region}`);
     if (type.Hypervisor === "xen") return reject("is not of a Nitro family");
     const supported = type.ProcessorInfo?.SupportedArchitectures ?? [];
-    return architecture === undefined || supported.includes(architecture === "arm64" ? "arm64" : "x86_64")
-      ? []
-      : reject(`is for ${supported.join(", ")}, but the node's image is for ${architecture}`);
+    const ec2Architecture = architecture === "arm64" ? "arm64" : "x86_64";
+    if (architecture === undefined || supported.includes(ec2Architecture)) return [];
+    return reject(`is for ${supported.join(", ")}, but the node's image is for ${architecture}`);
   });
 }

@@ -67,7 +67,8 @@ export function describeCopies(copies: readonly VolumeSource[]): string {
   // A `Map` keeps the last value of each key, so with the oldest copies first it keeps the newest copy of each PVC.
   const latest = new Map(completed.toReversed().map(({ pvc, created }) => [pvc, { pvc, taken: created }]));
   const sorted = [...latest.values()].toSorted((one, other) => one.taken.getTime() - other.taken.getTime());
-  const [oldest, newest] = [sorted.at(0), sorted.at(-1)];
+  const oldest = sorted.at(0);
+  const newest = sorted.at(-1);
   if (oldest === undefined || newest === undefined) return "no copies";
   const ages = [...new Set([ageOf(newest), ageOf(oldest)])].join(" to ");
   return `${countVolumes(sorted.length)}, copied ${ages} ago (${oldest.pvc})`;

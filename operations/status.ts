@@ -111,47 +111,18 @@ const OUTDATED = [`the reconcile function has no health check; run ${spellComman
 /** Converts the result of the health check to status rows. Whatever the check couldn't read gets an unknown row. */
 export function describeHealth(health: Partial<Health>, now = new Date()): readonly StatusRow[] {
   const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;
-  const alarmOn = (metric: HealthMetric) => HEALTH_ALARMS.find((alarm) => alarm.metric === metric);
-  const lostNode = alarmOn("MissingVoters")?.runbook;
-  const members = status?.controlPlanes ?? [];
-  const voters = members.filter(({ state }) => state === "voting");
-  const unready = voters.filter(({ apiDown }) => apiDown === true);
-  const servers = voters.length - unready.length;
-  const apiCause = status?.apiReady ? "MissingVoters" : "ApiDown";
-  const states = [
-    ...members.map(({ identity, state }) => `${identity} ${state}`),
-    ...members.flatMap(describeUnready),
-    ...(status?.extraMembers ?? []).map((name) => `${name} not planned`),
-  ];
   const readings = health.readings ?? deriveReadings(nodes, addOnOutages, metrics.EtcdQuotaPercent);
   const unread =
     status !== undefined && health.readings === undefined ? `run ${spellCommand("up")} to add this check` : "";
   const results = {
-    "control plane": status && evaluate(voters.length === states.length, states.join(", "), lostNode),
-    api:
-      status &&
-      evaluate(
-        servers === members.length,
-        [`${servers} of ${members.length} servers ready`, ...unready.map(({ identity }) => `not ${identity}`)].join(
-          ", ",
-        ),
-        alarmOn(unready.length > 0 ? "UnreadyApiServers" : apiCause)?.runbook,
-      ),
+    "control plane": status && describeControlPlane(status),
+    api: status && describeApiServers(status),
     versions:
       status?.talos &&
       status.kubernetes &&
       evaluate(true, describeVersions({ talos: status.talos, kubernetes: status.kubernetes }, now, nodes?.versions)),
     ...(status?.rotation && { keys: describeRotation(status.rotation) }),
-    nodes:
-      nodes &&
-      evaluate(
-        nodes.count > 0 && nodes.notReady.length === 0,
-        abridge([
-          `${nodes.count - nodes.notReady.length} of ${nodes.count} Ready`,
-          ...nodes.notReady.map((name) => `not ${name}`),
-        ]),
-        lostNode,
-      ),
+    nodes: nodes && describeNodeReadiness(nodes),
   };
   return [
     ...(errors.length === 0 ? [] : [markUnknown("health check", errors.join("; "))]),
@@ -163,6 +134,40 @@ export function describeHealth(health: Partial<Health>, now = new Date()): reado
       return { name: row, ...evaluate(reading.value < threshold, reading.detail, runbook) };
     }),
   ];
+}
+
+function findAlarmRunbook(metric: HealthMetric): string | undefined {
+  return HEALTH_ALARMS.find((alarm) => alarm.metric === metric)?.runbook;
+}
+
+function describeControlPlane({ controlPlanes, extraMembers }: ClusterStatus): Omit<StatusRow, "name"> {
+  const members = controlPlanes ?? [];
+  const voters = members.filter(({ state }) => state === "voting");
+  const states = [
+    ...members.map(({ identity, state }) => `${identity} ${state}`),
+    ...members.flatMap(describeUnready),
+    ...(extraMembers ?? []).map((name) => `${name} not planned`),
+  ];
+  return evaluate(voters.length === states.length, states.join(", "), findAlarmRunbook("MissingVoters"));
+}
+
+function describeApiServers({ controlPlanes, apiReady }: ClusterStatus): Omit<StatusRow, "name"> {
+  const members = controlPlanes ?? [];
+  const voters = members.filter(({ state }) => state === "voting");
+  const unready = voters.filter(({ apiDown }) => apiDown === true);
+  const readyCount = voters.length - unready.length;
+  const details = [
+    `${readyCount} of ${members.length} servers ready`,
+    ...unready.map(({ identity }) => `not ${identity}`),
+  ];
+  const otherCause = apiReady ? "MissingVoters" : "ApiDown";
+  const runbook = findAlarmRunbook(unready.length > 0 ? "UnreadyApiServers" : otherCause);
+  return evaluate(readyCount === members.length, details.join(", "), runbook);
+}
+
+function describeNodeReadiness({ count, notReady }: NonNullable<Health["nodes"]>): Omit<StatusRow, "name"> {
+  const detail = abridge([`${count - notReady.length} of ${count} Ready`, ...notReady.map((name) => `not ${name}`)]);
+  return evaluate(count > 0 && notReady.length === 0, detail, findAlarmRunbook("MissingVoters"));
 }
 
 function describeRotation({ stored, nodes }: NonNullable<ClusterStatus["rotation"]>): Omit<StatusRow, "name"> {

@@ -70,9 +70,11 @@ export class StepError extends Error {
 export function messageOf(error: unknown): string {
   // An AWS SDK error that no caller has converted is diagnosed here, so that the user still gets advice.
   if (error instanceof Error && ("$metadata" in error || error.name.endsWith("ProviderError"))) {
-    const { kind, cause, next } = diagnose(/to perform: ([\w:-]+)/.exec(error.message)?.[1] ?? "a call", error);
+    const action = /to perform: ([\w:-]+)/.exec(error.message)?.[1] ?? "a call";
+    const { kind, cause, next } = diagnose(action, error);
     if (kind !== "other" && kind !== "missing") return `${cause}; ${next}`;
   }
   if (!(error instanceof StepError)) return error instanceof Error ? error.message : String(error);
-  return `${error.node === undefined ? "" : `control plane node ${error.node}: `}${error.message}; ${error.next}`;
+  const nodePrefix = error.node === undefined ? "" : `control plane node ${error.node}: `;
+  return `${nodePrefix}${error.message}; ${error.next}`;
 }

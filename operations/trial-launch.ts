@@ -52,7 +52,9 @@ export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: s
     const error = new AwsError(action, cause);
     if (error.code === "DryRunOperation") return undefined;
     if (error.code.startsWith("InvalidAMIID")) return missing;
-    if (action !== "ec2:RunInstances" || !/^(?:Unauthorized|Unsupported|Invalid|OptIn)/.test(error.code)) throw error;
+    const isLaunchRejected =
+      action === "ec2:RunInstances" && /^(?:Unauthorized|Unsupported|Invalid|OptIn)/.test(error.code);
+    if (!isLaunchRejected) throw error;
     return `EC2 would not launch ${instanceType} from ${ami} (${error.code}: ${messageOf(cause)}); fix that, or run ${spellCommand("bootstrap", plan.environment)} if the deploy role lacks this AMI`;
   }
   return undefined;

@@ -74,9 +74,9 @@ export async function inspect(work: Inspection): Promise<readonly Finding[]> {
   if (!nodes.some(({ isControlPlane }) => isControlPlane))
     findings.push(health(false, "no control plane node is running"));
   for (let at = 0; at < nodes.length; at += NODES_AT_ONCE) {
-    findings.push(
-      ...(await Promise.all(nodes.slice(at, at + NODES_AT_ONCE).map((node) => inspectNode(work, node)))).flat(),
-    );
+    const batch = nodes.slice(at, at + NODES_AT_ONCE);
+    const findingsByNode = await Promise.all(batch.map((node) => inspectNode(work, node)));
+    findings.push(...findingsByNode.flat());
   }
   return findings;
 }
@@ -100,37 +100,53 @@ async function nodesOf({ environment, region }: Inspection): Promise<readonly No
 }
 
 async function inspectNode(work: Inspection, node: Node): Promise<readonly Finding[]> {
-  const { authorities, reach } = work;
-  const served = async (
-    name: string,
-    port: number,
-    keys: readonly string[],
-    days?: number,
-  ): Promise<readonly Finding[]> => {
-    const what = `the ${name} API at ${work.isBalanced && port === KUBERNETES_PORT ? "its load balancer" : node.address}`;
-    const certificate = await peerCertificate(await reach(node.address, port), 5_000);
-    if (certificate === undefined)
-      return node.isNew && !node.isControlPlane ? [] : [health(false, `${what} does not answer`)];
-    const isFine = keys.some((key) =>
-      certificate.verify(createPublicKey({ key, encoding: "base64", format: "der", type: "spki" })),
-    );
-    const issuer = {
-      about: "issuer",
-      isFine,
-      text: `${what} has ${isFine ? "the pinned" : "another"} CA, until ${certificate.validTo}`,
-    } as const;
-    return [issuer, ...(days === undefined ? [] : [expiry(what, certificate.validTo, days)])];
-  };
+  const { authorities } = work;
   // The expiry of the Talos API's certificate isn't checked, because it lasts a day and Talos renews it. If it has
   // expired, the Talos calls below fail.
-  const talos = await served("Talos", TALOS_PORT, listPublicKeys(authorities.talos));
-  return [
-    ...talos,
-    ...(talos[0]?.isFine ? await healthOf(work, node) : []),
-    ...(node.isControlPlane
-      ? await served("Kubernetes", KUBERNETES_PORT, authorities.kubernetes.keys, work.warningDays)
-      : []),
-  ];
+  const talos = await checkServerCertificate(work, node, {
+    name: "Talos",
+    port: TALOS_PORT,
+    caPublicKeys: listPublicKeys(authorities.talos),
+  });
+  const nodeHealth = talos[0]?.isFine ? await healthOf(work, node) : [];
+  if (!node.isControlPlane) return [...talos, ...nodeHealth];
+  const kubernetes = await checkServerCertificate(work, node, {
+    name: "Kubernetes",
+    port: KUBERNETES_PORT,
+    caPublicKeys: authorities.kubernetes.keys,
+    warningDays: work.warningDays,
+  });
+  return [...talos, ...nodeHealth, ...kubernetes];
+}
+
+/** An API that a node serves, with the public keys of the CAs that may have issued its certificate. */
+interface ServedApi {
+  readonly name: string;
+  readonly port: number;
+  readonly caPublicKeys: readonly string[];
+  readonly warningDays?: number;
+}
+
+/** Checks that a pinned CA issued an API's server certificate, and checks its expiry if `warningDays` is given. */
+async function checkServerCertificate(
+  { reach, isBalanced }: Inspection,
+  node: Node,
+  { name, port, caPublicKeys, warningDays }: ServedApi,
+): Promise<readonly Finding[]> {
+  const location = isBalanced && port === KUBERNETES_PORT ? "its load balancer" : node.address;
+  const what = `the ${name} API at ${location}`;
+  const certificate = await peerCertificate(await reach(node.address, port), 5_000);
+  if (certificate === undefined)
+    return node.isNew && !node.isControlPlane ? [] : [health(false, `${what} does not answer`)];
+  const isFine = caPublicKeys.some((key) =>
+    certificate.verify(createPublicKey({ key, encoding: "base64", format: "der", type: "spki" })),
+  );
+  const issuer = {
+    about: "issuer",
+    isFine,
+    text: `${what} has ${isFine ? "the pinned" : "another"} CA, until ${certificate.validTo}`,
+  } as const;
+  return warningDays === undefined ? [issuer] : [issuer, expiry(what, certificate.validTo, warningDays)];
 }
 
 /**

@@ -102,7 +102,8 @@ export async function issue(payload: unknown, issuing: Issuing): Promise<Issued>
     const mostHours = api === "talos" ? TALOS_ROLES[role].mostHours : KUBECTL_HOURS;
     if (hours > mostHours)
       throw refusal(`os:${role} lasts ${mostHours} hours at most, got ${hours}`, "request fewer hours");
-    const { crt, authority } = await (api === "talos" ? signForTalos : signForKubernetes)(person, data, issuing);
+    const sign = api === "talos" ? signForTalos : signForKubernetes;
+    const { crt, authority } = await sign(person, data, issuing);
     const { serialNumber, validTo } = new X509Certificate(crt);
     log({ step: "issue", what: "issued", ...record, serialNumber, until: new Date(validTo).toISOString() });
     return { crt, authority, authorities };

@@ -15,7 +15,8 @@ const PAGE = 4096;
 export const META_BYTES = 2 * PAGE;
 /** The size in bytes of a bbolt page header, which is also the size of each page element and of a bucket header. */
 const HEADER = 16;
-const [BRANCH, LEAF] = [1, 2];
+const BRANCH_PAGE = 1;
+const LEAF_PAGE = 2;
 const MAGIC = 0xed0cdaed;
 const DIGEST = 32;
 const CHUNK = 64 * 1024;
@@ -118,10 +119,11 @@ export class EtcdDatabase {
   /** Yields the keys and values of a B+tree page and of all pages below it, in order. */
   async *#walk(page: Buffer, seen: Set<number>): AsyncIterable<Entry> {
     const kind = slice(page, 0, HEADER).readUInt16LE(8);
-    if (kind !== BRANCH && kind !== LEAF) throw new DamagedError("a page has an invalid type");
-    for (let at = HEADER; at <= page.readUInt16LE(10) * HEADER; at += HEADER) {
+    if (kind !== BRANCH_PAGE && kind !== LEAF_PAGE) throw new DamagedError("a page has an invalid type");
+    const elementCount = page.readUInt16LE(10);
+    for (let at = HEADER; at <= elementCount * HEADER; at += HEADER) {
       const element = slice(page, at, HEADER);
-      if (kind === BRANCH) yield* this.#walk(await this.#readPage(readNumber(element, 8), seen), seen);
+      if (kind === BRANCH_PAGE) yield* this.#walk(await this.#readPage(readNumber(element, 8), seen), seen);
       else {
         const start = at + element.readUInt32LE(4);
         const key = slice(page, start, element.readUInt32LE(8));
@@ -145,14 +147,21 @@ export class EtcdDatabase {
  * page partly written.
  */
 function findMeta(pages: Buffer): Buffer {
-  const hashFnv1a = (bytes: Buffer): bigint =>
-    bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
-  const [meta] = (pages.length < META_BYTES ? [] : [pages.subarray(HEADER), pages.subarray(PAGE + HEADER)])
-    .filter((one) => one.readUInt32LE(0) === MAGIC && one.readUInt32LE(4) === 2 && one.readUInt32LE(8) === PAGE)
-    .filter((one) => hashFnv1a(one.subarray(0, 56)) === one.readBigUInt64LE(56))
-    .toSorted((a, b) => readNumber(b, 48) - readNumber(a, 48));
+  const candidates = pages.length < META_BYTES ? [] : [pages.subarray(HEADER), pages.subarray(PAGE + HEADER)];
+  const readTransactionId = (candidate: Buffer): number => readNumber(candidate, 48);
+  const [meta] = candidates.filter(isValidMetaPage).toSorted((a, b) => readTransactionId(b) - readTransactionId(a));
   if (meta === undefined) throw new DamagedError("it is neither an etcd snapshot nor a member's db file");
   return meta;
+}
+
+/** Checks a meta page's magic number, format version, page size and checksum. */
+function isValidMetaPage(meta: Buffer): boolean {
+  const hasKnownFormat = meta.readUInt32LE(0) === MAGIC && meta.readUInt32LE(4) === 2 && meta.readUInt32LE(8) === PAGE;
+  return hasKnownFormat && hashFnv1a(meta.subarray(0, 56)) === meta.readBigUInt64LE(56);
+}
+
+function hashFnv1a(bytes: Buffer): bigint {
+  return bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
 }
 
 function decodeRecord(record: Buffer): Entry {

@@ -75,7 +75,8 @@ function decodeMessage(message: string, bytes: Buffer, unknown: Set<string>): Js
   for (const [id, wire] of readFields(bytes)) {
     const [name, shape, type] = fields.get(id) ?? [];
     if (name === undefined || type === undefined) {
-      if (typeof wire === "bigint" ? wire !== 0n : wire.length > 0) unknown.add(`${message} field ${id}`);
+      const hasValue = typeof wire === "bigint" ? wire !== 0n : wire.length > 0;
+      if (hasValue) unknown.add(`${message} field ${id}`);
     } else if (shape === "map") {
       const entry = new Map(readFields(toBytes(wire)));
       json[name] ??= Object.create(null);

@@ -102,7 +102,8 @@ function decrypt(value: Buffer, key: string): Buffer {
   const [prefix, provider] = ENCRYPTED.exec(value.toString("latin1", 0, 128)) ?? [];
   if (prefix === undefined) return value;
   if (provider === "aescbc") {
-    const [secret, data] = [Buffer.from(key, "base64"), value.subarray(prefix.length)];
+    const secret = Buffer.from(key, "base64");
+    const data = value.subarray(prefix.length);
     const cipher = createDecipheriv(`aes-${secret.length * 8}-cbc`, secret, data.subarray(0, IV_BYTES));
     return Buffer.concat([cipher.update(data.subarray(IV_BYTES)), cipher.final()]);
   }

@@ -119,9 +119,8 @@ export class AwsCloud implements Cloud {
     return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap((instance) => {
       const { InstanceId: id = "", PrivateIpAddress: address, LaunchTime: launched = new Date(0) } = instance;
       const group = tagOf(instance, "aws:autoscaling:groupName");
-      return instance.State?.Name === "terminated" || address === undefined || group === undefined
-        ? []
-        : { id, address, group, launched };
+      if (instance.State?.Name === "terminated" || address === undefined || group === undefined) return [];
+      return { id, address, group, launched };
     });
   }
 

@@ -75,7 +75,8 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   const documents = documentsOf(text);
   if (documents === undefined) throw refuse("is not YAML");
   const main = documents.find((document) => "machine" in document) ?? {};
-  const [machine, cluster] = [partOf(main, "machine"), partOf(main, "cluster")];
+  const machine = partOf(main, "machine");
+  const cluster = partOf(main, "cluster");
   const byKind = (kind: string): Part => documents.find((document) => document["kind"] === kind) ?? {};
 
   // Each setting is looked up in two places, because Talos 1.14 has separate documents for what Talos 1.13 keeps in its

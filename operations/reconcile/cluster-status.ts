@@ -73,9 +73,8 @@ function problemOf(problem: StepError | undefined): Pick<ClusterStatus, "problem
 function clusterState({ nodes, extra, members, hadMembers, start }: Observation): ClusterState {
   if (members === undefined && !hadMembers) return start === undefined ? "none" : "forming";
   if (hasEtcdAlarm(nodes)) return "degraded";
-  return members !== undefined && nodes.every((node) => isVoting(node, members)) && extra.length === 0
-    ? "whole"
-    : "degraded";
+  const allNodesVote = members !== undefined && nodes.every((node) => isVoting(node, members));
+  return allNodesVote && extra.length === 0 ? "whole" : "degraded";
 }
 
 /**

@@ -47,10 +47,7 @@ export interface CsrFacts {
  * not list a new instance yet, and an administrator can still approve the CSR.
  */
 export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" | "Denied" | undefined {
-  const isFrom = (role: "controlPlane" | "worker"): boolean =>
-    [facts.tokens, facts.tokens.accepted ?? []]
-      .flat()
-      .some((tokens) => spec.username === `system:bootstrap:${tokens[role].split(".")[0]}`);
+  const isFrom = (role: "controlPlane" | "worker"): boolean => isBootstrapUser(spec.username, role, facts.tokens);
   const getName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${getNodeDomain(facts.region)}`;
   if (spec.signerName === SERVING_SIGNER) {
     const names = facts.controlPlanes.map(({ address }) => getName(address));
@@ -73,6 +70,12 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
     isSinceLaunch(node?.metadata.creationTimestamp) ||
     node?.status?.conditions?.some(({ lastHeartbeatTime }) => isSinceLaunch(lastHeartbeatTime));
   return isSinceLaunch(metadata.creationTimestamp) && !hasJoined ? "Approved" : undefined;
+}
+
+/** Returns whether a Kubernetes user name is that of a role's current or still accepted bootstrap token. */
+function isBootstrapUser(username: string, role: "controlPlane" | "worker", tokens: BootstrapTokens): boolean {
+  const validTokens = [tokens, tokens.accepted ?? []].flat();
+  return validTokens.some((byRole) => username === `system:bootstrap:${byRole[role].split(".")[0]}`);
 }
 
 /**

@@ -53,7 +53,8 @@ export function decide(observation: Observation, scaleDown = false): readonly Ac
   // A cluster that had members and has lost its quorum gets no actions, because etcd's membership can't change and a
   // new node would only wait.
   if (members === undefined) return hadMembers ? [] : formation(observation);
-  return [...(hadMembers ? [] : [{ do: "record-cluster" } as const]), ...changes(observation, members, scaleDown)];
+  const actions = changes(observation, members, scaleDown);
+  return hadMembers ? actions : [{ do: "record-cluster" }, ...actions];
 }
 
 /**

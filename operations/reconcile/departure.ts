@@ -130,7 +130,8 @@ async function runPass(
     if (left.length === 0) await release(worker, "drained");
     else log({ step: "drain", what: "waits", reason: describeLeft(worker, left) });
   };
-  await Promise.all(queue.filter((one) => one === first || one.isRemoved).map((one) => evict(one).catch(report)));
+  const drainingNow = queue.filter((departure) => departure === first || departure.isRemoved);
+  await Promise.all(drainingNow.map((departure) => evict(departure).catch(report)));
 }
 
 /** Returns why a worker may be terminated now, or undefined if it must still be drained. */

@@ -67,11 +67,11 @@ export function decideHealing(
   // The node whose last outage record is oldest comes first, so that two nodes that are down take turns.
   const getTurn = (node: NodeObservation): number => findOutage(node, history)?.at.getTime() ?? 0;
   const unhealthy = seen.nodes.filter((node) => !isHealthy(node, seen)).toSorted((a, b) => getTurn(a) - getTurn(b));
-  const decisions = (
+  const candidates =
     unhealthy.length === 0
       ? [decideSpace(seen, history, quotaBytes)]
-      : unhealthy.map((node) => decideNode(node, seen, history, renewals))
-  ).map((decision) => applyLimits(decision, seen, history));
+      : unhealthy.map((node) => decideNode(node, seen, history, renewals));
+  const decisions = candidates.map((decision) => applyLimits(decision, seen, history));
   return decisions.find((decision) => decision.do !== "wait") ?? decisions[0] ?? { do: "nothing" };
 }
 
@@ -80,7 +80,8 @@ function findObstacle(seen: Observation, history: History): string | undefined {
   const { nodes, members = [], extra } = seen;
   const pause = findPause(history, seen.now);
   if (pause !== undefined) return `paused until ${pause.until.toISOString()}: ${pause.reason}`;
-  if (nodes.filter((node) => isHealthy(node, seen)).length <= members.length / 2) return "etcd has no healthy quorum";
+  const healthyCount = nodes.filter((node) => isHealthy(node, seen)).length;
+  if (healthyCount <= members.length / 2) return "etcd has no healthy quorum";
   if (nodes.some(({ instance }) => instance?.isRebuilding)) return "a rebuild is not finished";
   if (extra.length > 0 || nodes.some(({ talos }) => talos === "waiting")) return "a node is joining or leaving";
   if (nodes.some(({ instance }) => instance && isWithin(seen, instance.launched, REPAIR_MINUTES)))
@@ -141,9 +142,12 @@ function decideSpace(seen: Observation, history: History, quota?: number): Heali
     // pages only after further writes, so only an attempt shows how much there is to gain.
     if (alarm?.do === "full" && getPercent(node) >= ETCD_ALARM_PERCENT) return last === undefined || last.at < alarm.at;
     const isSparse = 100 * Number(node.etcd?.dbSizeInUse) < ETCD_ALARM_PERCENT * Number(node.etcd?.dbSize);
-    return isSparse && getPercent(node) >= ETCD_ALARM_PERCENT / 2 && !(last && isWithin(seen, last.at, DAY_MINUTES));
+    const isLarge = getPercent(node) >= ETCD_ALARM_PERCENT / 2;
+    const wasDefragmentedRecently = last !== undefined && isWithin(seen, last.at, DAY_MINUTES);
+    return isSparse && isLarge && !wasDefragmentedRecently;
   });
-  const next = due.find(({ etcd }) => etcd?.leader !== etcd?.memberId) ?? due[0];
+  const follower = due.find(({ etcd }) => etcd?.leader !== etcd?.memberId);
+  const next = follower ?? due[0];
   if (next !== undefined) return { do: "defragment", node: next };
   if (!hasAlarm) return { do: "nothing" };
   const hasRoom = nodes.every((node) => getPercent(node) < ETCD_ALARM_PERCENT);

@@ -61,7 +61,10 @@ export async function readJournal({ target, cloud }: Store): Promise<Journal> {
  * journal is read again, for up to three attempts.
  */
 export async function addRecord(store: Store, ...record: Parameters<Journal["append"]>): Promise<void> {
-  for (let attempt = 0; attempt < 3; attempt++) if (await (await readJournal(store)).append(...record)) return;
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const journal = await readJournal(store);
+    if (await journal.append(...record)) return;
+  }
   throw new StepError("heal", undefined, "others keep adding healing records", "try again");
 }
 

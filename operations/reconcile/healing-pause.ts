@@ -22,8 +22,9 @@ export interface Pause {
  */
 export function findPause(history: readonly HealingRecord[], now: Date): Pause | undefined {
   const pauses = history.filter((record) => record.do === "pause");
+  const lastResumeIndex = pauses.findLastIndex(({ minutes }) => minutes === 0);
   return pauses
-    .slice(pauses.findLastIndex(({ minutes }) => minutes === 0) + 1)
+    .slice(lastResumeIndex + 1)
     .map(({ at, minutes = DEFAULT_PAUSE_MINUTES, reason = "no reason given" }) => ({
       until: new Date(at.getTime() + minutes * 60_000),
       reason,

@@ -8,6 +8,7 @@ import { readQuota } from "./etcd-quota";
 import { decideHealing, isHealthy } from "./healing-decision";
 import { addRecord, readJournal } from "./healing-journal";
 import { readRenewals } from "./healing-witness";
+import type { Observation } from "./observation";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
 
@@ -32,12 +33,7 @@ async function runNextRepair(session: Session, repairs: InstanceRepairs): Promis
   // the next record's number, so that this invocation can't add its own record.
   const journal = await readJournal(session);
   const seen = await observe(session);
-  const quota = seen.nodes.every(({ etcd }) => etcd !== undefined)
-    ? await Promise.all(seen.nodes.map(({ target }) => readQuota(session, target.address))).then(
-        (quotas) => Math.min(...quotas),
-        () => undefined,
-      )
-    : undefined;
+  const quota = await readSmallestQuota(session, seen);
   const renewals = seen.nodes.every((node) => isHealthy(node, seen))
     ? undefined
     : await readRenewals(session, seen).catch(
@@ -61,6 +57,15 @@ async function runNextRepair(session: Session, repairs: InstanceRepairs): Promis
     // "recovered" is recorded only after a successful call, because after an error etcd may still be defragmenting.
     await addRecord(session, "recovered", decision.node);
   }
+}
+
+/** Returns the smallest etcd quota of the planned nodes in bytes, or undefined unless every quota can be read. */
+async function readSmallestQuota(session: Session, { nodes }: Observation): Promise<number | undefined> {
+  if (nodes.some(({ etcd }) => etcd === undefined)) return undefined;
+  return await Promise.all(nodes.map(({ target }) => readQuota(session, target.address))).then(
+    (quotas) => Math.min(...quotas),
+    () => undefined,
+  );
 }
 
 /** Returns the functions that start and reboot control plane instances through EC2. */

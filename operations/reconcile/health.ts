@@ -29,7 +29,7 @@ import { readQuota } from "./etcd-quota";
 import { isHealthy } from "./healing-decision";
 import { reconcileIdentities } from "./identities";
 import { observeKeys } from "./key-rotation";
-import type { NodeObservation } from "./observation";
+import type { NodeObservation, Observation } from "./observation";
 import { observeReadiness } from "./readiness";
 import { type Dependencies, Session } from "./session";
 import { describeEtcdAlarms, stuck } from "./stuck";
@@ -91,14 +91,8 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
       WaitingKubelets: countProblems(kubelets, "no kubelet waits for a certificate"),
     }),
   };
-  const due = seen.nodes.filter(
-    ({ instance }) => instance === undefined || now.getTime() - instance.launched.getTime() > JOINING_MILLISECONDS,
-  );
-  const voters = due.filter((node) => isHealthy(node, seen));
   const metrics: Partial<Record<HealthMetric, number>> = {
-    MissingVoters: due.length - voters.length,
-    ApiDown: Number(server === undefined && due.length > 0),
-    UnreadyApiServers: voters.filter(({ apiRelease }) => apiRelease === undefined).length,
+    ...computeControlPlaneMetrics(seen),
     FailedChecks: errors.length,
     ...(volumes && { [HAS_VOLUMES]: Number(volumes.length > 0) }),
   };
@@ -109,6 +103,21 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
   const { rotation } = await observeKeys(session);
   const status = { ...clusterStatusOf(seen, stuck(seen)), ...defined({ rotation }) };
   return { status, ...defined({ nodes, addOnOutages }), readings, metrics, errors };
+}
+
+/** Computes the metrics of etcd's voters and the API servers. Instances that are still joining aren't counted. */
+function computeControlPlaneMetrics(observation: Observation): Partial<Record<HealthMetric, number>> {
+  const { nodes, now } = observation;
+  const due = nodes.filter(
+    ({ instance }) => instance === undefined || now.getTime() - instance.launched.getTime() > JOINING_MILLISECONDS,
+  );
+  const voters = due.filter((node) => isHealthy(node, observation));
+  const hasReadyApiServer = nodes.some(({ apiRelease }) => apiRelease !== undefined);
+  return {
+    MissingVoters: due.length - voters.length,
+    ApiDown: Number(!hasReadyApiServer && due.length > 0),
+    UnreadyApiServers: voters.filter(({ apiRelease }) => apiRelease === undefined).length,
+  };
 }
 
 function findHighest(values: readonly (number | undefined)[]): number | undefined {

@@ -98,12 +98,21 @@ export async function inspectKeys(target: ClusterTarget, dependencies: Dependenc
     stored,
     nodes,
     signers: secretboxKeys.map((secretboxEncryptionSecret) => deriveSigner({ secretboxEncryptionSecret })),
-    obstacles:
-      stage === "drop"
-        ? []
-        : await (stage === "accept" ? listUntrustingPods(session, api, nodes) : listOldTokens(session, api)),
+    obstacles: await listObstacles(stage, session, api, nodes),
     rolled: Math.max(0, ...(await session.cloud.instances()).map(({ launched }) => launched.getTime())),
   };
+}
+
+/** Returns what would break if the key rotation moved on from `stage` to the next stage. */
+async function listObstacles(
+  stage: ReturnType<typeof parseRotation>["stage"],
+  session: Session,
+  api: KubernetesApi,
+  nodes: NodesByKeys,
+): Promise<readonly string[]> {
+  if (stage === "drop") return [];
+  if (stage === "accept") return await listUntrustingPods(session, api, nodes);
+  return await listOldTokens(session, api);
 }
 
 /**

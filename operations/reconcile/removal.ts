@@ -95,7 +95,9 @@ async function endMembership(
   // registers it with the load balancers again.
   const decision = await check(session, node);
   if (decision.do === "nothing") return;
-  if (decision.member.id !== first.member.id || (first.do === "evict" && decision.do === "leave"))
+  const isNewMember = decision.member.id !== first.member.id;
+  const votesAgain = first.do === "evict" && decision.do === "leave";
+  if (isNewMember || votesAgain)
     throw new StepError("members", node.identity, "not removed: it has just come back", "try again if it has to go");
   if (decision.do === "evict") {
     await runStep(session, node, "remove-member", () =>

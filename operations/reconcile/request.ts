@@ -119,25 +119,7 @@ export function parseMemberRequest(payload: unknown): z.infer<typeof memberReque
  */
 export function parseRequest(payload: unknown, environment: string): Request {
   const isAsked = typeof payload === "object" && payload !== null && "request" in payload;
-  if (!isAsked) {
-    const parsed = event.safeParse(payload);
-    if (!parsed.success) throw refusal("is neither a request nor an EventBridge event");
-    const { detail, source, resources, time } = parsed.data;
-    if (source === "aws.events" && Date.now() - Date.parse(time) > MAX_SCHEDULE_AGE_SECONDS * 1000)
-      return { request: "expired", time };
-    // A scheduled event has the ARN of its EventBridge rule in `resources`, which identifies the schedule.
-    if (source === "aws.events" && resources[0]?.endsWith("-reconcile-health"))
-      return { request: "health", isScheduled: true };
-    const instance = detail.EC2InstanceId ?? detail["instance-id"];
-    if (instance !== undefined && detail.LifecycleTransition === "autoscaling:EC2_INSTANCE_LAUNCHING")
-      return { request: "arrival", instance };
-    if (resources[0]?.endsWith("-reconcile-drains") || "EC2InstanceId" in detail) return { request: "drains" };
-    // Only the interruption warning of a Spot Instance has the field `instance-action`.
-    const isLeaving = "instance-action" in detail;
-    return instance !== undefined && isLeaving
-      ? { request: "departure", instance }
-      : { request: "event", ...defined({ instance }) };
-  }
+  if (!isAsked) return parseEvent(payload);
   const parsed = asked.safeParse(payload);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
@@ -152,6 +134,27 @@ export function parseRequest(payload: unknown, environment: string): Request {
     `the request is for the environment ${JSON.stringify(other)}, and this function manages ${environment}`,
     "call the function of that environment",
   );
+}
+
+/** Converts an EventBridge event to the request that it stands for. Throws a `StepError` for any other payload. */
+function parseEvent(payload: unknown): Request {
+  const parsed = event.safeParse(payload);
+  if (!parsed.success) throw refusal("is neither a request nor an EventBridge event");
+  const { detail, source, resources, time } = parsed.data;
+  const isScheduled = source === "aws.events";
+  if (isScheduled && Date.now() - Date.parse(time) > MAX_SCHEDULE_AGE_SECONDS * 1000)
+    return { request: "expired", time };
+  // A scheduled event has the ARN of its EventBridge rule in `resources`, which identifies the schedule.
+  const [ruleArn] = resources;
+  if (isScheduled && ruleArn?.endsWith("-reconcile-health")) return { request: "health", isScheduled: true };
+  const instance = detail.EC2InstanceId ?? detail["instance-id"];
+  if (instance !== undefined && detail.LifecycleTransition === "autoscaling:EC2_INSTANCE_LAUNCHING")
+    return { request: "arrival", instance };
+  if (ruleArn?.endsWith("-reconcile-drains") || "EC2InstanceId" in detail) return { request: "drains" };
+  // Only the interruption warning of a Spot Instance has the field `instance-action`.
+  const isSpotInterruption = "instance-action" in detail;
+  if (instance !== undefined && isSpotInterruption) return { request: "departure", instance };
+  return { request: "event", ...defined({ instance }) };
 }
 
 function refusal(message: string): StepError {

@@ -60,8 +60,9 @@ export async function changeSingleNode(
     await createEc2Repairs(target).reboot(node.instance.id);
     session.log({ step: "configure", node: identity, what: "done" });
   }
+  const comparison = isCurrent ? "current" : "outdated";
   return {
-    configuration: active === undefined ? "unknown" : isCurrent ? "current" : "outdated",
+    configuration: active === undefined ? "unknown" : comparison,
     apiReady: node.apiRelease !== undefined,
     fixed: readFixedSettings(active ?? ""),
   };

@@ -82,14 +82,12 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
       `when the investigation is over, run ${spellCommand("isolate --end")}`,
     );
   if (talos === "silent" && isOlder(node, now, EARLY_MINUTES)) {
-    return new StepError(
-      "connect",
-      identity,
-      instance.isRunning ? `Talos does not answer at ${address}` : `the instance ${instance.id} is not running`,
-      instance.isRunning
-        ? `read the console of ${instance.id} (aws ec2 get-console-output --latest --instance-id ${instance.id})`
-        : `start it (aws ec2 start-instances --instance-ids ${instance.id})`,
-    );
+    if (instance.isRunning) {
+      const next = `read the console of ${instance.id} (aws ec2 get-console-output --latest --instance-id ${instance.id})`;
+      return new StepError("connect", identity, `Talos does not answer at ${address}`, next);
+    }
+    const next = `start it (aws ec2 start-instances --instance-ids ${instance.id})`;
+    return new StepError("connect", identity, `the instance ${instance.id} is not running`, next);
   }
   if (talos === "configured" && isOlder(node, now, JOINING_MINUTES)) {
     const next = memberOf(node, members)?.isLearner

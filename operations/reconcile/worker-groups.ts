@@ -4,6 +4,7 @@
  */
 import {
   AutoScalingClient,
+  type AutoScalingGroup,
   CancelInstanceRefreshCommand,
   paginateDescribeAutoScalingGroups,
   RecordLifecycleActionHeartbeatCommand,
@@ -56,24 +57,7 @@ export function connectWorkerGroups({ region, environment, clusterName }: Cluste
       asked("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
         const groups: WorkerGroup[] = [];
         for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups({ client }, { Filters })) {
-          for (const {
-            AutoScalingGroupName = "",
-            MaxSize,
-            Instances = [],
-            TargetGroupARNs = [],
-          } of AutoScalingGroups) {
-            const select = (state: string): readonly string[] =>
-              Instances.filter(({ LifecycleState }) => LifecycleState === state).map(
-                ({ InstanceId = "" }) => InstanceId,
-              );
-            groups.push({
-              name: AutoScalingGroupName,
-              isRemoved: MaxSize === 0,
-              leaving: select("Terminating:Wait"),
-              arriving: select("Pending:Wait"),
-              targetGroupArns: TargetGroupARNs,
-            });
-          }
+          groups.push(...AutoScalingGroups.map(toWorkerGroup));
         }
         return groups;
       }),
@@ -89,6 +73,19 @@ export function connectWorkerGroups({ region, environment, clusterName }: Cluste
       const call = client.send(new CancelInstanceRefreshCommand(input));
       return change("CancelInstanceRefresh", "ActiveInstanceRefreshNotFound", call);
     },
+  };
+}
+
+function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
+  const { AutoScalingGroupName = "", MaxSize, Instances = [], TargetGroupARNs = [] } = group;
+  const listInstancesIn = (state: string): readonly string[] =>
+    Instances.filter(({ LifecycleState }) => LifecycleState === state).map(({ InstanceId = "" }) => InstanceId);
+  return {
+    name: AutoScalingGroupName,
+    isRemoved: MaxSize === 0,
+    leaving: listInstancesIn("Terminating:Wait"),
+    arriving: listInstancesIn("Pending:Wait"),
+    targetGroupArns: TargetGroupARNs,
   };
 }
 

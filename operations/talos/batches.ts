@@ -16,7 +16,8 @@ export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint
       cancel();
     }, STALL_SECONDS * 1000);
   const batch: Uint8Array[] = [];
-  let [size, timer] = [0, watch()];
+  let size = 0;
+  let timer = watch();
   try {
     for await (const { bytes } of source) {
       batch.push(bytes);
@@ -24,7 +25,8 @@ export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint
       if (size < BATCH_BYTES) continue;
       clearTimeout(timer);
       yield Buffer.concat(batch.splice(0));
-      [size, timer] = [0, watch()];
+      size = 0;
+      timer = watch();
     }
   } catch (error) {
     // The bytes that have arrived are passed on before the error, because an archive can be complete although its gRPC

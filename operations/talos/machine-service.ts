@@ -296,8 +296,9 @@ export function machineMethod<Name extends keyof MachineCalls>(
   name: Name,
 ): MachineMethod<MachineCalls[Name][0], MachineCalls[Name][1]> {
   const { request, response } = messageTypes(name);
+  const service = name === "Get" || name === "List" ? "cosi.resource.State" : "machine.MachineService";
   return {
-    path: `/${name === "Get" || name === "List" ? "cosi.resource.State" : "machine.MachineService"}/${name}`,
+    path: `/${service}/${name}`,
     serialize: (value) => Buffer.from(request.encode(request.fromObject(value)).finish()),
     deserialize: (bytes) =>
       response.toObject(response.decode(bytes), { longs: String, defaults: true }) as MachineCalls[Name][1],
