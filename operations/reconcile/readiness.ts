@@ -32,7 +32,7 @@ interface Pod {
 }
 
 /**
- * Observes the cluster like `observeCluster`, and also fills in `unready` for each node that serves the Kubernetes API.
+ * Observes the control plane nodes and etcd, and also fills in `unready` for each node that serves the Kubernetes API.
  * Pods that can't be read count as not Ready.
  */
 export async function observeReadiness(session: Session): Promise<Observation> {
