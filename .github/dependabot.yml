@@ -40,7 +40,6 @@ updates:
       - /dev/tools/add-ons
       - /dev/tools/cilium
       - /dev/tools/csi
-      - /dev/tools/judge
       - /dev/tools/kinds
       - /dev/tools/kubernetes
       - /dev/tools/kubernetes-1.35
@@ -51,6 +50,7 @@ updates:
       - /dev/tools/sops
       - /dev/tools/talos-1.13
       - /dev/tools/talos-1.14
+      - /dev/tools/talos-validator
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
     allow:

@@ -35,12 +35,12 @@ const SUITES = {
   },
   "test:talos": {
     alias: "judge",
-    programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy", "kubelet-config"],
+    programs: ["talos-validator-1.13", "talos-validator-1.14", "talosctl", "cilium-policy", "kubelet-config"],
     config: "test/support/jest/talos.config.js",
   },
   "test:engine": {
     alias: "engine",
-    programs: ["pulumi", "engine-judge"],
+    programs: ["pulumi", "engine-evaluator"],
     config: "test/support/jest/engine.config.js",
   },
   "test:providers": {

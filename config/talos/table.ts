@@ -1,4 +1,4 @@
-/** Generated from Talos by test/e2e/talos/types.judge.ts: do not edit. */
+/** Generated from Talos by test/e2e/talos/types.talos.ts: do not edit. */
 export const MINORS: readonly string[] = ["1.13", "1.14"];
 export const TABLE: string = `
 enum block.EncryptionProviderType none luks2

@@ -1,7 +1,7 @@
 /**
  * Builds the real programs that validate and run what Palisade writes:
  *
- *     node dev/tools/build.mjs judge-1.13 judge-1.14 talosctl pulumi engine-judge
+ *     node dev/tools/build.mjs talos-validator-1.13 talos-validator-1.14 talosctl pulumi engine-evaluator
  *
  * The name `lab` stands for all programs that the lab of Talos nodes runs. Each program is pinned, with checksums, by a
  * go.mod and go.sum in the folders beside this file, and is written to .palisade/tools/ (ignored by git). A program
@@ -147,9 +147,9 @@ const WORKLOADS = {
  * the first folder has its go.mod. `time` is the build time on two cores.
  */
 const PROGRAMS = {
-  "judge-1.13": { sources: ["talos-1.13", "judge"], package: ".", time: "2 minutes" },
-  "judge-1.14": { sources: ["talos-1.14", "judge"], package: ".", time: "2 minutes" },
-  // talosctl contains none of Palisade's code, so a change in the folder `judge` doesn't build it again.
+  "talos-validator-1.13": { sources: ["talos-1.13", "talos-validator"], package: ".", time: "2 minutes" },
+  "talos-validator-1.14": { sources: ["talos-1.14", "talos-validator"], package: ".", time: "2 minutes" },
+  // talosctl contains none of Palisade's code, so a change in the folder `talos-validator` doesn't build it again.
   talosctl: { sources: ["talos-1.13"], package: "github.com/siderolabs/talos/cmd/talosctl", time: "5 minutes" },
   pulumi: {
     sources: ["pulumi"],
@@ -170,7 +170,11 @@ const PROGRAMS = {
   // Helm is built in the version that the Kubernetes provider is built with.
   helm: { sources: ["kubernetes-provider"], package: "helm.sh/helm/v3/cmd/helm", time: "5 minutes" },
   "pulumi-resource-kubernetes": { sources: ["kubernetes-provider"], package: ".", time: "6 minutes" },
-  "engine-judge": { sources: ["pulumi", "pulumi/engine-judge"], package: "./engine-judge", time: "3 minutes" },
+  "engine-evaluator": {
+    sources: ["pulumi", "pulumi/engine-evaluator"],
+    package: "./engine-evaluator",
+    time: "3 minutes",
+  },
   bridge: { sources: ["bridge"], package: ".", time: "5 minutes" },
   ...LAB,
   ...PREVIOUS,

@@ -1,6 +1,6 @@
 /**
  * Finds the settings that make the kubelet exit: those that Kubernetes' ValidateKubeletConfiguration rejects, and those
- * that the kubelet fails to parse later in its startup. test/e2e/talos/kubelet.judge.ts compares the result with
+ * that the kubelet fails to parse later in its startup. test/e2e/talos/kubelet.talos.ts compares the result with
  * Kubernetes' code. docs/guides/nodes.md lists what isn't covered.
  */
 import type { Problem } from "../../config/error";

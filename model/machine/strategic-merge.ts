@@ -1,7 +1,7 @@
 /**
  * Implements Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go) on plain data.
  * It reproduces Talos' surprising cases too, so that a patch means the same here as in talosctl.
- * test/e2e/talos/patches.judge.ts compares the two. There is one difference: a patch can delete a document that it
+ * test/e2e/talos/patches.talos.ts compares the two. There is one difference: a patch can delete a document that it
  * adds, as in Talos 1.14. Talos 1.13 cannot read its own result in that case.
  */
 import { isDeepStrictEqual } from "node:util";

@@ -6,7 +6,7 @@ tool github.com/siderolabs/talos/cmd/talosctl
 
 require (
 	github.com/siderolabs/talos/pkg/machinery v1.13.9
-	palisade.invalid/tools/judge v0.0.0
+	palisade.invalid/tools/talos-validator v0.0.0
 )
 
 require (
@@ -283,7 +283,7 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
-replace palisade.invalid/tools/judge => ../judge
+replace palisade.invalid/tools/talos-validator => ../talos-validator
 
 // Those of Talos' own go.mod that its client needs.
 replace (

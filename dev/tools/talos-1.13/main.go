@@ -1,4 +1,4 @@
-// The judge of contract 1.13.
+// The program talos-validator-1.13 checks what Palisade writes with the code of Talos 1.13.
 package main
 
 import (
@@ -7,20 +7,20 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"github.com/siderolabs/talos/pkg/machinery/config/validation"
-	"palisade.invalid/tools/judge"
+	validator "palisade.invalid/tools/talos-validator"
 )
 
 func main() {
-	judge.Main(judge.Talos{
+	validator.Main(validator.Talos{
 		AsClient: func(provider config.Provider) ([]string, error) {
-			return provider.Validate(judge.Cloud{}, validation.WithLocal(), validation.WithStrict())
+			return provider.Validate(validator.Cloud{}, validation.WithLocal(), validation.WithStrict())
 		},
 		// Here, and not in Validate, images are compared with the Kubernetes versions that this Talos supports.
 		AtRuntime: func(provider config.Provider) ([]string, error) {
-			ctx, state := judge.EmptyState()
+			ctx, state := validator.EmptyState()
 
-			warnings, err := provider.Validate(judge.Cloud{}, validation.WithStrict())
-			more, runtimeErr := provider.RuntimeValidate(ctx, state, judge.Cloud{}, validation.WithStrict())
+			warnings, err := provider.Validate(validator.Cloud{}, validation.WithStrict())
+			more, runtimeErr := provider.RuntimeValidate(ctx, state, validator.Cloud{}, validation.WithStrict())
 
 			return append(warnings, more...), errors.Join(err, runtimeErr)
 		},

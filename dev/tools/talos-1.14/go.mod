@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	github.com/siderolabs/talos/pkg/machinery v1.14.1
-	palisade.invalid/tools/judge v0.0.0
+	palisade.invalid/tools/talos-validator v0.0.0
 )
 
 require (
@@ -110,7 +110,7 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
-replace palisade.invalid/tools/judge => ../judge
+replace palisade.invalid/tools/talos-validator => ../talos-validator
 
 replace (
 	github.com/cosi-project/runtime => github.com/cosi-project/runtime v1.16.2

@@ -1,22 +1,22 @@
-// The judge of contract 1.14.
+// The program talos-validator-1.14 checks what Palisade writes with the code of Talos 1.14.
 package main
 
 import (
 	"github.com/siderolabs/talos/pkg/machinery/config"
 	"github.com/siderolabs/talos/pkg/machinery/config/generate/secrets"
 	"github.com/siderolabs/talos/pkg/machinery/config/validation"
-	"palisade.invalid/tools/judge"
+	validator "palisade.invalid/tools/talos-validator"
 )
 
 func main() {
-	judge.Main(judge.Talos{
+	validator.Main(validator.Talos{
 		AsClient: func(provider config.Provider) ([]string, error) {
-			return provider.ValidateAsClient(judge.Cloud{}, validation.WithLocal(), validation.WithStrict())
+			return provider.ValidateAsClient(validator.Cloud{}, validation.WithLocal(), validation.WithStrict())
 		},
 		AtRuntime: func(provider config.Provider) ([]string, error) {
-			ctx, state := judge.EmptyState()
+			ctx, state := validator.EmptyState()
 
-			return provider.ValidateAtRuntime(ctx, state, judge.Cloud{}, validation.WithStrict())
+			return provider.ValidateAtRuntime(ctx, state, validator.Cloud{}, validation.WithStrict())
 		},
 		NewBundle: func(contract *config.VersionContract) (*secrets.Bundle, error) {
 			return secrets.NewBundle(secrets.NewClock(), contract)

@@ -1,7 +1,7 @@
 /** In an existing VPC and with central egress, the engine with the compiled pack says what the offline gate says. */
 import { CENTRAL_EGRESS, EXISTING_VPC, OPENINGS, record, VPC_CHANGES } from "../../support/policy/company-networks";
 import { asInFirstPreview, Draft, IDS } from "../../support/policy/recorded";
-import { engineOfGroup } from "./engine-judge";
+import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 

@@ -10,7 +10,7 @@ export function exportedState({ deployment }: State) {
     version: 3,
     deployment: {
       manifest: { time: "1970-01-01T00:00:00Z", magic: "", version: "" },
-      // Whatever its type, engine-judge has no key and shows a ciphertext as "[secret]"; without one it refuses the state.
+      // Whatever its type, engine-evaluator has no key and shows a ciphertext as "[secret]"; without one it refuses the state.
       secrets_providers: { type: "passphrase", state: {} },
       resources: deployment.resources.map((made) => ({
         ...made,

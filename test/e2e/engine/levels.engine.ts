@@ -1,11 +1,11 @@
-/** One file of levels, read by the engine and by the offline judge: the same policies stop, advise and are silent. */
+/** One file of levels, read by the engine and by the offline evaluator: the same policies stop, advise and are silent. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RULES } from "../../../policy/catalogue";
 import { readLevels } from "../../../policy/levels";
 import { resource, stateOf } from "../../support/policy/fixture";
-import { EngineJudge } from "./engine-judge";
+import { EngineJudge } from "./engine-evaluator";
 import { compare, type Said } from "./parity";
 
 const CRITICAL = RULES.filter(({ severity }) => severity === "critical").map(({ name }) => [name, "mandatory"]);

@@ -1,4 +1,4 @@
-/** What the engine says of a state, beside what the offline judge says of it, in the words of the engine. */
+/** What the engine says of a state, beside what the offline evaluator says of it, in the words of the engine. */
 
 import { judge, type State, stackOf } from "../../../cli/evaluate/judge";
 import type { Finding } from "../../../cli/evaluate/verdict";
@@ -9,7 +9,7 @@ import { readPin } from "../../../policy/stack/environment";
 import { findStackFileAdvice } from "../../../policy/stack-file-advice";
 import { suppressionOf } from "../../../policy/suppressions";
 import { ACCEPTED } from "../../support/policy/accepted";
-import type { EngineJudge, Violation } from "./engine-judge";
+import type { EngineJudge, Violation } from "./engine-evaluator";
 
 /** Of one state: whether a deployment is stopped, and every violation in one line, in no order of account. */
 export interface Said {

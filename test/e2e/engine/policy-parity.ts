@@ -5,7 +5,7 @@ import { type ViolatingState, violatingStates } from "../../policy/violating-sta
 import { UNKNOWN } from "../../support/policy/fixture";
 import { asInFirstPreview, Draft, IDS } from "../../support/policy/recorded";
 import { type EnvironmentName, recordedEnvironment } from "../../support/stack/recorded-environment";
-import { engineOfGroup } from "./engine-judge";
+import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 

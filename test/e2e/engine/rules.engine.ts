@@ -1,9 +1,9 @@
-/** The engine with the compiled pack says of every small stack in the tests of the rules what the offline judge says of it. */
+/** The engine with the compiled pack says of every small stack in the tests of the rules what the offline evaluator says of it. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { State } from "../../../cli/evaluate/judge";
 import type { told } from "../../support/policy/fixture";
-import { engineOfGroup } from "./engine-judge";
+import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 
@@ -14,7 +14,7 @@ interface Case {
 
 const mockCases: Case[] = [];
 
-// What the tests below judge is kept: whoever judges a stack in a test of a rule calls this function.
+// The stacks that the tests below evaluate are kept, because every test of a policy evaluates through this function.
 jest.mock("../../support/policy/fixture", () => {
   const actual = jest.requireActual<typeof import("../../support/policy/fixture")>("../../support/policy/fixture");
   const keeping: typeof told = (rule, ...resources) => {

@@ -1,5 +1,5 @@
 /** How Talos merges extraArgs with what it sets itself, read from its sources: no package exports these tables. */
-import { ask, type Contract } from "./judge";
+import { ask, type Contract } from "./validator";
 import type { ArgumentRow } from "./operations";
 import { pinnedSource } from "./sources";
 
@@ -80,7 +80,7 @@ export function argumentRules(contract: Contract): readonly ArgumentRule[] {
   return [...rules.values()];
 }
 
-/** Placeholder of a default that Talos computes: its value is of no account where only the merge is judged. */
+/** Placeholder of a default that Talos computes: its value is of no account where only the merge is checked. */
 export const COMPUTED = "<computed>";
 
 /** What a component's arguments become with these extraArgs, by the real tables and the real merge; without what is set at times only. */

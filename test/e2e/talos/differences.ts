@@ -1,5 +1,5 @@
 /** Where Palisade's configurations differ from those of Talos' own generator, and why. */
-import { CONTRACTS, type Contract } from "./judge";
+import { CONTRACTS, type Contract } from "./validator";
 
 type Role = "controlplane" | "worker";
 

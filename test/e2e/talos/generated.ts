@@ -1,6 +1,6 @@
 /** Configurations that Talos' own generator makes, to change one thing in: what then fails, fails by that. */
 import { parseAllDocuments } from "yaml";
-import { ask, type Contract } from "./judge";
+import { ask, type Contract } from "./validator";
 
 export type MachineRole = "controlplane" | "worker";
 
@@ -59,7 +59,7 @@ export function changed(text: string, ...changes: readonly Change[]): string {
   return documents.map((document) => document.toString({ lineWidth: 0 }).replace(/^---\n/, "")).join("---\n");
 }
 
-/** What the judge says of Talos' own configuration with these changes: null where it is valid. */
+/** What the validator says of Talos' own configuration with these changes: null where it is valid. */
 export function verdict(contract: Contract, role: MachineRole, ...changes: readonly Change[]): string | null {
   return ask(contract, { op: "validate", config: changed(generated(contract, role), ...changes) }).error;
 }

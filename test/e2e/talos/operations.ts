@@ -1,4 +1,4 @@
-/** What a judge can be asked, and what it answers. Its side is in dev/tools/judge. */
+/** What a validator can be asked, and what it answers. Its side is in dev/tools/talos-validator. */
 
 /** An answer's `error` is the verdict in the program's own words, null where there is nothing to say against. */
 interface Verdict {

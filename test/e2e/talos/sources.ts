@@ -1,7 +1,7 @@
 /** Sources of the real programs, for what no package of theirs exports. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import type { Contract } from "./judge";
+import type { Contract } from "./validator";
 
 const TOOLS = join(__dirname, "../../../dev/tools");
 
@@ -14,7 +14,7 @@ function go(contract: Contract, args: readonly string[]): string {
   });
 }
 
-/** Folder of a module in the version that the judge of the contract is built from; checked by its go.sum. */
+/** Folder of a module in the version that the validator of the contract is built from; checked by its go.sum. */
 export function pinnedSource(contract: Contract, module: string): string {
   go(contract, ["mod", "download", module]);
   return go(contract, ["list", "-m", "-f", "{{.Dir}}", module]).trim();

@@ -1,4 +1,4 @@
-/** The messages for kubelet settings. test/e2e/talos/kubelet.judge.ts compares the verdicts with the kubelet's. */
+/** The messages for kubelet settings. test/e2e/talos/kubelet.talos.ts compares the results with the kubelet's. */
 import { findPatchProblems } from "../../../model/machine/patch-problems";
 import { CONTRACTS } from "../../support/model/machine/clusters";
 import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";

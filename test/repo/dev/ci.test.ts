@@ -6,7 +6,7 @@ const SCRIPTS = {
   command: "test:commands",
   engine: "test:engine",
   environment: "test:environments",
-  judge: "test:talos",
+  talos: "test:talos",
   lab: "test:lab",
   package: "test:package",
   providers: "test:providers",

@@ -1,0 +1,125 @@
+/** Palisade's configurations before Talos' own loader and validator: every golden, and every node of generated environments. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { parseAllDocuments } from "yaml";
+import { checkConfig } from "../../../config/read/check";
+import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { allMachines, type MachineNodePlan, type MachinePlan } from "../../../model/machine/plan";
+import { mapSecrets, NAMED_SECRETS } from "../../../model/machine/redaction";
+import { buildPlan, planProblems } from "../../../model/plan";
+import { renderCanonical, renderDocuments } from "../../../model/user-data";
+import type { SecretsBundle } from "../../../pki/bundle";
+import { newBundle } from "../../../pki/new-bundle";
+import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
+import { GOLDEN_FOLDER, type Golden, goldens } from "../../support/model/machine/goldens";
+import { type Contract, judge, RUNS, talosctl } from "./validator";
+
+const ENVIRONMENTS = 100 * RUNS;
+
+let bundle: SecretsBundle;
+
+beforeAll(async () => {
+  bundle = await newBundle(new Date());
+});
+
+/** A golden with the names of secrets filled in: the file itself is validated, not what is rendered beside it. */
+function filledIn(text: string): string {
+  const values = new Map<string, string>();
+  mapSecrets(NAMED_SECRETS, (path, name) => {
+    values.set(name, path);
+    return name;
+  });
+  const real = new Map<string, string>();
+  mapSecrets(bundle, (path, value) => {
+    real.set(path, value);
+    return value;
+  });
+  const isV1alpha1 = (document: object) => !("kind" in document);
+  const fill = (value: unknown, encode: boolean): unknown => {
+    if (Array.isArray(value)) return value.map((item) => fill(item, encode));
+    if (typeof value === "object" && value !== null)
+      return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, fill(child, encode)]));
+    const path = typeof value === "string" ? values.get(value) : undefined;
+    if (path === undefined) return value;
+    const secret = real.get(path) ?? "";
+    return encode && path.startsWith("certs.") ? Buffer.from(secret).toString("base64") : secret;
+  };
+  const documents = parseAllDocuments(text).map((document) => document.toJS() as object);
+  return renderDocuments(documents.map((document) => fill(document, isV1alpha1(document)) as object));
+}
+
+function contractOf({ cluster }: MachinePlan): Contract {
+  return cluster.contract;
+}
+
+const machineType = (node: MachineNodePlan) => (node.role === "worker" ? "worker" : "controlplane");
+const ACCEPTED = { error: null, warnings: [], complete: true };
+
+describe("goldens", () => {
+  const all = goldens();
+
+  it.each(all.map((golden) => [golden.file, golden] as const))(
+    "%s is accepted, strictly, for a cloud",
+    (file, golden) => {
+      const text = filledIn(readFileSync(join(GOLDEN_FOLDER, file), "utf8"));
+      expect(text === renderMachineConfig(golden.machines.cluster, golden.node, bundle)).toBe(true);
+      const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config: text }]);
+      expect(answer).toEqual({ ...ACCEPTED, machineType: machineType(golden.node) });
+    },
+  );
+
+  it.each(
+    all.filter(({ machines }) => contractOf(machines) === "1.13").map((golden) => [golden.file, golden] as const),
+  )("%s is accepted by talosctl validate --strict -m cloud", (_, { machines, node }: Golden) => {
+    const input = renderMachineConfig(machines.cluster, node, bundle);
+    const { code, stdout } = talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input });
+    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining("is valid for cloud mode") });
+    const invalid = `${input}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
+    expect(talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input: invalid }).code).toBe(1);
+  });
+
+  it.each(all.filter(({ node }) => node.role === "worker"))("$file is accepted as user data", ({ machines, node }) => {
+    const config = renderCanonical(machineDocuments(machines.cluster, node, bundle));
+    expect(judge(contractOf(machines), [{ op: "validate", config }])).toEqual([{ ...ACCEPTED, machineType: "worker" }]);
+  });
+
+  it("are refused after a change that makes them invalid", () => {
+    const [golden] = all;
+    if (golden === undefined) throw new Error("no golden");
+    const documents = machineDocuments(golden.machines.cluster, golden.node, bundle);
+    const config = renderDocuments([...documents, { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "stable" }]);
+    const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config }]);
+    expect(answer.error).not.toBeNull();
+  });
+});
+
+describe(`${ENVIRONMENTS} generated environments`, () => {
+  type Config = { readonly op: "validate"; readonly config: string };
+  const requests: Record<Contract, Config[]> = { "1.13": [], "1.14": [] };
+  const expected: Record<Contract, string[]> = { "1.13": [], "1.14": [] };
+
+  beforeAll(() => {
+    for (const [environment, input] of fc.sample(fc.tuple(environmentName, validConfig), ENVIRONMENTS)) {
+      const { config } = checkConfig({ environment, values: flat(input), isSecret: () => false }, planProblems);
+      const { machines } = buildPlan(config);
+      for (const node of allMachines(machines)) {
+        const text = renderMachineConfig(machines.cluster, node, bundle);
+        requests[contractOf(machines)].push({ op: "validate", config: text });
+        expected[contractOf(machines)].push(machineType(node));
+      }
+    }
+  });
+
+  it.each(["1.13", "1.14"] as const)("every configuration is accepted by loader and validator of %s", (contract) => {
+    expect(requests[contract].length).toBeGreaterThan(ENVIRONMENTS);
+    const answers = judge(contract, requests[contract]);
+    const refused = answers.filter(
+      ({ error, warnings, complete }) => error !== null || warnings.length > 0 || !complete,
+    );
+    // Words of the validator may quote what it read: only their number is told.
+    expect(refused.length).toBe(0);
+    expect(answers.map((answer) => answer.machineType)).toEqual(expected[contract]);
+  });
+});

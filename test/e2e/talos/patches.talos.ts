@@ -1,0 +1,188 @@
+/** Palisade's patcher against the configpatcher of both Talos versions. Talos encodes both results, so that they can be compared. */
+import fc from "fast-check";
+import { readPatch } from "../../../config/talos/patch-reader";
+import { createBaseDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { allMachines } from "../../../model/machine/plan";
+import { applySteps, PatchError } from "../../../model/machine/strategic-merge";
+import { renderCanonical, renderDocuments } from "../../../model/user-data";
+import type { SecretsBundle } from "../../../pki/bundle";
+import { newBundle } from "../../../pki/new-bundle";
+import { full, machinesOf } from "../../support/model/machine/clusters";
+import { createDocument, INCOMPLETE_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
+import { planPatched } from "../../support/model/machine/patched";
+import { createPatches } from "./generated-patches";
+import { CONTRACTS, type Contract, judge, RUNS } from "./validator";
+
+const GENERATED = 120 * RUNS;
+/** Talos 1.13 appends a deletion that finds no document, and then reads it as a second v1alpha1 document. */
+const LEFTOVER = /^duplicate document \/v1alpha1\//;
+
+let bundle: SecretsBundle;
+
+beforeAll(async () => {
+  bundle = await newBundle(new Date());
+});
+
+function createBase(contract: Contract, role: "control-plane" | "worker"): readonly object[] {
+  const machines = machinesOf(full(contract));
+  const node = allMachines(machines).find((candidate) => candidate.role === role);
+  if (node === undefined) throw new Error(`there is no ${role}`);
+  return createBaseDocuments(machines.cluster, node, bundle);
+}
+
+/** The documents, or why Palisade rejects the patches. */
+function applyPatches(
+  contract: Contract,
+  base: readonly object[],
+  texts: readonly string[],
+): readonly object[] | string {
+  const read = texts.map((text) => readPatch(text, contract, () => "patch"));
+  const [problem] = read.flatMap(({ problems }) => problems);
+  if (problem !== undefined) return problem.message;
+  try {
+    return applySteps(
+      base,
+      read.flatMap(({ steps }) => steps),
+      contract,
+    );
+  } catch (error) {
+    if (error instanceof PatchError) return error.message;
+    throw error;
+  }
+}
+
+interface Outcome {
+  readonly patches: readonly string[];
+  readonly result: "equal" | "both reject" | "different" | "only Talos rejects" | "only Palisade rejects";
+  readonly reason: string;
+}
+
+/** Reasons quote no configuration, which has keys. `rewrite` yields the patches that Talos gets. */
+function compare(
+  contract: Contract,
+  base: readonly object[],
+  cases: readonly (readonly string[])[],
+  rewrite = (patches: readonly string[]) => patches,
+): readonly Outcome[] {
+  const config = renderDocuments(base);
+  const ours = cases.map((patches) => applyPatches(contract, base, patches));
+  const theirs = judge(
+    contract,
+    cases.map((patches) => ({ op: "patch", config, patches: rewrite(patches) }) as const),
+  );
+  const encoded = judge(
+    contract,
+    ours.map((result, index) => {
+      // Control plane nodes get YAML, and workers JSON.
+      const render = index % 2 === 0 ? renderDocuments : renderCanonical;
+      return { op: "patch", config: typeof result === "string" ? "" : render(result), patches: [] } as const;
+    }),
+  );
+  // Talos 1.13 answers some patches with a text that it cannot read itself.
+  const reread = judge(
+    contract,
+    theirs.map((answer) => ({ op: "patch", config: answer.config, patches: [] }) as const),
+  );
+  return cases.map((patches, index): Outcome => {
+    const [own, error] = [ours[index], theirs[index]?.error ?? reread[index]?.error ?? undefined];
+    if (typeof own === "string")
+      return { patches, result: error ? "both reject" : "only Palisade rejects", reason: own };
+    if (error !== undefined) return { patches, result: "only Talos rejects", reason: error };
+    const isEqual = [theirs[index]?.config, reread[index]?.config].includes(encoded[index]?.config);
+    return { patches, result: isEqual ? "equal" : "different", reason: encoded[index]?.error ?? "" };
+  });
+}
+
+/** Starts a new patch at each deletion of a document. */
+function separateDeletions(patches: readonly string[]): readonly string[] {
+  return patches.flatMap((patch) => patch.split(/\n---\n(?=\{apiVersion: [^{]*\$patch: delete\})/));
+}
+
+it("deletes a document that the same patch adds, which Talos 1.13 only does in a second patch", () => {
+  const base = createBase("1.13", "worker");
+  const documents = ["timeout: 90s", "$patch: delete"].map((fields) => createDocument("WatchdogTimerConfig", fields));
+  const cases = [[documents.join("\n---\n")]];
+  expect(compare("1.13", base, cases)).toMatchObject([
+    { result: "only Talos rejects", reason: expect.stringMatching(LEFTOVER) },
+  ]);
+  expect(compare("1.13", base, cases, separateDeletions)).toMatchObject([{ result: "equal" }]);
+});
+
+describe.each(CONTRACTS)("Talos %s", (contract) => {
+  it("gives the results of the table", () => {
+    const cases = MERGE_CASES.filter((one) => one.contract === contract);
+    const outcomes = compare(
+      contract,
+      createBase(contract, "control-plane"),
+      cases.map(({ patches }) => patches),
+    );
+    expect(outcomes.map(({ result }, index) => [cases[index]?.title, result])).toEqual(
+      cases.map((one) => [one.title, "error" in one ? "both reject" : "equal"]),
+    );
+  });
+
+  it("rejects the documents that Palisade calls incomplete", () => {
+    const requests = INCOMPLETE_CASES.flatMap(([patch]) => {
+      const { cluster, workers } = planPatched(contract, { all: [patch] }).machines;
+      return workers.map((node) => ({ op: "validate", config: renderMachineConfig(cluster, node, bundle) }) as const);
+    });
+    expect(judge(contract, requests).map(({ error }) => error)).toEqual(
+      INCOMPLETE_CASES.map(() =>
+        expect.stringMatching(/required|only .* volumes|no config files|missing port|empty value/),
+      ),
+    );
+  });
+
+  it.each(["control-plane", "worker"] as const)(
+    `agrees on ${GENERATED} generated cases for a %s node`,
+    (role) => {
+      const seed = (fc.readConfigureGlobal().seed ?? 0) + role.length;
+      const cases = fc.sample(createPatches(contract), { numRuns: GENERATED, seed });
+      const base = createBase(contract, role);
+      const outcomes = compare(contract, base, cases).flatMap((outcome) =>
+        contract === "1.13" && outcome.result === "only Talos rejects" && LEFTOVER.test(outcome.reason)
+          ? compare(contract, base, [outcome.patches], separateDeletions)
+          : outcome,
+      );
+      const count = (wanted: Outcome["result"]): number => outcomes.filter(({ result }) => result === wanted).length;
+      const isExplained = ({ patches, result, reason }: Outcome): boolean =>
+        // Talos also checks links and firewall rules while it patches. Palisade rejects all patches for those.
+        (result === "only Talos rejects" &&
+          planPatched(contract, { controlPlane: patches }).problems.some((text) =>
+            /one interface|host firewall/.test(text),
+          )) ||
+        // In 1.13, a second deletion of a missing document removes what the first one left behind.
+        (result === "only Palisade rejects" && reason.includes("so Talos 1.13 cannot delete it"));
+      const others = outcomes.filter(({ result }) => result !== "equal" && result !== "both reject");
+      expect(others.filter((outcome) => !isExplained(outcome))).toEqual([]);
+      expect(count("equal")).toBeGreaterThan(GENERATED / 2);
+      expect(count("both reject")).toBeGreaterThan(GENERATED / 50);
+    },
+    300_000,
+  );
+
+  it.each(["controlPlane", "pool"] as const)(
+    "loads what Palisade accepts in %s.patches, without a conflict",
+    (key) => {
+      const cases = fc.sample(createPatches(contract), { numRuns: GENERATED }).map(([first]) => [first]);
+      const accepted = cases.flatMap((patches) => {
+        const { machines, problems } = planPatched(contract, { [key]: patches });
+        const [node] = key === "pool" ? machines.workers : machines.controlPlanes;
+        if (problems.length > 0 || node === undefined) return [];
+        return [{ patches, config: renderMachineConfig(machines.cluster, node, bundle) }];
+      });
+      const answers = judge(
+        contract,
+        accepted.map(({ config }) => ({ op: "validate", config }) as const),
+      );
+      // Talos may still reject the random values themselves, such as "a" for a label's taint.
+      const conflict =
+        /already|in both|only allowed|can't be (?:used|overridden)|decod|conflict|incompatible|unknown keys/;
+      expect(
+        accepted.filter((_, index) => conflict.test(answers[index]?.error ?? "")).map(({ patches }) => patches),
+      ).toEqual([]);
+      expect(accepted.length).toBeGreaterThan(GENERATED / 4);
+    },
+    300_000,
+  );
+});
