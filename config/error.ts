@@ -1,36 +1,47 @@
-/** The error for bad configuration. It lists every problem at once, each with its path, its value (unless that is secret) and a fix. */
+/**
+ * Defines the error for an invalid configuration. The error lists all problems together, each with its path, its value
+ * (unless the value is secret) and a fix.
+ */
 import { visible } from "./read/visible-text";
 
+/** One mistake in the configuration, with its location and the advice for fixing it. */
 export interface Problem {
-  /** `palisade:network.vpcCidr`, as `pulumi config set --path` takes it; `aws:region`; `stack` for the stack's name; or a file. */
+  /**
+   * The location of the problem: a key in the form that `pulumi config set --path` takes, such as
+   * `palisade:network.vpcCidr` or `aws:region`, or `stack` for the stack's name, or a file.
+   */
   readonly path: string;
-  /** What is wrong, lower case, without a full stop: "must be private". */
+  /** The description of what is wrong, in lower case and without a period, such as "must be private". */
   readonly message: string;
-  /** The value as shortened JSON. Missing if there is none, or if it must not be shown. */
+  /** The rejected value, as shortened JSON. It is absent if there is no value, or if the value must not be shown. */
   readonly got?: string;
-  /** What to do. */
+  /** The advice that tells the user how to fix the problem. */
   readonly fix: string;
 }
 
+/** Formats a problem as one line: "PATH: MESSAGE, got VALUE; FIX". */
 export function formatProblem(problem: Problem): string {
   const got = problem.got === undefined ? "" : `, got ${problem.got}`;
   return visible(`${problem.path}: ${problem.message}${got}; ${problem.fix}`);
 }
 
-/** Nobody reads more before starting to fix things. The rest appears after that. */
+/**
+ * The most problems that the error message lists. Nobody reads more before starting to fix them, and the rest appears
+ * after those fixes.
+ */
 const MOST_SHOWN = 50;
 
 /**
- * An invalid configuration. The message lists the problems, each with its path, its value and a fix.
- * @param subject What was checked, for the first line of the message.
- * @param problems What is wrong with it.
+ * The error for an invalid configuration. The message lists the problems, each with its path, its value and a fix.
+ * @param subject The name of what was validated, for the first line of the message.
+ * @param problems The problems that the validation found.
  */
 export class ConfigError extends Error {
-  /** Always `"ConfigError"`. */
+  /** The name of the error, which is always `"ConfigError"`. */
   override readonly name = "ConfigError";
-  /** What was checked. */
+  /** The name of what was validated, as the first line of the message shows it. */
   readonly subject: string;
-  /** All problems, each with `path`, `message`, `fix` and possibly `got`. */
+  /** The list of all problems, each with `path`, `message`, `fix` and possibly `got`. */
   readonly problems: readonly Problem[];
 
   constructor(subject: string, problems: readonly Problem[]) {
@@ -40,7 +51,8 @@ export class ConfigError extends Error {
     super([`${visible(subject)} has ${count}:`, ...lines, ...more].join("\n"));
     this.subject = subject;
     this.problems = problems;
-    // The mistake is in a stack file, not in this program. So if nobody catches the error, Node prints the list and no stack frames.
+    // The stack trace is replaced by the message, because the mistake is in a stack file and not in this program. If
+    // nothing catches the error, Node prints the list of problems without stack frames.
     this.stack = this.message;
   }
 }

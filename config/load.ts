@@ -4,16 +4,20 @@ import * as pulumi from "@pulumi/pulumi";
 import { type ConfigValues, checkConfig, NAMESPACE, type PlanCheck } from "./read/check";
 import type { SecretKey, StackConfig } from "./schema/schema";
 
-/** Secrets stay Outputs, separate from the configuration and the plan. Secrets that aren't set are missing. */
+/**
+ * The stack's secret values. They stay Pulumi outputs, separate from the configuration and the plan. A secret that
+ * isn't set has no property.
+ */
 export type StackSecrets = { readonly [K in SecretKey]?: pulumi.Output<string> };
 
+/** The raw configuration of a stack, with access to its secret values. */
 export interface ConfigSource extends ConfigValues {
-  /** The value of a secret key, by its full name. */
+  /** Returns the value of a secret key. `key` is the full name, such as `palisade:alarmWebhook`. */
   secret(key: string): pulumi.Output<string>;
 }
 
 /**
- * Reads and checks the stack's configuration. Throws a `ConfigError` with every problem.
+ * Reads and validates the stack's configuration. Throws a `ConfigError` that has all problems.
  * @param source The result of `pulumiConfigSource()`.
  * @param planProblems The function `planProblems`, which runs if the configuration is otherwise valid.
  */
@@ -26,22 +30,25 @@ export function loadConfig(
   return { config, secrets };
 }
 
-/** The SDK exports this function, but its types don't have it. If a version lacks it, no value counts as a secret, and secret keys are refused. */
+/**
+ * Returns whether Pulumi stores a configuration key as a secret. The SDK exports `isConfigSecret`, but its types don't
+ * declare it. If an SDK version lacks the function, no value counts as a secret, and secret keys are rejected.
+ */
 function isConfigSecret(key: string): boolean {
   const runtime: object = pulumi.runtime;
   const ask: unknown = "isConfigSecret" in runtime ? runtime.isConfigSecret : undefined;
   return typeof ask === "function" && ask(key) === true;
 }
 
-/** Gives `loadConfig` the configuration of the stack that `pulumi` or an offline preview runs. */
+/** Returns the configuration of the stack that `pulumi` or an offline preview runs, as the input for `loadConfig`. */
 export function pulumiConfigSource(): ConfigSource {
   const root = pulumi.getRootDirectory();
   return {
     environment: pulumi.getStack(),
     values: pulumi.runtime.allConfig(),
     now: new Date(),
-    // With `main` in Pulumi.yaml, the program runs in another folder. Where the language host doesn't name the root,
-    // the SDK returns the text "rootDirectory".
+    // The project's root directory is passed on, because with `main` in Pulumi.yaml the program runs in another folder.
+    // If the language host doesn't name the root, the SDK returns the text "rootDirectory" instead of an absolute path.
     ...(isAbsolute(root) ? { directory: root } : {}),
     isSecret: isConfigSecret,
     secret: (key) => new pulumi.Config(NAMESPACE).requireSecret(key.slice(NAMESPACE.length + 1)),

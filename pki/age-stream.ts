@@ -1,16 +1,22 @@
-/** age for data that doesn't fit into memory. */
+/** Encrypts and decrypts streams with age, for data that doesn't fit into memory. */
 import { DAMAGED, type Decrypter, encrypterFor, loadAge, noMatch } from "./age";
 
 export type Bytes = AsyncIterable<Uint8Array>;
 
-/** A recipient of our own kind: a service that keeps its key. age itself skips kinds that it doesn't know. */
+/**
+ * A custom kind of age recipient: a service that wraps and unwraps the file key, and never reveals its own key. age
+ * itself skips kinds of recipients that it doesn't know.
+ */
 export interface KeyService {
   readonly kind: string;
   wrap(fileKey: Uint8Array): Promise<Uint8Array>;
   unwrap(wrapped: Uint8Array): Promise<Uint8Array>;
 }
 
-/** If the source fails, the file gets no last chunk, so nobody can take it for complete. */
+/**
+ * Encrypts a stream for age recipients, and optionally for a key service. If the source fails, the file gets no final
+ * chunk, so it can't be mistaken for a complete file.
+ */
 export async function* encryptedStream(source: Bytes, recipients: readonly string[], service?: KeyService): Bytes {
   const encrypter = encrypterFor(recipients);
   if (service !== undefined) {
@@ -21,7 +27,10 @@ export async function* encryptedStream(source: Bytes, recipients: readonly strin
   yield* await encrypter.encrypt(ReadableStream.from(source));
 }
 
-/** Throws an AgeError if the file is damaged or for somebody else. Errors of the source and the service pass as they are. */
+/**
+ * Decrypts an age stream. Throws an `AgeError` if the file is damaged or was encrypted for another recipient. Errors of
+ * the source and of the key service are rethrown unchanged.
+ */
 export async function* decryptedStream(source: Bytes, by: Decrypter | KeyService): Bytes {
   let foreign: unknown;
   const passOn = (error: unknown): never => {
@@ -43,7 +52,11 @@ export async function* decryptedStream(source: Bytes, by: Decrypter | KeyService
   }
 }
 
-/** Throws the same AgeErrors for the start of a file, which must contain the header. Decrypts no content. */
+/**
+ * Checks that the header of an age file can be decrypted, without decrypting any content. `start` is the beginning of
+ * the file, and must contain the whole header. Throws an `AgeError` if the header is damaged or the file is for another
+ * recipient.
+ */
 export async function checkHeader(start: Uint8Array, by: Decrypter): Promise<void> {
   await by.decryptHeader(start).catch((error: unknown) => {
     throw noMatch(error) ?? DAMAGED;

@@ -1,17 +1,17 @@
 /**
- * Files encrypted with age (age-encryption.org/v1), to recipients and never with a passphrase. No message contains an
- * identity or plain text.
+ * Encrypts and decrypts files with age (age-encryption.org/v1), always for recipients and never with a passphrase. No
+ * error message contains an identity or plain text.
  */
 import { bech32 } from "@scure/base";
 import { attempt } from "./attempt";
 import type { Fault } from "./bundle-problem";
 
-/** The input is wrong, not the program. */
+/** The error for an invalid age recipient, identity or file. It indicates wrong input, and not a bug in the program. */
 export class AgeError extends Error {
   override readonly name = "AgeError";
-  /** Which input is wrong. */
+  /** The input that is invalid. */
   readonly about: "recipient" | "identity" | "file";
-  /** What to do. */
+  /** The advice that tells the user how to fix the input. */
   readonly fix: string;
 
   constructor(about: AgeError["about"], message: string, fix: string) {
@@ -23,7 +23,10 @@ export class AgeError extends Error {
 
 const ARMOR = "-----BEGIN AGE ENCRYPTED FILE-----";
 const VERSION = "age-encryption.org/";
-/** More than any armor or version line, with white space before it. */
+/**
+ * The number of bytes to inspect at the start of a file. It is enough for any armor or version line, with white space
+ * before it.
+ */
 const HEAD_BYTES = 4096;
 
 export function isAgeFile(bytes: Uint8Array): boolean {
@@ -31,31 +34,41 @@ export function isAgeFile(bytes: Uint8Array): boolean {
   return head.startsWith(VERSION) || head.trimStart().startsWith(ARMOR);
 }
 
-/** The line, from 1, where an age file begins if there is text before it, such as output of another program. */
+/**
+ * Returns the line number, counted from 1, at which an age file begins after other text, such as the output of another
+ * program. Returns undefined if there is no age header, or no text before it.
+ */
 export function lineOfAge(bytes: Uint8Array): number | undefined {
   const head = Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1");
   const start = new RegExp(`^(?:${VERSION}v|${ARMOR})`, "m").exec(head)?.index ?? 0;
   return start === 0 ? undefined : head.slice(0, start).split("\n").length;
 }
 
-/** Throws an AgeError for the first recipient that can't be used. It's quick, so call it before you create keys. */
+/**
+ * Validates age recipients, and throws an `AgeError` for the first one that can't be used. The check is quick, so call
+ * it before you create keys.
+ */
 export function checkRecipients(recipients: readonly string[]): void {
-  // Every stack file is checked, and age is slow to load. An X25519 recipient is only 32 bytes and their checksum.
+  // X25519 recipients are validated without the age library, which is slow to load, because every stack file is
+  // validated. Such a recipient is only 32 bytes and their checksum.
   const isX25519 = (text: string) =>
     RECIPIENT.test(text) && attempt(() => bech32.decodeToBytes(text))?.bytes.length === 32;
   if (recipients.length === 0 || !recipients.every(isX25519)) encrypterFor(recipients);
 }
 
 /**
- * Returns an armored file. Recipients are `age1...` or, against future quantum computers, `age1pq1...`. As in age
- * itself, all must be of one kind.
+ * Encrypts a text for age recipients, and returns the armored file. Recipients are `age1...` or, to resist future
+ * quantum computers, `age1pq1...`. As in age itself, all recipients must be of one kind.
  */
 export async function encryptFor(text: string, recipients: readonly string[]): Promise<string> {
   const encrypter = encrypterFor(recipients);
   return loadAge().armor.encode(await encrypter.encrypt(text));
 }
 
-/** `identities` is the text of an identity file from age-keygen: one identity per line, and comments. */
+/**
+ * Creates a decrypter from the text of an age-keygen identity file, which has one identity on each line and may have
+ * comments.
+ */
 export function decrypterFor(identities: string): Decrypter {
   const decrypter = new (loadAge().Decrypter)();
   for (const identity of identityLines(identities)) {
@@ -68,7 +81,7 @@ export function decrypterFor(identities: string): Decrypter {
   return decrypter;
 }
 
-/** Decrypts a small file, armored or not. */
+/** Decrypts a small age file, armored or not, with the identities of an age-keygen identity file. */
 export async function decryptWith(file: Uint8Array, identities: string): Promise<string> {
   const decrypter = decrypterFor(identities);
   const bytes = withoutArmor(file);
@@ -84,20 +97,26 @@ export async function decryptWith(file: Uint8Array, identities: string): Promise
   }
 }
 
-/** The error for users, if the library's says that the file is for somebody else. */
+/**
+ * Converts the age library's "no identity matched" error into an `AgeError` for users. Returns undefined for any other
+ * error.
+ */
 export function noMatch(error: unknown): AgeError | undefined {
   if (!(error instanceof Error && error.message === NO_MATCH)) return undefined;
   return new AgeError("identity", "does not match any recipient of the file", "use the identity of one of them");
 }
 
-/** `file` is the text that age-keygen would write. */
+/** Generates an age identity. Returns its recipient, and as `file` the text that age-keygen would write. */
 export async function newIdentity(): Promise<{ readonly file: string; readonly recipient: string }> {
   const identity = await loadAge().generateX25519Identity();
   const recipient = await loadAge().identityToRecipient(identity);
   return { file: `# public key: ${recipient}\n${identity}\n`, recipient };
 }
 
-/** The library's own message. A test checks that it stays the same. */
+/**
+ * The age library's error message for a file that no identity can decrypt. A test checks that the message stays the
+ * same.
+ */
 const NO_MATCH = "no identity matched any of the file's recipients";
 
 export const DAMAGED = new AgeError(
@@ -106,7 +125,10 @@ export const DAMAGED = new AgeError(
   "use another copy",
 );
 
-/** Takes 110 ms, mostly for post-quantum keys, so it's loaded only to encrypt or decrypt. */
+/**
+ * Loads the age library. Loading takes 110 ms, mostly for post-quantum keys, so the library is loaded only when it is
+ * needed.
+ */
 export function loadAge(): typeof import("age-encryption") {
   return require("age-encryption") as typeof import("age-encryption");
 }
@@ -117,6 +139,10 @@ type Encrypter = InstanceType<ReturnType<typeof loadAge>["Encrypter"]>;
 const RECIPIENT = /^age1(?:pq1)?[02-9ac-hj-np-z]{58,4000}$/;
 const POST_QUANTUM = "age1pq1";
 
+/**
+ * Creates an encrypter for age recipients. Throws an `AgeError` if there are none, if one is invalid, or if
+ * post-quantum and other recipients are mixed.
+ */
 export function encrypterFor(recipients: readonly string[]): Encrypter {
   if (recipients.length === 0)
     throw new AgeError("recipient", "is missing", "name at least one, as age-keygen prints it");
@@ -136,7 +162,7 @@ export function encrypterFor(recipients: readonly string[]): Encrypter {
   return encrypter;
 }
 
-/** Returns what is wrong with one that cannot be added. */
+/** Adds a recipient to an encrypter. Returns a fault if the recipient cannot be added. */
 function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {
@@ -155,6 +181,10 @@ function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
   };
 }
 
+/**
+ * Returns the identities of an identity file with their line numbers. Throws an `AgeError` if the file has none, or has
+ * a line that is not an identity or a comment.
+ */
 function identityLines(text: string): readonly { readonly line: number; readonly text: string }[] {
   refuseEncrypted(text);
   const lines = text
@@ -179,11 +209,11 @@ function identityLines(text: string): readonly { readonly line: number; readonly
   );
 }
 
-/** Refuses an identity file that `age -p` has encrypted, armored or not. */
+/** Throws an `AgeError` if an identity file is itself encrypted with age, armored or not, as `age -p` does. */
 function refuseEncrypted(identities: string): void {
   const bytes = Buffer.from(identities, "latin1");
   if (!isAgeFile(bytes)) return;
-  // If it's damaged as well, that shows when somebody decrypts it.
+  // Errors in reading the armor are ignored here. If the file is also damaged, the user sees that when decrypting it.
   const how = attempt(() => needsPassphrase(withoutArmor(bytes))) ? "with a passphrase" : "itself";
   throw new AgeError(
     "identity",

@@ -1,4 +1,7 @@
-/** Undefined if `work` throws. For errors that tell the caller nothing more, such as those of parsers. */
+/**
+ * Returns the result of `work`, or undefined if it throws. Use it where the error has no useful detail for the caller,
+ * as with a parser's errors.
+ */
 export function attempt<T>(work: () => T): T | undefined {
   try {
     return work();

@@ -1,11 +1,14 @@
-/** A CA as one text: its certificate, then its key, both as PEM. */
+/** Reads and writes the text form of a CA, which is its certificate followed by its private key, both in PEM. */
 
 import { attempt } from "./attempt";
 import type { CertificateAndKey } from "./bundle";
 import { parseCertificate, readPem } from "./pem";
 import { readPrivateKey } from "./private-key";
 
-/** Undefined unless the text has a CA and its own key. */
+/**
+ * Parses a CA's certificate and private key from one text. Returns undefined unless the certificate is a CA's and the
+ * key belongs to it.
+ */
 export function readAuthority(text: string): CertificateAndKey | undefined {
   const blocks = text.replaceAll("\r", "").match(/-----BEGIN [A-Z0-9 ]+-----[^-]+-----END [A-Z0-9 ]+-----/g) ?? [];
   const [crt = "", key = ""] = blocks.map((block) => `${block}\n`);
@@ -16,11 +19,15 @@ export function readAuthority(text: string): CertificateAndKey | undefined {
   return attempt(() => certificate?.ca && certificate.checkPrivateKey(privateKey)) ? { crt, key } : undefined;
 }
 
-/** A line for the text: the generation of keys in which `revoke` has replaced the CA. A later rotation supersedes it. */
+/**
+ * Returns the line of a CA's text that records the key generation in which `revoke` replaced the CA, or "" for
+ * generation 0. A later key rotation supersedes that CA.
+ */
 export function formatGeneration(generation: number): string {
   return generation === 0 ? "" : `generation: ${generation}\n`;
 }
 
+/** Returns the key generation that a CA's text records, or 0 if the text has no such line. */
 export function parseGeneration(text: string): number {
   return Number(/^generation: (\d+)/m.exec(text)?.[1] ?? 0);
 }

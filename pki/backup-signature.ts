@@ -1,4 +1,7 @@
-/** Ed25519 signatures of manifests. A signer is a public key: "ed25519-" and 64 hexadecimal digits. */
+/**
+ * Signs and verifies backup manifests with Ed25519. A signer is a public key, written as "ed25519-" and 64 hexadecimal
+ * digits.
+ */
 import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from "node:crypto";
 import { z } from "zod";
 import type { SecretsBundle } from "./bundle";
@@ -9,17 +12,22 @@ export const SIGNER = /^ed25519-[0-9a-f]{64}$/;
 export const signatureSchema = z.object({ signer: z.string().regex(SIGNER), signature: z.base64() });
 export type Signature = z.infer<typeof signatureSchema>;
 
-/** The DER that precedes a raw key (RFC 8410). */
+/** The DER bytes that precede a raw Ed25519 private key in PKCS#8 (RFC 8410). */
 const PKCS8 = Buffer.from("302e020100300506032b657004220420", "hex");
+/** The DER bytes, in hexadecimal, that precede a raw Ed25519 public key in a SubjectPublicKeyInfo (RFC 8410). */
 const SPKI = "302a300506032b6570032100";
 const PREFIX = "ed25519-";
 
-/** The secretbox key is on no worker and in no snapshot, and stays the same through `revoke` and a move to a new account. */
+/**
+ * Derives the private key that signs backups from the secretbox key. The secretbox key is on no worker and in no
+ * snapshot, and stays the same after `revoke` and after a move to a new account.
+ */
 function deriveKey({ secretboxEncryptionSecret }: Secrets): KeyObject {
   const seed = hkdfSync("sha256", Buffer.from(secretboxEncryptionSecret, "base64"), "", "palisade backup signer", 32);
   return createPrivateKey({ key: Buffer.concat([PKCS8, Buffer.from(seed)]), format: "der", type: "pkcs8" });
 }
 
+/** Returns the public key of a cluster's backup signatures, in the form that `backups.signers` lists. */
 export function deriveSigner(secrets: Secrets): string {
   const der = createPublicKey(deriveKey(secrets)).export({ format: "der", type: "spki" });
   return der.toString("hex").replace(SPKI, PREFIX);
@@ -30,13 +38,19 @@ export function signManifest(text: string, secrets: Secrets): Signature {
   return { signer: deriveSigner(secrets), signature };
 }
 
-/** Says nothing about whether the signer is trusted. */
+/**
+ * Returns whether a manifest's signature is valid for the signer that it names. It does not check that this signer is
+ * trusted.
+ */
 export function verifyManifest(text: string, { signer, signature }: Signature): boolean {
   const key = { key: Buffer.from(signer.replace(PREFIX, SPKI), "hex"), format: "der", type: "spki" } as const;
   return verify(null, Buffer.from(text), key, Buffer.from(signature, "base64"));
 }
 
-/** An entry of `backups.signers`: a signer, and for a rotated one " until " and a time. Undefined if it is malformed. */
+/**
+ * Parses an entry of `backups.signers`, or returns undefined if the entry is malformed. An entry is a signer, followed
+ * by " until " and a time if the signer was rotated.
+ */
 export function parseTrustedSigner(entry: string): { readonly signer: string; readonly until: number } | undefined {
   const [, signer = "", time] = /^(\S+)(?: until (\S+))?$/.exec(entry) ?? [];
   if (!SIGNER.test(signer) || !z.iso.datetime().optional().safeParse(time).success) return undefined;

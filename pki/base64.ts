@@ -1,12 +1,15 @@
-/** Base64 as strict as in Go, whose decoder refuses what lenient ones accept. */
+/** Decodes base64 strictly, because Go's decoder rejects input that lenient decoders accept. */
 
-/** Decodes padded base64 in one line. Undefined for anything else, including leftover bits that aren't zero. */
+/**
+ * Decodes one line of padded base64. Returns undefined for any other text, including one whose leftover bits aren't
+ * zero.
+ */
 export function decodeBase64(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, "base64");
   return bytes.toString("base64") === text ? bytes : undefined;
 }
 
-/** The same for the URL-safe alphabet, with padding. */
+/** Decodes one line of padded base64 in the URL-safe alphabet. Returns undefined for any other text. */
 export function decodeUrlBase64(text: string): Buffer | undefined {
   return /[+/]/.test(text) ? undefined : decodeBase64(text.replaceAll("-", "+").replaceAll("_", "/"));
 }

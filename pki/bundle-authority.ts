@@ -1,4 +1,7 @@
-/** Checks the keys and certificates of a bundle: each by itself, in pairs, and all together. */
+/**
+ * Validates the keys and certificates of a secrets bundle: each by itself, each key against its certificate, and that
+ * no key is used twice.
+ */
 import type { KeyObject } from "node:crypto";
 import { decodeBase64 } from "./base64";
 import type { Part } from "./bundle-parts";
@@ -15,16 +18,17 @@ import { ACCEPTED, accepts, algorithmOf, belongTogether, type Purpose, publicDer
 import { type PemBlock, readPem } from "./pem";
 import { readPrivateKey } from "./private-key";
 
-/** What may be shown about a key and its certificate. */
+/** The public details of a key and its certificate, which are safe to show. */
 export interface KeyFacts {
-  /** "certs.etcd". */
+  /** The path of the key pair in the secrets bundle, such as "certs.etcd". */
   readonly place: string;
-  /** "ECDSA P-256". */
+  /** The name of the key's algorithm, such as "ECDSA P-256". */
   readonly algorithm: string;
-  /** Absent for the service accounts' key, which has none. */
+  /** The details of the key's certificate. The service account key has no certificate. */
   readonly certificate?: CertificateFacts;
 }
 
+/** The location of a key and its certificate in the secrets bundle, and what they must be usable for. */
 interface Place {
   readonly crt?: Part;
   readonly key: Part;
@@ -37,27 +41,32 @@ const BOTH: readonly Use[] = ["serverAuth", "clientAuth"];
 const PLACES: readonly Place[] = [
   { crt: "certs.etcd.crt", key: "certs.etcd.key", purpose: "kubernetes", uses: BOTH },
   { crt: "certs.k8s.crt", key: "certs.k8s.key", purpose: "kubernetes", uses: BOTH },
-  // It issues only the certificate that the API server uses to call extensions.
+  // The aggregator's CA needs only clientAuth, because it issues only the certificate with which the API server calls
+  // extensions.
   { crt: "certs.k8saggregator.crt", key: "certs.k8saggregator.key", purpose: "kubernetes", uses: ["clientAuth"] },
   { key: "certs.k8sserviceaccount.key", purpose: "serviceAccount", uses: [] },
   { crt: "certs.os.crt", key: "certs.os.key", purpose: "talos", uses: BOTH },
 ];
 
+/** The result of validating the keys and certificates of a secrets bundle. */
 export interface CheckedKeys {
-  /** PEM texts of the parts that could be read. */
+  /** The PEM text of each key and certificate that could be parsed. */
   readonly pem: ReadonlyMap<Part, string>;
   readonly facts: readonly KeyFacts[];
   readonly problems: readonly BundleProblem[];
   readonly warnings: readonly BundleProblem[];
 }
 
-/** `texts` is the base64 of each part's PEM. Missing parts have been reported already. */
+/**
+ * Validates all keys and certificates of a secrets bundle. `texts` has the base64 of each field's PEM. A missing field
+ * is skipped, because it has been reported already.
+ */
 export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedKeys {
   const pem = new Map<Part, string>();
   const facts: KeyFacts[] = [];
   const problems: BundleProblem[] = [];
   const warnings: BundleProblem[] = [];
-  /** The first place with a public key, by the DER of the key. */
+  /** Maps each public key (its DER in base64) to the path at which it first appears in the bundle. */
   const owners = new Map<string, string>();
   const report = (part: Part, fault: Fault): undefined => void problems.push(at(part, fault));
 
@@ -77,7 +86,10 @@ export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedK
     return value;
   }
 
-  /** Every CA, and the service accounts, must have a key of their own. */
+  /**
+   * Records which key pair uses a key, and reports a key that another pair already uses. Every CA, and the service
+   * accounts, must have a separate key.
+   */
   function claim(part: Part, key: KeyObject, place: string): void {
     const der = publicDer(key).toString("base64");
     const owner = owners.get(der) ?? place;
@@ -112,7 +124,7 @@ export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedK
   return { pem, facts, problems, warnings };
 }
 
-/** What talosctl writes in place of a hidden key. */
+/** The placeholder that talosctl writes for a redacted key. */
 const REDACTED = "******";
 
 const REDACTED_PART: Fault = {

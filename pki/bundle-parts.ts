@@ -1,6 +1,6 @@
 /**
- * The parts of talosctl's `secrets.yaml`, and their texts from the YAML. Anything that YAML reads differently than a
- * person would is refused.
+ * Lists the fields of talosctl's `secrets.yaml`, and reads their texts from the YAML. Anything that a YAML parser would
+ * read differently than a person, such as an alias or a tag, is rejected.
  */
 import { isAlias, isMap, isScalar, LineCounter, type Node, type ParsedNode, parseDocument, type YAMLError } from "yaml";
 import { at, type BundleProblem } from "./bundle-problem";
@@ -22,12 +22,15 @@ export const PARTS = [
   "certs.os.key",
 ] as const;
 
-/** Only in the bundle of a rotated cluster. talosctl ignores them. */
+/** The fields that only the secrets bundle of a rotated cluster has. talosctl ignores them. */
 const ROTATION_PARTS = ["rotation.accepted", "rotation.retired"] as const;
 
+/** The dotted path of a field in the secrets bundle's YAML, such as "certs.os.key". */
 export type Part = (typeof PARTS | typeof ROTATION_PARTS)[number];
 
-/** Recognised, but refused with a reason of its own. */
+/**
+ * The path of the legacy AES-CBC key. The field is recognized so that it can be rejected with a specific explanation.
+ */
 const AESCBC = "secrets.aescbcencryptionsecret";
 const SECRETBOX: Part = "secrets.secretboxencryptionsecret";
 
@@ -38,17 +41,22 @@ export interface ReadParts {
 
 const LARGEST = 1024 * 1024;
 
-/** `noBundle` if the text is something else entirely. */
+/**
+ * Reads the text of each field from a secrets bundle's YAML, and reports missing, duplicate and unknown fields. Returns
+ * `noBundle` if the text is not a readable secrets bundle at all.
+ */
 export function readParts(text: string): ReadParts | { readonly noBundle: readonly BundleProblem[] } {
   const reject = (message: string, fix: string) => ({ noBundle: [at("the text", { message, fix })] });
   if (text.length > LARGEST) return reject("is larger than 1 MiB", "use a secrets bundle, which has about 9 kilobytes");
   const lineCounter = new LineCounter();
-  // The failsafe schema keeps every scalar as text, as talosctl does: a token of digits doesn't become a number. The
-  // walk finds duplicate keys, because the library would compare each key with every other.
+  // The failsafe schema keeps every scalar as text, as talosctl does, so that a token of digits doesn't become a
+  // number. `BundleFieldReader` finds duplicate keys, because the library's `uniqueKeys` would compare each key with
+  // every other.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: "failsafe" });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0) return { noBundle: syntaxProblems(errors, lineCounter) };
-  // The block `sops` has the data key. Advice to remove it, as for any unknown part, would lose the secrets.
+  // A file that SOPS encrypted gets its own message. Its `sops` block has the data key, so the usual advice to remove
+  // an unknown field would lose the secrets.
   if (isMap(document.get("sops")) && text.includes("ENC[")) {
     return reject("is encrypted with SOPS", "decrypt it with sops -d, and pass the output instead");
   }
@@ -61,7 +69,10 @@ export function readParts(text: string): ReadParts | { readonly noBundle: readon
   );
 }
 
-/** One problem per line. The library's messages may quote a line, which may be a secret, so only its error codes are shown. */
+/**
+ * Converts YAML errors into problems, at most one for each line. Only the library's error codes are shown, because its
+ * messages may quote a line, which may be a secret.
+ */
 function syntaxProblems(errors: readonly YAMLError[], lineCounter: LineCounter): readonly BundleProblem[] {
   const lines = new Map<number, BundleProblem>();
   for (const { pos, code } of errors) {
@@ -73,7 +84,7 @@ function syntaxProblems(errors: readonly YAMLError[], lineCounter: LineCounter):
   return [...lines.values()];
 }
 
-/** Every known part, and everything that contains one: "", "certs", "certs.os", "certs.os.key". */
+/** The paths of all known fields and of the maps that contain them, such as "certs", "certs.os" and "certs.os.key". */
 const PLACES: ReadonlySet<string> = new Set(
   [...PARTS, ...ROTATION_PARTS, AESCBC].flatMap((part) => {
     const names = part.split(".");
@@ -85,18 +96,25 @@ function isPart(place: string): place is Part {
   return [...PARTS, ...ROTATION_PARTS].some((part) => part === place);
 }
 
-/** A name that is safe to show: only letters, and few of them. Anything else may be a secret in the wrong place. */
+/**
+ * Matches a YAML key that is safe to show in a message, because it has only letters, and few of them. Any other key may
+ * be a misplaced secret.
+ */
 const PLAIN_NAME = /^[A-Za-z]{1,24}$/;
 
 const PLAIN_TAGS: readonly string[] = ["tag:yaml.org,2002:str", "tag:yaml.org,2002:map"];
 
+/** Walks the YAML of a secrets bundle, and collects the texts of its fields and the problems in its structure. */
 class Walk {
   readonly texts = new Map<Part, string>();
   readonly problems: BundleProblem[] = [];
-  /** Whether there was anything that only a bundle has. */
+  /** Whether the YAML has at least one key that belongs to a secrets bundle. */
   begun = false;
   readonly #seen = new Set<string>();
-  /** Places whose maps were read. If there is no map, only that is reported. */
+  /**
+   * The paths of the maps that were read. If a map is missing or invalid, only that is reported, and not each field
+   * below it.
+   */
   readonly #maps = new Set<string>();
 
   node(node: Node | ParsedNode | null, place: string): void {
@@ -109,7 +127,10 @@ class Walk {
     else if (place !== "") this.#report(place, "must be a map", "write its parts below it, each on a line of its own");
   }
 
-  /** Only the outermost missing part: "certs.os", not both of its parts. */
+  /**
+   * Returns a problem for each missing field. Only the outermost missing path is reported: "certs.os", and not both of
+   * its fields.
+   */
   missing(): readonly BundleProblem[] {
     const places = [...PLACES].filter((place) => place !== AESCBC && !this.#seen.has(place));
     return places

@@ -1,23 +1,26 @@
-/** What is wrong with a secrets bundle. It contains no value of the bundle. */
+/** A problem in a secrets bundle. It never contains a value of the bundle. */
 export interface BundleProblem {
-  /** The part, as the file names it: `certs.os.key`. `line 3` if the text isn't YAML. */
+  /**
+   * The field with the problem, as the file names it, such as `certs.os.key`. For a YAML syntax error it is a line,
+   * such as `line 3`.
+   */
   readonly path: string;
-  /** Lower case, without a full stop: "is missing". */
+  /** The description of what is wrong, in lower case and without a period, such as "is missing". */
   readonly message: string;
-  /** A public fact, such as an algorithm or a date; never a value of the bundle. */
+  /** A public detail of what was found, such as an algorithm or a date. It is never a value of the bundle. */
   readonly got?: string;
-  /** What to do. */
+  /** The advice that tells the user how to fix the problem. */
   readonly fix: string;
 }
 
-/** A problem whose place the caller knows. */
+/** A problem in a key, certificate or other value, without the path, which the caller adds. */
 export type Fault = Omit<BundleProblem, "path">;
 
 export function at(path: string, fault: Fault): BundleProblem {
   return { path, ...fault };
 }
 
-/** "2036-11-22", in UTC. */
+/** Formats a date as its day in UTC, such as "2036-11-22". */
 export function day(date: Date): string {
   return date.toISOString().slice(0, 10);
 }

@@ -1,4 +1,7 @@
-/** Secrets bundles in the format of talosctl's `secrets.yaml`. No message contains a value of the bundle. */
+/**
+ * Reads and writes secrets bundles in the format of talosctl's `secrets.yaml`. No message contains a value of the
+ * bundle.
+ */
 
 import { stringify } from "yaml";
 import { decodeBase64, decodeUrlBase64 } from "./base64";
@@ -9,9 +12,9 @@ import { at, type BundleProblem } from "./bundle-problem";
 import { EXPIRED } from "./ca-certificate";
 
 interface BundleReport {
-  /** What may be shown about the keys that could be read, good or bad. */
+  /** The public details of each key that could be parsed, whether it is valid or not. */
   readonly keys: readonly KeyFacts[];
-  /** What is good today but won't be for long. */
+  /** The warnings about CAs that are still valid, but expire soon. */
   readonly warnings: readonly BundleProblem[];
 }
 
@@ -20,13 +23,20 @@ export interface GoodBundle extends BundleReport {
 }
 
 export interface BadBundle extends BundleReport {
-  /** All of them. */
+  /** The list of all problems that make the bundle invalid. */
   readonly problems: readonly BundleProblem[];
-  /** False if the text is something else: not YAML, or without any part of a bundle. */
+  /**
+   * Whether the text is a secrets bundle at all. It is false, for example, if the text is not YAML or has no field of a
+   * bundle.
+   */
   readonly isBundle: boolean;
 }
 
-/** Reads and checks a bundle. Texts over 1 MiB are refused unread. `mayBeExpired`: its CAs were renewed or replaced. */
+/**
+ * Parses and validates a secrets bundle. A text over 1 MiB is rejected without being parsed.
+ * @param mayBeExpired Accepts expired CAs and omits the expiry warnings, for a bundle whose CAs were renewed or
+ * replaced.
+ */
 export function readBundle(text: string, now: Date, mayBeExpired = false): GoodBundle | BadBundle {
   const parts = readParts(text);
   if ("noBundle" in parts) return { problems: parts.noBundle, isBundle: false, keys: [], warnings: [] };
@@ -52,7 +62,7 @@ export function readBundle(text: string, now: Date, mayBeExpired = false): GoodB
   return { bundle, ...report };
 }
 
-/** Writes a bundle as talosctl does, byte for byte. */
+/** Returns the YAML of a secrets bundle, byte for byte as talosctl writes it. */
 export function renderBundle(bundle: SecretsBundle): string {
   const { certs, accepted, retired } = bundle;
   const rotation = { accepted: accepted && encoded(renderBundle(accepted)), retired: retired?.join(" ") || undefined };
@@ -103,6 +113,7 @@ const TOKEN = /^[0-9a-z]{6}\.[0-9a-z]{16}$/;
 const KEY_BYTES = 32;
 const COPY_AGAIN = "copy it from the original bundle";
 
+/** A check of one field's text, and the message for a text that fails it. */
 interface Rule {
   readonly holds: (text: string) => boolean;
   readonly message: string;
@@ -119,7 +130,8 @@ const TOKEN_FORM: Rule = {
 };
 
 const RULES: readonly (readonly [Part, Rule])[] = [
-  // Talos never decodes it. talosctl 1.13 writes it in the URL-safe alphabet, 1.14 in the standard one.
+  // The cluster ID may use either base64 alphabet, because Talos never decodes it. talosctl 1.13 writes it in the
+  // URL-safe alphabet, and 1.14 in the standard one.
   [
     "cluster.id",
     {
@@ -127,7 +139,7 @@ const RULES: readonly (readonly [Part, Rule])[] = [
       message: "must be 32 bytes in base64, of either alphabet, with the padding",
     },
   ],
-  // An AES key, which is decoded with the standard alphabet only.
+  // The cluster secret is an AES key, which is decoded with the standard base64 alphabet only.
   ["cluster.secret", BYTES],
   ["secrets.bootstraptoken", TOKEN_FORM],
   ["secrets.secretboxencryptionsecret", BYTES],

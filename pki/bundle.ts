@@ -1,55 +1,73 @@
-/** The Talos secrets of one cluster: what `talosctl gen secrets` creates, with keys and certificates as PEM text. */
+/**
+ * Defines the secrets bundle, which has the Talos secrets of one cluster that `talosctl gen secrets` creates. Keys and
+ * certificates are PEM text.
+ */
 
 /**
- * Ten years, as in the CAs that Talos creates. To end one sooner, retire the CA: incidents and rotations are changes to
- * the configuration.
+ * The lifetime of a CA certificate: ten years, as in the CAs that Talos creates. To stop trusting a CA sooner, retire
+ * it, which both incidents and rotations do by changing the configuration.
  */
 export const CA_HOURS = 87_600;
-/** Bits of the RSA key that signs service account tokens. */
+/** The size in bits of the RSA key that signs service account tokens. */
 export const SERVICE_ACCOUNT_BITS = 4096;
 
-/** PEM texts, each ending with a newline: apid and trustd join the certificates of several CAs and add nothing in between. */
+/**
+ * A certificate and its private key, in PEM. Each text ends with a newline, because apid and trustd concatenate the
+ * certificates of several CAs without a separator.
+ */
 export interface CertificateAndKey {
   readonly crt: string;
   readonly key: string;
 }
 
+/** The CAs, keys and tokens of one Talos cluster. */
 export interface SecretsBundle {
   readonly cluster: {
-    /** 32 bytes in padded base64. In the URL-safe alphabet if Palisade or Talos 1.13 created it. */
+    /**
+     * The cluster's ID: 32 bytes in padded base64. It uses the URL-safe alphabet if Palisade or Talos 1.13 created it.
+     */
     readonly id: string;
-    /** 32 bytes, base64. */
+    /** The cluster's shared secret: 32 bytes in base64. */
     readonly secret: string;
   };
-  /** Kubernetes bootstrap token: 6 and 16 digits and lower-case letters, joined by a dot. */
+  /** The Kubernetes bootstrap token: two groups of 6 and 16 digits and lower-case letters, joined by a dot. */
   readonly bootstrapToken: string;
-  /** The key that encrypts secrets in etcd: 32 bytes, base64. */
+  /** The key that encrypts Secrets in etcd: 32 bytes in base64. */
   readonly secretboxEncryptionSecret: string;
-  /** What a worker shows trustd to get its first certificate. Same format as the bootstrap token. */
+  /**
+   * The token that a worker presents to trustd to get its first certificate. It has the same format as the bootstrap
+   * token.
+   */
   readonly trustdToken: string;
   readonly certs: {
     readonly etcd: CertificateAndKey;
     readonly k8s: CertificateAndKey;
     readonly k8sAggregator: CertificateAndKey;
     readonly k8sServiceAccount: { readonly key: string };
-    /** CA of the Talos API. */
+    /** The CA of the Talos API. */
     readonly os: CertificateAndKey;
   };
-  /** During a rotation, the other set of keys: it is trusted, but issues nothing. */
+  /** The second set of keys during a rotation, which nodes trust, but which issues nothing. */
   readonly accepted?: SecretsBundle;
-  /** Former secretbox keys. They only decrypt, so that older backups can be restored. */
+  /** The former secretbox keys. They are used only for decryption, so that older backups can be restored. */
   readonly retired?: readonly string[];
 }
 
 export const AUTHORITY_NAMES = ["etcd", "k8s", "k8sAggregator", "os"] as const;
 export type AuthorityName = (typeof AUTHORITY_NAMES)[number];
 
-/** PEM certificates to verify a peer with, the issuing CA first. */
+/**
+ * Returns the concatenated PEM certificates with which to verify a peer: the issuing CA, and during a rotation also the
+ * accepted CA.
+ */
 export function joinTrusted({ certs, accepted }: SecretsBundle, name: AuthorityName): string {
   return certs[name].crt + (accepted?.certs[name].crt ?? "");
 }
 
-/** The first one encrypts. */
+/**
+ * Returns all secretbox keys of a bundle: the current key, the accepted key and the retired keys. Only the first key
+ * encrypts.
+ */
 export function listSecretboxKeys({
   secretboxEncryptionSecret,
   accepted,
@@ -58,13 +76,16 @@ export function listSecretboxKeys({
   return [secretboxEncryptionSecret, accepted?.secretboxEncryptionSecret ?? [], retired].flat();
 }
 
-/** The issuing keys alone, as a new cluster needs them to read this one's data. */
+/**
+ * Returns the bundle without its accepted set of keys, whose secretbox key becomes a retired key. A new cluster needs
+ * the bundle in this form to read this cluster's data.
+ */
 export function retireAccepted(bundle: SecretsBundle): SecretsBundle {
   const { accepted, ...issuing } = bundle;
   return accepted === undefined ? bundle : { ...issuing, retired: listSecretboxKeys(bundle).slice(1) };
 }
 
-/** The issuing set, and during a rotation the accepted one. */
+/** Returns the issuing set of keys, followed by the accepted set during a rotation. */
 export function listKeySets(bundle: SecretsBundle): readonly SecretsBundle[] {
   return bundle.accepted === undefined ? [bundle] : [bundle, bundle.accepted];
 }

@@ -1,4 +1,4 @@
-/** CA certificates: whether Talos and Kubernetes can issue with one, and until when. */
+/** Checks whether Talos and Kubernetes can issue certificates with a CA's certificate, and when it expires. */
 import type { X509Certificate } from "node:crypto";
 import { attempt } from "./attempt";
 import { day, type Fault } from "./bundle-problem";
@@ -6,20 +6,24 @@ import { isOneElement, signatureOid } from "./der";
 import { algorithmOf } from "./key-algorithm";
 import { type PemBlock, parseCertificate } from "./pem";
 
+/** The public details of a certificate, which are safe to show. */
 export interface CertificateFacts {
-  /** "O=etcd"; empty for the aggregator's CA. */
+  /** The certificate's subject, such as "O=etcd". It is empty for the aggregator's CA. */
   readonly subject: string;
   readonly notBefore: Date;
   readonly notAfter: Date;
-  /** Whole days from now to the end, rounded down; negative once it has expired. */
+  /** The number of days until the certificate expires, rounded down. It is negative after the expiry. */
   readonly daysLeft: number;
-  /** SHA-256 of the DER, 64 hexadecimal digits. */
+  /** The SHA-256 digest of the certificate's DER, as 64 hexadecimal digits. */
   readonly fingerprint: string;
 }
 
-/** Extended key usages that a CA's certificates need. A CA that lists any can issue only for those. */
+/**
+ * An extended key usage that the certificates issued by a CA need. A CA that lists any usages can issue only for those.
+ */
 export type Use = "serverAuth" | "clientAuth";
 
+/** Parses a PEM block as an X.509 certificate, or returns the fault that prevents it. */
 export function readCertificate({ label, der }: PemBlock): X509Certificate | { readonly fault: Fault } {
   if (label !== "CERTIFICATE") {
     return {
@@ -27,7 +31,8 @@ export function readCertificate({ label, der }: PemBlock): X509Certificate | { r
     };
   }
   const certificate = parseCertificate(der);
-  // Node parses the key only when it's read, and throws if OpenSSL doesn't know it.
+  // The public key is read here as a test, because Node parses it only on access, and throws if OpenSSL doesn't know
+  // its type.
   if (certificate && isOneElement(der) && attempt(() => certificate.publicKey.type) === "public") return certificate;
   return {
     fault: { message: "is not an X.509 certificate with a known type of key", fix: "copy it again from the original" },
@@ -37,7 +42,7 @@ export function readCertificate({ label, der }: PemBlock): X509Certificate | { r
 const DAY = 24 * 3600 * 1000;
 
 export function certificateFacts(certificate: X509Certificate, now: Date): CertificateFacts {
-  // Node 20, which Pulumi may run the program with, has the dates only as text.
+  // The dates are parsed from text, because Pulumi may run the program with Node 20, which has them in no other form.
   const notAfter = new Date(certificate.validTo);
   return {
     // Node returns undefined for an empty subject, contrary to its type.
@@ -55,7 +60,10 @@ const USES: Readonly<Record<Use, string>> = {
   clientAuth: "1.3.6.1.5.5.7.3.2",
 };
 
-/** The signatures that siderolabs/crypto can issue with (keypair.go of v0.6.5). A name starts with its key's family. */
+/**
+ * The signature algorithms that siderolabs/crypto can issue certificates with (keypair.go of v0.6.5), by their OID in
+ * hexadecimal. Each name starts with the family of its key.
+ */
 const SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2a864886f70d01010b", "RSA-SHA256"],
   ["2a864886f70d01010c", "RSA-SHA384"],
@@ -66,6 +74,7 @@ const SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2b6570", "Ed25519"],
 ]);
 
+/** The names of some unsupported signature algorithms, by their OID in hexadecimal, for error messages. */
 const OTHER_SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2a864886f70d010105", "RSA-SHA1"],
   ["2a864886f70d01010a", "RSA-PSS"],
@@ -75,9 +84,10 @@ const OTHER_SIGNATURES: ReadonlyMap<string, string> = new Map([
 
 export const EXPIRED = "has expired";
 
-/** Everything that keeps a certificate from being a CA of the cluster. */
+/** Yields every fault that prevents a certificate from being a CA of the cluster. */
 export function* authorityFaults(certificate: X509Certificate, uses: readonly Use[], now: Date): Iterable<Fault> {
-  // OpenSSL's answer covers both the CA flag and, if there is a key usage, certSign.
+  // The `ca` property is OpenSSL's result, which covers both the CA flag and, if the certificate has a key usage,
+  // certSign.
   if (!certificate.ca) {
     yield {
       message: "must be the certificate of a CA (CA:TRUE, key usage certSign)",
@@ -85,7 +95,8 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
     };
   }
 
-  // If a certificate in a chain lists extended key usages, Go expects the one that it needs among them. That applies to CAs too.
+  // If a certificate in a chain lists extended key usages, Go requires the usage that it needs to be among them. This
+  // also applies to the certificate of a CA.
   const given = (certificate.keyUsage as string[] | undefined) ?? [];
   for (const use of uses) {
     if (given.length === 0 || given.includes(ANY_USE) || given.includes(USES[use])) continue;
@@ -95,7 +106,7 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
     };
   }
 
-  // Talos signs a new certificate with the same algorithm that the CA itself is signed with.
+  // The CA's own signature algorithm matters, because Talos signs each new certificate with that same algorithm.
   const oid = signatureOid(certificate.raw) ?? "";
   const signature = SIGNATURES.get(oid);
   const key = algorithmOf(certificate.publicKey);
@@ -126,7 +137,7 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
 
 const SOON_DAYS = 365;
 
-/** What people should know about a certificate that is still valid. */
+/** Returns a warning if a CA's certificate is still valid, but expires within a year. */
 export function authorityWarnings({ daysLeft, notAfter }: CertificateFacts): readonly Fault[] {
   if (daysLeft < 0 || daysLeft >= SOON_DAYS) return [];
   return [

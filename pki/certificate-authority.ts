@@ -1,4 +1,4 @@
-/** Self-signed certificate authorities, like those that talosctl creates. */
+/** Creates self-signed CAs, like those that talosctl creates. */
 import { createHash, KeyObject, webcrypto } from "node:crypto";
 import { CA_HOURS, type CertificateAndKey } from "./bundle";
 import { pemOf } from "./pem";
@@ -9,11 +9,11 @@ export type AuthorityAlgorithm = "ECDSA-P256" | "Ed25519";
 export interface AuthorityRequest {
   readonly algorithm: AuthorityAlgorithm;
   /**
-   * The subject's organization; without one the subject is empty. Not free text, because the library gives quotes and
-   * other signs a meaning.
+   * The organization in the CA's subject. If it is omitted, the subject is empty. It is not free text, because the
+   * X.509 library treats quotes and other characters as syntax.
    */
   readonly organization?: "etcd" | "kubernetes" | "talos";
-  /** Start of its validity, to the second. It expires CA_HOURS later. */
+  /** The start of the CA's validity, to the second. The CA expires `CA_LIFETIME_HOURS` later. */
   readonly now: Date;
 }
 
@@ -30,7 +30,7 @@ export async function certificateAuthority(request: AuthorityRequest): Promise<C
     "sign",
     "verify",
   ])) as webcrypto.CryptoKeyPair;
-  // The library chooses the serial number: 128 random bits.
+  // No serial number is passed, so the X.509 library chooses 128 random bits.
   const certificate = await x509.X509CertificateGenerator.createSelfSigned(
     {
       name: request.organization === undefined ? [] : [{ O: [request.organization] }],
@@ -50,13 +50,16 @@ export async function certificateAuthority(request: AuthorityRequest): Promise<C
   return { crt: pemOf("CERTIFICATE", Buffer.from(certificate.rawData)), key: privatePem(keys.privateKey) };
 }
 
-/** The first 160 bits of SHA-256 over the public key. RFC 7093 hashes only the bit string, but any unique value will do. */
+/**
+ * Returns the subject key identifier, which is the first 160 bits of the public key's SHA-256 digest. RFC 7093 hashes
+ * only the key's bit string, but any unique value works.
+ */
 function keyId(publicKey: webcrypto.CryptoKey): string {
   const der = KeyObject.from(publicKey).export({ type: "spki", format: "der" });
   return createHash("sha256").update(der).digest().subarray(0, KEY_ID_BYTES).toString("hex");
 }
 
-/** SEC 1 for ECDSA; PKCS#8 under Talos' own header for Ed25519. */
+/** Encodes a private key as PEM: in SEC 1 for ECDSA, and in PKCS#8 under Talos' own header for Ed25519. */
 function privatePem(privateKey: webcrypto.CryptoKey): string {
   const key = KeyObject.from(privateKey);
   if (key.asymmetricKeyType === "ec") return pemOf("EC PRIVATE KEY", key.export({ type: "sec1", format: "der" }));

@@ -1,4 +1,7 @@
-/** Client certificates, signed by a CA of the cluster for minutes or hours. Each has a key of its own. */
+/**
+ * Issues client certificates that a CA of the cluster signs, and that are valid for minutes or hours. Each certificate
+ * has its own key.
+ */
 import { generateKeyPairSync, webcrypto } from "node:crypto";
 import type { X509CertificateCreateWithKeyParams } from "@peculiar/x509";
 import type { CertificateAndKey } from "./bundle";
@@ -7,30 +10,33 @@ import { readPrivateKey } from "./private-key";
 import { loadX509 } from "./x509-library";
 
 export interface ClientCertificateRequest {
-  /** Certificate and private key of the CA, as PEM. */
+  /** The certificate and private key of the signing CA, in PEM. */
   readonly authority: CertificateAndKey;
-  /** The client's name for the API server and its audit log. */
+  /** The client's name, as the API server and its audit log show it. */
   readonly commonName: string;
-  /** Kubernetes groups ("system:masters") or Talos roles ("os:admin"). */
+  /** The client's Kubernetes groups, such as "system:masters", or its Talos roles, such as "os:admin". */
   readonly organizations: readonly string[];
   readonly now: Date;
   readonly hours: number;
 }
 
-/** Clocks differ: a server that is behind would refuse a certificate that starts this second. */
+/**
+ * The minutes by which a certificate is backdated. A server whose clock is behind would reject a certificate that
+ * becomes valid this second.
+ */
 const CLOCK_SKEW_MINUTES = 5;
 const MINUTE = 60_000;
 
-/** Signs for a CA: with its key, or through a service that keeps the key. */
+/** The means to sign certificates as a CA: either the CA's private key, or a service that keeps the key. */
 export interface Signer {
-  /** The CA's certificate. */
+  /** The CA's certificate, in PEM. */
   readonly crt: string;
   readonly key: webcrypto.CryptoKey;
   readonly hash: string;
   readonly crypto?: webcrypto.Crypto;
 }
 
-/** `publicKey`: DER in base64. */
+/** Generates an ECDSA P-256 key pair for a client. `publicKey` is DER in base64, and the private `key` is PEM. */
 export function newClientKey(): { readonly publicKey: string; readonly key: string } {
   const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
   return {
@@ -39,12 +45,16 @@ export function newClientKey(): { readonly publicKey: string; readonly key: stri
   };
 }
 
-/** Throws an Error if the CA can't sign. The message contains no part of the key. */
+/**
+ * Generates a client key, and issues its certificate with the CA's private key. Throws if the CA can't sign. The error
+ * message contains no part of the key.
+ */
 export async function clientCertificate(request: ClientCertificateRequest): Promise<CertificateAndKey> {
   const { publicKey, key } = newClientKey();
   return { crt: await certify(publicKey, request, await signerOf(request.authority)), key };
 }
 
+/** Issues a client certificate for an existing public key, which is DER in base64. Returns the certificate in PEM. */
 export async function certify(
   publicKey: string,
   request: Omit<ClientCertificateRequest, "authority">,
@@ -53,7 +63,8 @@ export async function certify(
   const x509 = loadX509();
   const start = request.now.getTime();
   return await signCertificate(signer, {
-    // As an object the name stays text. In a string, the library gives some signs a meaning.
+    // The subject is passed as objects, so that the name is taken literally. In a string, the X.509 library treats some
+    // characters as syntax.
     subject: new x509.Name([
       { CN: [{ utf8String: request.commonName }] },
       ...request.organizations.map((name) => ({ O: [name] })),
@@ -69,13 +80,13 @@ export async function certify(
   });
 }
 
-/** Returns PEM. */
+/** Signs a certificate that has the given fields as the signer's CA, and returns it in PEM. */
 export async function signCertificate(
   { crt, key, hash, crypto = webcrypto }: Signer,
   fields: Omit<X509CertificateCreateWithKeyParams, "signingKey">,
 ): Promise<string> {
   const x509 = loadX509();
-  // Copied from the CA, because Go compares the bytes of the two names.
+  // The issuer is copied from the CA's subject, because Go compares the two names byte for byte.
   const issuer = new x509.X509Certificate(crt).subjectName;
   const request = { ...fields, issuer, signingKey: key, signingAlgorithm: { name: key.algorithm.name, hash } };
   return pemOf("CERTIFICATE", Buffer.from((await x509.X509CertificateGenerator.create(request, crypto)).rawData));
@@ -84,7 +95,9 @@ export async function signCertificate(
 const EC_HASHES: Readonly<Record<string, string>> = { "P-256": "SHA-256", "P-384": "SHA-384", "P-521": "SHA-512" };
 const EC_CURVES: Readonly<Record<string, string>> = { prime256v1: "P-256", secp384r1: "P-384", secp521r1: "P-521" };
 
-/** The CA's key in the form that the library needs. */
+/**
+ * Creates a signer from a CA's certificate and private key, by importing the key into Web Crypto for the X.509 library.
+ */
 export async function signerOf({ crt, key: pem }: CertificateAndKey): Promise<Signer> {
   const block = readPem(pem);
   const key = "fault" in block ? block : readPrivateKey(block);

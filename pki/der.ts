@@ -1,28 +1,34 @@
-/** Just enough DER to find where an element ends: Go refuses a certificate with bytes after its end, and OpenSSL doesn't check. */
+/**
+ * Parses just enough DER to find where an element ends and which algorithm signed a certificate. Go rejects a
+ * certificate that has trailing bytes, but OpenSSL doesn't check for them.
+ */
 
 interface Element {
   readonly start: number;
   readonly end: number;
 }
 
-/** The contents of the element at an offset; undefined if the element isn't complete. */
+/**
+ * Returns the byte range of the contents of the DER element at an offset, or undefined if the element is incomplete.
+ */
 function elementAt(bytes: Buffer, offset: number): Element | undefined {
   const first = bytes[offset + 1];
   if (first === undefined) return undefined;
   const lengthBytes = first < 0x80 ? 0 : first - 0x80;
-  // DER has no indefinite length, and nothing here needs more than 4 bytes.
+  // The length byte 0x80 (indefinite length) is invalid in DER, and no key or certificate needs more than 4 length
+  // bytes.
   if (first === 0x80 || lengthBytes > 4 || offset + 2 + lengthBytes > bytes.length) return undefined;
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(offset + 2, lengthBytes);
   const start = offset + 2 + lengthBytes;
   return start + length > bytes.length ? undefined : { start, end: start + length };
 }
 
-/** Whether the bytes are one element with nothing after it. */
+/** Returns whether the bytes are exactly one DER element, with nothing after it. */
 export function isOneElement(bytes: Buffer): boolean {
   return elementAt(bytes, 0)?.end === bytes.length;
 }
 
-/** Object identifier, in hexadecimal, of the algorithm that a certificate is signed with. */
+/** Returns the object identifier, in hexadecimal, of the algorithm that a DER certificate is signed with. */
 export function signatureOid(certificate: Buffer): string | undefined {
   const whole = elementAt(certificate, 0);
   const signed = whole && elementAt(certificate, whole.start);

@@ -1,4 +1,8 @@
-/** A CA below Talos' own, whose key a service keeps. Nodes need no setting for it: clients show its certificate with theirs. */
+/**
+ * Creates an intermediate CA below the Talos CA, whose private key stays in a service, and summarizes the public data
+ * of a cluster's CAs. Nodes need no setting for the intermediate CA, because clients present its certificate with their
+ * own.
+ */
 
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
 import { type CertificateAndKey, joinTrusted, type SecretsBundle } from "./bundle";
@@ -7,8 +11,9 @@ import { publicDer } from "./key-algorithm";
 import { loadX509 } from "./x509-library";
 
 /**
- * It can sign clients, but no server and no other CA. Its name has the root's digest, so what it signed under a revoked
- * root stays invalid. With an Ed25519 root, as Talos makes them, the same inputs give the same bytes.
+ * Creates the certificate of the intermediate CA, which can sign client certificates, but no server certificates and no
+ * other CAs. Its name contains a digest of the root, so what it signed under a revoked root stays invalid. With an
+ * Ed25519 root, which Talos creates by default, the same inputs give the same bytes.
  */
 export async function issuerCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
   const x509 = loadX509();
@@ -28,7 +33,10 @@ export async function issuerCertificate(root: CertificateAndKey, publicKey: stri
   });
 }
 
-/** `sign` returns an ECDSA signature with P-256 and SHA-256, in DER. The library gets it in the place of Web Crypto. */
+/**
+ * Creates a signer whose private key stays in a service. `sign` must return an ECDSA signature with P-256 and SHA-256,
+ * in DER. The X.509 library calls it in place of Web Crypto.
+ */
 export function remoteSigner(crt: string, sign: (message: Uint8Array) => Promise<Uint8Array>): Signer {
   const algorithm = { name: "ECDSA", namedCurve: "P-256" };
   const subtle = {
@@ -42,13 +50,16 @@ export function remoteSigner(crt: string, sign: (message: Uint8Array) => Promise
   return { crt, crypto, hash: "SHA-256", key: { algorithm, type: "private", extractable: false, usages: ["sign"] } };
 }
 
-/** What is public about a cluster's CAs. */
+/** The public data of a cluster's CAs: certificates, public keys and expiry dates. */
 export interface Authorities {
-  /** PEM certificates of the trusted Talos CAs, the issuing one first. */
+  /** The PEM certificates of the trusted Talos CAs, starting with the issuing CA. */
   readonly talos: string;
-  /** The issuing CA's fingerprint, and the trusted public keys. With RSA, certificates exceed Lambda's 4 KB of variables. */
+  /**
+   * The fingerprint of the issuing Kubernetes CA, and the public keys of the trusted Kubernetes CAs. Whole certificates
+   * are left out, because with RSA they exceed Lambda's 4 KB of environment variables.
+   */
   readonly kubernetes: { readonly fingerprint: string; readonly keys: readonly string[] };
-  /** When each of the four expires, by its name. */
+  /** The expiry date of each of the four CAs, by the CA's name. */
   readonly ends: Readonly<Record<string, string>>;
 }
 
@@ -68,11 +79,12 @@ export function splitCertificates(pem: string): readonly string[] {
   return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 }
 
-/** DER in base64. A renewed CA keeps its key. */
+/** Returns the public key of each certificate in a PEM text, as DER in base64. A renewed CA keeps its public key. */
 export function listPublicKeys(pem: string): readonly string[] {
   return splitCertificates(pem).map((crt) => publicDer(new X509Certificate(crt).publicKey).toString("base64"));
 }
 
+/** Returns the SHA-256 fingerprints of the issuing Talos CA and the issuing Kubernetes CA. */
 export function fingerprintsOf({ talos, kubernetes }: Authorities): Readonly<Record<string, string>> {
   return {
     talos: new X509Certificate(talos).fingerprint256,

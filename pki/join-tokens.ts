@@ -1,6 +1,7 @@
 /**
- * The bundle's bootstrap token is in the workers' user data, so control plane nodes join with another one. Talos lets
- * the token in a control plane node's configuration obtain a kubelet certificate for any node name.
+ * Derives, stores and reads the tokens with which nodes join the cluster. Control plane nodes join with another
+ * bootstrap token than the bundle's, because that one is in the workers' user data. Talos lets the token in a control
+ * plane node's configuration obtain a kubelet certificate for any node name.
  */
 import { createHash, createHmac } from "node:crypto";
 import { type Document, parseAllDocuments } from "yaml";
@@ -8,32 +9,46 @@ import type { SecretsBundle } from "./bundle";
 
 export type JoinTokens = Pick<SecretsBundle, "bootstrapToken" | "trustdToken">;
 
-/** Talos has no field for a second token, and the reconcile function reads nothing but this configuration. */
+/**
+ * Matches the YAML comment that stores the workers' bootstrap token in a control plane node's configuration. Talos has
+ * no field for a second token, and the `reconcile` Lambda function reads nothing but this configuration.
+ */
 const WORKER_COMMENT = /^# workers join with ([0-9a-z]{6}\.[0-9a-z]{16})\n/m;
+/** Matches the YAML comment that stores the bootstrap tokens of the accepted set of keys during a rotation. */
 const ACCEPTED_COMMENT = /^# also accepted: (\S+) (\S+)\n/m;
 
+/** Derives a token in the format of a bootstrap token from a key, with a different result for each purpose. */
 function deriveToken(key: string, purpose: string): string {
   const number = BigInt(`0x${createHmac("sha256", key).update(`palisade token: ${purpose}`).digest("hex")}`);
   const text = number.toString(36).padStart(22, "0").slice(-22);
   return `${text.slice(0, 6)}.${text.slice(6)}`;
 }
 
-/** Derived with a key that no worker has, so that bundles keep talosctl's format. */
+/**
+ * Derives the control plane nodes' bootstrap token from the secretbox key, which no worker has. The token is derived
+ * instead of stored, so that secrets bundles keep talosctl's format.
+ */
 export function deriveControlPlaneToken({ secretboxEncryptionSecret, bootstrapToken }: SecretsBundle): string {
   return deriveToken(secretboxEncryptionSecret, `control plane ${bootstrapToken}`);
 }
 
-/** From the key of a new Talos CA, so that a resumed rotation has the same tokens. */
+/** Derives new join tokens from the private key of a new Talos CA, so that a resumed rotation gets the same tokens. */
 export function deriveJoinTokens(key: string): JoinTokens {
   return { bootstrapToken: deriveToken(key, "bootstrap"), trustdToken: deriveToken(key, "trustd") };
 }
 
-/** Public. It changes when the tokens are rotated. */
+/**
+ * Returns a short digest of the control plane nodes' bootstrap token. The digest is public, and changes when the tokens
+ * are rotated.
+ */
 export function digestToken(controlPlaneToken: string): string {
   return createHash("sha256").update(controlPlaneToken).digest("hex").slice(0, 12);
 }
 
-/** Renders a control plane node's configuration in the form that Secrets Manager stores. */
+/**
+ * Renders a control plane node's configuration in the form that Secrets Manager stores: with the control plane nodes'
+ * own bootstrap token, and with the other bootstrap tokens in leading YAML comments.
+ */
 export function separateTokens(bundle: SecretsBundle, render: (secrets: SecretsBundle) => string): string {
   const text = render({ ...bundle, bootstrapToken: deriveControlPlaneToken(bundle) });
   const { accepted } = bundle;
@@ -41,7 +56,10 @@ export function separateTokens(bundle: SecretsBundle, render: (secrets: SecretsB
   return `# workers join with ${bundle.bootstrapToken}\n${others}${text.replace(WORKER_COMMENT, "").replace(ACCEPTED_COMMENT, "")}`;
 }
 
-/** The tokens of the other set of keys, during a rotation. */
+/**
+ * Reads the bootstrap tokens of the accepted set of keys from a control plane node's configuration. Returns undefined
+ * if no rotation is in progress.
+ */
 export function readAcceptedTokens(
   configuration: string,
 ): Readonly<Record<"controlPlane" | "worker", string>> | undefined {
@@ -49,12 +67,18 @@ export function readAcceptedTokens(
   return controlPlane === undefined || worker === undefined ? undefined : { controlPlane, worker };
 }
 
-/** Undefined if all nodes share one token, as in the configurations of commit 27369fb. */
+/**
+ * Reads the workers' bootstrap token from a control plane node's configuration. Returns undefined if all nodes share
+ * one token, as in the configurations that commit 27369fb wrote.
+ */
 export function readWorkerToken(configuration: string): string | undefined {
   return WORKER_COMMENT.exec(configuration)?.[1];
 }
 
-/** Sets `machine.token` (trustd) or `cluster.token` (bootstrap). Returns the same text if it has that token. */
+/**
+ * Sets `machine.token` (trustd) or `cluster.token` (bootstrap) in a machine configuration. Returns the text unchanged
+ * if it already has that token.
+ */
 export function setToken(configuration: string, section: "machine" | "cluster", token: string): string {
   const documents = parseAllDocuments(configuration) as Document[];
   const main = documents.find((document) => document.has("machine"));
@@ -64,12 +88,15 @@ export function setToken(configuration: string, section: "machine" | "cluster", 
   return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join("---\n");
 }
 
-/** The last line of `palisade:talosAuthority`. */
+/** Formats the join tokens as the last line of the `palisade:talosAuthority` secret. */
 export function formatJoinTokens({ bootstrapToken, trustdToken }: JoinTokens): string {
   return `join-tokens: ${bootstrapToken} ${trustdToken}\n`;
 }
 
-/** Undefined for a value from commit 27369fb, whose `revoke` rotated no token. */
+/**
+ * Parses the join tokens from the `palisade:talosAuthority` secret. Returns undefined for a value that commit 27369fb
+ * wrote, whose `revoke` command rotated no tokens.
+ */
 export function parseJoinTokens(text: string): JoinTokens | undefined {
   const [, bootstrapToken, trustdToken] =
     /^join-tokens: ([0-9a-z]{6}\.[0-9a-z]{16}) ([0-9a-z]{6}\.[0-9a-z]{16})$/m.exec(text) ?? [];

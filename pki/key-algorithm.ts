@@ -1,23 +1,28 @@
-/** Key algorithms: their names, and what each may be used for. */
+/** Identifies the algorithm of a key, and checks which algorithms each key of a secrets bundle may use. */
 import { createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { attempt } from "./attempt";
 
 export interface KeyAlgorithm {
   readonly family: "ECDSA" | "RSA" | "Ed25519" | "other";
-  /** "ECDSA P-256", "RSA 4096", "Ed25519". */
+  /** The algorithm's name in messages, such as "ECDSA P-256", "RSA 4096" or "Ed25519". */
   readonly name: string;
-  /** Strong enough, and in a form that Go reads. */
+  /** Whether the key is strong enough, and is in a form that Go can read. */
   readonly sound: boolean;
 }
 
-/** Length of the public key in DER. A key with explicit curve parameters is longer, and Go can't read it. */
+/**
+ * The supported elliptic curves, each with the length of its public key in DER. A key with explicit curve parameters is
+ * longer, and Go can't read it.
+ */
 const CURVES: ReadonlyMap<string, { readonly name: string; readonly bytes: number }> = new Map([
   ["prime256v1", { name: "P-256", bytes: 91 }],
   ["secp384r1", { name: "P-384", bytes: 120 }],
   ["secp521r1", { name: "P-521", bytes: 158 }],
 ]);
 
-/** 128 bits of strength, like P-256: a CA is used for ten years. */
+/**
+ * The smallest accepted RSA key size. It gives 128 bits of strength, like P-256, because a CA is used for ten years.
+ */
 const SMALLEST_RSA = 3072;
 
 export function algorithmOf(key: KeyObject): KeyAlgorithm {
@@ -40,14 +45,18 @@ function curveOf(key: KeyObject): KeyAlgorithm {
     : { family: "ECDSA", name: `ECDSA ${curve.name} with explicit curve parameters`, sound: false };
 }
 
-/** The public key in DER (SubjectPublicKeyInfo). */
+/** Returns the public key of a public or private key object, in DER (SubjectPublicKeyInfo). */
 export function publicDer(key: KeyObject): Buffer {
   return (key.type === "private" ? createPublicKey(key) : key).export({ type: "spki", format: "der" });
 }
 
-/** What each part accepts. Talos itself creates the first of each list. */
+/**
+ * The key algorithms that are accepted for each purpose. The first family in each list is the one that Talos itself
+ * creates.
+ */
 export const ACCEPTED = {
-  // The signer in kube-controller-manager can't read a key under the header that Talos uses for Ed25519.
+  // Ed25519 is not accepted for Kubernetes, because the signer in kube-controller-manager can't read a key under the
+  // PEM header that Talos uses for it.
   kubernetes: {
     families: ["ECDSA", "RSA"],
     text: "ECDSA (P-256, P-384, P-521) or RSA of 3072 bits or more",
@@ -70,9 +79,13 @@ export function accepts(purpose: Purpose, { family, sound }: KeyAlgorithm): bool
 
 const PROBE = Buffer.from("palisade");
 
-/** Whether the public key verifies what the private key signs. False too if the private key's own halves differ. */
+/**
+ * Returns whether the public key verifies what the private key signs. The result is also false for a damaged private
+ * key whose own public and private halves differ.
+ */
 export function belongTogether(privateKey: KeyObject, publicKey: KeyObject): boolean {
   const digest = privateKey.asymmetricKeyType === "ed25519" ? null : "sha256";
-  // OpenSSL refuses to sign with some damaged keys, and to verify with a key of another type.
+  // An exception counts as a mismatch, because OpenSSL throws when it signs with some damaged keys, or verifies with a
+  // key of another type.
   return attempt(() => verify(digest, PROBE, publicKey, sign(digest, PROBE, privateKey))) ?? false;
 }

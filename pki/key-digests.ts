@@ -1,8 +1,11 @@
-/** Identifies the secrets that `pulumi up` can't change. Each is public or has at least 110 random bits, so a digest reveals nothing. */
+/**
+ * Computes and compares digests of the secrets that `pulumi up` can't change. Each of these values is public or has at
+ * least 110 random bits, so a digest reveals nothing.
+ */
 import { createHash } from "node:crypto";
 import { AUTHORITY_NAMES, type SecretsBundle } from "./bundle";
 
-/** By their path in talosctl's secrets.yaml. */
+/** The secrets that `pulumi up` can't change, by their path in talosctl's secrets.yaml. */
 type FixedSecrets = Readonly<
   Record<
     | "cluster.id"
@@ -16,12 +19,19 @@ type FixedSecrets = Readonly<
   >
 >;
 
-/** Unlike the certificates, they outlast a renewal. The function of 0.3.0 doesn't report them. */
+/**
+ * The private keys of the CAs, which stay the same when the certificates are renewed. The Lambda function of Palisade
+ * 0.3.0 doesn't report them.
+ */
 type AuthorityKeys = Partial<Record<`certs.${"etcd" | "k8s" | "k8saggregator" | "os"}.key`, unknown>>;
 
+/** The shortened SHA-256 digests of a cluster's secrets, by their path in talosctl's secrets.yaml. */
 export type KeyDigests = Readonly<Record<string, string>>;
 
-/** Leaves out what isn't text. Line breaks don't count. */
+/**
+ * Returns a digest of each secret. Values that aren't strings are left out, and white space such as line breaks is
+ * ignored.
+ */
 export function digestKeys(secrets: FixedSecrets & AuthorityKeys): KeyDigests {
   const digest = (text: string): string =>
     createHash("sha256").update(text.replace(/\s/g, "")).digest("hex").slice(0, 16);
@@ -30,7 +40,10 @@ export function digestKeys(secrets: FixedSecrets & AuthorityKeys): KeyDigests {
   );
 }
 
-/** Returns the paths at which the bundle differs from the cluster. `isRenewed`: CAs are compared by their keys. */
+/**
+ * Returns the paths at which the secrets bundle differs from the running cluster. If `isRenewed` is set, CAs are
+ * compared by their private keys instead of their certificates.
+ */
 export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests, isRenewed = false): readonly string[] {
   const planned = digestKeys({
     "cluster.id": bundle.cluster.id,
@@ -46,7 +59,10 @@ export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests, isRe
   return compareDigests(planned, running);
 }
 
-/** Compares the paths that both have, and a certificate only if they lack its key. */
+/**
+ * Returns the paths whose digests differ, among the paths that both sides have. A certificate is compared only if the
+ * two sides don't both have its private key.
+ */
 export function compareDigests(one: KeyDigests, other: KeyDigests): readonly string[] {
   const shared = Object.keys(one).filter((path) => path in other);
   return shared.filter((path) => !shared.includes(`${path}.key`) && one[path] !== other[path]);

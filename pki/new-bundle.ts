@@ -6,13 +6,17 @@ import { certificateAuthority } from "./certificate-authority";
 
 const KEY_BYTES = 32;
 
-/** `now` is when the CAs' ten years begin. It can take a few seconds, because finding an RSA key takes time. */
+/**
+ * Generates a new secrets bundle, whose CAs are valid for ten years from `now`. Finding the RSA key can take a few
+ * seconds.
+ */
 export async function newBundle(now: Date): Promise<SecretsBundle> {
   const [serviceAccount, etcd, k8s, k8sAggregator, os] = await Promise.all([
     rsaKey(),
     certificateAuthority({ algorithm: "ECDSA-P256", organization: "etcd", now }),
     certificateAuthority({ algorithm: "ECDSA-P256", organization: "kubernetes", now }),
-    // Talos intends to call it front-proxy, but its subject has always been empty.
+    // The aggregator's CA has no organization, as in Talos. Talos intends to call it front-proxy, but its subject has
+    // always been empty.
     certificateAuthority({ algorithm: "ECDSA-P256", now }),
     certificateAuthority({ algorithm: "Ed25519", organization: "talos", now }),
   ]);
@@ -34,7 +38,7 @@ async function rsaKey(): Promise<string> {
   return privateKey;
 }
 
-/** With the padding, which Node leaves out. */
+/** Encodes bytes as URL-safe base64 with padding. Node's own "base64url" encoding leaves out the padding. */
 function urlSafe(bytes: Buffer): string {
   return bytes.toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }

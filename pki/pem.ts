@@ -1,4 +1,7 @@
-/** PEM as Talos joins and reads it: one block, a newline at the end, and nothing around it. */
+/**
+ * Reads and writes PEM in the strict form that Talos concatenates and reads: one block, a newline at the end, and
+ * nothing around it.
+ */
 
 import { X509Certificate } from "node:crypto";
 import { attempt } from "./attempt";
@@ -6,13 +9,14 @@ import { decodeBase64 } from "./base64";
 import type { Fault } from "./bundle-problem";
 
 export interface PemBlock {
-  /** "CERTIFICATE", "EC PRIVATE KEY". */
+  /** The label in the block's BEGIN line, such as "CERTIFICATE" or "EC PRIVATE KEY". */
   readonly label: string;
   readonly der: Buffer;
 }
 
 const WHOLE = /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
 
+/** Parses a text that is exactly one PEM block, or returns the fault that prevents it. */
 export function readPem(text: string): PemBlock | { readonly fault: Fault } {
   const [, label, lines, end] = WHOLE.exec(text) ?? [];
   if (label === undefined || lines === undefined || label !== end) return { fault: faultOf(text) };
@@ -20,7 +24,7 @@ export function readPem(text: string): PemBlock | { readonly fault: Fault } {
   return der === undefined ? { fault: DAMAGED } : { label, der };
 }
 
-/** Lines of 64 characters, each with its newline. */
+/** Encodes DER as a PEM block with lines of 64 characters. Every line, including the last, ends with a newline. */
 export function pemOf(label: string, der: Buffer): string {
   const lines = der.toString("base64").match(/.{1,64}/g) ?? [];
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ""].join("\n");
@@ -28,6 +32,7 @@ export function pemOf(label: string, der: Buffer): string {
 
 const DAMAGED: Fault = { message: "is PEM with damaged base64", fix: "copy it again from the original" };
 
+/** Explains why a text is not exactly one well-formed PEM block. */
 function faultOf(text: string): Fault {
   const blocks = text.split("-----BEGIN ").length - 1;
   if (blocks === 0) return { message: "is not PEM", fix: "use the base64 of a PEM text" };

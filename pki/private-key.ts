@@ -1,4 +1,7 @@
-/** Private keys under the PEM headers that Talos reads (siderolabs/crypto). Each must have the structure that its header names. */
+/**
+ * Parses private keys under the PEM headers that Talos reads (siderolabs/crypto). Each key must have the structure that
+ * its header names.
+ */
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { attempt } from "./attempt";
 import type { Fault } from "./bundle-problem";
@@ -7,11 +10,14 @@ import type { PemBlock } from "./pem";
 
 interface Header {
   readonly type: "pkcs1" | "sec1" | "pkcs8";
-  /** Node's name for it; absent if any type of key may follow. */
+  /** Node's name for the type of key that the header requires. It is absent if the header allows any type of key. */
   readonly keyType?: "rsa" | "ec" | "ed25519";
 }
 
-/** Node doesn't know "ED25519 PRIVATE KEY". It gets the DER and its type, and never sees the header. */
+/**
+ * The format of the key under each supported PEM header. Node doesn't know "ED25519 PRIVATE KEY", so it is given only
+ * the DER and its format, and never the header.
+ */
 const HEADERS: ReadonlyMap<string, Header> = new Map<string, Header>([
   ["RSA PRIVATE KEY", { type: "pkcs1", keyType: "rsa" }],
   ["EC PRIVATE KEY", { type: "sec1", keyType: "ec" }],
@@ -19,6 +25,7 @@ const HEADERS: ReadonlyMap<string, Header> = new Map<string, Header>([
   ["PRIVATE KEY", { type: "pkcs8" }],
 ]);
 
+/** Parses a PEM block as a private key, or returns the fault that prevents it. */
 export function readPrivateKey({ label, der }: PemBlock): KeyObject | { readonly fault: Fault } {
   const header = HEADERS.get(label);
   if (header === undefined) return { fault: headerFault(label) };
@@ -40,7 +47,7 @@ function headerFault(label: string): Fault {
 }
 
 function keyOf(der: Buffer, { type, keyType }: Header): KeyObject | undefined {
-  // OpenSSL also accepts PKCS#8 in place of PKCS#1 and SEC 1; Go doesn't.
+  // A PKCS#8 key under a PKCS#1 or SEC 1 header is rejected here, because OpenSSL accepts it but Go doesn't.
   if (type !== "pkcs8" && load(der, "pkcs8") !== undefined) return undefined;
   const key = load(der, type);
   return keyType === undefined || key?.asymmetricKeyType === keyType ? key : undefined;

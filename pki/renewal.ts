@@ -1,4 +1,7 @@
-/** Signs CAs again with a later expiry. Key, subject and key ID stay, so all that a CA has signed stays valid. */
+/**
+ * Renews CAs by signing them again with a later expiry. The key, subject and key ID stay the same, so everything that a
+ * CA has signed stays valid.
+ */
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
 import { AUTHORITY_NAMES, CA_HOURS, type CertificateAndKey, type SecretsBundle } from "./bundle";
 import { signCertificate, signerOf } from "./client-certificate";
@@ -7,12 +10,18 @@ import { readPrivateKey } from "./private-key";
 import { loadX509 } from "./x509-library";
 
 const HOUR = 3_600_000;
-/** It may name the certificate's serial number, and is optional in a root (RFC 5280, 4.2.1.1). */
+/**
+ * The OID of the authority key identifier extension, which a renewal drops. The extension may name the old
+ * certificate's serial number, and is optional in a root (RFC 5280, 4.2.1.1).
+ */
 const AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
 
-/** The same inputs give the same bytes, or every `up` would replace the workers. */
+/**
+ * Renews the self-signed CAs of a secrets bundle for ten years from `date`. The same inputs give the same bytes,
+ * because otherwise every `up` would replace the workers.
+ */
 export async function renewAuthorities(bundle: SecretsBundle, date: string): Promise<SecretsBundle> {
-  // A day earlier, so that today's date works in every time zone.
+  // The validity starts a day before `date`, so that today's date works in every time zone.
   const notBefore = new Date(Date.parse(date) - 24 * HOUR);
   const renewed = await Promise.all(
     AUTHORITY_NAMES.map(async (name) => [name, await renew(bundle.certs[name], notBefore)]),
@@ -20,7 +29,10 @@ export async function renewAuthorities(bundle: SecretsBundle, date: string): Pro
   return { ...bundle, certs: { ...bundle.certs, ...Object.fromEntries(renewed) } };
 }
 
-/** Keeps a certificate that lasts longer, or that another CA has signed. */
+/**
+ * Renews one CA. Returns the CA unchanged if its certificate already lasts at least as long, or if another CA has
+ * signed it.
+ */
 async function renew(authority: CertificateAndKey, notBefore: Date): Promise<CertificateAndKey> {
   const notAfter = new Date(notBefore.getTime() + CA_HOURS * HOUR);
   const old = new X509Certificate(authority.crt);
@@ -40,7 +52,10 @@ async function renew(authority: CertificateAndKey, notBefore: Date): Promise<Cer
   return { ...authority, crt };
 }
 
-/** RSA and Ed25519 signatures are deterministic. Node has no deterministic ECDSA (RFC 6979). */
+/**
+ * Returns a Web Crypto implementation that signs deterministically with the given key. RSA and Ed25519 signatures are
+ * always deterministic. ECDSA uses @noble/curves, because Node has no deterministic ECDSA (RFC 6979).
+ */
 function selectDeterministicCrypto(pem: string): webcrypto.Crypto {
   const block = readPem(pem);
   const key = "fault" in block ? block : readPrivateKey(block);

@@ -1,15 +1,15 @@
-/** The file in which talosctl keeps its credentials. */
+/** Renders a talosconfig, the file in which talosctl keeps its credentials. */
 import { stringify } from "yaml";
 import type { CertificateAndKey } from "./bundle";
 
 export interface TalosContext {
   readonly name: string;
-  /** Certificate of the CA that nodes' certificates come from. */
+  /** The certificate of the CA that issues the nodes' certificates. */
   readonly authority: string;
   readonly client: CertificateAndKey;
-  /** One node. The firewall keeps nodes from passing calls on to each other. */
+  /** The address of a single node. The firewall prevents nodes from proxying calls to each other. */
   readonly address: string;
-  /** Where this machine reaches that node, if not at its address. */
+  /** The endpoint at which this machine reaches the node, if that differs from the node's address. */
   readonly endpoint?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Loaded only to create a certificate: it takes 70 ms, and most commands create none. */
+/** Loads the X.509 library on demand, because loading takes 70 ms and most commands create no certificate. */
 export function loadX509(): typeof import("@peculiar/x509") {
   require("reflect-metadata");
   return require("@peculiar/x509") as typeof import("@peculiar/x509");

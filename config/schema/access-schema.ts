@@ -1,4 +1,6 @@
-/** Access methods for users, and who may reach the Kubernetes API. */
+/**
+ * Defines the `access` section of the stack file: the access methods for users, and who may reach the Kubernetes API.
+ */
 
 import { z } from "zod";
 import { HIGHER, REMOVED, SET } from "./change";
@@ -30,20 +32,29 @@ const ADMIN: CidrLimits = {
   addresses: "private",
   reason: "a wider block is a whole site, not its administrators",
 };
-/** No organisation's public network is wider than a /16. Without this limit, 0.0.0.0/1 and 128.0.0.0/1 together would let in the whole internet. */
+/**
+ * The limits of a CIDR block in the Kubernetes API's allowlist. No organization's public network is wider than a /16.
+ * Without this limit, 0.0.0.0/1 and 128.0.0.0/1 together would admit the whole internet.
+ */
 const API_CLIENT: CidrLimits = {
   widest: 16,
   addresses: "public",
   reason: "an allow-list names networks of one organization, not parts of the internet",
 };
 
-/** How many networks always fit into the control planes' ACL. `sources`: networks that connect to them; `all`: destinations too. */
+/**
+ * The number of networks that always fit into the network ACL of the control plane nodes. `sources` counts the networks
+ * that connect to these nodes, and `all` also counts the networks that the nodes connect to.
+ */
 export const NETWORK_ACL_ROOM = { sources: 8, all: 12 } as const;
 
-/** The limit that the lists of networks have in common. */
+/** The documentation of the limit that all lists of networks share, because they use the same network ACL. */
 export const SHARED_ENTRIES = `at most ${NETWORK_ACL_ROOM.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_ROOM.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
 
-/** Finds blocks that overlap an earlier one. Each block becomes a rule, and AWS refuses duplicates. */
+/**
+ * Returns a fault for each CIDR block that overlaps an earlier block of the list. Each block becomes a rule, and AWS
+ * rejects duplicate rules.
+ */
 export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
   const parsed = blocks.map(parseCidr);
   return parsed.flatMap((block, index) => {
@@ -60,7 +71,10 @@ export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
   });
 }
 
-/** A list of blocks that become rules of security groups and network ACLs. A network ACL has room for 20 entries in each direction. */
+/**
+ * Creates the schema of a list of CIDR blocks that become rules of security groups and network ACLs. The list's length
+ * is limited, because a network ACL has room for 20 entries in each direction.
+ */
 export function blockList(limits: CidrLimits, fewest: number, most: number) {
   return checked(z.array(cidr(limits)), (blocks) => {
     if (blocks.length < fewest) return { wrong: "must name at least one CIDR block", fix: "add the networks to allow" };
@@ -175,7 +189,7 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
   }),
 ]);
 
-/** At least one way in: `bastion` (SSM) or `clientVpn`. */
+/** The `access` section, which needs at least one access method: `bastion` (SSM) or `clientVpn`. */
 export const accessSchema = z.strictObject({
   bastion: key(bastionSchema.optional(), {
     meaning:
@@ -193,7 +207,6 @@ export const accessSchema = z.strictObject({
     absent: "no Client VPN",
     onChange: [access("changes how users reach the cluster"), STORES, BOOTSTRAP],
   }),
-  /** Private networks that reach the VPC through a transit gateway. */
   adminCidrs: key(blockList(ADMIN, 0, 4).default([]), {
     meaning: "Private networks of administrators that reach the VPC through the transit gateway.",
     limits: `at most 4; each ${cidrLimits(ADMIN)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${SHARED_ENTRIES}`,

@@ -1,4 +1,7 @@
-/** Where the environment lives: account, region, zones, and the regions for copies of backups. */
+/**
+ * Defines the `account` section of the stack file: the AWS account, region and zones of the environment, the IAM
+ * permissions of its roles, and the regions for copies of backups.
+ */
 import { z } from "zod";
 import { ALWAYS, REMOVED, SET, type Setting, type Settings, SHORTER, toList, WAS_SET } from "./change";
 import {
@@ -30,6 +33,7 @@ const zone = text(
 
 const boundaryArn = arn("iam:", "\\d{12}:policy/[\\w+=,.@/-]{1,128}", "a managed IAM policy of the account");
 
+/** Creates the schema of a list that has at least one entry and no duplicates. */
 function requireEntries(entry: z.ZodString): z.ZodArray<z.ZodString> {
   return checked(z.array(entry), (entries) =>
     entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : repeated(entries),
@@ -38,7 +42,10 @@ function requireEntries(entry: z.ZodString): z.ZodArray<z.ZodString> {
 
 const conditionValues = z.union([z.string(), z.array(z.string())]);
 
-/** IAM rejects a policy with an unknown operator, but only when `bootstrap` writes it. */
+/**
+ * Matches the condition operators of IAM. IAM itself rejects an IAM policy with an unknown operator, but not until
+ * `bootstrap` writes that policy.
+ */
 const OPERATOR =
   /^(?:For(?:AllValues|AnyValue):)?(?:String(?:Not)?(?:Equals(?:IgnoreCase)?|Like)|(?:Numeric|Date)(?:(?:Not)?Equals|(?:Less|Greater)Than(?:Equals)?)|Bool|BinaryEquals|(?:Not)?IpAddress|Arn(?:Not)?(?:Equals|Like))(?:IfExists)?$|^Null$/;
 
@@ -85,7 +92,7 @@ const permission = z.strictObject({
   }),
 });
 
-/** A single NAT gateway is in the first zone that is available. */
+/** The effect of a change that moves a single NAT gateway, which is always in the first available zone. */
 const MOVES_NAT = capacity("replaces the NAT gateway: open connections end, and the outgoing address changes", {
   label: "if a single NAT gateway moves",
   holds: ({ key, before }, after) => {

@@ -1,4 +1,7 @@
-/** Helm values of the add-ons, and the switches of the optional ones. */
+/**
+ * Defines the `addOns` section of the stack file: the Helm values of the add-ons, and the switches of the optional
+ * add-ons.
+ */
 
 import { z } from "zod";
 import { objectNameFault } from "../read/object-name";
@@ -9,9 +12,13 @@ import { OPTIONAL_ADD_ONS, OPTIONAL_PARTS, type PartName } from "./optional-part
 /** The oldest Kubernetes minor version that has add-ons in model/add-ons/: 34 stands for 1.34. */
 export const OLDEST_KUBERNETES = 34;
 
-/** Helm keeps each revision, with the chart and its values, in one Secret of at most 1 MiB. */
+/**
+ * The size limit of an add-on's Helm values. Helm stores each revision, with the chart and its values, in one Secret of
+ * at most 1 MiB.
+ */
 const MAX_VALUES_KIB = 128;
 
+/** Returns a fault for each null and each reserved key name in Helm values, at any depth. */
 function findValueFaults(value: unknown, at: readonly PropertyKey[] = []): readonly Fault[] {
   if (value === null) return [{ wrong: "has no value", fix: "set one, or remove the key", at }];
   if (Array.isArray(value)) return value.flatMap((item, index) => findValueFaults(item, [...at, index]));
@@ -74,12 +81,16 @@ export const addOnsSchema = z.strictObject({
 export type AddOnSettings = z.infer<typeof addOnsSchema>;
 export type AddOnName = keyof AddOnSettings;
 
+/** The sections of the stack file that can turn off add-ons and optional parts. */
 interface Switches {
   readonly addOns?: AddOnSettings | undefined;
   readonly disabledParts?: readonly string[] | undefined;
 }
 
-/** Whether the stack file leaves the add-on or optional part on. Other keys may still decide that it isn't needed. */
+/**
+ * Returns whether the stack file leaves an add-on or optional part turned on, together with all parts that it needs.
+ * Other keys may still determine that the part isn't needed.
+ */
 export function isEnabled(config: Switches, name: string): boolean {
   if (config.disabledParts?.includes(name) || readPath(config.addOns, `${name}.enabled`) === false) return false;
   return (OPTIONAL_PARTS[name as PartName]?.needs ?? []).every((other) => isEnabled(config, other));

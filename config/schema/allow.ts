@@ -1,4 +1,7 @@
-/** A namespace's `allow`, as the stack file and `ApplicationNamespace` take it: its forms, and their checks. */
+/**
+ * Defines and validates a namespace's `allow` setting, which lists the permitted network traffic. The stack file and
+ * `ApplicationNamespace` both accept this setting.
+ */
 
 import { isObject } from "../read/schema-walk";
 import { nearest, unknownNameFix } from "../read/suggestion";
@@ -14,40 +17,58 @@ type Labels = Readonly<Record<string, string>>;
  */
 export type Pods = Labels | { readonly namespace?: string; readonly podLabels: Labels };
 
+/** Returns the namespace and the pod labels of a pod selector, in either of its two forms. */
 export function readPods(pods: Pods): { readonly namespace: string | undefined; readonly labels: Labels } {
   const { namespace, ...rest } = pods;
   return { namespace, labels: (hasPodLabels(pods) ? pods.podLabels : rest) as Labels };
 }
 
-/** A label's value is a string, so no map of labels has this form. */
+/**
+ * Returns whether a pod selector has the form with a nested `podLabels` map. A plain map of labels never has this form,
+ * because a label's value is a string.
+ */
 export function hasPodLabels(side: unknown): side is { readonly podLabels: Entry } {
   return isObject(side) && isObject(side["podLabels"]);
 }
 
 /**
- * An entry of `allow`. Without `from` or `to`, that side is every pod of the namespace.
+ * An entry of `allow`, which permits network traffic. If `from` or `to` is omitted, that side is every pod of the
+ * namespace.
  * @public
  */
 export type Allowed =
-  /** Pods call pods. `ports` are TCP ports of the containers, not of a Service. Within a namespace, `[]` is every port. */
+  /**
+   * Allows pods to call pods. `ports` are TCP ports of the containers, not of a Service. Within a namespace, `[]` means
+   * every port.
+   */
   | { readonly from?: Pods; readonly to: Pods; readonly ports: readonly number[] }
-  /** Pods, or the API server for a webhook, call pods of this namespace. */
+  /** Allows pods, or the API server for a webhook, to call pods of this namespace. */
   | { readonly from: Pods | "kubernetes-api"; readonly to?: Pods; readonly ports: readonly number[] }
-  /** Pods call an entry of `network.destinations`; without `ports`, on all of its ports. */
+  /**
+   * Allows pods to call an entry of `network.destinations`. If `ports` is omitted, all ports of the destination are
+   * allowed.
+   */
   | { readonly from?: Pods; readonly to: { readonly destination: string }; readonly ports?: readonly number[] }
-  /** Pods call AWS services by HTTPS; or those and the internet; or the Kubernetes API; or the cluster's DNS. */
+  /**
+   * Allows pods to call AWS services by HTTPS (`aws`), those services and the internet (`internet`), the Kubernetes
+   * API, or the cluster's DNS.
+   */
   | { readonly from?: Pods; readonly to: "aws" | "internet" | "kubernetes-api" | "dns" };
 
+/** The namespace and the declared destinations against which `allow` entries are validated. */
 export interface AllowContext {
   readonly namespace: string | undefined;
-  /** Undefined if the list has mistakes of its own. */
+  /** The entries of `network.destinations`, or undefined if that list is itself invalid. */
   readonly destinations: readonly { readonly name: string; readonly ports: readonly number[] }[] | undefined;
 }
 
 type Entry = Readonly<Record<string, unknown>>;
 
 const KEYS = ["from", "to", "ports"];
-/** Clients call the API's Service on 443, which leads to 6443. */
+/**
+ * The ports of each named target of `to`. The Kubernetes API has two, because clients call its Service on 443, which
+ * forwards to 6443.
+ */
 const FIXED_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
   ["aws", [443]],
   ["internet", [443]],
@@ -59,15 +80,24 @@ const EXAMPLE = '{ from: { app: "web" }, to: { app: "api" }, ports: [8080] }';
 const DECLARE = 'declare it in palisade:network.destinations, and write to: { destination: "NAME" }';
 const SECURITY_GROUP = "is blocked by the egress rules of the workers' security group";
 
-/** The syntax of Kubernetes' object names and labels (k8s.io/apimachinery, pkg/api/validate/content). */
+/**
+ * Matches a Kubernetes object name. This pattern and the label pattern below follow k8s.io/apimachinery,
+ * pkg/api/validate/content.
+ */
 const SUBDOMAIN = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
 const LABEL_TEXT = /^[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_FIX = 'use up to 63 letters, digits, "-", "_" and ".", with a letter or digit at each end';
-/** Keys that Kubernetes would take as pod labels, although no pod has them. */
+/**
+ * Matches keys that are meant to select a namespace. Kubernetes would treat them as pod labels, although no pod has
+ * them.
+ */
 const NAMESPACE_KEY = /^(?:kubernetes\.io\/metadata\.name|(?:k8s:)?io\.kubernetes\.pod\.namespace|namespaceSelector)$/;
 const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
 
-/** Every problem, with paths that begin at `allow`. The value may be anything: programs run without a type check. */
+/**
+ * Validates a namespace's `allow` setting, and returns all faults with paths that begin at `allow`. The value may have
+ * any type, because Pulumi runs programs without a type check.
+ */
 export function checkAllow(allow: unknown, context: AllowContext): readonly Fault[] {
   if (allow === undefined) return [];
   if (!isObject(allow)) return [{ at: ["allow"], wrong: "must be a map", fix: `write { api: ${EXAMPLE} }` }];
@@ -76,21 +106,25 @@ export function checkAllow(allow: unknown, context: AllowContext): readonly Faul
   );
 }
 
+/** Prepends `path` to the path of each fault. */
 function placeBelow(path: readonly PropertyKey[], faults: readonly Fault[]): readonly Fault[] {
   return faults.map((fault) => ({ ...fault, at: [...path, ...(fault.at ?? [])] }));
 }
 
+/** Checks that the name of an `allow` entry gives valid and unique names of network policies. */
 function checkName(name: string, allow: Entry, { namespace }: AllowContext): readonly Fault[] {
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
-  // Traffic within the namespace takes two policies, and the second has this suffix.
+  // Traffic within the namespace needs two network policies, and the name of the second ends in "-out". An entry with
+  // that suffix could therefore collide with another entry's network policy.
   const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
   return isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace)
     ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }]
     : [];
 }
 
+/** Returns whether the `from` or `to` of an entry selects pods of the entry's own namespace. */
 function isLocal(side: unknown, namespace: string | undefined): boolean {
   return side === undefined || (isObject(side) && !("destination" in side) && !isElsewhere(side, namespace));
 }
@@ -99,6 +133,7 @@ function isElsewhere(side: unknown, namespace: string | undefined): boolean {
   return isObject(side) && (side["namespace"] ?? namespace) !== namespace;
 }
 
+/** Validates one entry of `allow`, and returns its faults with paths relative to the entry. */
 export function checkEntry(entry: unknown, context: AllowContext): readonly Fault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
   const unknown = Object.keys(entry).filter((name) => !KEYS.includes(name));
@@ -111,6 +146,7 @@ export function checkEntry(entry: unknown, context: AllowContext): readonly Faul
   ];
 }
 
+/** Checks that an entry has `from` or `to`, and that at least one side is pods of the entry's own namespace. */
 function checkSides({ from, to }: Entry, { namespace }: AllowContext): readonly Fault[] {
   if (from === undefined && to === undefined) {
     return [{ wrong: "has neither from nor to", fix: `write for example ${EXAMPLE}` }];
@@ -186,7 +222,8 @@ function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }
     const isImplied = typeof to === "string" || name !== undefined;
     return isImplied ? [] : [{ wrong: "is missing", fix: "list the container ports, for example [8080]" }];
   }
-  // A NetworkPolicy reads an empty list as every port, and Cilium's own policies read it as none.
+  // An empty port list is accepted only for named targets and within the namespace. A NetworkPolicy reads an empty list
+  // as every port, but Cilium's own network policies read it as no port.
   const mayBeEmpty = typeof to === "string" || (isLocal(from, namespace) && isLocal(to, namespace));
   if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
     return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];

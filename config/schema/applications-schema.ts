@@ -1,4 +1,7 @@
-/** Who may reach applications in the cluster, and by which names. */
+/**
+ * Defines the `applications` section of the stack file: who may reach applications in the cluster, by which DNS names,
+ * and where their images may come from.
+ */
 import { z } from "zod";
 import { blockList, sharedBlocks } from "./access-schema";
 import {
@@ -42,7 +45,10 @@ const MOST_NETWORKS = 4;
 
 const MOST_SOURCES = 50;
 
-/** The beginning of references. With the slash, "ghcr.io/example" doesn't let in "ghcr.io/example-of-others". */
+/**
+ * A prefix of the image references that applications may use. The prefix must end with a slash, so that
+ * "ghcr.io/example" doesn't also admit "ghcr.io/example-of-others".
+ */
 const imageSource = text(
   /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?(?::\d{1,5})?\/(?:[a-z0-9]+(?:[._-]+[a-z0-9]+)*\/)*$/,
   "must be a registry, and a path if you like, with a slash at the end",
@@ -57,9 +63,11 @@ const imageSources = checked(z.array(imageSource), (sources) =>
 
 const label = text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes");
 
+/** The cluster components whose metrics `applications.scraper` can be allowed to read. */
 export const SCRAPED_COMPONENTS = ["etcd", "kube-controller-manager", "kube-scheduler", "cilium", "envoy"] as const;
 export type ScrapedComponent = (typeof SCRAPED_COMPONENTS)[number];
 
+/** Creates the `namespace` and `serviceAccount` keys that identify the pods of `owner`, such as "the scraper". */
 function describeAccount(
   owner: string,
   namespace: string,
@@ -105,16 +113,23 @@ const scraperSchema = z.strictObject({
   }),
 });
 
+/** Restricts a condition to environments that expose applications after the change. */
 const whileServing = (condition: Condition): Condition =>
   restrict(condition, (after) => after["applications.exposure"] !== "none");
 
-/** An empty list admits every image, so it narrows nothing. */
+/**
+ * Returns whether a change of `applications.images` stops admitting a source that was listed before. An empty new list
+ * removes no source, because it admits every image.
+ */
 function isNarrowed({ before, after }: SettingChange): boolean {
   const isCovered = (source: Setting): boolean => toList(after).some((one) => String(source).startsWith(String(one)));
   return !isEmpty(after) && !toList(before).every(isCovered);
 }
 
-/** With the longest names, the records of two gateways still fit into the deploy role's policies. */
+/**
+ * The most entries in a gateway's `additionalNames`. With this many names of maximum length, the DNS records of two
+ * gateways still fit into the deploy role's IAM policies.
+ */
 export const MOST_NAMES = 10;
 
 const additionalName = z.strictObject({
@@ -142,6 +157,7 @@ const additionalNames = checked(z.array(additionalName), ({ length }) =>
   length > MOST_NAMES ? { wrong: `must have at most ${MOST_NAMES} names`, fix: "use wildcards" } : undefined,
 );
 
+/** The keys that configure a gateway. The first gateway and `secondGateway` both have them. */
 const gatewayKeys = {
   domain: key(
     text(
@@ -201,7 +217,10 @@ const PUBLIC_CLIENT: CidrLimits = {
   alternative: "applications.cidrs",
   reason: "a wider block is no single network",
 };
-/** A security group has 60 ingress rules, and a block takes one for each of the two ports. The rest is for changes. */
+/**
+ * The most CIDR blocks in the public gateway's allowlist. A security group has 60 ingress rules, and each block needs
+ * one rule for each of the two ports. The remaining rules are kept free for changes.
+ */
 const MOST_CLIENTS = 25;
 
 const publicClients = checked(z.array(cidr(PUBLIC_CLIENT)), (blocks) =>

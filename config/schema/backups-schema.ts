@@ -1,4 +1,4 @@
-/** Backups of etcd, the secrets bundle and volumes. */
+/** Defines the `backups` section of the stack file, for backups of etcd, the secrets bundle and volumes. */
 import { z } from "zod";
 import { AgeError, checkRecipients } from "../../pki/age";
 import { parseTrustedSigner } from "../../pki/backup-signature";
@@ -8,12 +8,15 @@ import { access, BOOTSTRAP, data, IN_PLACE, protection } from "./effects";
 import { checked, type Fault, key } from "./key";
 import { whole } from "./text-schema";
 
-/** Recipients are variables of a function, and Lambda has 4 KB for all of those. */
+/**
+ * The most age recipients in one list. Recipients are passed in a Lambda function's environment variables, which are
+ * limited to 4 KB in total.
+ */
 const MOST_RECIPIENTS = 10;
 
-/** The most memory that Lambda allows a function in some new accounts. Service Quotas doesn't show this limit. */
+/** The most memory that a Lambda function may have in some new AWS accounts. Service Quotas doesn't show this limit. */
 export const NEW_ACCOUNT_MEMORY_MIB = 512;
-/** Lambda assigns CPU time in proportion to memory. */
+/** The memory at which a Lambda function gets one vCPU. Lambda assigns CPU time in proportion to memory. */
 const ONE_VCPU_MEMORY_MIB = 1769;
 
 function recipientFault(recipient: string): Fault | undefined {
@@ -47,7 +50,7 @@ const recipients = checked(z.array(checked(z.string(), recipientFault)), ({ leng
       },
 );
 
-/** For examples and the sample stack files. Nobody has their identities. */
+/** The age recipients that examples and the sample stack files use. Nobody has their identities (private keys). */
 export const SAMPLE_RECIPIENTS = {
   snapshots: "age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9",
   secrets: "age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf",
@@ -94,7 +97,9 @@ const secondAccount = z.strictObject({
   ),
 });
 
-/** The intervals that Data Lifecycle Manager supports (`CreateRule.Interval` in its API reference). */
+/**
+ * The snapshot intervals, in hours, that Data Lifecycle Manager supports (`CreateRule.Interval` in its API reference).
+ */
 const SNAPSHOT_INTERVALS = [1, 2, 3, 4, 6, 8, 12, 24];
 const INTERVAL_LIST = `${SNAPSHOT_INTERVALS.slice(0, -1).join(", ")} or ${SNAPSHOT_INTERVALS.at(-1)}`;
 

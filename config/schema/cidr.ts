@@ -1,17 +1,21 @@
-/** IPv4 blocks as numbers: parsing, size and overlap. */
+/** Parses IPv4 CIDR blocks into numeric ranges, and checks them for overlaps and for private or special addresses. */
 import { IPv4 } from "ipaddr.js";
 
+/** An IPv4 CIDR block, parsed into its range of addresses. */
 export interface Cidr {
   readonly text: string;
-  /** First address as an unsigned 32-bit number. */
+  /** The first address of the block, as an unsigned 32-bit number. */
   readonly first: number;
   readonly last: number;
   readonly prefix: number;
-  /** False if host bits are set, as in 10.0.0.1/16. */
+  /** Whether the text has no host bits set. For example, 10.0.0.1/16 is not canonical. */
   readonly canonical: boolean;
 }
 
-/** Undefined unless the text is `a.b.c.d/n` without leading zeros, which some programs read as octal. */
+/**
+ * Parses an IPv4 CIDR block. Returns undefined unless the text is `a.b.c.d/n` without leading zeros, which some
+ * programs read as octal.
+ */
 export function parseCidr(text: string | undefined): Cidr | undefined {
   if (text === undefined || !IPv4.isValidCIDRFourPartDecimal(text)) return undefined;
   const [{ octets }, prefix] = IPv4.parseCIDR(text);
@@ -22,6 +26,7 @@ export function parseCidr(text: string | undefined): Cidr | undefined {
   return { text, first, last: first + size - 1, prefix, canonical: first === address };
 }
 
+/** Formats an unsigned 32-bit number as a dotted IPv4 address. */
 export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".");
 }
@@ -38,26 +43,32 @@ function blocks(...texts: readonly string[]): readonly Cidr[] {
   return texts.map(parseCidr).filter((block) => block !== undefined);
 }
 
-/** RFC 1918, and the shared range of RFC 6598. */
+/** The private address ranges of RFC 1918, and the shared address range of RFC 6598. */
 const PRIVATE = blocks("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10");
-/** "This" network, loopback, link-local (metadata service), multicast and reserved. Documentation ranges are missing, because examples use them. */
+/**
+ * The special address ranges: "this" network, loopback, link-local (which has the metadata service), multicast and
+ * reserved. The documentation ranges are left out, because examples use them.
+ */
 const SPECIAL = blocks("0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3");
 
+/** Returns whether the whole block is inside one private address range. */
 export function isPrivate(block: Cidr): boolean {
   return PRIVATE.some((range) => contains(range, block));
 }
 
-/** Whether the block has an address that can't belong to another host. */
+/**
+ * Returns whether the block has an address that can't belong to another host, such as a loopback or multicast address.
+ */
 export function isSpecial(block: Cidr): boolean {
   return SPECIAL.some((range) => overlaps(range, block));
 }
 
-/** Whether any address of the block is private. */
+/** Returns whether any address of the block is private. */
 export function holdsPrivate(block: Cidr): boolean {
   return PRIVATE.some((range) => overlaps(range, block));
 }
 
-/** Whether no address of the block is private or special. */
+/** Returns whether the block has neither private nor special addresses. */
 export function isPublic(block: Cidr): boolean {
   return !holdsPrivate(block) && !isSpecial(block);
 }

@@ -1,4 +1,7 @@
-/** What pods may connect to outside the cluster. rules/egress.ts compares destinations with each other and the network. */
+/**
+ * Defines `network.destinations`, the list of what pods may connect to outside the cluster. config/rules/egress.ts
+ * validates the destinations against each other and against the network.
+ */
 import { z } from "zod";
 import { access, IN_PLACE } from "./effects";
 import { checked, type Fault, key, repeated } from "./key";
@@ -11,13 +14,21 @@ const NETWORK: CidrLimits = {
   reason: "no private network is wider; for the internet, use hosts",
 };
 
-/** What is left of the 60 egress rules of the workers' security group, and of the 20 of their network ACL. */
+/**
+ * The most security group rules that all destinations may use together. This is what remains of the 60 egress rules of
+ * the workers' security group.
+ */
 export const MAX_DESTINATION_RULES = 40;
+/**
+ * The most distinct CIDR blocks in all destinations together. This is what remains of the 20 egress rules of the
+ * workers' network ACL.
+ */
 export const MAX_DESTINATION_CIDRS = 10;
-/** Each destination takes at least one rule. */
+/** The most destinations in a stack file. Each destination needs at least one security group rule. */
 export const MAX_DESTINATIONS = MAX_DESTINATION_RULES;
 const MAX_ENTRIES = 20;
 
+/** Creates the schema of a list that has 1 to `MAX_ENTRIES` entries and no duplicates. */
 function limitList<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
   return checked(z.array(element), (values): Fault | readonly Fault[] => {
     if (values.length === 0) return { wrong: `must name at least one ${noun}`, fix: `add a ${noun}` };

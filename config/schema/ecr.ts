@@ -1,20 +1,27 @@
 /** Recognizes private ECR registries among the sources of `applications.images`. */
 
+/** An entry of `applications.images` that names a private ECR registry. */
 export interface EcrSource {
-  /** Of the entry in `applications.images`. */
+  /** The index of the entry in `applications.images`. */
   readonly index: number;
   readonly host: string;
   readonly account: string;
   readonly region: string;
-  /** What the names of its repositories begin with: "shop/", or "" for all. */
+  /** The prefix of the allowed repositories' names, such as "shop/", or "" for all repositories. */
   readonly prefix: string;
 }
 
-/** IPv4 and dual-stack host names, each also for FIPS. */
+/**
+ * Matches an image source in a private ECR registry. The host name may be IPv4 or dual-stack, each with or without
+ * FIPS.
+ */
 const SOURCE =
   /^((\d{12})\.dkr(?:\.ecr(?:-fips)?\.([a-z0-9-]+)\.amazonaws\.com|-ecr(?:-fips)?\.([a-z0-9-]+)\.on\.aws))\/(.*)$/;
 
-/** A registry with a mirror is left out: nodes never call it. */
+/**
+ * Returns the image sources that are private ECR registries. A registry that has a mirror is left out, because nodes
+ * never call it.
+ */
 export function listEcrSources(
   sources: readonly (string | undefined)[],
   mirrors: readonly ({ readonly registry?: string | undefined } | undefined)[],

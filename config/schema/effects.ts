@@ -1,7 +1,10 @@
-/** What a change of a key does to a running environment, for `onChange`. The gate, `up` and the reference print it. */
+/**
+ * Defines the effects that a key's `onChange` can list, which describe what changing the key does to a running
+ * environment. The gate, `up` and the configuration reference print them.
+ */
 import { ALWAYS, type Condition, type SettingChange, type Settings } from "./change";
 
-/** In the words of the configuration reference. */
+/** The label of each kind of effect, as the configuration reference prints it. */
 export const EFFECT_KINDS = {
   rejected: "cannot be deployed",
   data: "deletes data",
@@ -14,19 +17,23 @@ export const EFFECT_KINDS = {
 } as const;
 export type EffectKind = keyof typeof EFFECT_KINDS;
 
-/** A part of the environment that is compared by its plan, because several keys decide it together. */
+/**
+ * A part of the environment whose changes are detected by comparing plans, because several keys determine it together.
+ */
 export type Subject = "control-plane" | "single-node" | "workers" | "groups" | "bastion" | "permissions";
 
+/** One effect that changing a stack file key can have on a running environment. */
 export interface KeyEffect {
   readonly kind: EffectKind;
-  /** For the configuration reference. */
+  /** The short description of the effect in the configuration reference. */
   readonly summary: string;
-  /** The key is named as a cause if this part of the plan changes. */
+  /** The part of the plan that the key influences. If that part changes, the key is named as a cause. */
   readonly subject?: Subject;
-  /** The effect of one change. Undefined if it has none. */
+  /** Describes the effect of one specific change, or returns undefined if that change doesn't have the effect. */
   readonly describe?: (change: SettingChange, after: Settings) => { text: string; fix?: string } | undefined;
 }
 
+/** Creates an effect that reports `text`, and optionally `fix`, for each change that meets `condition`. */
 export function declare(kind: EffectKind, text: string, condition = ALWAYS, fix?: string): KeyEffect {
   return {
     kind,
@@ -42,7 +49,10 @@ export const capacity = (text: string, condition = ALWAYS): KeyEffect => declare
 
 export const NEW_ENVIRONMENT = "restore the value, or create a new environment";
 
-/** `subjects`: what the change does to an environment for which it is accepted. */
+/**
+ * Creates the effects of a key that cannot be changed after the environment is deployed.
+ * @param subjects The parts of the plan that the change affects in an environment for which it is accepted anyway.
+ */
 export function declareFixed(text: string, ...subjects: readonly Subject[]): readonly KeyEffect[] {
   const rejection = declare("rejected", text, ALWAYS, NEW_ENVIRONMENT);
   return [rejection, ...subjects.map((subject) => ({ kind: rejection.kind, summary: rejection.summary, subject }))];
@@ -56,6 +66,10 @@ export const CONTROL_PLANE: KeyEffect = {
 export const WORKERS: KeyEffect = { kind: "nodes", subject: "workers", summary: "replaces workers" };
 export const MACHINES: readonly Subject[] = ["control-plane", "workers"];
 export const NODES = [CONTROL_PLANE, WORKERS].map((effect) => ({ ...effect, summary: "replaces all nodes" }));
+/**
+ * Returns a copy of an effect whose summary is reworded as a possibility: "replaces workers" becomes "may replace
+ * workers".
+ */
 export const maybe = (effect: KeyEffect): KeyEffect => ({
   ...effect,
   summary: effect.summary.replace(/^(\w+)s /, "may $1 "),
@@ -69,7 +83,11 @@ export const NOT_SINGLE: KeyEffect = {
   subject: "single-node",
   summary: "cannot be deployed to a single node",
 };
-/** These are found by the name of the resource, so they only document the key. */
+/**
+ * The effect of a change that may delete protected data. This effect and the load balancer effect below only document a
+ * key, because the comparison detects such deletions by the name of the resource.
+ */
 export const STORES: KeyEffect = { kind: "data", summary: "may delete protected data" };
 export const LOAD_BALANCER: KeyEffect = { kind: "capacity", summary: "may delete a protected load balancer" };
+/** The empty list of effects, for a key whose change is applied in place. */
 export const IN_PLACE: readonly KeyEffect[] = [];

@@ -1,4 +1,7 @@
-/** Git and OCI repositories of application teams, which Flux applies. */
+/**
+ * Defines the `gitOps` section of the stack file: the Git and OCI repositories of application teams, which Flux
+ * applies.
+ */
 import { z } from "zod";
 import { parseQuantity } from "../../policy/admission/quantity";
 import { spellDocs } from "../../policy/spelling";
@@ -12,22 +15,24 @@ import { checked, type Fault, key, repeated } from "./key";
 import { quotaSchema } from "./quota-schema";
 import { DNS_LABEL, flag, text } from "./text-schema";
 
-/** Namespaces of Kubernetes and of the add-ons. */
+/** Matches the namespaces that belong to Kubernetes or to an add-on, which a repository can't use. */
 const TAKEN = /^(?:cert-manager|cilium-secrets|default|flux-system|gateway|kube-.*)$/;
 
 const HTTPS_URL = /https:\/\/[a-z0-9.-]+(?::443)?\/[\w./~-]+/;
 const OCI_URL = /oci:\/\/[a-z0-9.-]+(?::443)?(?:\/[a-z0-9][a-z0-9._-]*)+/;
 const GIT_REF = /^(?![-/])(?!.*(?:\.\.|\/\/))[\w./-]{1,200}(?<![./])$/;
-/** A Git tag may have the build part of a semantic version. */
+/** Matches a Git tag. Unlike a branch name, a tag may contain "+" for the build part of a semantic version. */
 const GIT_TAG = /^(?![-/])(?!.*(?:\.\.|\/\/))[\w./+-]{1,200}(?<![./])$/;
-/** From the OCI distribution specification. */
+/** Matches an OCI tag, as the OCI distribution specification defines it. */
 const OCI_TAG = /^\w[\w.-]{0,127}$/;
-/** One comparison of Masterminds/semver, which Flux uses. */
+/**
+ * Matches one comparison of a version range, such as ">=1.0.0", in the syntax of Masterminds/semver, which Flux uses.
+ */
 const COMPARISON = /^(?:[!<>]?=|=[<>]|[<>^]|~>?)?v?(?:\d+|[xX*])(?:\.(?:\d+|[xX*])){0,2}(?:-[\w.-]+)?(?:\+[\w.-]+)?$/;
-/** As in fluxcd/pkg/kustomize. */
+/** Matches the name of a substitution variable, as fluxcd/pkg/kustomize defines it. */
 const VARIABLE = /^[A-Za-z_]\w*$/;
 
-/** The keys that select a revision. Flux has them below `ref`. */
+/** The keys of a repository that select its revision. In Flux's objects, these keys are below `ref`. */
 export const REF_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
 
 export function isOciUrl(url: string): boolean {
@@ -53,6 +58,7 @@ function checkVariables(variables: Readonly<Record<string, string>>): readonly F
   });
 }
 
+/** Creates a key whose value is the name of a Kubernetes object in the repository's namespace. */
 function describeName(meaning: string, example: string) {
   const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
   return key(text(DNS_LABEL, "must be the name of an object", fix), {
@@ -94,6 +100,7 @@ const postBuildSchema = z.strictObject({
 const REVISION = [data("lets Flux delete what the new source lacks, including PVCs", ALWAYS)];
 const SOURCE = [access("changes whose commits Flux applies"), ...REVISION];
 
+/** Matches a change that lowers any limit of a namespace's quota. */
 const SMALLER: Condition = {
   label: "if lower",
   holds: ({ before, after }) =>
@@ -102,6 +109,10 @@ const SMALLER: Condition = {
     ),
 };
 
+/**
+ * Matches a change of `reachable` that removes a gateway. A change to `false` doesn't match, because it has its own
+ * effect.
+ */
 const LEAVES_GATEWAY: Condition = {
   label: SHORTER.label,
   holds: ({ before, after }, settings) => {
@@ -224,7 +235,8 @@ const repositorySchema = z.strictObject({
     example: ["shop", "www"],
     onChange: [access("changes which host names the namespace may serve")],
   }),
-  // The entries are checked in config/rules/applications.ts, together with the destinations that they name.
+  // The schema accepts any `allow` entry. config/rules/applications.ts validates the entries, together with the
+  // destinations that they name.
   allow: key(z.record(z.string(), z.custom<Allowed>()).optional(), {
     meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
     limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${spellDocs("docs/guides/applications.md")}`,
@@ -246,7 +258,10 @@ const repositorySchema = z.strictObject({
 
 export type Repository = z.infer<typeof repositorySchema>;
 
-/** Flux would silently prefer one of two keys. */
+/**
+ * Checks that a repository selects its revision with at most one key, and that this key suits a Git or an OCI URL. Flux
+ * would silently prefer one of two keys.
+ */
 function checkRef(repository: Repository): readonly Fault[] {
   const isOci = isOciUrl(repository.url);
   const known = REF_KEYS.filter((name) => (isOci ? name !== "branch" && name !== "commit" : name !== "digest"));

@@ -1,4 +1,4 @@
-/** Checks hosts and ports that nodes connect to. */
+/** Validates the hosts and ports that nodes connect to, such as the log collector and registry mirrors. */
 import { z } from "zod";
 import { isSpecial, parseCidr } from "./cidr";
 import { checked, type Fault } from "./key";
@@ -7,19 +7,20 @@ const LABEL = "[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?";
 const FULL_NAME = new RegExp(`^(?=.{3,253}$)${LABEL}(?:\\.${LABEL})+$`);
 const REGISTRY = new RegExp(`^(?=.{1,200}$)((?=[^A-Z]+$)${LABEL}(?:\\.${LABEL})*)(?::(\\d{1,5}))?$`);
 
-/** Top-level domains for private use, which public DNS never resolves. */
+/** Matches a host name in a domain that is reserved for private use, which public DNS never resolves. */
 export const PRIVATE_HOST = /\.(?:internal|local|localhost|home\.arpa)$/;
 
+/** Returns whether a DNS name equals `parent` or is a subdomain of it. */
 export function isWithin(name: string, parent: string): boolean {
   return name === parent || name.endsWith(`.${parent}`);
 }
 
-/** Resolvers read a name as an address if its last label is a number. */
+/** Returns whether the last label of a host is a number. Resolvers read such a host as an IP address. */
 function isNumeric(host: string): boolean {
   return /(?:^|\.)\d+$/.test(host);
 }
 
-/** The host's address as a /32 block. Undefined for a name. */
+/** Returns a host's IPv4 address as a /32 block, or undefined if the host is a DNS name or an invalid address. */
 export function addressOf(host: string) {
   return isNumeric(host) ? parseCidr(`${host}/32`) : undefined;
 }
@@ -39,7 +40,10 @@ function addressFault(host: string): Fault | undefined {
     : undefined;
 }
 
-/** Names must be complete, because nodes have no search domain. A single label resolves to nothing, and "localhost" to the node itself. */
+/**
+ * Checks that a host is a usable IPv4 address or a fully qualified DNS name. Nodes have no search domain, so a single
+ * label resolves to nothing, and "localhost" resolves to the node itself.
+ */
 function hostFault(host: string): Fault | undefined {
   if (isNumeric(host)) return addressFault(host);
   return FULL_NAME.test(host)
@@ -54,12 +58,12 @@ export function isPort(port: number): boolean {
   return port >= 1 && port <= 65535;
 }
 
-/** Host of `tls://host:port` or `https://host:port/path`, in lower case. */
+/** Returns the host of `tls://host:port` or `https://host:port/path`, in lower case. */
 export function hostOf(endpoint: string): string {
   return (/^[a-z]+:\/\/([^/:]*)/.exec(endpoint)?.[1] ?? "").toLowerCase();
 }
 
-/** Port of `https://host:port/path`; 443 by default. */
+/** Returns the port of `https://host:port/path`, or 443 if the URL has no port. */
 export function portOf(endpoint: string): number {
   return Number(/^https:\/\/[^/:]*:(\d+)/.exec(endpoint)?.[1] ?? 443);
 }
@@ -85,7 +89,10 @@ export const mirrorEndpoint = checked(z.string(), (value) => {
   return hostFault(hostOf(value));
 });
 
-/** A registry as in image references. A single label is enough, such as "registry:5000". */
+/**
+ * The host and optional port of a registry, as image references write them. A single label is enough, as in
+ * "registry:5000".
+ */
 export const registryHost = checked(z.string(), (value) => {
   const [, host, port] = REGISTRY.exec(value) ?? [];
   if (host === undefined)

@@ -1,4 +1,7 @@
-/** The host names of a namespace's routes, as the stack file and `ApplicationNamespace` take them. */
+/**
+ * Validates the host names and gateways of a namespace's routes, which the stack file and `ApplicationNamespace` both
+ * accept.
+ */
 
 import { z } from "zod";
 import type { Problem } from "../error";
@@ -7,7 +10,7 @@ import { GATEWAY_KINDS, type Gateway, type GatewayKind, isCertified, resolveHost
 import { checked, type Fault } from "./key";
 import { DNS_LABEL, DNS_NAME } from "./text-schema";
 
-/** `true` is the first gateway. */
+/** The gateways through which a namespace can be reached. `true` stands for the first gateway. */
 export type Reachable = boolean | readonly GatewayKind[];
 
 export const reachableSchema = checked(z.custom<Reachable>(), (value) =>
@@ -19,11 +22,13 @@ export const reachableSchema = checked(z.custom<Reachable>(), (value) =>
       },
 ).default(false);
 
+/** The settings of a namespace that determine the host names and gateways of its routes. */
 export interface Routing {
   readonly hostnames?: readonly string[] | undefined;
   readonly reachable?: Reachable | undefined;
 }
 
+/** Checks that `hostnames` is a non-empty list of well-formed names, and that `reachable` is set with it. */
 export function checkHostnames({ hostnames, reachable }: Routing): readonly Fault[] {
   if (hostnames === undefined) return [];
   const at = ["hostnames"];
@@ -42,10 +47,12 @@ export function checkHostnames({ hostnames, reachable }: Routing): readonly Faul
   ];
 }
 
+/** Returns the gateways that `reachable` lists, or the first gateway if `reachable` is not a list. */
 export function selectGateways({ reachable }: Routing, gateways: readonly Gateway[]): readonly Gateway[] {
   return gateways.filter(({ isFirst, kind }) => (typeof reachable === "object" ? reachable.includes(kind) : isFirst));
 }
 
+/** Returns a fault for each fully qualified host name that doesn't resolve to one of the namespace's gateways. */
 export function checkHostnameDomains(routing: Routing, gateways: readonly Gateway[]): readonly Fault[] {
   const own = selectGateways(routing, gateways);
   const served = own.flatMap(({ names }) => names.map(({ name }) => name)).join(", ");
@@ -60,7 +67,10 @@ export function checkHostnameDomains(routing: Routing, gateways: readonly Gatewa
   );
 }
 
-/** One existing gateway and one served name are enough: the rest of each list may be for another environment. */
+/**
+ * Checks that a namespace's `reachable` and `hostnames` fit the environment's gateways. One existing gateway and one
+ * served name are enough, because the rest of each list may be meant for another environment.
+ */
 export function checkRouting(routing: Routing, gateways: readonly Gateway[]): readonly Fault[] {
   const [first, second] = gateways;
   const at = ["reachable"];
@@ -76,7 +86,10 @@ export function checkRouting(routing: Routing, gateways: readonly Gateway[]): re
   return unserved.length === routing.hostnames?.length ? unserved : [];
 }
 
-/** Routes for these names work, but the planned certificate lacks them. A team's own may list them. */
+/**
+ * Returns a warning for each host name that a gateway serves, but that the gateway's planned certificate doesn't cover.
+ * Routes for such a name work, and a team's own certificate may list the name.
+ */
 export function findNestedHostnames(routing: Routing, gateways: readonly Gateway[]): readonly Problem[] {
   return (routing.hostnames ?? []).flatMap((name, index) => {
     const serving = selectGateways(routing, gateways).find((gateway) => gateway === resolveHost(name, gateways));

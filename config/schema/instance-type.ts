@@ -1,14 +1,17 @@
-/** EC2 instance type names such as "m7gd.2xlarge": their form, the known families, and what a name says about architecture and size. */
+/** Parses EC2 instance type names such as "m7gd.2xlarge", and derives the family, architecture and size from a name. */
 import { nearest } from "../read/suggestion";
 import { KNOWN_FAMILIES } from "./instance-families";
 
-/** A family has a series and a generation: "m7i", "u-6tb1". */
+/** Matches an EC2 instance type name. Its family has a series and a generation, as in "m7i" or "u-6tb1". */
 const FORM =
   /^[a-z]+-?\d[a-z0-9-]{0,15}\.(?:nano|micro|small|medium|large|(?:[1-9]\d{0,2})?xlarge|metal(?:-(?:\d+xl|\d+x?large))?)$/;
 
 const FAMILIES: ReadonlySet<string> = new Set(KNOWN_FAMILIES);
 
-/** Only the form of a size is checked, because the sizes of a family differ by region. */
+/**
+ * Returns whether a text has the form of an EC2 instance type. It doesn't check that the family offers the size,
+ * because the sizes of a family differ by region.
+ */
 export function isInstanceType(text: string): boolean {
   return FORM.test(text);
 }
@@ -17,15 +20,15 @@ export function isKnownFamily(instanceType: string): boolean {
   return FAMILIES.has(familyOf(instanceType));
 }
 
-/** The same size in the known family with the most similar name. */
+/** Suggests a correction for a mistyped instance type: the same size in the known family with the most similar name. */
 export function suggestInstanceType(instanceType: string): string | undefined {
   const near = nearest(familyOf(instanceType), KNOWN_FAMILIES);
   return near === undefined ? undefined : `${near}.${sizeOf(instanceType)}`;
 }
 
 /**
- * Families without the Nitro system. GetConsoleOutput returns their console output late or never, but Palisade needs it to verify the first connection to a
- * node.
+ * Matches the instance families without the Nitro system. GetConsoleOutput returns their console output late or never,
+ * but Palisade needs that output to verify the first connection to a node.
  */
 const BEFORE_NITRO = /^(?:t[12][a-z]*|[cmr][1-4][a-z]*|cc1|cc2|cg1|cr1|x1|x1e|i2|i3|hi1|d2|h1|hs1|g2|g3|g3s|p2|p3|f1)$/;
 
@@ -37,20 +40,23 @@ export function isMac(instanceType: string): boolean {
   return /^mac[\d-]/.test(instanceType);
 }
 
-/** "m7gd.large" → "m7gd". */
+/** Returns the family of an instance type, such as "m7gd" for "m7gd.large". */
 export function familyOf(instanceType: string): string {
   return instanceType.split(".")[0] ?? instanceType;
 }
 
-/** "m7gd.large" → "large". */
+/** Returns the size of an instance type, such as "large" for "m7gd.large". */
 export function sizeOf(instanceType: string): string {
   return instanceType.slice(familyOf(instanceType).length + 1);
 }
 
-/** Arm families without a "g" in the right place: the first Graviton, and Grace. */
+/** Matches the Arm families that have no "g" after the generation number: the first Graviton (a1), and Grace. */
 const ARM_BY_NAME = /^a1$|-gb\d/;
 
-/** A "g" after the generation number means Graviton (t4g, c7gn, im4gn, is4gen). g4dn is a GPU family on x86. */
+/**
+ * Returns the CPU architecture of an instance type. A "g" after the generation number means Graviton (t4g, c7gn, im4gn,
+ * is4gen). A "g" before the number doesn't: g4dn is a GPU family on x86.
+ */
 export function architectureOf(instanceType: string): "amd64" | "arm64" {
   const family = familyOf(instanceType);
   if (ARM_BY_NAME.test(family)) return "arm64";
@@ -58,37 +64,47 @@ export function architectureOf(instanceType: string): "amd64" | "arm64" {
   return attributes.includes("g") ? "arm64" : "amd64";
 }
 
-/** False for an unknown family whose name has no letter for its processor: "a" for AMD, "g" for Graviton, "i" for Intel. */
+/**
+ * Returns whether the architecture can be derived from an instance type's name. It can't for an unknown family whose
+ * name has no letter for its processor: "a" for AMD, "g" for Graviton, or "i" for Intel.
+ */
 export function showsArchitecture(instanceType: string): boolean {
   const family = familyOf(instanceType);
   return FAMILIES.has(family) || ARM_BY_NAME.test(family) || /^[a-z]+\d+[agi]/.test(family);
 }
 
-/** T families earn CPU credits, and are throttled when they have none left. */
+/**
+ * Returns whether an instance type is in a T family. Such instances earn CPU credits, and are throttled when they have
+ * none left.
+ */
 export function isBurstable(instanceType: string): boolean {
   return /^t\d/.test(familyOf(instanceType));
 }
 
-/** These sizes have at most 1 GiB of memory. */
+/** Returns whether an instance type is nano or micro. These sizes have at most 1 GiB of memory. */
 export function isTiny(instanceType: string): boolean {
   return ["nano", "micro"].includes(sizeOf(instanceType));
 }
 
-/** Families with a GPU, or with an accelerator for machine learning. */
+/** Returns whether an instance type has a GPU, or an accelerator for machine learning. */
 export function isAccelerated(instanceType: string): boolean {
   return /^(?:gr?|p|dl|inf|trn)\d/.test(instanceType);
 }
 
-/** In the general families, a "d" after the generation number means local disks. The others often have them unnamed. */
+/**
+ * Returns whether an instance type may have local disks. In the general families, a "d" after the generation number
+ * means local disks. Other families often have local disks without a letter for them, so they always count.
+ */
 export function mayHaveInstanceStore(instanceType: string): boolean {
   const [, attributes] = /^(?:[acmrt]|hpc)\d+([a-z]*)/.exec(familyOf(instanceType)) ?? [];
   return attributes === undefined || attributes.includes("d");
 }
 
+/** The vCPUs and memory of an instance type, as estimated from its name. */
 export interface InstanceSize {
   readonly vCpus: number;
   readonly memoryMiB: number;
-  /** False if the name gives only a lower bound, or if the family is unknown. */
+  /** Whether the figures are exact. They are not if the name gives only a lower bound, or if the family is unknown. */
   readonly isExact: boolean;
 }
 
@@ -98,14 +114,20 @@ const T_SIZES: Readonly<Record<string, readonly [vCpus: number, gib: number]>> =
   small: [2, 2],
   medium: [2, 4],
 };
-/** Families whose sizes up to 8xlarge all have this much memory for each vCPU. c5n has a little more. */
+/**
+ * The memory for each vCPU, for the families in which it is the same in all sizes up to 8xlarge. c5n is left out,
+ * because it has a little more.
+ */
 const GIB_PER_VCPU: readonly (readonly [family: RegExp, gib: number])[] = [
   [/^(?:a1|c(?!5n)\d)/, 2],
   [/^[mt]\d/, 4],
   [/^r\d/, 8],
 ];
 
-/** What the name says. Any other family has at least 2 GiB for each vCPU, and any larger size at least 16 vCPUs. */
+/**
+ * Estimates the vCPUs and memory of an instance type from its name. A family that is not in `GIB_PER_VCPU` has at least
+ * 2 GiB for each vCPU, and a larger size than those listed has at least 16 vCPUs.
+ */
 export function estimateSize(instanceType: string): InstanceSize {
   const size = sizeOf(instanceType);
   const isKnown = isKnownFamily(instanceType);

@@ -1,53 +1,74 @@
-/** Documentation and effects of configuration keys, and constraints that report what is wrong and how to fix it. */
+/**
+ * Declares stack file keys on top of Zod: attaches a key's documentation and change effects to its schema, and adds
+ * constraints that report what is wrong and how to fix it.
+ */
 import type { z } from "zod";
 import type { KeyEffect } from "./effects";
 
+/** The documentation of a stack file key, as the configuration reference prints it. */
 export interface KeyDoc {
-  /** What the key means, with its units: one or two sentences. */
+  /** The explanation of the key, with its units, in one or two sentences. */
   readonly meaning: string;
-  /** Limits as the documentation prints them. */
+  /** The allowed values of the key, in the words that the documentation prints. */
   readonly limits?: string;
-  /** A value as it would be in the stack file. Sections have none. */
+  /** An example value, as it would be written in the stack file. Sections have no example. */
   readonly example?: unknown;
-  /** The behaviour without this key, in words, if the default isn't a fixed value. */
+  /** The description of what happens when the key is not set, for a key whose default isn't a fixed value. */
   readonly absent?: string;
 }
 
+/** The documentation of a stack file key, together with the effects of changing it. */
 export interface KeyDeclaration extends KeyDoc {
   /**
-   * What a change does, or IN_PLACE. If the keys below this one have their own, it is what adding or removing the map or
-   * an entry does. Leave it out for a map that is always there, and below a key that is compared as a whole.
+   * The effects of changing the key, or `IN_PLACE` if there are none. If the key's child keys declare their own
+   * effects, these are the effects of adding or removing the map or an entry. Omit `onChange` for a map that always
+   * exists, and for the children of a key that is compared as a whole.
    */
   readonly onChange?: readonly KeyEffect[] | undefined;
 }
 
-/** Attaches the documentation and the effects. Call it last, because schemas that are derived from this one don't inherit it. */
+/**
+ * Attaches a stack file key's documentation and change effects to its schema. Call this function last, because schemas
+ * that are derived from the result don't inherit the metadata.
+ */
 export function key<S extends z.ZodType>(schema: S, { onChange, ...doc }: KeyDeclaration): S {
   return schema.meta({ description: doc.meaning, key: doc, onChange }) as S;
 }
 
+/** Returns the documentation that `defineKey` attached to a schema, if any. */
 export function keyDoc(schema: z.ZodType): KeyDoc | undefined {
   return schema.meta()?.["key"] as KeyDoc | undefined;
 }
 
+/** Returns the change effects that `defineKey` attached to a schema, if any. */
 export function getOnChange(schema: z.ZodType): KeyDeclaration["onChange"] {
   return schema.meta()?.["onChange"] as KeyDeclaration["onChange"];
 }
 
-/** For a map whose keys are all optional: without it, each key has its own default. */
+/**
+ * Makes a map optional whose keys are all optional. If the stack file omits the map, each of its keys gets its own
+ * default.
+ */
 export function withDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
   return schema.default(() => schema.parse({}) as z.core.util.NoUndefined<z.output<S>>);
 }
 
+/** A violation that a schema constraint reports: what is wrong with the value, and how to fix it. */
 export interface Fault {
-  /** "must be private"; the path, the value and the fix are added around it. */
+  /**
+   * The description of what is wrong, such as "must be private". The final message adds the path, the value and the
+   * fix.
+   */
   readonly wrong: string;
   readonly fix: string;
-  /** Path below the checked value, if only a part of it is wrong. */
+  /** The path of the wrong part, relative to the validated value. It is absent if the whole value is wrong. */
   readonly at?: readonly PropertyKey[];
 }
 
-/** Adds a constraint. `find` gets a value that already has the right type. */
+/**
+ * Adds a custom constraint to a schema. `find` receives a value that already has the right type, and returns its
+ * faults.
+ */
 export function checked<S extends z.ZodType>(
   schema: S,
   find: (value: z.output<S>) => Fault | readonly Fault[] | undefined,
@@ -67,7 +88,9 @@ export function checked<S extends z.ZodType>(
   }) as S;
 }
 
-/** Finds elements that repeat an earlier one. */
+/**
+ * Returns a fault for each element of a list that repeats an earlier element. `at` maps an index to the fault's path.
+ */
 export function repeated(
   values: readonly unknown[],
   at: (index: number) => readonly PropertyKey[] = (index) => [index],

@@ -1,4 +1,7 @@
-/** The rotation of the cluster's keys, and the renewal of its CAs. */
+/**
+ * Defines the `keys` section of the stack file, which controls the rotation of the cluster's keys and the renewal of
+ * its CAs.
+ */
 import { z } from "zod";
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Condition } from "./change";
@@ -10,30 +13,39 @@ export type Stage = (typeof STAGES)[number];
 
 export const ROTATION_RUNBOOK = spellDocs("docs/runbooks/rotate-keys.md");
 
-/** Each is one roll. Nodes of two adjacent stages trust each other. */
+/**
+ * The description of each stage of a key rotation. Each stage is one rolling replacement of the nodes, and nodes of two
+ * adjacent stages trust each other.
+ */
 export const STAGE_EFFECTS: Readonly<Record<Stage, string>> = {
   accept: "nodes trust the new keys too, and still use the old ones",
   issue: "nodes use the new keys, and still trust the old ones",
   drop: "the old keys and all that they signed stop working; this is the point of no return",
 };
 
+/** The state of a key rotation, parsed from `keys.rotation`. */
 export interface Rotation {
-  /** Of the new keys. The cluster's first keys are generation 0. */
+  /** The generation of the new keys. The cluster's first keys are generation 0. */
   readonly generation: number;
   readonly stage: Stage;
-  /** The generation that signs and encrypts. */
+  /** The generation of keys that signs and encrypts. */
   readonly issuing: number;
-  /** The other generation that nodes trust. */
+  /**
+   * The second generation of keys, which nodes trust but don't sign or encrypt with. It is absent in the `drop` stage.
+   */
   readonly accepted?: number;
-  /** The number of stages since the cluster was created. */
+  /** The number of rotation stages since the cluster was created. */
   readonly position: number;
-  /** The new keys have not encrypted anything yet, so they may be deleted. */
+  /** Whether the new keys have not encrypted anything yet, so that they may be deleted. */
   readonly isUnused: boolean;
 }
 
 const ROTATION = /^([1-9]\d?)-(accept|issue|drop|reverted)\b/;
 
-/** Reads "2-issue". "2-reverted" is the stage accept after issue. Any other value means that the first keys are the only ones. */
+/**
+ * Parses a value of `keys.rotation`, such as "2-issue". "2-reverted" is the `accept` stage, reached by going back from
+ * `issue`. A value of any other form means that the cluster has only its first keys.
+ */
 export function parseRotation(value: unknown): Rotation {
   const [, number = 0, name] = ROTATION.exec(String(value)) ?? [];
   const generation = Number(number);
@@ -52,18 +64,28 @@ export function parseRotation(value: unknown): Rotation {
   };
 }
 
+/**
+ * Returns the value of `keys.rotation` after `position` stages, such as "2-accept" for 4, or undefined before the first
+ * stage.
+ */
 export function formatRotation(position: number): string | undefined {
   return position < 1 ? undefined : `${Math.ceil(position / 3)}-${STAGES[(position - 1) % 3]}`;
 }
 
-/** The value that reverts a stage. It never deletes keys that have been used, and never returns to dropped ones. */
+/**
+ * Returns the value of `keys.rotation` that reverts the current stage, or undefined if the stage can't be reverted. A
+ * revert never deletes keys that have been used, and never returns to dropped keys.
+ */
 export function findRevert(from: unknown): { readonly rotation: string | undefined } | undefined {
   const { generation, stage, position, isUnused } = parseRotation(from);
   if (stage === "issue") return { rotation: `${generation}-reverted` };
   return isUnused ? { rotation: formatRotation(position - 1) } : undefined;
 }
 
-/** Whether `to` is the same stage, the next, or the revert. */
+/**
+ * Returns whether `keys.rotation` may change from `from` to `to`. The new value must be the same stage, the next stage,
+ * or the revert of the current stage.
+ */
 export function isAllowedStep(from: unknown, to: unknown): boolean {
   const revert = findRevert(from);
   const allowed = [from, formatRotation(parseRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];

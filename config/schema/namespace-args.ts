@@ -1,4 +1,7 @@
-/** Checks the arguments of `ApplicationNamespace`. Pulumi runs a program without checking its types. */
+/**
+ * Validates the arguments of `ApplicationNamespace` at run time, because Pulumi runs a program without checking its
+ * types.
+ */
 import { z } from "zod";
 import type { Problem } from "../error";
 import { IssueReader } from "../read/issue";
@@ -28,6 +31,7 @@ const argsSchema = z.strictObject({
   ...routing,
 });
 
+/** Returns all problems in the arguments of an `ApplicationNamespace`. */
 export function checkNamespaceArgs(
   args: { readonly name: string; readonly allow?: unknown },
   destinations: AllowContext["destinations"],
@@ -45,7 +49,10 @@ export function checkNamespaceArgs(
   ].map(removePrefix);
 }
 
-/** For arguments without problems. */
+/**
+ * Returns warnings about host names that the namespace's gateways don't serve, or that their certificates don't cover.
+ * The arguments must already be valid.
+ */
 export function warnOfHostnames(args: Routing, gateways: readonly Gateway[]): readonly Problem[] {
   const unserved = checkHostnameDomains(args, gateways).map((fault) => describeFault(args, fault));
   return [...unserved.map(removePrefix), ...findNestedHostnames(args, gateways)];
@@ -56,7 +63,10 @@ function describeFault(args: object, { at = [], wrong, fix }: Fault): Problem {
   return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
 }
 
-/** These are arguments, not keys of the stack file. */
+/**
+ * Removes the "palisade:" prefix from a problem's path, because the path names a component's argument and not a stack
+ * file key.
+ */
 function removePrefix(problem: Problem): Problem {
   return { ...problem, path: problem.path.replace(/^palisade:/, "") };
 }

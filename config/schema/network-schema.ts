@@ -1,4 +1,7 @@
-/** Addresses, access to the internet and AWS, and the private DNS zone. */
+/**
+ * Defines the `network` section of the stack file: address ranges, access to the internet and AWS, and the private DNS
+ * zone.
+ */
 import { z } from "zod";
 import { blockList } from "./access-schema";
 import { ALWAYS, becomes, type Condition, FIRST, restrict, type Settings, SHORTER } from "./change";
@@ -34,16 +37,23 @@ const SERVICE: CidrLimits = {
   reason: "kube-apiserver accepts at most a /12, and a /24 is only enough for 254 services",
 };
 
-/** No two dots next to each other, and no name that looks like an IP address: AWS refuses both. */
+/** The name of an S3 bucket. AWS rejects a name that has two adjacent dots, or that looks like an IP address. */
 export const bucketName = text(
   /^(?=.{3,63}$)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?:[a-z0-9-]|\.(?!\.))*[a-z0-9]$/,
   "must be the name of an S3 bucket",
   'write only the name, without "s3://", an ARN or a path, for example "example-shop-images"',
 );
 
-/** The endpoints of an existing VPC have their owner's policies. */
+/**
+ * Restricts a condition to environments in which Palisade creates the VPC. In an existing VPC, the owner sets the
+ * endpoint policies.
+ */
 const inOwnVpc = (condition: Condition): Condition => restrict(condition, (after) => !after["network.vpcId"]);
 
+/**
+ * Returns whether Palisade manages the environment's route to the internet, which it does unless the environment is
+ * isolated or in an existing VPC.
+ */
 export function hasOwnEgress(settings: Settings): boolean {
   return settings["network.mode"] !== "isolated" && !settings["network.vpcId"];
 }

@@ -1,4 +1,4 @@
-/** Control planes and worker pools. */
+/** Defines the `controlPlane` section of the stack file, and the worker pools of its `workers` section. */
 import { z } from "zod";
 import { objectNameFault } from "../read/object-name";
 import { partOf } from "../read/schema-walk";
@@ -21,7 +21,7 @@ import { isTiny } from "./instance-type";
 import { checked, type Fault, key, repeated } from "./key";
 import { DNS_LABEL, flag, imageSchema, instanceTypeSchema, text, whole } from "./text-schema";
 
-/** The largest cluster that Kubernetes supports. */
+/** The most nodes that Kubernetes supports in one cluster. */
 export const MAX_NODES = 5000;
 export const MAX_POOL_SIZE = 500;
 
@@ -29,11 +29,18 @@ const QUALIFIED_NAME =
   /^(?:(?=[^/]{1,253}\/)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\/)?[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^(?:[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?)?$/;
 
+/**
+ * Returns the domain prefix of a label or taint key, such as "example.com" for "example.com/tier", or "" if it has
+ * none.
+ */
 function domainOf(name: string): string {
   return name.includes("/") ? (name.split("/")[0] ?? "") : "";
 }
 
-/** The admission plugin NodeRestriction doesn't let a kubelet use Kubernetes' own domains, except those in `open`. */
+/**
+ * Checks that a label or taint key is not in a domain that Kubernetes reserves. The NodeRestriction admission plugin
+ * doesn't let a kubelet use those domains, except the ones in `allowedDomains`.
+ */
 function reservedFault(name: string, open: readonly string[]): Fault | undefined {
   const domain = domainOf(name);
   const reserved = ["kubernetes.io", "k8s.io"].some((parent) => isWithin(domain, parent));
@@ -58,7 +65,11 @@ const LABEL_VALUE_FAULT: Fault = {
   fix: "use up to 63 letters and digits, with -_. between them",
 };
 
-/** `onResize`: the effects of `sizeGiB`. `onTuning`: those of the other keys. */
+/**
+ * Creates the schema of a node's gp3 system volume.
+ * @param onResize The effects of changing `sizeGiB`.
+ * @param onTuning The effects of changing `iops` or `throughputMiBps`.
+ */
 function createVolumeSchema(onResize: readonly KeyEffect[], onTuning: readonly KeyEffect[]) {
   return checked(
     z.strictObject({
@@ -121,10 +132,16 @@ const nodeTypeSchema = checked(instanceTypeSchema, (value) =>
 const NODE_TYPE_LIMITS =
   "an EC2 instance type with the architecture of the image; a Nitro family, with a warning if it is unknown; not nano or micro";
 
-/** Not the key's `default`: only a quota that is set is in the machine configuration, where a new line replaces nodes. */
+/**
+ * The size of etcd's quota if `etcdQuotaGiB` is not set. The key has no schema default, because only a quota that is
+ * set appears in the machine configuration, and a new line there would replace the nodes.
+ */
 export const DEFAULT_ETCD_QUOTA_GIB = 2;
 
-/** The restore test needs a snapshot twice on Lambda's disk of 10 GiB. */
+/**
+ * The size of etcd's quota in GiB. It is at most 4, because the restore test needs room for a snapshot twice on
+ * Lambda's disk of 10 GiB.
+ */
 const etcdQuotaSchema = checked(z.number(), (gib) => {
   if ([2, 3, 4].includes(gib)) return undefined;
   return gib > 4
@@ -214,10 +231,12 @@ const taintList = checked(z.array(taintSchema), (taints) =>
   taints.length > 50 ? { wrong: "must name at most 50 taints", fix: `remove ${taints.length - 50}` } : undefined,
 );
 
+/** Matches a change that removes a node label or gives it another value. */
 const LOSES_LABEL: Condition = {
   label: "if an entry is removed",
   holds: ({ before, after }) => Object.entries(before ?? {}).some(([name, value]) => partOf(after, name) !== value),
 };
+/** Matches a change that adds a `NoSchedule` or `NoExecute` taint. */
 const GAINS_TAINT: Condition = {
   label: "if an entry is added",
   holds: ({ before, after }) =>

@@ -1,18 +1,23 @@
-/** The parts that Ready nodes don't need. Their switches, the message of `up` and the reference follow from this table. */
+/**
+ * Lists the optional parts of an environment, which nodes don't need to become Ready. The parts' switches, the advice
+ * of `up` after a failure, and the configuration reference are derived from these tables.
+ */
 
+/** A part of the environment that can be turned off, and the patterns that identify its resources. */
 export interface OptionalPart {
+  /** The description of the part, for messages and the configuration reference. */
   readonly what: string;
-  /** Matches the URNs of its resources. A resource belongs to the first part that matches. */
+  /** Matches the URNs of the part's resources. A resource belongs to the first part that matches. */
   readonly urns?: RegExp;
-  /** Matches the keys of its IAM roles and log groups. */
+  /** Matches the keys of the part's IAM roles and log groups. */
   readonly keys?: RegExp;
-  /** It is off if one of these is. */
+  /** The names of the parts that this part depends on. It is turned off if any of them is. */
   readonly needs?: readonly string[];
-  /** No policy misses its resources, so a policy reports the switch itself. */
+  /** Set if no policy fails when the part's resources are missing. A policy then reports the switch itself. */
   readonly hasNoPolicy?: true;
 }
 
-/** The values of `disabledParts`. */
+/** The optional AWS parts, whose names are the allowed values of `disabledParts`. */
 export const AWS_PARTS = {
   "sign-in-forwarding": {
     what: "the EventBridge rule in us-east-1 that forwards root use and console sign-ins",
@@ -51,7 +56,7 @@ export const AWS_PARTS = {
   },
 } as const satisfies Readonly<Record<string, OptionalPart>>;
 
-/** Those that `addOns.NAME.enabled` turns off. */
+/** The add-ons that `addOns.NAME.enabled` can turn off. */
 export const OPTIONAL_ADD_ONS = {
   "aws-ebs-csi-driver": {
     what: "volumes for PVCs",
@@ -72,7 +77,10 @@ export const OPTIONAL_ADD_ONS = {
   "snapshot-controller": { what: "VolumeSnapshots", urns: /::add-ons-snapshot-controller/, hasNoPolicy: true },
 } as const satisfies Readonly<Record<string, OptionalPart>>;
 
-/** Those that exist because of another key. */
+/**
+ * The optional parts that have no switch of their own, because another key creates them. `off` is the advice for
+ * turning each off.
+ */
 const FEATURES = {
   "audit-bucket": {
     what: "the trail's bucket, log group and role",
@@ -116,12 +124,13 @@ export const OPTIONAL_PARTS: Readonly<Record<PartName, OptionalPart & { readonly
 
 export const PART_NAMES = Object.keys(OPTIONAL_PARTS) as readonly PartName[];
 
+/** Returns the advice for turning off an optional part, such as "add trail to palisade:disabledParts". */
 export function describeSwitch(name: PartName): string {
   if (name in AWS_PARTS) return `add ${name} to palisade:disabledParts`;
   return OPTIONAL_PARTS[name].off ?? `set addOns.${name}.enabled to false`;
 }
 
-/** The parts that are off when this one is. */
+/** Returns the parts that depend on a part, directly or indirectly, and are therefore turned off with it. */
 export function listDependents(name: PartName): readonly PartName[] {
   return PART_NAMES.filter((one) => OPTIONAL_PARTS[one].needs?.includes(name)).flatMap((one) => [
     one,
@@ -129,10 +138,14 @@ export function listDependents(name: PartName): readonly PartName[] {
   ]);
 }
 
-/** Undefined for a resource that the cluster needs, and for one of the team's own. */
+/**
+ * Returns the optional part to which a resource belongs. Returns undefined for a resource that the cluster needs, and
+ * for a team's own resource.
+ */
 export function findPart(urn: string): PartName | undefined {
   if (!urn.includes("palisade:index:Environment$")) return undefined;
-  // The name of an inline policy follows the key of its role.
+  // The key of a role or log group is the end of its resource name. An inline IAM policy's name has its role's key,
+  // followed by the policy's own name.
   const key = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn)?.slice(1).join("") ?? "";
   return PART_NAMES.find((name) => OPTIONAL_PARTS[name].urns?.test(urn) || OPTIONAL_PARTS[name].keys?.test(key));
 }

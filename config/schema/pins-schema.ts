@@ -1,4 +1,6 @@
-/** Replacements for the charts and images that a release of Palisade pins. */
+/**
+ * Defines the `pins` section of the stack file, which overrides the charts and images that a release of Palisade pins.
+ */
 import { z } from "zod";
 import { key } from "./key";
 import { text } from "./text-schema";

@@ -1,39 +1,46 @@
-/** A namespace's quota, as the stack file and `ApplicationNamespace` take it. */
+/** Defines a namespace's resource quota, which the stack file and `ApplicationNamespace` both accept. */
 import { z } from "zod";
 import { checked, key } from "./key";
 
 /**
- * The limits of a namespace, as Kubernetes quantities.
+ * The resource limits of a namespace, as Kubernetes quantities.
  * @public
  */
 export interface Quota {
-  /** CPU requests of all pods. */
+  /** The limit for the sum of all pods' CPU requests. */
   readonly cpu: string;
-  /** Memory requests of all pods, and also their memory limits. */
+  /** The limit for the sum of all pods' memory requests, and also for the sum of their memory limits. */
   readonly memory: string;
-  /** Size of all PVCs. */
+  /** The limit for the total size of all PVCs. */
   readonly storage: string;
-  /** Number of pods. */
+  /** The maximum number of pods. */
   readonly pods: string;
-  /** Ephemeral storage limits of all pods: their logs, writable layers and `emptyDir` volumes. */
+  /**
+   * The limit for the sum of all pods' ephemeral storage limits, which cover logs, writable layers and `emptyDir`
+   * volumes.
+   */
   readonly ephemeralStorage?: string;
-  /** Number of ConfigMaps, and also of Secrets, of Jobs and of VolumeSnapshots. */
+  /** The maximum number of ConfigMaps, and also of Secrets, of Jobs and of VolumeSnapshots. */
   readonly objects?: string;
 }
 
-/** Room for an ordinary application with a database. */
+/** The default quota of a namespace, which has room for an ordinary application with a database. */
 export const DEFAULT_QUOTA: Quota = { cpu: "8", memory: "16Gi", storage: "200Gi", pods: "50" };
-/** Defaults from the requirements 0.4.0 on. The storage is half of a worker's default volume. */
+/**
+ * The additional default limits that apply if `requirements.version` is 0.4.0 or later. The ephemeral storage is half
+ * of a worker's default volume.
+ */
 export const PINNED_QUOTA = { ephemeralStorage: "50Gi", objects: "300" } as const;
 
 export const QUANTITY = /^(?:\d+\.?\d*|\.\d+)(?:[KMGTPE]i|[mkMGTPE]|[eE]\d+)?$/;
 
+/** Creates the stack file key for one limit of the quota. */
 function defineLimit(name: keyof Quota, meaning: string): z.ZodOptional<z.ZodType<string>> {
   const example = { ...DEFAULT_QUOTA, ...PINNED_QUOTA }[name];
   const absent = `\`${example}\`${name in PINNED_QUOTA ? ", or no limit below `requirements.version` 0.4.0" : ""}`;
   const isCount = name === "pods" || name === "objects";
   const [form, limits] = isCount ? [/^\d+k?$/, "a whole number"] : [QUANTITY, "a Kubernetes quantity"];
-  // As in Kubernetes, a number needs no quotes.
+  // The value is coerced to a string, so that a number needs no quotes, as in Kubernetes.
   const schema = checked(z.coerce.string(), (value) =>
     form.test(value) ? undefined : { wrong: `must be ${limits}`, fix: `write for example "${example}"` },
   );

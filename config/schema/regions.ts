@@ -2,9 +2,10 @@ import { nearest } from "../read/suggestion";
 import type { Fault } from "./key";
 
 /**
- * AWS regions and the letters of their availability zones, as AWS publishes them. An account may see fewer zones (us-west-1, ap-northeast-1), which only the
- * first deployment shows. China's regions are missing, because several services there have other endpoint names and there is no Client VPN. Local and
- * wavelength zones are missing, because they have no NAT gateways or load balancers.
+ * The AWS regions and the letters of their availability zones, as AWS publishes them. An account may see fewer zones
+ * (us-west-1, ap-northeast-1), which only the first deployment shows. China's regions are left out, because several
+ * services there have other endpoint names and there is no Client VPN. Local Zones and Wavelength Zones are left out,
+ * because they have no NAT gateways or load balancers.
  */
 const ZONE_LETTERS = {
   "af-south-1": "abc",
@@ -49,7 +50,10 @@ export const REGIONS: readonly string[] = Object.keys(ZONE_LETTERS);
 
 const LETTERS: ReadonlyMap<string, string> = new Map(Object.entries(ZONE_LETTERS));
 
-/** The lengths are those of today's longest names, for which the names of buckets and the IAM policies have room. */
+/**
+ * Matches a plausible name of an AWS region. The length limits are those of today's longest region names, for which
+ * bucket names and IAM policies have room.
+ */
 const FORM = /^(?:[a-z]{2}-[a-z]{4,9}|us-gov-[a-z]{4,5})-[1-9]$/;
 
 export function isKnownRegion(region: string): boolean {
@@ -60,7 +64,10 @@ export function suggestRegion(region: string): string | undefined {
   return nearest(region, REGIONS);
 }
 
-/** Accepts a region that the table lacks, if AWS could give a region of a supported partition that name. */
+/**
+ * Validates the name of an AWS region. A region that is missing from Palisade's table is accepted, if AWS could give
+ * that name to a region of a supported partition.
+ */
 export function checkRegion(region: string): Fault | undefined {
   if (isOfUnsupportedPartition(region))
     return {
@@ -75,18 +82,21 @@ export function checkRegion(region: string): Fault | undefined {
   };
 }
 
-/** "eu-central-1" → ["eu-central-1a", ...]. For a region that the table lacks, every zone that it could have. */
+/**
+ * Returns the availability zones of a region, such as "eu-central-1a". For a valid region that is missing from
+ * Palisade's table, it returns every zone that the region could have.
+ */
 export function zonesOf(region: string): readonly string[] {
   const letters = LETTERS.get(region) ?? (checkRegion(region) === undefined ? "abcdefgh" : "");
   return [...letters].map((letter) => `${region}${letter}`);
 }
 
-/** China, the isolated regions and the European sovereign cloud. */
+/** Returns whether a region is in China, in an isolated partition, or in the European Sovereign Cloud. */
 function isOfUnsupportedPartition(region: string): boolean {
   return /^(?:cn|us-iso[a-z]*|eu-iso[a-z]*|eusc)-/.test(region);
 }
 
-/** The partition in a region's ARNs. */
+/** Returns the partition that the ARNs of a region have. */
 export function arnPartition(region: string): string {
   return region.startsWith("us-gov-") ? "aws-us-gov" : "aws";
 }

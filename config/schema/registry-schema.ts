@@ -1,4 +1,4 @@
-/** Registry mirrors, from which nodes pull images instead of the public registries, and logins. */
+/** Defines `registryMirrors`, from which nodes pull images instead of the public registries, and `registryLogins`. */
 import { z } from "zod";
 import { blockList, SHARED_ENTRIES } from "./access-schema";
 import { mirrorEndpoint, registryHost } from "./host-schema";
@@ -11,7 +11,7 @@ const MIRROR: CidrLimits = {
   reason: "the port should be open only to the mirror",
 };
 
-/** Registries of Talos, Kubernetes and the add-ons. An isolated environment needs a mirror for each. */
+/** The registries of Talos, Kubernetes and the add-ons. An isolated environment needs a mirror for each of them. */
 export const REQUIRED_MIRRORS = ["docker.io", "ghcr.io", "registry.k8s.io", "factory.talos.dev", "quay.io"] as const;
 
 export const mirrorSchema = z.strictObject({
@@ -76,7 +76,11 @@ export const loginsSchema = checked(z.array(loginSchema), (logins) =>
       ),
 );
 
-/** Talos gives containerd a login for "docker.io" under this name, but does not find it for its own requests. */
+/**
+ * Returns the host under which a registry's login is stored in the machine configuration. Docker Hub is stored as
+ * "registry-1.docker.io": Talos passes a login for "docker.io" to containerd under that name, but does not find it for
+ * its own requests.
+ */
 export function getLoginHost(registry: string): string {
   return registry === "docker.io" ? "registry-1.docker.io" : registry;
 }

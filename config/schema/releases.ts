@@ -1,27 +1,29 @@
-/** The minor versions of Talos and Kubernetes that Palisade supports, with their end of upstream support. */
+/** Lists the minor versions of Talos and Kubernetes that Palisade supports, with their end of upstream support. */
 
 export type Product = "talos" | "kubernetes";
 
 export const PRODUCT_NAMES: Readonly<Record<Product, string>> = { talos: "Talos", kubernetes: "Kubernetes" };
 
+/** A minor version of Talos or Kubernetes, with its default patch release and its end of support. */
 export interface Series {
-  /** 36 stands for 1.36. */
+  /** The number of the minor version: 36 stands for 1.36. */
   readonly minor: number;
   /** The patch release that an upgrade uses unless it finds a newer one, as the stack file writes it. */
   readonly release: string;
-  /** The last day with security updates, or for Talos the month in which it is expected. */
+  /** The last day with security updates, or for Talos the month in which security updates are expected to end. */
   readonly supportedUntil: string;
-  /** The minor version of etcd that Talos runs: DefaultEtcdVersion in its pkg/machinery/constants. */
+  /** The minor version of etcd that this Talos version runs (DefaultEtcdVersion in Talos' pkg/machinery/constants). */
   readonly etcd?: string;
 }
 
 /**
- * Oldest first.
+ * The supported minor versions of Talos and Kubernetes, oldest first.
  *
- * Kubernetes: data/releases/schedule.yaml and eol.yaml of kubernetes/website, which are shown at kubernetes.io/releases.
+ * The Kubernetes dates come from data/releases/schedule.yaml and eol.yaml of kubernetes/website, which are shown at
+ * kubernetes.io/releases.
  *
- * Talos publishes a rule and no dates (RELEASE.md of v1.14.1): the two latest minor versions get security updates, and a
- * new one is due at the end of April, August and December. The "community support" of its support matrix ends one
+ * Talos publishes a rule and no dates (RELEASE.md of v1.14.1): the two latest minor versions get security updates, and
+ * a new one is due at the end of April, August and December. The "community support" of its support matrix ends one
  * minor version earlier.
  */
 export const RELEASES: Readonly<Record<Product, readonly Series[]>> = {
@@ -40,20 +42,26 @@ export const RELEASES: Readonly<Record<Product, readonly Series[]>> = {
   ],
 };
 
-/** `version`: such as "v1.14.1", "1.36.2" or "1.36". */
+/**
+ * Returns the table entry for the minor version of `version`, which has a form such as "v1.14.1", "1.36.2" or "1.36".
+ */
 export function findSeries(product: Product, version: string): Series | undefined {
   const minor = /^v?1\.(\d+)(?:\.|$)/.exec(version)?.[1];
   return RELEASES[product].find((series) => String(series.minor) === minor);
 }
 
+/** The state of upstream support for a version of Talos or Kubernetes. */
 export interface Support {
-  /** For Talos, whether the expected month is over. */
+  /** Whether upstream support has ended. For Talos, this means that the expected month is over. */
   readonly hasEnded: boolean;
-  /** Follows the word "support": "ends 2027-06-28", or "ends with Talos 1.16, due 2027-04". */
+  /**
+   * The phrase that follows the word "support" in a message, such as "ends 2027-06-28" or "ends with Talos 1.16, due
+   * 2027-04".
+   */
   readonly text: string;
 }
 
-/** Undefined for a version that is not in the table. */
+/** Returns when upstream support for a version ends, or undefined if the version is not in the table of releases. */
 export function describeSupport(product: Product, version: string, now: Date): Support | undefined {
   const series = findSeries(product, version);
   if (series === undefined) return undefined;

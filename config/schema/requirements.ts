@@ -1,18 +1,26 @@
-/** The version of Palisade's requirements that an environment enforces. Newer requirements only warn. */
+/**
+ * Defines `requirements.version`, the pin that selects which version of Palisade's requirements an environment
+ * enforces. Newer requirements only cause warnings.
+ */
 import { z } from "zod";
 import type { Condition, Setting } from "./change";
 import { capacity, protection } from "./effects";
 import { checked, key } from "./key";
 
-/** Oldest first. A released version never gets another requirement. */
+/** The versions of Palisade's requirements, oldest first. A released version never gets another requirement. */
 export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
-/** The pin of a stack file without the key. It also covers the requirements of 0.1.0. */
+/**
+ * The pin of a stack file that doesn't set `requirements.version`. This version also covers the requirements of 0.1.0.
+ */
 export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_PIN: RequirementsVersion = "0.5.0";
 
-/** Not an enum, whose error would suggest the nearest spelling, which may be a lower pin. */
+/**
+ * The schema of a pin. It is not an enum, because an enum's error would suggest the most similar value, which may be a
+ * lower pin.
+ */
 const version = checked(z.string(), (value) =>
   REQUIREMENTS_VERSIONS.some((one) => one === value)
     ? undefined
@@ -22,7 +30,7 @@ const version = checked(z.string(), (value) =>
       },
 ) as z.ZodType<RequirementsVersion>;
 
-/** The pin is raised to `since` or beyond it. */
+/** Returns a condition that matches if the pin is raised from below `since` to `since` or higher. */
 const reaches = (since: RequirementsVersion): Condition => ({
   label: "if higher",
   holds: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
@@ -49,7 +57,10 @@ export function isEnforced(since: RequirementsVersion, pin: RequirementsVersion)
   return comparePins(since, pin) <= 0;
 }
 
-/** By their numbers, because the other side of a change can have the pin of a later release. */
+/**
+ * Compares two pins by their version numbers. Their position in the list of known versions can't be used, because the
+ * other side of a change can have the pin of a later release.
+ */
 function comparePins(one: Setting, other: Setting): number {
   return String(one).localeCompare(String(other), "en", { numeric: true });
 }

@@ -1,4 +1,7 @@
-/** The schema of `Pulumi.<environment>.yaml`. Every object is strict, so an unknown key is an error. */
+/**
+ * Defines the schema of the stack file, `Pulumi.<environment>.yaml`. Every object is strict, so an unknown key is an
+ * error.
+ */
 
 import { z } from "zod";
 import type { AwsSettings } from "../read/aws-settings";
@@ -209,7 +212,10 @@ export const configSchema = z.strictObject({
   }),
 });
 
-/** Config keys whose values must be Pulumi secrets (`pulumi config set --secret`); they never enter the plan. */
+/**
+ * The configuration keys whose values must be Pulumi secrets (`pulumi config set --secret`). Their values never enter
+ * the plan.
+ */
 export const SECRETS = {
   alarmWebhook: {
     meaning: "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there.",
@@ -250,13 +256,13 @@ export const SECRET_KEYS = Object.keys(SECRETS) as readonly SecretKey[];
 export type Image = z.infer<typeof imageSchema>;
 export type WorkerPool = z.infer<typeof workerPoolSchema>;
 export type Volume = WorkerPool["volume"];
-/** Sections of the stack file, with defaults. */
+/** The sections of the stack file, with defaults applied. */
 export type ConfigSections = z.infer<typeof configSchema>;
-/** The checked configuration of one environment; `environment` is the Pulumi stack's name. */
+/** The validated configuration of one environment. `environment` is the name of the Pulumi stack. */
 export type StackConfig = ConfigSections & {
   readonly environment: string;
-  /** The contents of the keys `patches` and `workerPatches`. Undefined without any. */
+  /** The contents of the Talos patches that `patches` and `workerPatches` list, or undefined if there are none. */
   readonly patches?: NodePatches;
-  /** Undefined without `aws:` keys besides the region. */
+  /** The settings of the AWS provider, or undefined if the stack has no `aws:` keys besides the region. */
   readonly aws?: AwsSettings;
 };

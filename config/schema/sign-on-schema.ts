@@ -1,4 +1,4 @@
-/** Single sign-on for the Kubernetes API. */
+/** Defines `access.singleSignOn`, the OIDC single sign-on for the Kubernetes API. */
 import { z } from "zod";
 import { access, CONTROL_PLANE } from "./effects";
 import { checked, key, repeated, withDefaults } from "./key";
@@ -6,6 +6,7 @@ import { text } from "./text-schema";
 
 const MOST_GROUPS = 20;
 
+/** Creates a key that lists the identity provider's groups for one Kubernetes role. */
 function groups(meaning: string) {
   const name = text(
     /^[^\s\p{Cc}](?:[^\p{Cc}]{0,253}[^\s\p{Cc}])?$/u,
@@ -25,6 +26,7 @@ function groups(meaning: string) {
   });
 }
 
+/** Creates the schema of a JWT claim's name, with the given default. */
 const claim = (value: string) =>
   text(/^[\w./:-]{1,200}$/, "must be the name of a claim", `write for example "${value}"`).default(value);
 

@@ -1,15 +1,21 @@
-/** An environment that takes over another one's applications after a disaster, or in a move. */
+/**
+ * Defines the `standby` section of the stack file. A standby is an environment that takes over another environment's
+ * applications after a disaster, or in a migration.
+ */
 import { z } from "zod";
 import type { Condition } from "./change";
 import { access, capacity, IN_PLACE } from "./effects";
 import { checked, key } from "./key";
 import { checkRegion } from "./regions";
 
-/** In the order of a failover. */
+/** The stages of a standby, in the order in which a failover passes through them. */
 export const STANDBY_STAGES = ["waiting", "workloads", "active"] as const;
 export type StandbyStage = (typeof STANDBY_STAGES)[number];
 
-/** The name of a stack. It is part of load balancer names, which AWS limits to 32 characters. */
+/**
+ * Matches the name of an environment, which is its stack's name. The name is short because it is part of load balancer
+ * names, which AWS limits to 32 characters.
+ */
 export const ENVIRONMENT_NAME = /^[a-z](?:[a-z0-9-]{0,10}[a-z0-9])?$/;
 
 const environment = checked(z.string(), (name) =>
@@ -18,7 +24,10 @@ const environment = checked(z.string(), (name) =>
     : { wrong: "must be the name of an environment", fix: "use NAME of its file Pulumi.NAME.yaml, such as prod" },
 );
 
-/** An environment without the section is active. */
+/**
+ * Returns whether a value of `standby.stage` means active. An environment without a `standby` section (`null`) is
+ * active.
+ */
 const isActive = (stage: unknown): boolean => stage === null || stage === "active";
 const DEACTIVATED: Condition = {
   label: "if it was active",
@@ -63,7 +72,7 @@ export const standbySchema = z.strictObject({
 });
 export type Standby = z.infer<typeof standbySchema>;
 
-/** Returns the stage of an environment. An environment that is not a standby is active. */
+/** Returns the standby stage of an environment. An environment that is not a standby is active. */
 export function getStage({ standby }: { readonly standby?: Standby | undefined }): StandbyStage {
   return standby?.stage ?? "active";
 }

@@ -1,4 +1,7 @@
-/** The environment's own tags of AWS resources. AWS allows 50, and Palisade and AWS services need some of them. */
+/**
+ * Validates the custom tags that the stack file adds to AWS resources. AWS allows 50 tags on a resource, and Palisade
+ * and AWS services need some of them.
+ */
 import { z } from "zod";
 import { objectNameFault } from "../read/object-name";
 import { renderName } from "../read/secret-text";

@@ -1,14 +1,18 @@
-/** Who gets a talosconfig with which role. */
+/** Defines `access.talos`, which lists the IAM principals that get a talosconfig for each Talos role. */
 import { z } from "zod";
 import { access } from "./effects";
 import { checked, key } from "./key";
 import { arn, flag } from "./text-schema";
 
-/** A trust policy has 2,048 characters. */
+/**
+ * The most IAM principals for one Talos role. They must fit into an IAM trust policy, which has at most 2,048
+ * characters.
+ */
 const MOST = 6;
 
 const TALOS_ROLE = [access("changes who gets a talosconfig")];
 
+/** Creates a key that lists the IAM roles and users for one Talos role. */
 function principals(meaning: string, example: string) {
   const list = z.array(arn("iam:", "\\d{12}:(?:role|user)/[\\w+=,.@/*-]{1,160}", "an IAM role or user"));
   return key(

@@ -1,4 +1,7 @@
-/** Schemas for texts that several sections use: CIDR blocks, ARNs, images, instance types and DNS names. */
+/**
+ * Defines the schemas of values that several stack file sections use: CIDR blocks, ARNs, AMIs, instance types and DNS
+ * names.
+ */
 import { z } from "zod";
 import { type Cidr, formatAddress, holdsPrivate, isPrivate, isPublic, isSpecial, parseCidr } from "./cidr";
 import { AMAZON_LINUX_OWNER } from "./contracts";
@@ -6,20 +9,23 @@ import type { KeyEffect } from "./effects";
 import { isBurstable, isInstanceType, isMac, isNitro, sizeOf } from "./instance-type";
 import { checked, type Fault, type KeyDeclaration, key, keyDoc } from "./key";
 
-/** A text that must match an expression. */
+/**
+ * Creates the schema of a string that must match a regular expression. `wrong` and `fix` are reported if it doesn't.
+ */
 export function text(form: RegExp, wrong: string, fix: string) {
   return checked(z.string(), (value) => (form.test(value) ? undefined : { wrong, fix }));
 }
 
+/** The size and the kind of addresses that a stack file key allows for a CIDR block. */
 export interface CidrLimits {
-  /** Prefix of the widest allowed block: 16 refuses /15 and everything wider. */
+  /** The prefix length of the widest allowed block. For example, 16 rejects /15 and everything wider. */
   readonly widest: number;
-  /** Prefix of the smallest block; default 32. */
+  /** The prefix length of the smallest allowed block. The default is 32. */
   readonly narrowest?: number;
   readonly addresses: "private" | "public" | "any";
-  /** Why the size is limited. The message about a wrong size ends with it. */
+  /** The reason why the size is limited. The message about a wrong size ends with this text. */
   readonly reason: string;
-  /** For public addresses: the key that takes private ones. */
+  /** The key that the message suggests for private addresses, if this key allows only public ones. */
   readonly alternative?: string;
 }
 
@@ -30,7 +36,8 @@ function sizeFault({ prefix }: Cidr, { widest, narrowest = 32, reason }: CidrLim
 }
 
 function addressFault(block: Cidr, { addresses, widest, alternative = "adminCidrs" }: CidrLimits): Fault | undefined {
-  // A block that is too wide may have private and public addresses. A smaller part of it may be right.
+  // A block that is too wide may have both private and public addresses. It passes here if it has any private ones,
+  // because a smaller part of it may be right.
   const fits = block.prefix < widest ? holdsPrivate(block) : isPrivate(block);
   if (addresses === "private" && !fits) {
     return {
@@ -54,6 +61,7 @@ function addressFault(block: Cidr, { addresses, widest, alternative = "adminCidr
   return undefined;
 }
 
+/** Returns the fault of a text that can't be parsed as a CIDR block, with specific advice for a bare IP address. */
 function formFault(value: string, { widest, narrowest = 32, addresses }: CidrLimits): Fault {
   const address = parseCidr(`${value}/32`);
   if (address === undefined) {
@@ -77,7 +85,7 @@ function cidrFaults(value: string, limits: CidrLimits): readonly Fault[] {
     wrong: "has bits set beyond its prefix",
     fix: `write it as "${formatAddress(block.first)}/${block.prefix}"`,
   };
-  // Which bits are beyond the prefix is only known once the prefix is right.
+  // Host bits are reported only for a block of an allowed size, because the prefix determines which bits are host bits.
   return [size ?? (block.canonical ? undefined : bits), addressFault(block, limits)].filter(
     (fault) => fault !== undefined,
   );
@@ -89,11 +97,12 @@ export const hostedZoneId = text(
   'write only the id, without "/hostedzone/", for example "Z0123456789ABCDEFGHIJ"',
 );
 
+/** Creates the schema of an IPv4 CIDR block within the given limits. */
 export function cidr(limits: CidrLimits) {
   return checked(z.string(), (value) => cidrFaults(value, limits));
 }
 
-/** Limits of a CIDR block as documentation. */
+/** Describes the limits of a CIDR block for the configuration reference. */
 export function cidrLimits(limits: CidrLimits): string {
   const addresses = limits.addresses === "any" ? "" : `${limits.addresses} `;
   return `${addresses}IPv4 block, /${limits.widest} to /${limits.narrowest ?? 32}, no bits beyond the prefix`;
@@ -102,9 +111,16 @@ export function cidrLimits(limits: CidrLimits): string {
 export const ACCOUNT_ID = /^\d{12}$/;
 const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 export const DNS_LABEL = new RegExp(`^${LABEL}$`);
-/** At least two labels in lower case, without a dot at the end. If the last one were a number, the name would be read as an address. */
+/**
+ * Matches a DNS name of at least two labels, in lower case and without a trailing dot. The last label can't be a
+ * number, because the name would then be read as an IP address.
+ */
 export const DNS_NAME = new RegExp(`^(?=.{3,200}$)(?!.*\\.\\d+$)${LABEL}(?:\\.${LABEL})+$`);
 
+/**
+ * Creates the schema of an ARN. `service` and `resource` are parts of a regular expression, and `description` names the
+ * kind of resource in the error message.
+ */
 export function arn(service: string, resource: string, example: string) {
   const form = new RegExp(`^arn:aws(?:-cn|-us-gov)?:${service}:${resource}$`);
   return text(form, `must be the ARN of ${example}`, "copy it from the console or from the stack that created it");
@@ -182,7 +198,10 @@ const imageName = key(
 export const SCHEMATIC_ID = /^[0-9a-f]{64}$/;
 export const EXTENSION_NAME = /^(?=.{1,128}$)[a-z0-9][\w.-]*(?:\/[a-z0-9][\w.-]*)+$/;
 
-/** What `palisade ami` records, so that a stack file can be checked against its AMI without AWS. */
+/**
+ * The contents of a custom AMI, as `palisade ami` records them, so that a stack file can be validated against its AMI
+ * without calling AWS.
+ */
 export const imageContentsSchema = z.strictObject({
   version: key(text(/^v\d+\.\d+\.\d+$/, "must be an exact Talos release", 'write "v" and three numbers'), {
     meaning: "Talos release in the AMI.",
@@ -208,7 +227,10 @@ export const imageContentsSchema = z.strictObject({
   tpm: key(z.boolean().optional(), { meaning: "Whether it has NitroTPM.", absent: "`false`", example: true }),
 });
 
-/** A pinned AMI: an id, or an owner account and an exact name. It is never the most recent AMI that matches a pattern. */
+/**
+ * A pinned AMI, selected by its ID or by an owner account and an exact name. It is never the most recent AMI that
+ * matches a pattern.
+ */
 export const imageSchema = z.union([
   z.strictObject({
     id: imageId,
@@ -220,7 +242,10 @@ export const imageSchema = z.union([
   z.strictObject({ owner: imageOwner, name: imageName }),
 ]);
 
-/** The same with other examples, which error messages suggest. */
+/**
+ * The bastion's AMI, selected in the same two ways as a node's AMI. It has its own examples, because error messages
+ * suggest them.
+ */
 export const bastionImageSchema = z.union([
   z.strictObject({ id: imageId }),
   z.strictObject({
@@ -237,16 +262,17 @@ export const bastionImageSchema = z.union([
   }),
 ]);
 
+/** Creates a stack file key that selects an AMI. */
 export function imageKey<S extends z.ZodType>(meaning: string, schema: S, onChange: readonly KeyEffect[]): S {
   return key(schema, { meaning, limits: "either `id`, or `owner` and `name`", onChange });
 }
 
-/** A switch with a default. */
+/** Creates a boolean stack file key with a default. */
 export function flag(value: boolean, doc: KeyDeclaration) {
   return key(z.boolean().default(value), doc);
 }
 
-/** A whole number between two limits, both included. */
+/** Creates the schema of an integer between two inclusive limits. `unit` appears in the error message. */
 export function whole(lowest: number, highest: number, unit: string) {
   return checked(z.int(), (value) =>
     value < lowest || value > highest

@@ -1,20 +1,27 @@
-/** Certificate authorities that nodes trust, and the signatures that images need. */
+/**
+ * Defines `talos.trustedRoots`, the additional CAs that nodes trust, and `talos.imageVerification`, the signatures that
+ * container images need.
+ */
 import { z } from "zod";
 import { mirrorEndpoint } from "./host-schema";
 import { checked, type Fault, key, repeated } from "./key";
 import { DNS_LABEL, text } from "./text-schema";
 
 const MOST_ROOTS = 10;
-/** Certificates are part of a worker's user data, which EC2 limits to 16 KiB. */
+/** The most characters in one PEM value. Certificates are part of a worker's user data, which EC2 limits to 16 KiB. */
 const LONGEST_PEM = 8192;
 const CERTIFICATE =
   /-----BEGIN CERTIFICATE-----\r?\n(?:[A-Za-z0-9+/]{1,76}\r?\n)*[A-Za-z0-9+/]{1,76}={0,2}\r?\n-----END CERTIFICATE-----/g;
 
-/** Whether PEM contains an ASN.1 sequence, as every certificate and public key does. This finds copying mistakes, and Talos checks the rest. */
+/**
+ * Returns whether a PEM block starts with an ASN.1 sequence, as every certificate and public key does. This check finds
+ * copying mistakes, and Talos validates the rest.
+ */
 function holdsSequence(block: string): boolean {
   return Buffer.from(block.replace(/-----[A-Z ]+-----|\s/g, ""), "base64")[0] === 0x30;
 }
 
+/** Checks that a text consists of PEM certificates and nothing else, and that it is not too long. */
 export function certificatesFault(value: string): Fault | undefined {
   const fix = "paste the certificates with their BEGIN and END lines, one after the other, and nothing else";
   if (value.length > LONGEST_PEM)
@@ -54,7 +61,10 @@ export const trustedRootsSchema = checked(z.array(trustedRoot), (roots) =>
       ),
 );
 
-/** Talos compares it with registry and repository of an image's full name, such as docker.io/library/nginx, without tag and digest. */
+/**
+ * The pattern of the images that a verification rule applies to. Talos compares the pattern with the registry and
+ * repository of an image's full name, such as docker.io/library/nginx, without tag and digest.
+ */
 const imagePattern = key(
   text(
     /^(?=.{1,200}$)(?:\*{1,2}|(?:[a-z0-9-]+(?:\.[a-z0-9-]+)+(?::\d{1,5})?|localhost(?::\d{1,5})?)\/[a-z0-9._/*-]+)$/,
@@ -126,7 +136,8 @@ export const imageVerificationSchema = checked(z.array(imageRule), (rules) => {
         ? [{ wrong: "must name subject or subjectRegex", fix: "give one of the two", at: [index] }]
         : [],
     ),
-    // Talos doesn't verify an image that no rule matches. So the last rule must say whether that is meant.
+    // Talos doesn't verify an image that matches no rule. The last rule must therefore match every image, so that
+    // skipping the verification is an explicit choice.
     ...(rules.length > 0 && !/^\*{1,2}$/.test(rules.at(-1)?.image ?? "")
       ? [
           {

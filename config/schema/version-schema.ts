@@ -1,4 +1,4 @@
-/** Talos and Kubernetes versions, and the machine image. */
+/** Defines the `talos` and `kubernetes` sections of the stack file, which include the versions and the nodes' AMI. */
 import { z } from "zod";
 import { createPatchesKey } from "../talos/patch-schema";
 import { REMOVED, SET } from "./change";
@@ -22,7 +22,7 @@ const supported = CONTRACTS.map(({ talos }) => `${talos}.x`)
   .toReversed()
   .join(" or ");
 
-/** The three numbers of a release, without leading zeros and with at most four digits. */
+/** The pattern of a release's three numbers, each without leading zeros and with at most four digits. */
 const RELEASE = "(?:0|[1-9]\\d{0,3})(?:\\.(?:0|[1-9]\\d{0,3})){2}";
 const TALOS_RELEASE = new RegExp(`^v${RELEASE}$`);
 const KUBERNETES_RELEASE = new RegExp(`^${RELEASE}$`);
@@ -38,7 +38,10 @@ const talosVersion = checked(z.string(), (value) => {
     : undefined;
 });
 
-/** Talos and Kubernetes both upgrade by one minor version at a time, and etcd's data only goes forward. */
+/**
+ * The effect that rejects skipping a minor version or going back to an older one. Talos and Kubernetes both upgrade by
+ * one minor version at a time, and etcd's data can't be downgraded.
+ */
 const ONE_MINOR: KeyEffect = {
   kind: "rejected",
   summary: "cannot skip a minor version or go back one",

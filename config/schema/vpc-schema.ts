@@ -1,4 +1,4 @@
-/** The subnets of a VPC that another team owns. */
+/** Defines `network.subnets`, the subnets of an existing VPC that another team owns. */
 import { z } from "zod";
 import { checked, key } from "./key";
 import { type CidrLimits, cidr, cidrLimits, text } from "./text-schema";
@@ -15,8 +15,9 @@ export const TIER_NAMES = [
 export type Tier = (typeof TIER_NAMES)[number];
 
 /**
- * `smallest` is a prefix length. AWS' smallest subnet is a /28. Elastic Load Balancing needs eight free addresses in a
- * subnet to scale, which a /28 with its 11 no longer has beside a second load balancer or a few endpoints.
+ * The purpose of each subnet tier in an existing VPC, and the prefix length of its smallest allowed subnet. AWS'
+ * smallest subnet is a /28. Elastic Load Balancing needs eight free addresses in a subnet to scale, which a /28 with
+ * its 11 usable addresses no longer has beside a second load balancer or a few endpoints.
  */
 export const TIERS: Readonly<Record<Tier, { readonly smallest: number; readonly purpose: string }>> = {
   "control-plane": { smallest: 28, purpose: "control plane nodes, at fixed addresses" },
@@ -28,13 +29,16 @@ export const TIERS: Readonly<Record<Tier, { readonly smallest: number; readonly 
   database: { smallest: 28, purpose: "your databases" },
 };
 
-/** Every cluster needs these in each of its zones. */
+/** The tiers that need a subnet in each zone of every cluster. */
 export const REQUIRED_TIERS: readonly Tier[] = ["control-plane", "provisioning", "worker", "management", "endpoints"];
 
-/** A host firewall tells tiers apart only by address. Load balancers open no connection that the bastion may not. */
+/**
+ * The tiers that may share one subnet. Other tiers can't, because a host firewall distinguishes tiers only by address.
+ * These two can, because load balancers open no connection that the bastion may not open.
+ */
 export const SHAREABLE_TIERS: readonly Tier[] = ["management", "endpoints"];
 
-/** A subnet for each tier in each of eight zones. */
+/** The most entries in `network.subnets`: one subnet for each tier in each of eight zones. */
 export const MAX_SUBNETS = TIER_NAMES.length * 8;
 
 const SUBNET: CidrLimits = {
@@ -77,6 +81,10 @@ export const subnetsSchema = checked(z.array(subnetSchema), (subnets) =>
 
 export type ExistingSubnet = z.infer<typeof subnetSchema>;
 
+/**
+ * Creates the schema of an EC2 resource ID with the given prefix, such as "vpc". `noun` names the ID in the error
+ * message.
+ */
 export function matchEc2Id(prefix: string, noun: string): z.ZodString {
   const fix = `write "${prefix}-" and 8 or 17 hexadecimal digits`;
   return text(new RegExp(`^${prefix}-[0-9a-f]{8}(?:[0-9a-f]{9})?$`), `must be ${noun}`, fix);
