@@ -1,4 +1,7 @@
-/** Mocks of the provider functions that most programs call, and whose answers need no account. */
+/**
+ * Mocks the provider functions that most programs call, and whose results can be computed without access to AWS. In an
+ * offline preview, these mocks replace the provider plugins that would run the functions.
+ */
 import { parseAllDocuments } from "yaml";
 import type { PropertyMap, PropertyValue } from "../../model/state";
 
@@ -8,6 +11,7 @@ interface Account {
   readonly account: string;
 }
 
+/** The mock of each provider function, by the function's token. A mock gets the call's arguments and the account. */
 export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, account: Account) => PropertyMap>> = {
   "aws:index/getCallerIdentity:getCallerIdentity": (_, { partition, account }) => ({
     id: account,
@@ -41,7 +45,8 @@ export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, acco
     const json = JSON.stringify({ Version: version, Statement: merged });
     return { ...args, id: "mock", version, json, minifiedJson: json };
   },
-  // For yaml.ConfigFile and yaml.ConfigGroup. Kubernetes reads YAML 1.1, in which `yes` is true.
+  // `yaml.ConfigFile` and `yaml.ConfigGroup` call this function. The mock parses YAML 1.1, in which `yes` is true,
+  // because Kubernetes reads that version.
   "kubernetes:yaml:decode": ({ text }) => ({
     result: parseAllDocuments(String(text), { version: "1.1" }).flatMap((document) => {
       if (document.errors.length > 0) throw new Error(`a manifest is not valid YAML (${document.errors[0]?.code})`);
@@ -54,12 +59,15 @@ function listBlocks(value: PropertyValue | undefined): readonly PropertyMap[] {
   return Array.isArray(value) ? value : [];
 }
 
+/** Returns the statements of all IAM policy documents in a list of JSON strings. */
 function readSources(documents: PropertyValue | undefined): readonly PropertyMap[] {
   const texts: readonly string[] = Array.isArray(documents) ? documents : [];
   return texts.filter((text) => text !== "").flatMap((text): PropertyMap[] => JSON.parse(text).Statement ?? []);
 }
 
-/** An overriding statement replaces an earlier one with the same Sid. */
+/**
+ * Appends the statements of the `overrides` documents. Each of them replaces an earlier statement with the same Sid.
+ */
 function mergeBySid(statements: readonly PropertyMap[], overrides: PropertyValue | undefined): readonly PropertyMap[] {
   return readSources(overrides).reduce<readonly PropertyMap[]>(
     (merged, override) => [...merged.filter(({ Sid }) => !Sid || Sid !== override["Sid"]), override],
@@ -67,6 +75,7 @@ function mergeBySid(statements: readonly PropertyMap[], overrides: PropertyValue
   );
 }
 
+/** Converts a statement from the arguments of `getPolicyDocument` to the JSON format of IAM policies. */
 function convertStatement(statement: PropertyMap): PropertyMap {
   const conditions: Record<string, PropertyMap> = {};
   for (const { test, variable, values = [] } of listBlocks(statement["conditions"])) {

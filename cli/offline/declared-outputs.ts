@@ -1,17 +1,21 @@
 /**
- * Mock outputs for the AWS types that have no model, so that a program can pass an address or an ARN to another
- * resource. The SDK's type declarations say which outputs a type has. Optional inputs stay unset: their defaults are
- * AWS's, and a policy must not take a made-up value for one.
+ * Mocks the outputs of AWS resource types that have no model in model/aws, so that a program can pass an address or an
+ * ARN to another resource in an offline preview. The type declarations of the provider's SDK list the outputs of each
+ * type.
+ *
+ * Optional inputs stay unset, because AWS chooses their defaults, and a policy must not mistake a mock value for a
+ * default.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isObject } from "../../config/read/schema-walk";
 import { type PropertyMap, resourceName } from "../../model/state";
 
+/** The data from which the mock outputs of a resource are derived. */
 export interface MockedResource {
   readonly urn: string;
   readonly inputs: PropertyMap;
-  /** A digest of the URN. */
+  /** The SHA-256 digest of the URN, in hexadecimal. */
   readonly hex: string;
   readonly partition: string;
   readonly region: string;
@@ -19,27 +23,35 @@ export interface MockedResource {
 }
 
 interface Declared {
-  /** Strings that only AWS sets. */
+  /** The names of the string outputs that aren't also inputs, so that only AWS sets them. */
   readonly outputs: readonly string[];
   readonly hasName: boolean;
 }
 
 const declarations = new Map<string, Declared>();
 
-/** Empty unless the provider's SDK is installed beside that of AWS. */
+/**
+ * Returns the text of a `.d.ts` file of a provider's SDK. The result is empty if the file doesn't exist, or if that SDK
+ * isn't installed next to `@pulumi/aws`.
+ */
 function readDeclarations(provider: string, file: string): string {
   const path = join(dirname(require.resolve("@pulumi/aws/package.json")), "..", provider, `${file}.d.ts`);
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
-/** `token`: "aws:route53/getZone:getZone". */
+/**
+ * Returns the field names of a provider function's result, from the type declarations of the provider's SDK. `token`
+ * names the function, such as "aws:route53/getZone:getZone".
+ */
 export function listResultFields(token: string): readonly string[] {
   const [, provider = "", file = ""] = /^([\w-]+):(?:index\/)?([\w/]+):/.exec(token) ?? [];
   const result = /^export interface \w+Result \{$[\s\S]*?^\}$/m.exec(readDeclarations(provider, file))?.[0] ?? "";
   return result.match(/(?<=^ {4}readonly )\w+/gm) ?? [];
 }
 
-/** `file`: "rds/instance". */
+/**
+ * Reads the string outputs of an AWS resource type from its declaration file, such as "rds/instance", and caches them.
+ */
 function readDeclared(file: string): Declared {
   const known = declarations.get(file);
   if (known !== undefined) return known;
@@ -52,10 +64,16 @@ function readDeclared(file: string): Declared {
   return declared;
 }
 
-/** A mock of a credential would hide from the policies that the real one ends up in plain text. */
+/**
+ * Matches the names of outputs that hold credentials. These outputs get no mock, because a mock would hide from the
+ * policies that the real credential ends up in plain text.
+ */
 const CREDENTIAL = /secret|password|token|privateKey/i;
 
-/** With the `id`. A Kubernetes object gets only its generated name, and other types get nothing. */
+/**
+ * Returns mock outputs for a resource whose type has no model. For some AWS types they include an `id`. A Kubernetes
+ * object gets only its metadata with a generated name, and the types of other providers get no outputs.
+ */
 export function mockDeclaredOutputs(type: string, resource: MockedResource): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
   const { urn, inputs, hex, partition, region, account } = resource;
@@ -66,7 +84,7 @@ export function mockDeclaredOutputs(type: string, resource: MockedResource): Pro
   if (service === undefined || kind === undefined) return {};
   const { outputs, hasName } = readDeclared(`${service}/${kind}`);
   const given = inputs["name"] ?? inputs["identifier"] ?? inputs["clusterIdentifier"];
-  // As Pulumi's auto-naming does it.
+  // A resource without a name gets a random-looking suffix, as with Pulumi's auto-naming.
   const name = typeof given === "string" ? given : `${resourceName(urn)}-${hex.slice(0, 7)}`;
   const arn = `arn:${partition}:${service}:${service === "iam" ? "" : region}:${account}:${kind}/${name}`;
   const mock = (output: string): string => (output === "arn" ? arn : `mock-${hex.slice(0, 7)}.${output}.invalid`);
@@ -77,7 +95,10 @@ export function mockDeclaredOutputs(type: string, resource: MockedResource): Pro
   };
 }
 
-/** Outputs whose form matters to IAM policies, image references and connection strings. */
+/**
+ * Builds realistic mock outputs, by AWS resource type, where the format matters to IAM policies, image references and
+ * connection strings.
+ */
 const FORMS: Readonly<Record<string, (resource: MockedResource, name: string) => PropertyMap>> = {
   "ec2/networkAclAssociation": ({ hex }) => ({ id: `aclassoc-${hex.slice(0, 17)}` }),
   "ecr/repository": ({ account, region }, name) => ({

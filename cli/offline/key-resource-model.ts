@@ -1,11 +1,13 @@
 /**
- * Simulates the tls and random providers. It makes real keys, certificates and random values, so they have the right form and length, and
- * pass the same checks.
+ * Replaces the `tls` and `random` provider plugins in an offline preview, which runs no plugins. The mocks create real
+ * keys, certificates and random values, so that these have the right format and length, and pass the same checks as in
+ * a deployment.
  */
 import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, randomInt, webcrypto } from "node:crypto";
 import type { PropertyMap, PropertyValue } from "../../model/state";
 import type { KeyRequest, ThrowAwayKeys } from "./throw-away-keys";
 
+/** Computes the outputs of one resource type. */
 type Outputs = (urn: string, inputs: PropertyMap, keys: ThrowAwayKeys) => Promise<PropertyMap> | PropertyMap;
 
 const MODELS: Readonly<Record<string, Outputs>> = {
@@ -20,9 +22,13 @@ const MODELS: Readonly<Record<string, Outputs>> = {
   "random:index/randomPassword:RandomPassword": (_, inputs) => ({ result: password(inputs) }),
 };
 
+/** The resource types of the `tls` and `random` providers that have a mock. */
 export const KEY_TYPES: readonly string[] = Object.keys(MODELS);
 
-/** Computed outputs; undefined for a type of another provider. `inputs` hold secrets in plain text. */
+/**
+ * Computes the outputs of a `tls` or `random` resource. Returns undefined for a type that has no mock here. `inputs`
+ * must have their secrets in plain text.
+ */
 export function keyOutputs(
   type: string,
   urn: string,
@@ -88,20 +94,23 @@ async function locallySigned(_: string, inputs: PropertyMap): Promise<PropertyMa
 }
 
 interface Certified {
-  /** Name of the issuer. */
+  /** The issuer's private key, which signs the certificate. */
   readonly key: KeyObject;
   readonly subject: Name;
   readonly issuer: Name;
   readonly publicKey: webcrypto.CryptoKey;
-  /** In hexadecimal. Undefined for a self-signed certificate, and if the CA has none. */
+  /**
+   * The subject key identifier of the CA, in hexadecimal. It is undefined for a self-signed certificate, and if the
+   * CA's certificate has none.
+   */
   readonly issuerKeyId?: string | undefined;
 }
 
 type X509 = typeof import("@peculiar/x509");
 type Name = ConstructorParameters<X509["Name"]>[0];
 
+/** The bits of KeyUsage and the object identifiers of ExtendedKeyUsage (RFC 5280), by their names in `allowedUses`. */
 const USES: Readonly<Record<string, { readonly flag?: number; readonly extended?: string }>> = {
-  // Bits of KeyUsage and object identifiers of ExtendedKeyUsage (RFC 5280), by the provider's names for them.
   digital_signature: { flag: 1 },
   key_encipherment: { flag: 4 },
   cert_signing: { flag: 32 },
@@ -146,7 +155,9 @@ function textOf(value: PropertyValue | undefined): string {
   return typeof value === "string" ? value : "";
 }
 
-/** Node reads Ed25519 keys only under the general header. */
+/**
+ * Gives an Ed25519 key the generic PEM header "PRIVATE KEY", because Node.js reads such keys only under that header.
+ */
 function withKnownHeader(pem: string): string {
   return pem.replaceAll("ED25519 PRIVATE", "PRIVATE");
 }
@@ -174,6 +185,7 @@ function publicKeyOf(key: KeyObject): webcrypto.CryptoKey {
   return createPublicKey(key).toCryptoKey(algorithmOf(key), true, ["verify"]);
 }
 
+/** Loads the X.509 library on first use. */
 function x509(): X509 {
   require("reflect-metadata");
   return require("@peculiar/x509") as X509;

@@ -1,22 +1,25 @@
 /**
- * The Pulumi SDK loads TypeScript, most of npm, gRPC and the Automation API, which takes a sixth of the gate's time, and
- * which few programs need offline. Here those modules are loaded when they are first used.
+ * Loads the Pulumi SDK without its slowest modules. The SDK normally loads TypeScript, most of npm, gRPC and the
+ * Automation API, which takes a sixth of the gate's time, although few programs need them offline. So while the SDK
+ * loads, proxies replace those modules in `require.cache`, and each proxy loads the real module on first use.
  */
 import Module from "node:module";
 
-/** As the SDK's main file would name them. */
+/** The modules to load on first use, with paths as the SDK's main file would pass them to `require`. */
 const DEFERRED = [
   ...["./runtime/closure/serializeClosure", "./runtime/closure/codePaths", "./automation", "./provider"],
   ...["callback", "engine", "resource"].map((name) => `./proto/${name}_grpc_pb`),
   ...["@grpc/grpc-js", "@opentelemetry/api", "semver"],
 ];
 
+/** Loads `@pulumi/pulumi`, and defers each of `DEFERRED_MODULES` that isn't loaded yet until its first use. */
 export function loadSdk(): void {
   const fromSdk = Module.createRequire(require.resolve("@pulumi/pulumi"));
   const files = DEFERRED.map((name) => fromSdk.resolve(name)).filter((file) => require.cache[file] === undefined);
   let isLoading = true;
   for (const file of files) {
-    // While it loads, the SDK only re-exports functions of these modules.
+    // While the SDK loads, it only re-exports functions of these modules, so it gets wrappers that load the module when
+    // they are called.
     const read = (key: string): unknown =>
       isLoading ? (...args: readonly unknown[]) => require(file)[key](...args) : require(file)[key];
     const exports = new Proxy({}, { get: (_, key: string) => key === "__esModule" || read(key) });

@@ -1,4 +1,7 @@
-/** What a program reads from outside its stack. Offline, each read gets the project's mock, or is unknown. */
+/**
+ * Tracks what a program reads from outside its stack: provider functions, stack references and existing resources. An
+ * offline preview can't perform these reads, so each gets its result from the project's mock file, or is unknown.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { type Mock, nameMockFile } from "../../config/read/mock-file";
 import { visible } from "../../config/read/visible-text";
@@ -7,15 +10,21 @@ import { listResultFields } from "./declared-outputs";
 import { UNKNOWN } from "./deployment";
 import { inClear } from "./secret-marks";
 
-/** What a template string and JSON.stringify make of the SDK's unknown value. */
+/** Matches the text into which a template string or `JSON.stringify` turns the SDK's unknown value. */
 const UNKNOWN_AS_TEXT = /\[object Object\]|__pulumiUnknown/;
 
+/** Looks up the mocks for a program's reads from outside its stack, and keeps a list of those reads. */
 export class Reads {
-  /** Without arguments, because the SDK passes secret ones in plain text. */
+  /**
+   * The names of the reads so far. Their arguments aren't kept, because the SDK passes secret arguments in plain text.
+   */
   readonly #names = new Set<string>();
-  /** Types of resources whose unknown outputs kept an `apply` from running. */
+  /** The types of the resources whose unknown outputs kept an `apply` from running. */
   readonly skipped = new Set<string>();
-  /** Functions that need an account, and that the program calls. Palisade's own calls are not listed. */
+  /**
+   * The tokens of the functions that the program calls and that need an AWS account. Calls by Palisade's own components
+   * aren't listed.
+   */
   readonly lookups = new Set<string>();
   readonly #mocks: readonly Mock[];
 
@@ -23,13 +32,19 @@ export class Reads {
     this.#mocks = mocks;
   }
 
-  /** Mocked reads too: a mock may be incomplete or out of date. */
+  /**
+   * Returns the sorted names of all reads, and of the resource types whose unknown outputs kept an `apply` from
+   * running. Mocked reads are included, because a mock may be incomplete or out of date.
+   */
   list(): readonly string[] {
     const own = [...this.skipped].filter((type) => !this.#names.has(type) && !type.endsWith(":StackReference"));
     return [...this.#names, ...own.map((type) => `outputs of ${type}`)].map(visible).sort();
   }
 
-  /** Notes the read, and returns the outputs of the first mock whose arguments it has. */
+  /**
+   * Returns the outputs of the first mock that has this name and whose arguments are all among `readArgs`. The read is
+   * added to the list, unless it has no mock and `hasBuiltInResult` is true.
+   */
   find(name: string, given: PropertyMap = {}, isAnswered = false): PropertyMap | undefined {
     const isGiven = ([key, value]: [string, unknown]) => isDeepStrictEqual(inClear(given[key] ?? null), value);
     const mock = this.#mocks.find(({ read, args = {} }) => read === name && Object.entries(args).every(isGiven));
@@ -38,9 +53,12 @@ export class Reads {
   }
 
   /**
-   * The result of a function or method. The engine's own flag for unknown results would give an awaited call undefined
-   * fields, which policies take for unset inputs. So each field is unknown, and the whole has the SDK's mark. A mock
-   * adds to `builtIn`.
+   * Returns the result of a call of a provider function or a resource method. The outputs of a mock add to or override
+   * `builtIn`, which is Palisade's own mock result.
+   *
+   * With neither of them, each field is unknown, and the result as a whole has the SDK's marker for unknown values. The
+   * engine's own flag for unknown results isn't used, because it would give an awaited call undefined fields, which
+   * policies would mistake for unset inputs.
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
     if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
@@ -48,7 +66,7 @@ export class Reads {
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };
   }
 
-  /** A text that the program has built from an unknown field is unknown too. */
+  /** Marks each string in `inputs` as unknown that the program has built from an unknown field. */
   restoreUnknowns(inputs: PropertyMap): PropertyMap {
     if (this.#names.size === 0) return inputs;
     return JSON.parse(JSON.stringify(inputs), (_, value: unknown) =>
@@ -56,7 +74,10 @@ export class Reads {
     );
   }
 
-  /** Adds the way out to an error that a missing value may have caused. */
+  /**
+   * Appends the list of reads to an error's message, with advice on how to mock them, because a missing value may have
+   * caused the error. Returns the same error.
+   */
   explain(error: unknown, stack: string): unknown {
     if (this.#names.size > 0 && typeof error === "object" && error !== null && "message" in error) {
       error.message += `\nNot read offline: ${this.list().join(", ")}. If the program needs their values, add them to ${nameMockFile(stack)}, as in: [{ read: NAME, outputs: { KEY: VALUE } }]`;

@@ -1,6 +1,15 @@
 /**
- * Takes the place of the Pulumi engine's resource monitor. It runs the real program without a CLI, provider plugins, credentials or network, and records
- * every registration in the format of `pulumi stack export`. `aws-resource-model` and `key-resource-model` simulate the providers.
+ * Runs the real program for an offline preview, and records every resource that it registers, in the format of `pulumi
+ * stack export`.
+ *
+ * A preview must work without the Pulumi CLI, provider plugins, credentials or a network, so these parts of Pulumi are
+ * replaced:
+ *
+ * - `RecordingMonitor` replaces the SDK's gRPC client of the engine's resource monitor.
+ * - aws-resource-model.ts and key-resource-model.ts replace the provider plugins.
+ * - transforms.ts replaces the engine's gRPC calls of the program's transforms.
+ * - sdk-overrides.ts replaces SDK functions that would lose unknown values.
+ * - sdk-bookkeeping.ts replaces the SDK's slow debugging aids, and lazy-sdk.ts defers its slowest modules.
  */
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -21,32 +30,45 @@ import { createStruct, getStore, readStruct, transformInvoke, transformResource 
 export interface RecordOptions {
   readonly project: string;
   readonly stack: string;
-  /** Full keys ("palisade:network") with strings as values, as the engine passes them. */
+  /** The stack's configuration as the engine passes it, with full keys such as "palisade:network" and string values. */
   readonly config?: Readonly<Record<string, string>>;
   readonly secretKeys?: readonly string[];
   /**
-   * "recorded" (default): each resource gets a deterministic id and the outputs that a provider would compute, so every reference resolves.
-   * "unknown": ids and computed outputs stay unknown, as in the engine's preview of a stack that doesn't exist yet.
+   * Whether resources get IDs and computed outputs:
+   *
+   * - "recorded" (default): each resource gets a deterministic ID and the outputs that a provider would compute, so
+   *   that every reference resolves.
+   * - "unknown": IDs and computed outputs stay unknown, as in the engine's preview of a stack that doesn't exist yet.
    */
   readonly ids?: "recorded" | "unknown";
-  /** Keys for the simulated tls provider; new ones by default. */
+  /** The keys for the mock `tls` provider. By default, the recording creates new keys. */
   readonly keys?: ThrowAwayKeys;
-  /** Folder of the program. If it is set, each resource has the place in the program that created it. */
+  /** The program's folder. If it is set, each recorded resource has the position in the source code that created it. */
   readonly sources?: string;
+  /** The project's mocks for what the program reads from outside its stack. */
   readonly mocks?: readonly Mock[];
 }
 
 export interface RecordedStack {
-  /** Without the values of secrets, to be written to files. */
+  /**
+   * The recorded resources with their secrets redacted, except for user data. This is the variant to write to files.
+   */
   readonly deployment: Deployment;
-  /** With the values of secrets, as the engine passes resources to a policy pack. Never write or print it. */
+  /**
+   * The recorded resources with their secrets in plain text, as the engine passes resources to a policy pack. Never
+   * write or print this variant.
+   */
   readonly judged: Deployment;
-  /** The program's exports, with secrets still wrapped. */
+  /** The program's exports, with a redacted placeholder for each secret. */
   readonly outputs: PropertyMap;
+  /** The number of recorded resources. */
   readonly registrations: number;
 }
 
-/** Runs `program` as the engine runs `index.ts`, and returns what it registered, in that order. Rejects with the program's own error. */
+/**
+ * Runs `program` as the engine runs `index.ts`, and returns the resources in the order in which it registered them. If
+ * the program fails, the promise rejects with the program's own error.
+ */
 export async function record(options: RecordOptions, program: () => unknown): Promise<RecordedStack> {
   const monitor = new RecordingMonitor(options);
   attach(monitor, options);
@@ -60,7 +82,8 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
       withoutBookkeeping(
         async () => {
           await pulumi.runtime.runInPulumiStack(guarded.run);
-          // If its callback server is stopped while it starts, the SDK tries to connect forever.
+          // The SDK's callback server must finish starting before the disconnect. If the server is stopped while it
+          // starts, the SDK tries to connect forever.
           await getStore().callbacks?._target;
           await pulumi.runtime.disconnect();
         },
@@ -75,7 +98,10 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
   return monitor.recorded();
 }
 
-/** Keeps the program's error. Inside the SDK it would reject a promise that nothing awaits. */
+/**
+ * Wraps the program so that its error is stored in `thrown`. If the error were thrown inside the SDK, it would reject a
+ * promise that nothing awaits.
+ */
 function guard(program: () => unknown) {
   const guarded: { thrown?: { readonly error: unknown }; run: () => Promise<Record<string, unknown>> } = {
     run: async () => {
@@ -91,8 +117,9 @@ function guard(program: () => unknown) {
   return guarded;
 }
 
+/** Makes the SDK send its requests to `monitor` instead of the engine, and sets the stack's configuration. */
 function attach(monitor: RecordingMonitor, options: RecordOptions): void {
-  // An S3 backend has only this organization.
+  // The organization is called "organization", because an S3 backend has no other.
   pulumi.runtime.setMockOptions(monitor, options.project, options.stack, true, "organization");
   getStore().settings.options.rootDirectory = process.cwd();
   pulumi.runtime.setAllConfig({ ...options.config }, [...(options.secretKeys ?? [])]);
@@ -109,12 +136,12 @@ interface RegisterResponse {
   getUnknown(): false;
 }
 
-/** The part of a Struct that the SDK uses in a response. */
+/** The part of a protobuf `Struct` that the SDK uses in a response. */
 interface ProtoStruct {
   toJavaScript(): PropertyMap;
 }
 
-/** The response to a function or a method. */
+/** Builds the monitor's response to a call of a provider function or a resource method. */
 function respondWith(result: object | undefined): object {
   return { getReturn: () => result, getFailuresList: () => [], getReturndependenciesMap: () => undefined };
 }
@@ -125,23 +152,30 @@ function acknowledge(_request: object, callback: Callback<object>): void {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
+/**
+ * Implements the engine's resource monitor in this process. The SDK calls the public methods, which are named after
+ * those of the gRPC service, and the monitor records each resource instead of deploying it.
+ */
 class RecordingMonitor {
-  /** As the program passed them: secrets are marked, and in plain text. */
+  /** The recorded resources as the program passed them, with secrets marked but in plain text. */
   private readonly resources: Mutable<DeploymentResource>[] = [];
   private readonly byUrn = new Map<string, Mutable<DeploymentResource>>();
   private readonly options: RecordOptions;
   private readonly keys: ThrowAwayKeys;
   private readonly turns = new Turns();
-  /** Resources that the program only reads. Those of `.get()` are not recorded, because their settings are unknown. */
+  /**
+   * The resources that the program only reads, by URN. Those from `.get()` aren't recorded, because their settings are
+   * unknown.
+   */
   private readonly external = new Map<string, Pick<DeploymentResource, "id" | "outputs">>();
-  /** By URN: a resource's own transforms, then those of its ancestors. */
+  /** The transforms of each resource, by URN. The resource's own transforms come before those of its ancestors. */
   private readonly transforms = new Map<string, readonly Transform[]>();
   private readonly stackTransforms: Transform[] = [];
   private readonly invokeTransforms: Transform[] = [];
   readonly reads: Reads;
   /**
-   * The first error. The call itself still gets an answer: a rejected registration would reject every output of the resource, and the SDK doesn't handle
-   * those promises.
+   * The first error of the recording. The request that caused it still gets a normal response, because a rejected
+   * registration would reject every output of the resource, and the SDK doesn't handle those promises.
    */
   failure: Error | undefined;
 
@@ -165,7 +199,7 @@ class RecordingMonitor {
   async registerResource(request: resourceProto.RegisterResourceRequest, callback: Callback<RegisterResponse>) {
     const urn = this.urnOf(request.getParent(), request.getType(), request.getName());
     const fail = (error: Error) => this.fail(`${request.getName()}: ${error.message}`);
-    // As inheritFromParent in the engine.
+    // A resource inherits these three options from its parent, as in the engine's `inheritFromParent`.
     const parent = this.byUrn.get(request.getParent());
     if (parent?.protect && !request.hasProtect()) request.setProtect(true);
     if (parent?.retainOnDelete && !request.hasRetainondelete()) request.setRetainondelete(true);
@@ -173,7 +207,8 @@ class RecordingMonitor {
     const inherited = [...request.getTransformsList(), ...(this.transforms.get(request.getParent()) ?? [])];
     this.transforms.set(urn, inherited);
     const transforms = [...inherited, ...this.stackTransforms];
-    // The engine has registered the stack itself before the program runs.
+    // The stack resource, which has no parent, isn't transformed, because the real engine registers it before the
+    // program runs.
     if (transforms.length > 0 && request.getParent()) await transformResource(request, transforms).catch(fail);
     const { answer, later } = this.register(urn, request);
     callback(null, answer((later && (await this.turns.take(later).catch(fail))) ?? {}));
@@ -203,13 +238,16 @@ class RecordingMonitor {
     callback(null, respondWith(createStruct(args, this.reads.call(request.getTok(), readStruct(args)))));
   }
 
-  /** In a preview, the SDK takes the outputs that the response lacks as unknown. */
+  /**
+   * Responds to a `.get()` or a `StackReference` with the outputs of its mock. In a preview, the SDK treats the outputs
+   * that the response lacks as unknown.
+   */
   readResource(request: resourceProto.ReadResourceRequest, callback: Callback<object>): void {
     const [type, id] = [request.getType(), request.getId()];
     const urn = this.urnOf(request.getParent(), type, request.getName());
     const isStack = type === "pulumi:pulumi:StackReference";
     if (isStack) {
-      // A policy checks which stack it names.
+      // A stack reference is recorded, because a policy checks which stack it names.
       const [inputs, links] = [
         { name: id },
         { parent: request.getParent(), dependencies: [], propertyDependencies: {} },
@@ -242,7 +280,8 @@ class RecordingMonitor {
     callback(null, { getRef: () => request.getName() });
   }
 
-  // Hooks never run offline: they belong to operations on real resources, and can't change inputs.
+  // Hooks are accepted but never run offline, because they belong to operations on real resources and can't change
+  // inputs.
   readonly registerResourceHook = acknowledge;
   readonly registerErrorHook = acknowledge;
   readonly signalAndWaitForShutdown = acknowledge;
@@ -250,7 +289,8 @@ class RecordingMonitor {
   getDeploymentInfo(_request: object, callback: Callback<resourceProto.DeploymentInfo>): void {
     const feature = resourceProto.ResourceMonitorFeature;
     const info = new resourceProto.DeploymentInfo();
-    // No output values: they would wrap the inputs, while state files have the plain wire format with marked secrets.
+    // The feature "output values" is left out, because the SDK would then wrap the inputs, while state files have the
+    // plain wire format with marked secrets.
     info.setSupportedfeaturesList([
       feature.RESOURCE_MONITOR_FEATURE_SECRETS,
       feature.RESOURCE_MONITOR_FEATURE_RESOURCE_REFERENCES,
@@ -269,18 +309,24 @@ class RecordingMonitor {
 
   close(): void {}
 
+  /**
+   * Returns the result of the engine's built-in function `getResource`, with which the SDK resolves a resource
+   * reference.
+   */
   private getResource(urn: string): PropertyMap {
     const resource = this.byUrn.get(urn) ?? this.external.get(urn);
     if (resource === undefined) this.fail(`the program refers to '${urn}', but has not registered it`);
     return { urn, id: resource?.id ?? "", state: resource?.outputs ?? {} };
   }
 
+  /** Records a resource, and prepares the response to its registration. */
   private register(urn: string, request: resourceProto.RegisterResourceRequest): Registration {
     const type = request.getType();
     const parent = request.getParent();
     if (this.byUrn.has(urn)) this.fail(`duplicate resource URN '${urn}'; give every resource a name of its own`);
     const inputs = this.reads.restoreUnknowns(readStruct(request.getObject()));
-    // A plugin creates a remote component's children. The policies know those of the Kubernetes provider.
+    // The children of a remote component are missing offline, because a plugin creates them. The Kubernetes provider's
+    // components are an exception, because the policies understand them.
     const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
     const listManaged = (urns: readonly string[]) => urns.filter((one) => !this.external.has(one)).sort();
     const custom = request.getCustom();
@@ -337,7 +383,9 @@ class RecordingMonitor {
     return { answer, later };
   }
 
-  /** The resource's former URNs. What an alias leaves out is the same as now. */
+  /**
+   * Returns the URNs of the resource's aliases. A part that an alias doesn't specify is the same as in the current URN.
+   */
   private aliasesOf(request: resourceProto.RegisterResourceRequest): readonly string[] {
     return [
       ...request.getAliasurnsList(),
@@ -350,7 +398,10 @@ class RecordingMonitor {
     ];
   }
 
-  /** A resource names its provider as "<urn>::<id>". The default provider is taken to be in the cluster's account. */
+  /**
+   * Returns the account and region of a provider, which a resource references as "<urn>::<id>". The default provider is
+   * assumed to use the cluster's account and region.
+   */
   private placeOf(provider: string): Place {
     const made = this.byUrn.get(readProviderUrn(provider));
     if (made !== undefined) return placeOf(made.inputs);
@@ -362,7 +413,7 @@ class RecordingMonitor {
     this.failure ??= new Error(message);
   }
 
-  /** A URN has the types of all ancestors below the stack, joined by "$". */
+  /** Builds the URN of a resource. A URN contains the types of all ancestors below the stack, joined by "$". */
   private urnOf(parent: string, type: string, name: string): string {
     const parentType = parent.split("::")[2];
     const qualified = parentType && parentType !== "pulumi:pulumi:Stack" ? `${parentType}$${type}` : type;
@@ -374,6 +425,7 @@ function readAccount(text: string | undefined): { readonly id?: string; readonly
   return text?.startsWith("{") ? JSON.parse(text) : {};
 }
 
+/** Returns `{ [key]: values }`, or an empty object if there are no values. */
 function list(
   key: "ignoreChanges" | "replaceOnChanges" | "replaceWith" | "additionalSecretOutputs" | "aliases",
   values: readonly string[],
@@ -381,7 +433,10 @@ function list(
   return values.length > 0 ? { [key]: [...values] } : {};
 }
 
-/** The response, and what the simulated provider still computes for it, if that takes time. */
+/**
+ * A recorded registration that still needs its response. `later` resolves to the outputs that a mock provider computes
+ * asynchronously, such as keys, and `answer` builds the response from them.
+ */
 interface Registration {
   readonly answer: (later: PropertyMap) => RegisterResponse;
   readonly later: Promise<PropertyMap> | undefined;
@@ -399,7 +454,10 @@ function withoutSecrets(resource: DeploymentResource): DeploymentResource {
   return { ...resource, inputs: redacted(resource.inputs), outputs: redacted(resource.outputs) };
 }
 
-/** The place in the program that creates a resource, in the engine's form: "project:///components/network.ts#54,12". Empty without the program's `folder`. */
+/**
+ * Returns the position in the program that creates a resource, in the engine's format, such as
+ * "project:///components/network.ts#54,12". The result is empty if the program's `folder` is undefined.
+ */
 function sourcePosition(
   request: resourceProto.RegisterResourceRequest,
   folder: string | undefined,
@@ -411,13 +469,16 @@ function sourcePosition(
   return { sourcePosition: `project:///${encodeURI(file)}#${position.getLine()},${position.getColumn()}` };
 }
 
-/** Makes the order of a recording independent of how long each key takes. */
+/**
+ * Delivers asynchronous results in the order of their requests, so that the order of a recording doesn't depend on how
+ * long each key takes to generate.
+ */
 class Turns {
   private last: Promise<unknown> = Promise.resolve();
 
   /**
-   * Resolves to `value` after all earlier calls have resolved and the program is idle. So the program registers its next resources in the same
-   * order in every recording.
+   * Resolves to `value` after all earlier calls have settled and the program is idle. So the program registers its next
+   * resources in the same order in every recording.
    */
   take<T>(value: Promise<T>): Promise<T> {
     const turn = this.last.then(async () => {
@@ -425,7 +486,7 @@ class Turns {
       await new Promise((resolve) => setImmediate(resolve));
       return settled;
     });
-    // The caller sees the rejection. Later turns go on.
+    // A rejection reaches the caller through `turn`, and must not stop the later calls.
     value.catch(() => {});
     this.last = turn.catch(() => {});
     return turn;
@@ -433,24 +494,26 @@ class Turns {
 }
 
 /**
- * A promise that is rejected inside the SDK (a failed registration, a throwing `apply`) is an error of the recorded program. This function rejects with the
- * first of them, or with the error of `run`. Once it has settled, no later rejection can follow from that first one.
+ * Awaits `run`, and rejects with its error or with the first unhandled rejection. A promise that is rejected inside the
+ * SDK, by a failed registration or an `apply` that throws, is an error of the recorded program. Once this function has
+ * settled, that first rejection can't cause any further ones.
  */
 async function withRejectionsReported(run: () => Promise<void>): Promise<void> {
   let failed: (error: unknown) => void = () => {};
   const rejection = new Promise<never>((_, reject) => {
     failed = reject;
   });
-  // Nothing awaits it if `run` settles first.
+  // `rejection` needs its own handler, because nothing awaits it if `run` settles first.
   rejection.catch(() => {});
   process.on("unhandledRejection", failed);
   try {
     await Promise.race([run(), rejection]);
   } finally {
-    // Rejections are reported after the microtask queue is empty. Everything that depends on a failed value fails in the same turn.
+    // The listener stays for one more turn of the event loop, because Node.js reports rejections after the microtask
+    // queue is empty. Everything that depends on a failed value fails in the same turn.
     await new Promise((resolve) => setImmediate(resolve));
     process.off("unhandledRejection", failed);
   }
-  // Throws if a rejection was reported, and goes on otherwise.
+  // This race throws if a rejection was reported, and resolves at once otherwise.
   await Promise.race([rejection, undefined]);
 }

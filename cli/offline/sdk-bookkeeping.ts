@@ -1,7 +1,16 @@
 /**
- * Switches off what the Pulumi SDK records for each promise and resource to explain a hang or a failure of a real deployment: stack traces, call
- * sites, and a list of unsettled promises. A recording doesn't need them, and they take more time than everything else in a run.
- * In their place, it tells the recording where the program meets a value that is not known offline.
+ * Patches the Pulumi SDK for the duration of an offline preview.
+ *
+ * The SDK collects stack traces, call sites and a list of unsettled promises, to explain a hang or a failure of a real
+ * deployment. A recording doesn't need them, and they take more time than everything else in a run. So these are
+ * replaced:
+ *
+ * - `debuggablePromise` returns its promise without tracking it.
+ * - `Resource.stackTrace` returns at most the one frame that created the resource.
+ * - `Error.stackTraceLimit` is 0, unless PALISADE_DEBUG is set.
+ *
+ * `Output.prototype.apply`, `runtime.invoke` and `runtime.invokeOutput` are wrapped, to report where the program uses a
+ * value that isn't known offline. The replacements of sdk-overrides.ts are installed here too.
  */
 import { findSourceMap } from "node:module";
 import { isAbsolute } from "node:path";
@@ -11,20 +20,26 @@ import { AWS_TYPES } from "../../model/aws/services";
 import { OVERRIDES } from "./sdk-overrides";
 
 interface Options {
-  /** Keep the places that create resources. */
+  /** Whether to keep the position in the source code that creates each resource. */
   readonly callSites?: boolean;
-  /** Called for an `apply` that doesn't run, with the types of the resources that its value comes from. */
+  /** Receives the types of the resources that an unknown value comes from, for each `apply` that doesn't run on it. */
   readonly onSkip?: (types: readonly string[]) => void;
-  /** Called when the program calls a function that is mocked only as far as Palisade's components need it. */
+  /**
+   * Receives the token of each function that the program calls, and that is mocked only as far as Palisade's components
+   * need it.
+   */
   readonly onLookup?: (token: string) => void;
 }
 
-/** Runs `work` without the bookkeeping, and always restores it afterwards. */
+/**
+ * Runs `work` with the Pulumi SDK patched for an offline preview, and restores the SDK afterwards, even after an error.
+ */
 export async function withoutBookkeeping<T>(
   work: () => Promise<T>,
   { callSites, onSkip, onLookup }: Options = {},
 ): Promise<T> {
-  // The two functions are internal to the SDK. An import would be a copy that the SDK doesn't call.
+  // `debuggablePromise` and `stackTrace` are internal to the SDK. The module is loaded with `require`, because an
+  // `import` would be a copy that the SDK doesn't call.
   const restores = [
     replace(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
@@ -40,13 +55,17 @@ export async function withoutBookkeeping<T>(
   }
 }
 
+/** Sets a property of `owner` to `value`, and returns a function that restores the original value. */
 function replace(owner: object, name: string, value: unknown): () => void {
   const original: unknown = Reflect.get(owner, name);
   Reflect.set(owner, name, value);
   return () => Reflect.set(owner, name, original);
 }
 
-/** The core SDK's own callbacks, as of `interpolate`, create no resources. */
+/**
+ * Wraps `Output.prototype.apply`, so that `onSkip` is called for each callback that doesn't run because its value is
+ * unknown. The core SDK's own callbacks, such as that of `interpolate`, are ignored, because they create no resources.
+ */
 function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
   const { prototype } = pulumi.Output as unknown as { prototype: pulumi.Output<unknown> };
   const { apply } = prototype;
@@ -54,14 +73,18 @@ function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
     if (!runsWithUnknowns && !/@pulumi[\\/]pulumi/.test(listCallSites(3)[2]?.getFileName() ?? "")) {
       const note = async () =>
         (await this.isKnown) || onSkip([...(await this.allResources())].map((one) => one.__pulumiType));
-      // The result of `apply` has the same error.
+      // An error can be ignored here, because the result of `apply` is rejected with the same error.
       note().catch(() => undefined);
     }
     return Reflect.apply(apply, this, [callback, runsWithUnknowns]);
   });
 }
 
-/** The fields that the mock lacks stay unset. As unknowns, they would stop programs that 0.3.0 ran. */
+/**
+ * Wraps `runtime.invoke` or `runtime.invokeOutput`, so that `onLookup` is called when the program itself calls a
+ * function that model/aws mocks. The fields that such a mock lacks stay unset, because unknown values would stop
+ * programs that ran with Palisade 0.3.0.
+ */
 function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<Options["onLookup"]>): () => void {
   const invoke = pulumi.runtime[name];
   return replace(pulumi.runtime, name, (...call: Parameters<typeof pulumi.runtime.invoke>): unknown => {
@@ -72,12 +95,13 @@ function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<Opt
   });
 }
 
+/** The members of the SDK's `Output` class that its public types don't declare. */
 interface Internals {
   readonly isKnown: Promise<boolean>;
   allResources(): Promise<ReadonlySet<{ readonly __pulumiType: string }>>;
 }
 
-/** The first is this function. */
+/** Returns up to `limit` frames of the current call stack. The first frame is that of this function. */
 function listCallSites(limit: number): readonly NodeJS.CallSite[] {
   const restores = [
     replace(Error, "stackTraceLimit", limit),
@@ -88,12 +112,15 @@ function listCallSites(limit: number): readonly NodeJS.CallSite[] {
   return sites;
 }
 
-/** The innermost frame of the team's own code. The SDK would print, map and parse all frames of each resource. */
+/**
+ * Returns the innermost stack frame of the team's own code, as a list of at most one frame. It replaces
+ * `Resource.stackTrace`, which would print, map and parse all frames of each resource.
+ */
 function findProgramLine(): readonly { uri: string; line: number; column: number }[] {
   for (const site of listCallSites(50)) {
     const file = site.getFileName() ?? "";
     if (!isAbsolute(file) || file.includes("node_modules")) continue;
-    // cli/loader.cjs gives Palisade's own files no map.
+    // A TypeScript file without a source map is one of Palisade's own, because cli/loader.cjs gives those no map.
     const map = findSourceMap(file);
     if (map === undefined && file.endsWith(".ts")) continue;
     const at = { lineNumber: site.getLineNumber() ?? 1, columnNumber: site.getColumnNumber() ?? 1 };

@@ -1,17 +1,32 @@
-/** What the Pulumi SDK does differently during a recording, so that unknown values stay unknown. */
+/**
+ * Lists the parts of the Pulumi SDK that an offline preview replaces so that unknown values stay unknown. The SDK would
+ * turn some of them into undefined, which policies would mistake for an unset input. The replaced parts are:
+ *
+ * - `StackReference.prototype.readOutputValue` and `getOutput`
+ * - the prototype chain of `pulumi.unknown`
+ * - `pulumi.runtime.invoke`
+ *
+ * The console's methods that print to stdout are replaced too, because the SDK logs through them.
+ */
 import * as pulumi from "@pulumi/pulumi";
 
 interface Override {
-  /** The object through which the SDK calls the function. */
+  /** The object whose property `name` is replaced. It must be the object through which the SDK calls the function. */
   readonly owner: object;
   readonly name: string;
   readonly replacement: ((...args: readonly unknown[]) => unknown) | Record<string, unknown>;
 }
 
-/** Without an engine, `pulumi.log.info` prints with the console, but stdout belongs to the command's result. */
+/**
+ * Replaces `console.log`, `console.info` and `console.debug` with `console.error`. Without an engine, `pulumi.log.info`
+ * prints to the console, but stdout is reserved for the command's result.
+ */
 const LOGS = ["log", "info", "debug"].map((name) => ({ owner: console, name, replacement: console.error }));
 
-/** `getOutputDetails` and its kin would return undefined for an unknown output, which policies take for an unset input. */
+/**
+ * Replaces `StackReference.readOutputValue`, so that `getOutputDetails` and the similar methods return an unknown value
+ * for an unknown output. The SDK would return undefined, which policies would mistake for an unset input.
+ */
 const AWAITED_OUTPUTS: Override = {
   owner: pulumi.StackReference.prototype,
   name: "readOutputValue",
@@ -22,7 +37,10 @@ const AWAITED_OUTPUTS: Override = {
   },
 };
 
-/** An output that a mock lacks may exist in the real stack. */
+/**
+ * Replaces `StackReference.getOutput`, so that an output that the mock lacks is unknown instead of undefined, because
+ * it may exist in the real stack.
+ */
 const MISSING_OUTPUTS: Override = {
   owner: pulumi.StackReference.prototype,
   name: "getOutput",
@@ -32,7 +50,11 @@ const MISSING_OUTPUTS: Override = {
   },
 };
 
-/** An element or a field of an awaited unknown would be undefined too. The excepted names tell the SDK a value's kind. */
+/**
+ * Puts a proxy into the prototype chain of `pulumi.unknown`, so that an element or a field of an awaited unknown value
+ * is unknown too, instead of undefined. Symbols and the members of `Object` are excepted, and so are `then`, `toJSON`
+ * and names that start with `__`, from which the SDK detects the kind of a value.
+ */
 const UNKNOWN_FIELDS: Override = {
   owner: Object.getPrototypeOf(pulumi.unknown),
   name: "__proto__",
@@ -49,7 +71,11 @@ const UNKNOWN_FIELDS: Override = {
 
 const { invoke } = pulumi.runtime;
 
-/** The SDK answers an awaited function with {} if an argument is unknown. As text, it reaches the monitor, and `Reads` restores it. */
+/**
+ * Replaces `pulumi.runtime.invoke`, because the SDK returns `{}` for an awaited function that has an unknown argument.
+ * The replacement converts unknown arguments to text, so that the call reaches the monitor. `ExternalReads` later marks
+ * such text as unknown again.
+ */
 const UNKNOWN_ARGUMENTS: Override = {
   owner: pulumi.runtime,
   name: "invoke",
@@ -60,6 +86,7 @@ const UNKNOWN_ARGUMENTS: Override = {
   },
 };
 
+/** The replacements that `runWithPatchedSdk` installs for the duration of an offline preview. */
 export const OVERRIDES: readonly Override[] = [
   ...LOGS,
   AWAITED_OUTPUTS,

@@ -1,9 +1,9 @@
-/** Marks, reads and removes secrets in Pulumi's wire format. */
+/** Marks, unwraps and redacts secrets in Pulumi's wire format. */
 
 import type { PropertyMap, PropertyValue } from "../../model/state";
 import { REDACTED_SECRET, SECRET_SIGNATURE, SIGNATURE_KEY } from "./deployment";
 
-/** Marks the outputs that are secret by the resource's schema. */
+/** Returns `outputs` with those in `secretNames` marked as secrets, as the resource's schema requires. */
 export function marked(outputs: PropertyMap, secret: readonly string[]): PropertyMap {
   return Object.fromEntries(
     Object.entries(outputs).map(([name, value]) => [
@@ -13,7 +13,7 @@ export function marked(outputs: PropertyMap, secret: readonly string[]): Propert
   );
 }
 
-/** The value as a provider gets it, with secrets in plain text. */
+/** Returns a value as a provider gets it, with each marked secret replaced by its plain value. */
 export function inClear(value: PropertyValue): PropertyValue {
   if (value === null || typeof value !== "object" || !holdsSecret(value)) return value;
   if (Array.isArray(value)) return value.map(inClear);
@@ -22,12 +22,13 @@ export function inClear(value: PropertyValue): PropertyValue {
 }
 
 /**
- * Pulumi treats user data as a secret, but anyone who may describe an instance can read it. So policies must see it in the file too. A recording's user data
- * only has tokens that were made for this run.
+ * The secret properties that aren't redacted. Pulumi treats user data as a secret, but anyone who may describe an
+ * instance can read it, so policies must see it in the written file too. The only tokens in a recording's user data
+ * were created for that run.
  */
 const SHOWN: ReadonlySet<string> = new Set(["userData", "userDataBase64"]);
 
-/** Removes the value of every secret except user data, and keeps the mark. */
+/** Replaces the value of every secret except user data with a placeholder, which is still marked as a secret. */
 export function redacted(properties: PropertyMap): PropertyMap {
   if (!holdsSecret(properties)) return properties;
   return Object.fromEntries(
@@ -44,7 +45,7 @@ function isSecret(value: PropertyValue): value is Secret {
   return typeof value === "object" && value !== null && (value as PropertyMap)[SIGNATURE_KEY] === SECRET_SIGNATURE;
 }
 
-/** In the form of `pulumi stack export --show-secrets`. */
+/** Converts a secret from the wire format to the format of `pulumi stack export --show-secrets`. */
 function shown(value: PropertyMap): PropertyMap {
   return { [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: JSON.stringify(inClear(value)) };
 }
@@ -56,7 +57,10 @@ function redactedValue(value: PropertyValue): PropertyValue {
   return Object.fromEntries(Object.entries(value as PropertyMap).map(([key, child]) => [key, redactedValue(child)]));
 }
 
-/** Most values hold no secret, and copying them all would take as much memory as the state. */
+/**
+ * Returns whether a value is or contains a secret. Callers skip the other values, which are the majority, because
+ * copying them all would take as much memory as the state.
+ */
 function holdsSecret(value: PropertyMap | readonly PropertyValue[]): boolean {
   if (isSecret(value)) return true;
   return Object.values(value).some((child) => typeof child === "object" && child !== null && holdsSecret(child));

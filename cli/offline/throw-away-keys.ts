@@ -1,30 +1,43 @@
-/** Real keys for the simulated providers. They are made for this process, and nothing outside of it uses them. */
+/**
+ * Generates real private keys for the mock `tls` provider. They are created for this process, and nothing else uses
+ * them.
+ */
 import { generateKeyPair } from "node:crypto";
 import { promisify } from "node:util";
 
 const generate = promisify(generateKeyPair);
 
+/** The inputs of a `tls.PrivateKey` that select the kind of key. */
 export interface KeyRequest {
   readonly algorithm: "RSA" | "ECDSA" | "ED25519";
   readonly rsaBits?: number;
-  /** By the provider's names, such as "P256". */
+  /** The `tls` provider's name of the curve, such as "P256". */
   readonly ecdsaCurve?: string;
 }
 
-/** Share one object between the recordings of a process: the same request for the same URN gets the same key, so a second recording makes no new keys. */
+/**
+ * Generates private keys for offline previews, and caches them by URN and request. The recordings of a process should
+ * share one instance, so that a second recording generates no new keys.
+ */
 export class ThrowAwayKeys {
   private readonly made = new Map<string, Promise<string>>();
   private readonly prepared: { readonly rsaBits: number; readonly key: Promise<string> }[] = [];
 
-  /** Starts to make an RSA key in the background. That takes another core half a second, and sometimes two. */
+  /**
+   * Starts to generate an RSA key in the background, for a later call of `privateKey`. The generation takes half a
+   * second on another core, and sometimes two seconds.
+   */
   prepare(rsaBits: number): void {
     const key = pem({ algorithm: "RSA", rsaBits });
-    // The caller of `privateKey` sees the rejection.
+    // A failure is ignored here, because the caller of `privateKey` gets the rejection.
     key.catch(() => {});
     this.prepared.push({ rsaBits, key });
   }
 
-  /** PEM as the tls provider writes it: PKCS#1 for RSA, SEC 1 for ECDSA, PKCS#8 for Ed25519. */
+  /**
+   * Returns the private key of a resource, as PEM in the formats of the `tls` provider: PKCS#1 for RSA, SEC 1 for
+   * ECDSA, and PKCS#8 for Ed25519.
+   */
   privateKey(urn: string, request: KeyRequest): Promise<string> {
     const { algorithm, rsaBits, ecdsaCurve } = request;
     const asked = JSON.stringify([urn, algorithm, rsaBits, ecdsaCurve]);

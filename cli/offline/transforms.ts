@@ -1,4 +1,8 @@
-/** Applies a program's transforms as the engine does (RegisterResource and Invoke in pkg/resource/deploy/source_eval.go). */
+/**
+ * Applies a program's transforms in an offline preview, in place of the engine (RegisterResource and Invoke in
+ * pkg/resource/deploy/source_eval.go). The engine calls transforms through the SDK's gRPC callback server. This file
+ * calls that server's callbacks directly, so that the order of a recording is the same in every run.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import type { Callback } from "@pulumi/pulumi/proto/callback_pb";
 import * as proto from "@pulumi/pulumi/proto/resource_pb";
@@ -7,23 +11,28 @@ import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "./deployment";
 
 type Struct = ReturnType<proto.RegisterResourceRequest["getObject"]>;
 
-/** Internals of the SDK. Calling its callbacks without gRPC keeps the order of a recording the same. */
+/** The private members of the SDK's callback server: its callbacks by token, and its address once it has started. */
 interface CallbackServer {
   readonly _callbacks: ReadonlyMap<string, (request: Uint8Array) => Promise<unknown>>;
   readonly _target: Promise<string>;
 }
 
+/** Returns the internal runtime state of the Pulumi SDK, with its settings and its callback server. */
 export const { getStore } = require("@pulumi/pulumi/runtime/state") as {
   getStore(): { callbacks?: CallbackServer; settings: { options: { rootDirectory: string } } };
 };
 
 const OUTPUT = { [SIGNATURE_KEY]: pulumi.runtime.specialOutputValueSig };
 
+/** Converts a protobuf `Struct` to a plain object, which is empty if there is no `Struct`. */
 export function readStruct(struct: Struct): PropertyMap {
   return (struct?.toJavaScript() ?? {}) as PropertyMap;
 }
 
-/** Takes the class from `like`, because google-protobuf is a dependency of the SDK only. */
+/**
+ * Converts a plain object to a protobuf `Struct`. The class is taken from the existing struct `like`, because
+ * google-protobuf is a dependency of the SDK and not of Palisade.
+ */
 export function createStruct(like: Struct, values: PropertyMap): Struct {
   return Reflect.get(like?.constructor ?? {}, "fromJavaScript")(values);
 }
@@ -32,13 +41,16 @@ async function run<Response>(callback: Callback, request: { serializeBinary(): U
   return (await getStore().callbacks?._callbacks.get(callback.getToken())?.(request.serializeBinary())) as Response;
 }
 
-/** Changes the request's inputs, and the options that a recording has. */
+/**
+ * Runs `transforms` on a resource registration. The request is changed in place: it gets the transformed inputs, and
+ * those of the transformed options that a recording keeps.
+ */
 export async function transformResource(
   request: proto.RegisterResourceRequest,
   transforms: readonly Callback[],
 ): Promise<void> {
   const hasOwn = request.getTransformsList().length > 0;
-  // Transforms get secret and unknown values as outputs, and also values with dependencies. Before Pulumi 3.278, a
+  // Transforms get secret values, unknown values and values with dependencies as outputs. Before Pulumi 3.278, a
   // resource without transforms of its own had those as plain values.
   const inputs = JSON.parse(JSON.stringify(readStruct(request.getObject())), (_, value) => {
     if (value?.[SIGNATURE_KEY] === SECRET_SIGNATURE) return { ...value, ...OUTPUT, secret: true };
@@ -97,7 +109,7 @@ export async function transformResource(
     .setRetainondelete(options.getRetainOnDelete() === true);
 }
 
-/** Changes the request's arguments and provider. */
+/** Runs `transforms` on a call of a provider function, and changes the request's arguments and provider in place. */
 export async function transformInvoke(
   request: proto.ResourceInvokeRequest,
   transforms: readonly Callback[],
