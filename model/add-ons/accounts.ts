@@ -1,4 +1,7 @@
-/** Service accounts of add-ons that have AWS rights. Their roles name them, and their charts make them. */
+/**
+ * Names the service accounts of the add-ons that have AWS permissions. The add-ons create these accounts, and their IAM
+ * roles refer to them by name.
+ */
 export const VOLUME_DRIVER = { namespace: "kube-system", name: "ebs-csi-controller-sa" } as const;
 export const CLUSTER_AUTOSCALER = { namespace: "kube-system", name: "cluster-autoscaler" } as const;
 export const CERT_MANAGER = { namespace: "cert-manager", name: "cert-manager" } as const;

@@ -1,4 +1,4 @@
-/** Every add-on, whether or not a stack file installs it. */
+/** Lists every add-on, whether or not a stack file installs it. */
 
 import { CLUSTER_DNS } from "../kubernetes/cluster-dns";
 import type { AddOn, Workload } from "./add-on";
@@ -17,7 +17,10 @@ import type { Chart } from "./release";
 import { SNAPSHOT_CONTROLLER } from "./snapshot-controller";
 import { VOLUME_DRIVER } from "./volumes";
 
-/** In the order in which they depend on each other, so the first that isn't ready is the likely cause. */
+/**
+ * All add-ons, each after those that it depends on, so that the first one that isn't ready is the likely cause of a
+ * failure.
+ */
 export const ADD_ONS: readonly AddOn[] = [
   GATEWAY_API,
   CLOUD_CONTROLLER,
@@ -35,8 +38,10 @@ export const ADD_ONS: readonly AddOn[] = [
   FLUX,
 ];
 
+/** The pinned Helm charts of all add-ons. */
 export const CHARTS: readonly Chart[] = ADD_ONS.flatMap(({ chart }) => chart ?? []);
 
+/** A workload together with the name of the add-on that runs it. */
 export interface AddOnWorkload extends Workload {
   readonly addOn: string;
 }

@@ -1,4 +1,7 @@
-/** Approves the serving certificates of kubelets. Nothing in Kubernetes does that, and without it logs, exec and metrics fail. */
+/**
+ * Plans kubelet-csr-approver, which approves the serving certificates of kubelets. Kubernetes has no approver for them,
+ * and without these certificates logs, exec and metrics fail.
+ */
 
 import type { StackConfig } from "../../config/schema/schema";
 import { getNodeDomain } from "../names";
@@ -7,11 +10,14 @@ import { overrideImage } from "../registries";
 import { type AddOn, CONTROLLER, type Requests } from "./add-on";
 import { replicasOf } from "./placement";
 
-/** Policy rules look for the role by this name. */
+/** The name of the approver and its RBAC role. The policies find the role by this name. */
 const NAME = "kubelet-csr-approver";
 export const APPROVER_REQUESTS: Requests = { cpu: "20m", memory: "64Mi" };
 
-/** It has no chart: see components/kubernetes/certificate-approver.ts. */
+/**
+ * The add-on kubelet-csr-approver. It has no chart, because components/kubernetes/certificate-approver.ts creates its
+ * objects.
+ */
 export const CERTIFICATE_APPROVER = {
   name: NAME,
   image:
@@ -25,11 +31,12 @@ export interface CertificateApproverPlan {
   readonly purpose: string;
   readonly image: string;
   readonly replicas: number;
-  /** Regular expression for the names that a certificate may contain. */
+  /** A regular expression for the DNS names that a certificate may contain. */
   readonly names: string;
   /**
-   * Networks that the addresses in a certificate must belong to. The approver gives any node any of these addresses if
-   * its CSR has no DNS name (regex_ip_checks.go), so the reconcile function approves control plane nodes instead.
+   * The CIDR blocks to which the addresses in a certificate must belong. They cover only the workers, because the
+   * approver grants any node any of these addresses if its CSR has no DNS name (regex_ip_checks.go). The reconcile
+   * Lambda function approves the CSRs of control plane nodes instead.
    */
   readonly networks: readonly string[];
 }
@@ -46,7 +53,10 @@ export function planCertificateApprover(config: StackConfig, network: NetworkPla
   };
 }
 
-/** The names that EC2 gives instances by their address: "ip-10-20-16-10.eu-central-1.compute.internal". */
+/**
+ * Returns a regular expression for the DNS names that EC2 derives from an instance's address, such as
+ * "ip-10-20-16-10.eu-central-1.compute.internal".
+ */
 function nodeNames(region: string): string {
   const domain = getNodeDomain(region);
   return `^ip(-[0-9]{1,3}){4}\\.${domain.replaceAll(".", "\\.")}$`;

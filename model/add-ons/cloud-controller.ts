@@ -1,4 +1,7 @@
-/** The AWS cloud controller: gives nodes their provider ID, addresses and zone, and deletes nodes whose instance is gone. */
+/**
+ * Plans the AWS cloud controller manager, which gives each Node its provider ID, addresses and zone, and deletes Nodes
+ * whose instance is gone.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { overrideImage } from "../registries";
 import { type AddOn, CONTROLLER, listContainers } from "./add-on";
@@ -27,8 +30,8 @@ export const CLOUD_CONTROLLER = {
 } as const satisfies AddOn;
 
 /**
- * What the node controllers use. The chart's own list allows everything on nodes, and tokens for all service accounts,
- * with which its pods could act as anyone.
+ * The RBAC rules that the node controllers need. They replace the chart's own list, which allows everything on nodes,
+ * and creating tokens for all service accounts, with which the controller's pods could act as anyone.
  */
 const RIGHTS = [
   rights("", ["nodes"], ["get", "list", "watch", "update", "patch", "delete"]),
@@ -57,13 +60,15 @@ export function planCloudController(config: StackConfig): ReleasePlan {
       args: [
         "--v=2",
         "--cloud-provider=aws",
-        // Cilium carries pod traffic, so the VPC needs no routes for it.
+        // The controller creates no VPC routes for pods, because Cilium carries the pod traffic.
         "--configure-cloud-routes=false",
-        // Load balancers for services would need AWS permissions that control planes don't have.
+        // The controller for LoadBalancer Services is off, because it would need AWS permissions that control plane
+        // nodes don't have.
         "--controllers=*,-service-lb-controller",
         "--bind-address=127.0.0.1",
       ],
-      // The instance metadata service doesn't answer from one hop away.
+      // The pods use the host network, because the instance metadata service doesn't respond to a client that is one
+      // hop away.
       hostNetworking: true,
       env: API_ON_LOOPBACK,
       nodeSelector: ON_CONTROL_PLANES,

@@ -1,9 +1,11 @@
-/** Gateway API: the kinds of objects with which teams say which requests go to which service. */
+/** Plans the Gateway API CRDs, with whose routes teams declare which requests go to which Service. */
 
 import type { AddOn } from "./add-on";
 import type { ReleasePlan } from "./release";
 
-/** Cilium only looks for its CRDs when it starts. */
+/**
+ * The add-on that installs the Gateway API CRDs. It must come before Cilium, which looks for them only when it starts.
+ */
 export const GATEWAY_API = {
   name: "gateway-api",
   chart: {

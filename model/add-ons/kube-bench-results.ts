@@ -1,32 +1,44 @@
 /**
- * What kube-bench reports for a correct Talos node, and why (checklist CMP-02). It has no profile for Talos, so it looks for files that kubeadm writes, and for
- * arguments that Talos sets in files.
+ * Lists the failures and warnings that kube-bench reports for a correct Talos node, with the reason for each (checklist
+ * CMP-02). kube-bench has no profile for Talos, so it looks for files that kubeadm writes, and for arguments that Talos
+ * sets in files.
  *
- * As in Talos' documentation, it runs as a pod that sees the host's processes but not its files. test/e2e/lab/agents.lab.ts confirms the results for benchmark 1.12
- * with contract 1.14. The failures for 1.10 are from that documentation, and the others are derived from the text of the checks and from Talos' arguments.
+ * As in Talos' documentation, kube-bench runs as a pod that sees the host's processes but not its files.
+ * test/e2e/lab/agents.lab.ts confirms the results for benchmark 1.12 with contract 1.14. The failures for benchmark
+ * 1.10 are from Talos' documentation, and the other results are derived from the text of the checks and from Talos'
+ * arguments.
  */
 
 import type { ScrapedComponent } from "../../config/schema/applications-schema";
 
+/** The versions of the CIS Kubernetes Benchmark for which the expected results are known. */
 export const KUBE_BENCH_BENCHMARKS = ["1.10", "1.11", "1.12"] as const;
 export type KubeBenchBenchmark = (typeof KUBE_BENCH_BENCHMARKS)[number];
 
+/** A failure or warning that kube-bench reports for some controls on a correct Talos node. */
 export interface ExpectedResult {
-  /** Numbers of the controls, such as "1.1.1". */
+  /** The numbers of the CIS controls, such as "1.1.1". */
   readonly ids: readonly string[];
-  /** FAIL for checks that kube-bench decides itself, WARN for those that it leaves to people. */
+  /** The status that kube-bench reports: FAIL for a check that it decides itself, and WARN for a manual check. */
   readonly result: "FAIL" | "WARN";
-  /** `false`: the node is correct, but kube-bench can't see it. `choice`: an option that this stack doesn't use. */
+  /**
+   * Why the result is expected. "false" is a false positive, where the node is correct but kube-bench can't see that.
+   * "choice" is an option that this stack doesn't use.
+   */
   readonly kind: "false" | "choice";
   readonly reason: string;
-  /** By default all benchmarks. */
+  /** The benchmark versions that have this result. By default, all versions have it. */
   readonly benchmarks?: readonly KubeBenchBenchmark[];
-  /** Contract of the machine configuration. By default all contracts. */
+  /**
+   * The contract of the machine configuration under which this result occurs. By default, it occurs under all
+   * contracts.
+   */
   readonly contract?: "1.13" | "1.14";
-  /** Only if `applications.scraper.components` has it. */
+  /** The component that `applications.scraper.components` must list for this result to occur. */
   readonly scraped?: ScrapedComponent;
 }
 
+/** The heading under which reports and the docs list each kind of expected result. */
 export const KUBE_BENCH_KINDS: Readonly<Record<ExpectedResult["kind"], string>> = {
   choice: "Options that this stack does not use",
   false: "The node is correct, but kube-bench cannot see it",
@@ -195,7 +207,10 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
   { ids: ["4.3.1"], result: "FAIL", kind: "false", reason: "There is no kube-proxy, because Cilium replaces it" },
 ];
 
-/** The expected results for nodes with this contract, in the order of the benchmark. */
+/**
+ * Returns the expected kube-bench results for a benchmark version, a machine configuration contract and the scraped
+ * components, in the order of the benchmark.
+ */
 export function expectedResults(
   benchmark: KubeBenchBenchmark,
   contract: NonNullable<ExpectedResult["contract"]>,
@@ -209,6 +224,7 @@ export function expectedResults(
   );
 }
 
+/** Returns the numbers of a range of controls, such as "1.1.1" to "1.1.6". */
 function numbered(section: string, first: number, last: number): readonly string[] {
   return Array.from({ length: last - first + 1 }, (_, place) => `${section}.${first + place}`);
 }

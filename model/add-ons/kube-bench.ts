@@ -1,4 +1,7 @@
-/** Runs kube-bench daily on a control plane and on a worker, and prints where its result isn't the expected one. */
+/**
+ * Plans the CronJobs that run kube-bench daily on a control plane node and on a worker, and that print each difference
+ * from the expected results.
+ */
 import { OFF } from "../../config/schema/change";
 import { protection } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
@@ -19,7 +22,11 @@ export const KUBE_BENCH = {
 const BENCHMARK = "1.12";
 const ACCOUNT = { name: "kube-bench", namespace: "kube-system", labels: OURS } as const;
 
-/** Results look like "1.2.6=FAIL". If kube-bench fails to run, all expected ones are missing. model/monitoring/log-alarms.ts looks for "differs:". */
+/**
+ * The shell script that runs kube-bench and compares its results, which look like "1.2.6=FAIL", with the expected ones.
+ * If kube-bench fails to run, all expected results are reported as missing. The alarm in model/monitoring/log-alarms.ts
+ * matches the prefix "differs:".
+ */
 const SCRIPT = `report=$(kube-bench run --benchmark cis-${BENCHMARK} --targets "$TARGET" --noremediations)
 echo "$report"
 found=$(echo "$report" | sed -nE 's/^\\[(FAIL|WARN)\\] ([0-9.]+) .*/\\2=\\1/p' | tr '\\n' ' ')
@@ -29,12 +36,16 @@ for one in $EXPECTED; do case " $found " in *" $one "*) ;; *) echo "differs: mis
 exit $code
 `;
 
-/** kube-bench's name for each kind of node, and its section of the benchmark. */
+/**
+ * The two kinds of node to check, each with its target name in kube-bench, its section of the benchmark, and the
+ * operator that selects it by the control plane label.
+ */
 const TARGETS = [
   { role: "control-plane", target: "master", section: "1.", operator: "Exists" },
   { role: "worker", target: "node", section: "4.", operator: "DoesNotExist" },
 ] as const;
 
+/** Plans kube-bench's service account, and a CronJob for each kind of node. */
 export function kubeBench(config: StackConfig): ObjectGroup {
   const scraped = config.applications.scraper?.components;
   const expected = expectedResults(BENCHMARK, contractOf(config), scraped).flatMap(({ ids, result }) =>
@@ -59,7 +70,8 @@ function cronJob(
     serviceAccountName: ACCOUNT.name,
     automountServiceAccountToken: false,
     restartPolicy: "Never",
-    // It reads the arguments of the node's processes, and none of its files. As a user that no other pod has, it can't look into them.
+    // kube-bench needs the host's PID namespace to read the arguments of the node's processes. It reads none of the
+    // node's files, and it can't inspect the processes further, because it runs as a user that no other pod has.
     hostPID: true,
     securityContext: { ...RESTRICTED_POD, runAsUser: 64_123 },
     tolerations: [{ operator: "Exists", effect: "NoSchedule" }],

@@ -1,7 +1,9 @@
 /**
- * Fluent Bit sends each node's logs to CloudWatch and the SIEM. It reads the files that Talos keeps, and remembers its
- * place. Talos can also send logs to a port, but it then loses a line whenever the listener restarts.
- * These are objects and no chart, so that the policies see where the audit log goes.
+ * Plans the log forwarder, Fluent Bit, which sends each node's logs to CloudWatch and the SIEM. It reads the log files
+ * that Talos keeps, and stores its offset in each file. Talos can also send logs to a port, but it then loses a line
+ * whenever the listener restarts.
+ *
+ * The forwarder is planned as plain objects instead of a chart, so that the policies can see where the audit log goes.
  */
 
 import { createHash } from "node:crypto";
@@ -32,22 +34,26 @@ export const FLUENT_BIT = {
   onChange: { enabled: [protection("stops sending node and audit logs", OFF)] },
 } as const satisfies AddOn;
 
-/** Of its counters, which `verify` reads. */
+/** The port of Fluent Bit's HTTP server, from which the `verify` command reads the forwarder's counters. */
 export const FORWARDER_PORT = 2020;
-/** On the node, so that its places in files and its unsent lines outlive the pod. */
+/** The folder with the forwarder's file offsets and unsent lines. It is on the node, so that they outlive the pod. */
 const STATE = "/var/lib/log-forwarder";
 const SETTINGS = "/etc/log-forwarder";
 // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of Fluent Bit.
 const NODE = "${NODE_NAME}";
 
-/** A destination that is down is tried until 1 GB waits for it. Then the oldest lines are dropped. */
+/**
+ * The settings with which an output retries a destination that is down. Once 1 GB of lines is waiting, the oldest lines
+ * are dropped.
+ */
 const PATIENT = { retry_limit: "no_limits", "storage.total_limit_size": "1G" } as const;
 
 const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE, operator: "DoesNotExist" }] };
 
 /**
- * Root on a node gets the tokens of its pods, so workers have their own service account and role. Each node runs exactly
- * one of the two, because they use the same state folder.
+ * The two DaemonSets of the log forwarder, one for control plane nodes and one for workers. Workers have their own
+ * service account and IAM role, because root on a node can read the tokens of its pods. Each node must run exactly one
+ * of the two, because they use the same state folder.
  */
 const FORWARDERS = [
   { account: LOG_FORWARDER, role: "pod-logs", hasAuditLog: true, placement: { nodeSelector: ON_CONTROL_PLANES } },
@@ -64,6 +70,7 @@ const FORWARDERS = [
 ] as const;
 type Forwarder = (typeof FORWARDERS)[number];
 
+/** Plans the service accounts, ConfigMaps and DaemonSets of the log forwarder. */
 export function logForwarder(config: StackConfig): ObjectGroup {
   const objects = FORWARDERS.flatMap((one) => listObjects(config, one));
   return { name: FLUENT_BIT.name, after: WORKING_NODES, objects };
@@ -76,7 +83,7 @@ function listObjects(config: StackConfig, forwarder: Forwarder): readonly Kubern
     "fluent-bit.yaml": stringify(settings(config, forwarder), { lineWidth: 0 }),
     ...defined({ "siem.pem": config.logs.siem?.certificates }),
   };
-  // Another digest restarts the pods.
+  // The pods are annotated with a digest of their settings, so that a change of the settings restarts them.
   const annotations = {
     "palisade/settings": createHash("sha256").update(JSON.stringify(data)).digest("hex").slice(0, 16),
   };
@@ -96,7 +103,8 @@ function pod(config: StackConfig, { account, role, placement }: Forwarder): obje
     automountServiceAccountToken: false,
     priorityClassName: "system-node-critical",
     tolerations: [{ operator: "Exists" }],
-    // Talos' files are root's, and the audit log is the API server's alone.
+    // Fluent Bit runs as root, because Talos' log files belong to root. The audit log belongs to the API server's user
+    // alone.
     securityContext: { runAsUser: 0, seccompProfile: { type: "RuntimeDefault" } },
     containers: [
       {
@@ -124,6 +132,7 @@ function pod(config: StackConfig, { account, role, placement }: Forwarder): obje
   };
 }
 
+/** Returns the content of fluent-bit.yaml for one of the two DaemonSets. */
 function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
   const ofPods = (name: string, tag = `node.${name}`) =>
     tail(name, `/var/log/pods/kube-system_${name}-*/${name}/*.log`, { tag, "multiline.parser": "cri" });
@@ -139,7 +148,7 @@ function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
     },
     parsers: [{ name: "json", format: "json" }],
     pipeline: {
-      // The patterns match rotated files too, because a file may be rotated while the forwarder is away.
+      // The path patterns match rotated files too, because a file may be rotated while the forwarder is down.
       inputs: [
         ...(hasAuditLog ? [tail("audit", "/var/log/audit/kube/*.log", { parser: "json" })] : []),
         tail("talos", "/var/log/*.log,/var/log/*.log.1", {
@@ -148,11 +157,12 @@ function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
         }),
         ofPods("falco"),
         ofPods("kube-bench"),
-        // Outside node.*, so that a flood of requests cannot push security events out of the SIEM's buffer.
+        // The gateway's log has a tag outside node.*, so that a flood of requests can't push security events out of the
+        // SIEM's buffer.
         ...onWorkers(ofPods("cilium-envoy", "gateway")),
       ],
       filters: [
-        // Envoy's own messages aren't JSON, and pass unchanged.
+        // This filter parses the gateway's access log. Envoy's own messages aren't JSON, and pass unchanged.
         ...onWorkers({ name: "parser", match: "gateway", key_name: "log", parser: "json" }),
         { name: "record_modifier", match: "node.*", record: [`cluster ${physicalName(config)}`, `node ${NODE}`] },
         ...ALERTS.map((key) => ({
@@ -163,7 +173,7 @@ function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
         })),
       ],
       outputs: [
-        // In a group of its own, so that its silence shows.
+        // The audit log has its own log group, so that an alarm can detect when its lines stop arriving.
         ...(hasAuditLog ? [cloudWatch(config, "^node.audit$", "kubernetes-audit")] : []),
         cloudWatch(config, "^node.(?!audit$).+", "nodes"),
         ...onWorkers(cloudWatch(config, "^gateway$", "gateway")),
@@ -183,7 +193,8 @@ function tail(name: string, path: string, more: object): object {
     db: `${STATE}/${name}.db`,
     read_from_head: true,
     refresh_interval: 5,
-    // The API server accepts requests of 3 MB, and the audit log has some with their answers.
+    // The buffer allows long lines, because the API server accepts requests of 3 MB, and the audit log contains some
+    // requests together with their responses.
     buffer_max_size: "8M",
     skip_long_lines: true,
     "storage.type": "filesystem",
@@ -205,6 +216,7 @@ function cloudWatch(config: StackConfig, tags: string, group: LogGroupKey): obje
   };
 }
 
+/** Returns the Fluent Bit output for the SIEM, or an empty list if the stack file has no SIEM. */
 function siem({ logs: { siem: collector } }: StackConfig): readonly object[] {
   if (collector === undefined) return [];
   const { hostname, port } = new URL(collector.endpoint);

@@ -1,22 +1,33 @@
-/** Where add-on pods run, and how they reach the API before there is a pod network. */
+/**
+ * Defines where the pods of add-ons run, with which security contexts, and how they reach the Kubernetes API before the
+ * pod network exists.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { KUBE_PRISM_PORT } from "../machine/network";
 
+/** The key of the label and of the taint that mark a control plane node. */
 export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
+/** The key of the taint that a node has until its Cilium agent is ready. */
 export const CILIUM_NOT_READY = "node.cilium.io/agent-not-ready";
 
-/** Rights over nodes and certificates stay on control planes: somebody who takes over a worker finds no token with such rights. */
+/**
+ * The node selector for control plane nodes. Pods with permissions on nodes and certificates run only there, so that an
+ * attacker who takes over a worker finds no token with such permissions.
+ */
 export const ON_CONTROL_PLANES = { [CONTROL_PLANE]: "" } as const;
 
-/** What pods on the pod network need: the network, nodes without their first taints, and certificates of kubelets. */
+/**
+ * The add-ons that must be installed before pods on the pod network can work. They provide the kubelets' certificates
+ * and the network, and they remove the nodes' startup taints.
+ */
 export const WORKING_NODES = ["kubelet-csr-approver", "cilium", "aws-cloud-controller-manager"] as const;
 
-/** For pods that start when the nodes are ready. */
+/** The toleration of the control plane taint alone, for pods that start once the nodes are ready. */
 export const TOLERATES_CONTROL_PLANES = [{ key: CONTROL_PLANE, operator: "Exists", effect: "NoSchedule" }] as const;
 
 /**
- * Taints of a control plane that has just joined. The cloud controller removes the second, and Cilium the last two.
- * Pods that tolerate them don't have to wait for either.
+ * The tolerations for all taints of a control plane node that has just joined. The cloud controller removes the second
+ * taint, and Cilium the last two. A pod with these tolerations doesn't have to wait for either of them.
  */
 export const FROM_THE_START = [
   { key: CONTROL_PLANE, operator: "Exists", effect: "NoSchedule" },
@@ -25,33 +36,41 @@ export const FROM_THE_START = [
   { key: CILIUM_NOT_READY, operator: "Exists", effect: "NoSchedule" },
 ] as const;
 
-/** What the restricted Pod Security Standard asks of a pod, and of each of its containers. */
+/** A pod security context that meets the restricted Pod Security Standard. */
 export const RESTRICTED_POD = {
   runAsNonRoot: true,
   runAsUser: 65532,
   runAsGroup: 65532,
   seccompProfile: { type: "RuntimeDefault" },
 } as const;
+/** A container security context that meets the restricted Pod Security Standard, with a read-only root file system. */
 export const RESTRICTED_CONTAINER = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ["ALL"] },
 } as const;
 
-/** KubePrism on the node's loopback, for pods on the host network: the API's address inside the cluster only works once Cilium runs. */
+/**
+ * The environment variables that point a pod on the host network at KubePrism on the node's loopback address. The API's
+ * Service address works only once Cilium runs.
+ */
 export const API_ON_LOOPBACK = [
   { name: "KUBERNETES_SERVICE_HOST", value: "127.0.0.1" },
   { name: "KUBERNETES_SERVICE_PORT", value: String(KUBE_PRISM_PORT) },
 ] as const;
 
-/** Two replicas, each on its own control plane, or one if there is only one control plane. */
+/**
+ * Returns the replica count of an add-on's controller: two, each for its own control plane node, or one if there is
+ * only one such node.
+ */
 export function replicasOf({ controlPlane }: StackConfig): number {
   return Math.min(2, controlPlane.count);
 }
 
-/** With every pool at its `max`. */
+/** Returns the number of nodes when every worker pool is at its `max`, including the control plane nodes. */
 export function countMostNodes({ controlPlane, workers }: StackConfig): number {
   return workers.reduce<number>((sum, { max }) => sum + max, controlPlane.count);
 }
 
+/** The node selector and tolerations that place a controller on the control plane nodes. */
 export const CONTROLLER_PLACEMENT = { nodeSelector: ON_CONTROL_PLANES, tolerations: TOLERATES_CONTROL_PLANES } as const;

@@ -1,36 +1,44 @@
-/** A third-party chart and how it's installed, as plain data. */
+/** Describes third-party Helm charts and their releases as plain data, and names their files and images. */
 import type { StackConfig } from "../../config/schema/schema";
 
 export type ChartValue = string | number | boolean | readonly ChartValue[] | { readonly [key: string]: ChartValue };
 
 export type ChartValues = { readonly [key: string]: ChartValue };
 
+/** A pinned download, usually a Helm chart, with its URL and its digest. */
 export interface Chart {
   readonly name: string;
   readonly version: string;
-  /** Where its authors publish the archive. */
+  /** The URL at which the authors publish the file. */
   readonly url: string;
-  /** SHA-256 of what is published, in hexadecimal. */
+  /** The SHA-256 digest of the published file, in hexadecimal. */
   readonly digest: string;
-  /** Its authors publish no archive, but a file of objects. `npm run charts` puts a chart around it. */
+  /**
+   * Whether the authors publish a manifest of Kubernetes objects instead of a chart archive. The `charts` command wraps
+   * such a manifest in a chart.
+   */
   readonly isManifest?: true;
 }
 
 export interface ReleasePlan {
   readonly name: string;
   readonly namespace: string;
-  /** Names of releases and groups of objects that must be there first. */
+  /** The names of the releases and object groups that must be installed before this release. */
   readonly after: readonly string[];
-  /** Its purpose in a few words. */
+  /** The purpose of the release, in a few words. */
   readonly purpose: string;
   readonly chart: Chart;
-  /** Every image that it runs, by digest. */
+  /** Every image that the release runs, with its digest where one is pinned. */
   readonly images: readonly string[];
   readonly values: ChartValues;
-  /** How long an upgrade may take, if that depends on the cluster's size. */
+  /** How long an upgrade of the release may take. It is set only if that time depends on the cluster's size. */
   readonly rolloutSeconds?: number;
 }
 
+/**
+ * Returns the chart with the version, URL and digest from the stack file's `pins.charts`, or the same object if that
+ * list doesn't name the chart.
+ */
 export function overrideChart({ pins }: Pick<StackConfig, "pins">, chart: Chart): Chart {
   const override = pins?.charts?.find(({ name }) => name === chart.name);
   if (override === undefined) return chart;
@@ -39,15 +47,18 @@ export function overrideChart({ pins }: Pick<StackConfig, "pins">, chart: Chart)
 }
 
 /**
- * Path of the chart on the machine that runs Pulumi, from the project's folder. Helm doesn't check the digest of a
- * download, so it gets a file that was checked before. With the digest in the name, a preview shows when the contents
- * change.
+ * Returns the path of a downloaded chart on the machine that runs Pulumi, relative to the project's folder. Helm gets a
+ * local file that was verified before, because it doesn't check the digest of a download. The name contains the digest,
+ * so that a preview shows when the contents change.
  */
 export function chartFile({ name, version, digest, isManifest }: Chart): string {
   return `./.palisade/charts/${name}-${version}-sha256-${digest}${isManifest ? "" : ".tgz"}`;
 }
 
-/** The published file, and what `npm run charts` writes beside it. */
+/**
+ * Returns the paths of a chart's local files. The downloaded file comes first, followed by the files that the `charts`
+ * command writes to wrap a manifest.
+ */
 export function chartFiles(chart: Chart): readonly [published: string, ...written: string[]] {
   const file = chartFile(chart);
   return chart.isManifest
@@ -55,19 +66,22 @@ export function chartFiles(chart: Chart): readonly [published: string, ...writte
     : [file];
 }
 
-/** Makes a chart of a file of objects: the texts beside it, by name. */
+/** Returns the files that turn a manifest into a Helm chart, as their contents by their paths in the chart's folder. */
 export function aroundManifest({ name, version }: Chart): Readonly<Record<string, string>> {
   return {
     "Chart.yaml": `apiVersion: v2\nname: ${name}\nversion: ${version}\n`,
-    // Read as a file, so that Helm looks for no templates in it.
+    // The template includes the manifest as a file, so that Helm doesn't look for template expressions in it.
     "templates/manifest.yaml": '{{ .Files.Get "manifest.yaml" }}\n',
   };
 }
 
-/** Images by the minor version of Kubernetes that they are released for. */
+/** The images of an add-on, by the minor version of Kubernetes that each is released for. */
 type ImagesByMinor = Readonly<Record<number, string>>;
 
-/** The image for a Kubernetes version such as "1.36.2", or the newest older one while its own isn't pinned, or else the oldest. */
+/**
+ * Returns the image for a Kubernetes version such as "1.36.2". If no image is pinned for that minor version, the result
+ * is the newest older image, or else the oldest image.
+ */
 export function selectImage(images: ImagesByMinor, kubernetesVersion: string): string {
   const minor = Number(kubernetesVersion.split(".")[1]);
   const image = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1] ?? Object.values(images)[0];
@@ -75,12 +89,12 @@ export function selectImage(images: ImagesByMinor, kubernetesVersion: string): s
   return image;
 }
 
-/** Tag and digest, for charts that append them to the repository after a colon. */
+/** Returns the tag and digest of an image reference, for charts that append them to the repository after a colon. */
 export function tagOf(image: string): string {
   return image.slice(image.indexOf(":") + 1);
 }
 
-/** For charts that have one field for each part of an image. */
+/** Splits an image reference into its repository and its tag with the digest, for charts that have a field for each. */
 export function partsOf(image: string): { readonly repository: string; readonly tag: string } {
   return { repository: image.slice(0, image.indexOf(":")), tag: tagOf(image) };
 }

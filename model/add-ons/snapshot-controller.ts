@@ -1,4 +1,4 @@
-/** The controller that takes snapshots of volumes through the EBS driver. */
+/** Plans the CSI snapshot controller, which takes snapshots of volumes through the EBS driver. */
 import { OFF } from "../../config/schema/change";
 import { data } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";

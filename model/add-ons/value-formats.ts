@@ -1,30 +1,40 @@
-/** What the charts, and the programs that they start, accept as Helm values. */
+/** Defines validators for Helm values. They check what the charts, and the programs that the charts start, accept. */
 
 import type { ChartValues } from "./release";
 
+/** What is wrong with a Helm value, and how to fix it. */
 export interface ValueFault {
   readonly message: string;
   readonly fix: string;
-  /** The release can still be installed, and its pods start. */
+  /** Whether the fault is only a warning, because the release can still be installed and its pods start. */
   readonly isWarning?: boolean;
 }
 
-/** `values` are those of the whole release. */
+/**
+ * Validates one Helm value, and returns its fault, or undefined if it is valid. `values` are the Helm values of the
+ * entire release.
+ */
 export type Format = (value: unknown, values: ChartValues) => ValueFault | undefined;
 
-/** Templates paste a value into a manifest or a flag, so 2 and "2" are the same. */
+/**
+ * Returns a validator that requires a scalar whose text matches `pattern`. It treats 2 and "2" alike, because templates
+ * paste a value into a manifest or a flag.
+ */
 export function match(pattern: RegExp, message: string, fix: string): Format {
   return (value) => (typeof value !== "object" && pattern.test(String(value)) ? undefined : { message, fix });
 }
 
+/** Returns a validator that accepts only the given log levels. */
 export function oneOf(...words: readonly string[]): Format {
   return match(new RegExp(`^(?:${words.join("|")})$`), "is not a log level", `use one of ${words.join(", ")}`);
 }
 
+/** Returns a validator that reports the fault of `first`, or else that of `second`. */
 export function both(first: Format, second: Format): Format {
   return (value, values) => first(value, values) ?? second(value, values);
 }
 
+/** Returns a validator that reports the faults of another validator as warnings. */
 export function warn(format: Format): Format {
   return (value, values) => {
     const fault = format(value, values);
@@ -32,26 +42,30 @@ export function warn(format: Format): Format {
   };
 }
 
+/** Validates a whole number without a sign. */
 export const count = match(/^\d+$/, "must be a whole number", "write for example 2");
 export const integer = match(/^[+-]?\d+$/, "must be a whole number", "write it without a unit or a fraction");
-/** For charts with a values.schema.json, which Helm enforces. */
+/** Rejects a string. Charts with a values.schema.json need this validator, because Helm enforces the schema's types. */
 export const unquoted: Format = (value) =>
   typeof value === "string" ? { message: "must not be a string", fix: "remove the quotes" } : undefined;
 export const unquotedCount = both(count, unquoted);
 export const boolean = both(match(/^(?:true|false)$/, "must be a boolean", "write true or false"), unquoted);
 
-/** Go's time.ParseDuration. */
+/** Validates a duration in the syntax of Go's `time.ParseDuration`. */
 export const durationFlag = match(
   /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:[nuµμm]?s|m|h))+)$/,
   "must be a duration with the unit s, m or h",
   'write for example "600s" or "1h30m"',
 );
-/** Go's strconv.ParseBool. */
+/** Validates a boolean flag in the syntax of Go's `strconv.ParseBool`. */
 export const booleanFlag = match(
   /^(?:[01tTfF]|[tT]rue|TRUE|[fF]alse|FALSE)$/,
   "must be a boolean",
   "write true or false",
 );
 
-/** release-values.ts validates the `resources` of every container, whether or not they are tuning values. */
+/**
+ * Accepts any value, and only marks a container's `resources` as tuning values. release-values.ts validates the
+ * `resources` of every container, whether or not they are tuning values.
+ */
 export const resources: Format = () => undefined;
