@@ -99,16 +99,17 @@ export function convertToCel(value: Value, field: string, undecided: readonly st
   const result: object = Array.isArray(value) ? [] : {};
   const entries = Object.entries<Value>(value).filter(([, child]) => child !== null || !isObject(value));
   // Known entries come first, because cel-js reads a map's first entry to infer the map's type.
-  for (const [key, child] of entries.toSorted(
-    ([, one], [, other]) => Number(isUnknown(one)) - Number(isUnknown(other)),
-  )) {
+  const knownFirst = entries.toSorted(([, one], [, other]) => Number(isUnknown(one)) - Number(isUnknown(other)));
+  for (const [key, child] of knownFirst) {
     const path = `${field}.${key}`;
+    const hasArbitraryKeys = /^(?:labels|annotations|data)$/.test(key);
     const description = isUnknown(child)
       ? { get: () => throwUnknown(`${path} is not known`) }
-      : { value: convertToCel(child, path, /^(?:labels|annotations|data)$/.test(key) ? [] : undecided) };
+      : { value: convertToCel(child, path, hasArbitraryKeys ? [] : undecided) };
     Object.defineProperty(result, key, { enumerable: true, ...description });
   }
-  for (const key of isObject(value) ? undecided.filter((one) => !Object.hasOwn(result, one)) : [])
+  const absentFields = isObject(value) ? undecided.filter((name) => !Object.hasOwn(result, name)) : [];
+  for (const key of absentFields)
     Object.defineProperty(result, key, { get: () => throwUnknown(`the cluster may give ${field}.${key} a default`) });
   return result;
 }

@@ -135,7 +135,8 @@ export function checkLimits(object: KubernetesObject, ranges: readonly Kubernete
     ...checkRequests(field, readResources(value)),
     ...check("Container", field, readResources(value)),
   ]);
-  return [...[...problems, ...check("Pod", spec.field, sumPod(object))].map(deny), ...warnOfEvictions(object)];
+  const podProblems = check("Pod", spec.field, sumPod(object));
+  return [...problems.map(deny), ...podProblems.map(deny), ...warnOfEvictions(object)];
 }
 
 /** Returns a message for each resource whose request is above its limit. */

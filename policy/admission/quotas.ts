@@ -35,6 +35,11 @@ export interface Consumer extends Pick<Dependent, "object" | "count"> {
   readonly origin: KubernetesObject;
 }
 
+interface MeasuredConsumer extends Consumer {
+  /** The amounts that one copy of the object counts against quotas. */
+  readonly usage: Amounts;
+}
+
 type Result = readonly [consumer: Consumer, objection: Objection];
 
 /** Returns a denial for each object of a namespace that its ResourceQuotas would reject. */
@@ -45,32 +50,32 @@ export function checkQuotas(consumers: readonly Consumer[], quotas: readonly Kub
     .flatMap(({ body }) => Object.entries(readAmounts(at(body, "spec", "hard"))));
   if (bounds.length === 0) return [];
   const measured = consumers.map((consumer) => ({ ...consumer, usage: measure(consumer.object) }));
-  return bounds.flatMap(([name, hard]) => {
-    const deny = (consumer: Consumer, message: string): Result => [
-      consumer,
-      { action: "deny", source: SOURCE, message },
-    ];
-    const unstated = consumers.flatMap((one) =>
-      listUnstated(one.object, name).map((field) => deny(one, `${field} must be set, because the quota limits it`)),
-    );
-    const users = measured.flatMap((one) => {
-      const amount = one.usage[name] ?? 0;
-      return amount > 0 ? { ...one, lasting: amount * one.count, peak: amount * Math.max(one.count, 1) } : [];
-    });
-    const describe = (amount: number): string =>
-      `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}`;
-    const tooLarge = users.filter(({ peak }) => exceeds(peak, hard));
-    const rest = users.filter((one) => one.lasting > 0 && !exceeds(one.peak, hard));
-    const total = rest.reduce((sum, { lasting }) => sum + lasting, 0);
-    // If objects exceed the quota only together, the order of creation decides which is rejected, so each gets the
-    // denial.
-    const together = exceeds(total, hard) ? rest : [];
-    return [
-      ...unstated,
-      ...tooLarge.map((one) => deny(one, `it needs ${describe(one.peak)}`)),
-      ...together.map((one) => deny(one, `the namespace's objects together need ${describe(total)}`)),
-    ];
+  return bounds.flatMap(([name, hard]) => checkHardLimit(measured, name, hard));
+}
+
+/** Returns the denials that one entry of a ResourceQuota's `spec.hard` causes. */
+function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, hard: number): readonly Result[] {
+  const deny = (consumer: Consumer, message: string): Result => [consumer, { action: "deny", source: SOURCE, message }];
+  const unstated = consumers.flatMap((one) =>
+    listUnstated(one.object, name).map((field) => deny(one, `${field} must be set, because the quota limits it`)),
+  );
+  const demands = consumers.flatMap((one) => {
+    const amount = one.usage[name] ?? 0;
+    return amount > 0 ? { ...one, lasting: amount * one.count, peak: amount * Math.max(one.count, 1) } : [];
   });
+  const describe = (amount: number): string =>
+    `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}`;
+  const tooLarge = demands.filter(({ peak }) => exceeds(peak, hard));
+  const fittingAlone = demands.filter((one) => one.lasting > 0 && !exceeds(one.peak, hard));
+  const total = fittingAlone.reduce((sum, { lasting }) => sum + lasting, 0);
+  // If objects exceed the quota only together, the order of creation decides which is rejected, so each gets the
+  // denial.
+  const tooLargeTogether = exceeds(total, hard) ? fittingAlone : [];
+  return [
+    ...unstated,
+    ...tooLarge.map((one) => deny(one, `it needs ${describe(one.peak)}`)),
+    ...tooLargeTogether.map((one) => deny(one, `the namespace's objects together need ${describe(total)}`)),
+  ];
 }
 
 /** Returns the paths of the container requests or limits that a quota requires and that a Pod doesn't set. */
@@ -84,7 +89,8 @@ function listUnstated(object: KubernetesObject, quotaName: string): readonly str
 
 /** Returns how much one object counts against quotas, keyed by the names in a ResourceQuota's `spec.hard`. */
 function measure(object: KubernetesObject): Amounts {
-  const [group, resource] = [groupOf(object), nameResource(object)];
+  const group = groupOf(object);
+  const resource = nameResource(object);
   const counts = {
     [`count/${resource}${group && `.${group}`}`]: 1,
     ...(group === "" && COUNTED.test(resource) && { [resource]: 1 }),

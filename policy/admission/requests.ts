@@ -43,25 +43,11 @@ export function listDependents(
   // since, and that must not fail an update.
   const isDeployed = typeof at(owner.body, "status", "observedGeneration") === "number";
   const isCounted = isKind(owner, "/Pod", ...REPLICATED) && isLasting(owner) && !isDeployed;
-  const create = (kind: string, field: string, template: Value | undefined): Dependent => {
-    const given = at(template, "metadata");
-    // A StatefulSet gives its PVCs the labels of its selector.
-    const selected = kind === "Pod" ? undefined : at(owner.body, "spec", "selector", "matchLabels");
-    const labels = at(given, "labels") ?? {};
-    const added: Properties = {
-      labels: isObject(labels) && isObject(selected) ? { ...labels, ...selected } : labels,
-      name: UNKNOWN,
-      generateName: UNKNOWN,
-      ownerReferences: UNKNOWN,
-    };
-    const metadata: Value = isHidden(given) ? given : { ...(isObject(given) && given), ...added };
-    const body: Properties = { apiVersion: "v1", kind, metadata, spec: at(template, "spec") ?? {} };
-    return {
-      object: { ...owner, apiVersion: "v1", kind, name: UNKNOWN, body, field },
-      count: isCounted && replicas !== UNKNOWN ? replicas : 0,
-      isCertain: isKind(owner, "/Pod", ...BUILT_IN),
-    };
-  };
+  const create = (kind: string, field: string, template: Value | undefined): Dependent => ({
+    object: { ...owner, apiVersion: "v1", kind, name: UNKNOWN, body: buildDependentBody(owner, kind, template), field },
+    count: isCounted && replicas !== UNKNOWN ? replicas : 0,
+    isCertain: isKind(owner, "/Pod", ...BUILT_IN),
+  });
   const claims = [
     ...(isKind(owner, "apps/StatefulSet") ? listed(part(owner, "spec", "volumeClaimTemplates")) : []),
     ...listed(within(pod.spec, "volumes")).map((volume) => within(volume, "ephemeral", "volumeClaimTemplate")),
@@ -70,6 +56,24 @@ export function listDependents(
   const path = isKind(owner, "batch/CronJob") ? ["spec", "jobTemplate", "spec", "template"] : ["spec", "template"];
   const template = part(owner, ...path);
   return [create("Pod", template.field, isHidden(template.value) ? { spec: UNKNOWN } : template.value), ...claims];
+}
+
+/** Builds the pod or PVC that a controller creates from a template. Its name and owner references are unknown. */
+function buildDependentBody(owner: KubernetesObject, kind: string, template: Value | undefined): Properties {
+  const templateMetadata = at(template, "metadata");
+  // A StatefulSet gives its PVCs the labels of its selector.
+  const selectorLabels = kind === "Pod" ? undefined : at(owner.body, "spec", "selector", "matchLabels");
+  const labels = at(templateMetadata, "labels") ?? {};
+  const added: Properties = {
+    labels: isObject(labels) && isObject(selectorLabels) ? { ...labels, ...selectorLabels } : labels,
+    name: UNKNOWN,
+    generateName: UNKNOWN,
+    ownerReferences: UNKNOWN,
+  };
+  const metadata: Value = isHidden(templateMetadata)
+    ? templateMetadata
+    : { ...(isObject(templateMetadata) && templateMetadata), ...added };
+  return { apiVersion: "v1", kind, metadata, spec: at(template, "spec") ?? {} };
 }
 
 /**
@@ -137,7 +141,6 @@ export function spellName(name: KubernetesObject["name"]): KubernetesObject["nam
 export function nameResource({ kind }: Pick<KubernetesObject, "kind">): string {
   const singular = kind.toLowerCase();
   if (singular === "endpoints") return singular;
-  return /[^aeiou]y$/.test(singular)
-    ? `${singular.slice(0, -1)}ies`
-    : singular + (/(?:s|x|ch)$/.test(singular) ? "es" : "s");
+  if (/[^aeiou]y$/.test(singular)) return `${singular.slice(0, -1)}ies`;
+  return singular + (/(?:s|x|ch)$/.test(singular) ? "es" : "s");
 }

@@ -99,12 +99,16 @@ export class ValidatingPolicies {
   readNamespaceLabels(name: KubernetesObject["namespace"]): Labels | undefined {
     if (name === undefined) return undefined;
     const namespace = this.namespaces.get(name);
-    return (key) => (key === NAME_LABEL ? spellName(name) : namespace ? readLabels(namespace)(key) : UNKNOWN);
+    return (key) => {
+      if (key === NAME_LABEL) return spellName(name);
+      return namespace ? readLabels(namespace)(key) : UNKNOWN;
+    };
   }
 
   private createScope({ object, user }: AdmissionRequest, isPalisadesPolicy: boolean): Scope {
     const name = spellName(object.namespace ?? "");
-    const [group, version] = [groupOf(object), object.apiVersion.split("/").at(-1) ?? ""];
+    const group = groupOf(object);
+    const version = object.apiVersion.split("/").at(-1) ?? "";
     const request: Properties = {
       operation: "CREATE",
       kind: { group, version, kind: object.kind },
@@ -201,18 +205,13 @@ const SHORTEST_HIDDEN = 4;
 
 /** Replaces the object's string values in a message by the paths of their fields, unless `known` contains them too. */
 function hideValues(message: string, { body }: KubernetesObject, known: string): string {
-  const listTexts = (value: Value, path: string): readonly (readonly [text: string, path: string])[] => {
-    if (typeof value === "string") return [[value, path]];
-    if (!isObject(value) && !Array.isArray(value)) return [];
-    return Object.entries<Value>(value).flatMap(([key, child]) => listTexts(child, path ? `${path}.${key}` : key));
-  };
   // A string is split at its first dot and both parts are looked up, because a namespace's default host name is the
   // namespace's name, a dot and the domain.
   const isKnown = (text: string): boolean => text.split(/\.(.*)/s, 2).every((part) => known.includes(part));
   // The metadata is searched last, because the Kubernetes provider copies the inputs into an annotation, and adds the
   // object's name to it.
   const { metadata = null, ...rest } = body;
-  const texts = listTexts({ ...rest, metadata }, "")
+  const texts = listStringsWithPaths({ ...rest, metadata }, "")
     .filter(([text]) => text.length >= SHORTEST_HIDDEN && message.includes(text) && !isKnown(text))
     .toSorted(([one], [other]) => other.length - one.length);
   // Values are first replaced by numbered markers, so that a later value is not found inside an inserted field path.
@@ -221,4 +220,12 @@ function hideValues(message: string, { body }: KubernetesObject, known: string):
     .split("\0")
     .map((piece, place) => (place % 2 === 0 ? piece : texts[Number(piece)]?.[1]))
     .join("");
+}
+
+function listStringsWithPaths(value: Value, path: string): readonly (readonly [text: string, path: string])[] {
+  if (typeof value === "string") return [[value, path]];
+  if (!isObject(value) && !Array.isArray(value)) return [];
+  return Object.entries<Value>(value).flatMap(([key, child]) =>
+    listStringsWithPaths(child, path ? `${path}.${key}` : key),
+  );
 }
