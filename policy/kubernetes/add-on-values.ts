@@ -43,17 +43,20 @@ function judgeRelease(release: ResourceView): readonly Judgement[] {
   if (overrides === undefined) return judged(release.urn, [inconclusive("its values are not known")]);
   const file = String(release.props["chart"]);
   const unreviewed = listLeaves(overrides).filter(([path, value]) => !isTuning(chart, path, value));
+  const isReviewedArchive = file.includes(String(REVIEWED_CHARTS[chart]?.digest));
   return judged(release.urn, [
-    ...(file.includes(String(REVIEWED_CHARTS[chart]?.digest)) ? [] : [reportPin(`pins.charts[${chart}]`, file)]),
-    ...unreviewed.map(([path, value]): Check => {
-      const dotted = path.join(".");
-      const effect = EFFECTS.find(([pattern]) => pattern.test(dotted))?.[1] ?? "was not part of the chart's review";
-      // The digest includes the chart, because another version of the chart may interpret the value differently.
-      const digest = computeDigest([release.props["chart"] ?? null, path, value]);
-      const key = `addOns.${String(release.props["name"])}.values.${dotted}`;
-      return { ...fail(`${key} ${effect} (digest: ${digest})`), digest };
-    }),
+    ...(isReviewedArchive ? [] : [reportPin(`pins.charts[${chart}]`, file)]),
+    ...unreviewed.map(([path, value]) => reportUnreviewedValue(release, path, value)),
   ]);
+}
+
+function reportUnreviewedValue(release: ResourceView, path: Path, value: Value): Check {
+  const dotted = path.join(".");
+  const effect = EFFECTS.find(([pattern]) => pattern.test(dotted))?.[1] ?? "was not part of the chart's review";
+  // The digest includes the chart, because another version of the chart may interpret the value differently.
+  const digest = computeDigest([release.props["chart"] ?? null, path, value]);
+  const key = `addOns.${String(release.props["name"])}.values.${dotted}`;
+  return { ...fail(`${key} ${effect} (digest: ${digest})`), digest };
 }
 
 /** Returns the finding for an overridden pin. `key` is the path of the override in the stack file. */

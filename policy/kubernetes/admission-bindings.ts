@@ -54,9 +54,10 @@ function checkAdmission(stack: StackView): readonly Check[] {
   const objects = kubernetesObjects(stack).objects.filter(({ resource }) => isFromStackFile(resource.urn));
   const present = new Set(objects.map(({ kind, name }) => `${kind} ${String(name)}`));
   if (portMatrix?.destinations?.some(({ peer }) => peer === "internet")) present.add("destination hosts");
-  return REQUIRED.filter(
+  const required = REQUIRED.filter(
     ([, since, guarded]) => isEnforced(since, requirements) && (guarded === undefined || present.has(guarded)),
-  ).flatMap(([name]) => {
+  );
+  return required.flatMap(([name]) => {
     const policy = objects.find((one) => isKind(one, POLICY) && one.name === name);
     const binding = objects.find(
       (one) => isKind(one, `${POLICY}Binding`) && at(one.body, "spec", "policyName") === name,

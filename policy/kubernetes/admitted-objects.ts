@@ -68,10 +68,11 @@ function check(
   // The message names the object, because the Pulumi engine can't attribute a finding to an object of a Helm release.
   const place = object.field === "" ? "" : `${object.field}: `;
   const objections = (answers.get(object) ?? []).filter(isSelected);
-  return [
-    PASS,
-    ...objections.map((one) => (one.action === "undecided" ? inconclusive : fail)(place + describeObjection(one))),
-  ];
+  const findings = objections.map((one) => {
+    const message = place + describeObjection(one);
+    return one.action === "undecided" ? inconclusive(message) : fail(message);
+  });
+  return [PASS, ...findings];
 }
 
 export const admittedObjects = stackRule({

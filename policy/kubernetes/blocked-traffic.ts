@@ -21,15 +21,17 @@ export const blockedTraffic = stackRule({
   judge: (stack) => {
     const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
     const traced = new Map<string, string | undefined>();
+    const findBlocker = (flow: Flow): string | undefined => {
+      const { peer, port, protocol, destination } = flow;
+      const blockingPolicy = findPolicyHop(flow, policiesIn);
+      if (blockingPolicy !== undefined) return blockingPolicy;
+      if (isPods(peer) || peer === "kube-apiserver") return undefined;
+      const key = `${namePeer(peer)} ${port} ${protocol} ${destination}`;
+      return cached(traced, key, () => findNetworkHop(stack, peer, flow));
+    };
     const check = (flow: Flow): Check => {
       const { peer, port, protocol, destination } = flow;
-      const hop =
-        findPolicyHop(flow, policiesIn) ??
-        (isPods(peer) || peer === "kube-apiserver"
-          ? undefined
-          : cached(traced, `${namePeer(peer)} ${port} ${protocol} ${destination}`, () =>
-              findNetworkHop(stack, peer, flow),
-            ));
+      const hop = findBlocker(flow);
       const way = `${flow.direction === "egress" ? "to" : "from"} ${destination ?? namePeer(peer)}`;
       return hop === undefined ? PASS : fail(`${port}/${protocol.toLowerCase()} ${way} is blocked by ${hop}`);
     };

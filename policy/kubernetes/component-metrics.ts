@@ -52,21 +52,20 @@ export const componentMetrics = stackRule({
 function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, port: number): Check {
   const policies = listObjects(stack, "cilium.io/CiliumClusterwideNetworkPolicy");
   const others = [
-    [ANY_OTHER, serviceAccount],
-    [namespace, ANY_OTHER],
-    ["kube-system", ANY_OTHER],
-  ].map(
-    ([name = "", account = ""]): Pods => ({
-      namespace: name,
-      labels: { "io.cilium.k8s.policy.serviceaccount": account },
-    }),
-  );
+    selectServiceAccountPods(ANY_OTHER, serviceAccount),
+    selectServiceAccountPods(namespace, ANY_OTHER),
+    selectServiceAccountPods("kube-system", ANY_OTHER),
+  ];
   const isDenied = others.every((own) =>
     (["host", "remote-node"] as const).every((peer) =>
       policies.some((policy) => denies(policy, { direction: "egress", own, peer, port, protocol: "TCP" })),
     ),
   );
   return must(isDenied, `no cluster-wide network policy denies ${port}/tcp of nodes to all pods but the scraper's`);
+}
+
+function selectServiceAccountPods(namespace: string, serviceAccount: string): Pods {
+  return { namespace, labels: { "io.cilium.k8s.policy.serviceaccount": serviceAccount } };
 }
 
 /**

@@ -24,22 +24,26 @@ export const containerImages = stackRule({
     const { imageSources = [] } = policyFactsOf(stack);
     const isKnown = (image: string) =>
       isListed(image, elsewhere) || imageSources.some((source) => repositoryOf(image).startsWith(source));
-    return judgePods(stack, ({ object, spec, containers }) =>
-      [
-        // A patch that doesn't set a container's image leaves it unchanged, so there is nothing to check.
-        ...containers
-          .map((container) => within(container, "image"))
-          .filter(({ value }) => value !== undefined || !object.partial),
-        ...listed(within(spec, "volumes"))
-          .map((volume) => within(volume, "image", "reference"))
-          .filter(({ value }) => value !== undefined),
-      ].flatMap((image) => [
+    return judgePods(stack, (pod) =>
+      listImageFields(pod).flatMap((image) => [
         mustBe(image, "named by digest (@sha256:...)", (value) => typeof value === "string" && hasDigest(value)),
         mustBe(image, "from a listed registry", (value) => typeof value !== "string" || isKnown(value)),
       ]),
     );
   },
 });
+
+/** Returns the image fields of a pod's containers and image volumes. */
+function listImageFields({ object, spec, containers }: Pod): readonly Section[] {
+  // A patch that doesn't set a container's image leaves it unchanged, so there is nothing to check.
+  const containerFields = containers
+    .map((container) => within(container, "image"))
+    .filter(({ value }) => value !== undefined || !object.partial);
+  const volumeFields = listed(within(spec, "volumes"))
+    .map((volume) => within(volume, "image", "reference"))
+    .filter(({ value }) => value !== undefined);
+  return [...containerFields, ...volumeFields];
+}
 
 export const containerResources = stackRule({
   id: "K8S-12",
@@ -50,11 +54,11 @@ export const containerResources = stackRule({
   remediation: "Set resources.requests and resources.limits.memory, or give the namespace a LimitRange with defaults.",
   judge: (stack) => {
     const rangesIn = byNamespace(listObjects(stack, "/LimitRange"));
-    return judgePods(stack, (pod) =>
-      pod.object.partial
-        ? []
-        : checkResources(pod, typeof pod.object.namespace === "string" ? rangesIn(pod.object.namespace) : []),
-    );
+    return judgePods(stack, (pod) => {
+      const { partial, namespace } = pod.object;
+      if (partial) return [];
+      return checkResources(pod, typeof namespace === "string" ? rangesIn(namespace) : []);
+    });
   },
 });
 

@@ -17,11 +17,10 @@ interface Outdated {
 function findOutdated(stack: StackView, entry: Suppression): readonly Outdated[] {
   if (entry.digest === undefined) return [];
   return kubernetesObjects(stack).sources.flatMap(({ resource: { name, urn }, unseen }) =>
-    unseen.flatMap(({ digest, earlierDigest }) =>
-      digest !== undefined && digest !== entry.digest && earlierDigest === entry.digest && matchesStars(entry.urn, urn)
-        ? { name, digest }
-        : [],
-    ),
+    unseen.flatMap(({ digest, earlierDigest }) => {
+      if (digest === undefined || digest === entry.digest) return [];
+      return earlierDigest === entry.digest && matchesStars(entry.urn, urn) ? { name, digest } : [];
+    }),
   );
 }
 

@@ -44,6 +44,10 @@ const MAX_OUTPUT_MIB = 64;
 /** Pulumi's placeholder for an unknown string. If a chart copies it into a field, that field counts as unknown too. */
 const UNKNOWN_TEXT = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 const EXACT_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
+/** Matches a chart reference that names a local file: it starts with "." or "/", or is an archive that is not a URL. */
+const LOCAL_PATH = /^[./]|^(?!\w+:\/\/).*\.tgz$/;
+/** Matches a chart reference that has a digest, a versioned archive name or an exact OCI tag. */
+const PINNED_REFERENCE = /@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/;
 
 /**
  * Renders the local chart of a Helm Release or Chart resource. If that isn't possible, it returns the reason, with
@@ -71,13 +75,13 @@ export function renderChart(resource: ResourceView, stack: StackView): Rendered 
     if (typeof rendered !== "string") return { documents: rendered, namespace };
     return { problem: rendered, ...pin(hashChart(path)) };
   }
-  if (repository === null && /^[./]|^(?!\w+:\/\/).*\.tgz$/.test(chart)) {
+  if (repository === null && LOCAL_PATH.test(chart)) {
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
   }
   const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
   // The provider fills in `version` once it has read the chart, so the digest uses `version` only if the chart's
   // reference has no version or digest.
-  if (/@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/.test(chart)) return { problem, ...pin(chart) };
+  if (PINNED_REFERENCE.test(chart)) return { problem, ...pin(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
   return { problem, ...pin([repository, chart, version.replace(/^v/, "")]) };
 }
@@ -125,7 +129,8 @@ function readValues({ type, props }: ResourceView): Properties | string {
 }
 
 function readAsset(asset: Value): Value | undefined {
-  const [path, text] = [at(asset, "path"), at(asset, "text")];
+  const path = at(asset, "path");
+  const text = at(asset, "text");
   try {
     const yaml = typeof path === "string" ? readFileSync(resolve(findProjectFolder(), path), "utf8") : text;
     // The file is parsed as YAML 1.1, because the Kubernetes provider reads "yes" and "on" as booleans.

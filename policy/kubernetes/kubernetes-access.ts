@@ -96,15 +96,15 @@ function isAdministrator(stack: StackView, { value }: Section): boolean {
 }
 
 function checkAdministrator(stack: StackView, binding: KubernetesObject, subject: Section, role: Section): Check {
-  const [name, given] = [String(at(subject.value, "name")), String(role.value)];
+  const name = String(at(subject.value, "name"));
+  const given = String(role.value);
   // Bindings to everybody and to system:masters are reported by `cluster-rights-must-not-be-for-everybody`.
   if (EVERYBODY.test(name) || name === MASTERS) return PASS;
   if (isAdministrator(stack, subject)) return PASS;
   if (given === CLUSTER_ADMIN) return fail(`${subject.field} must not have ${CLUSTER_ADMIN}`);
-  return must(
-    !(ESCALATING.test(given) || (ESCALATING_BEYOND_TEAMS.includes(given) && reachesBeyondTeam(stack, binding))),
-    `${subject.field} must not have ${given}: the role leads to ${CLUSTER_ADMIN}`,
-  );
+  const isEscalating =
+    ESCALATING.test(given) || (ESCALATING_BEYOND_TEAMS.includes(given) && reachesBeyondTeam(stack, binding));
+  return must(!isEscalating, `${subject.field} must not have ${given}: the role leads to ${CLUSTER_ADMIN}`);
 }
 
 /**
@@ -121,7 +121,7 @@ function checkEverybody(subject: Section, role: Section): Check {
   const name = String(value);
   if (name === MASTERS) return fail(`${field} must not be ${MASTERS}: nothing limits its members`);
   const isPublic = PUBLIC_ROLES.test(String(role.value)) && !NOT_SIGNED_IN.test(name);
-  return must(!(EVERYBODY.test(name) && !isPublic), `${field} must not be everybody (${name})`);
+  return must(isPublic || !EVERYBODY.test(name), `${field} must not be everybody (${name})`);
 }
 
 const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
@@ -254,36 +254,41 @@ export const serviceAccountTokens = objectRule({
   check: (object) => {
     const pod = podOf(object);
     if (pod !== undefined) return [checkAccount(pod)];
-    if (isKind(object, "/ServiceAccount")) {
-      // Kubernetes creates the default service account in every namespace, and mounts its token unless the account or
-      // the pod switches that off.
-      const mounts = part(object, "automountServiceAccountToken");
-      const isLeftAlone = object.name !== DEFAULT_ACCOUNT || (object.partial && mounts.value === undefined);
-      return [isLeftAlone ? PASS : mustBe(mounts, "false for the default account", (value) => truth(value) === false)];
-    }
-    if (isKind(object, "/Secret"))
-      return [
-        mustBe(
-          part(object, "type"),
-          `another than ${LEGACY_TOKEN}, which never expires`,
-          (type) => type !== LEGACY_TOKEN,
-        ),
-      ];
+    if (isKind(object, "/ServiceAccount")) return [checkDefaultAccountToken(object)];
+    if (isKind(object, "/Secret")) return [checkSecretType(object)];
     if (!isKind(object, ...BINDINGS)) return [];
-    return [
-      PASS,
-      ...listed(part(object, "subjects")).map((subject) => {
-        const isAccount = at(subject.value, "kind") === "ServiceAccount";
-        const pattern = isAccount ? /^default$/ : /^system:serviceaccount:.+:default$/;
-        return mustBe(within(subject, "name"), "no default service account", (name) => !pattern.test(String(name)));
-      }),
-    ];
+    return [PASS, ...listed(part(object, "subjects")).map(checkSubjectIsNotDefaultAccount)];
   },
 });
 
+/**
+ * Checks that a default ServiceAccount doesn't mount its token. Kubernetes creates that account in every namespace, and
+ * mounts its token unless the account or the pod switches that off.
+ */
+function checkDefaultAccountToken(account: KubernetesObject): Check {
+  const mounts = part(account, "automountServiceAccountToken");
+  const isLeftAlone = account.name !== DEFAULT_ACCOUNT || (account.partial && mounts.value === undefined);
+  return isLeftAlone ? PASS : mustBe(mounts, "false for the default account", (value) => truth(value) === false);
+}
+
+function checkSecretType(secret: KubernetesObject): Check {
+  return mustBe(
+    part(secret, "type"),
+    `another than ${LEGACY_TOKEN}, which never expires`,
+    (type) => type !== LEGACY_TOKEN,
+  );
+}
+
+function checkSubjectIsNotDefaultAccount(subject: Section): Check {
+  const isAccount = at(subject.value, "kind") === "ServiceAccount";
+  const pattern = isAccount ? /^default$/ : /^system:serviceaccount:.+:default$/;
+  return mustBe(within(subject, "name"), "no default service account", (name) => !pattern.test(String(name)));
+}
+
 /** Checks that a pod uses a service account other than the default one, or mounts no token. */
 function checkAccount({ object, spec }: Pod): Check {
-  const [named, mounts] = [within(spec, "serviceAccountName"), within(spec, "automountServiceAccountToken")];
+  const named = within(spec, "serviceAccountName");
+  const mounts = within(spec, "automountServiceAccountToken");
   // `serviceAccount` is the older name of the field `serviceAccountName`.
   const name = named.value || at(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
   if (name !== DEFAULT_ACCOUNT && !isHidden(name)) return PASS;

@@ -171,10 +171,11 @@ function objectOf(
   const { stack, resource, field, apiVersion, kind, partial = false } = place;
   const object = { apiVersion, kind, body, resource, field, partial };
   const name = at(body, "metadata", "name");
+  // An object without a known name, such as one with `generateName`, goes by its URN if it is a resource of its own.
+  const fallbackName: ObjectName = field === "" ? resource.urn : UNKNOWN;
   return {
     ...object,
-    // An object without a known name, such as one with `generateName`, goes by its URN if it is a resource of its own.
-    name: typeof name === "string" ? name : field === "" ? resource.urn : UNKNOWN,
+    name: typeof name === "string" ? name : fallbackName,
     namespace: isClusterScoped(stack, object) ? undefined : namespaceOf(stack, object),
   };
 }
@@ -200,7 +201,8 @@ function referredNamespace(
   stack: StackView,
   { resource, field }: Pick<KubernetesObject, "resource" | "field">,
 ): ObjectName {
-  const urns = resource.propertyDependencies[field === "" ? "metadata" : (field.split(".")[0] ?? "")] ?? [];
+  const inputName = field === "" ? "metadata" : (field.split(".")[0] ?? "");
+  const urns = resource.propertyDependencies[inputName] ?? [];
   const [namespace, ...others] = stack.ofType(NAMESPACE).filter(({ urn }) => urns.includes(urn));
   if (namespace === undefined || others.length > 0) return UNKNOWN;
   const name = at(namespace.props, "metadata", "name");
@@ -291,7 +293,9 @@ function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespac
   const given = at(body, "metadata", "name");
   const ownName = typeof given === "string" ? given : "";
   const prefix = chart.props["resourcePrefix"] ?? chart.name;
-  const name = `${prefix === "" ? "" : `${String(prefix)}:`}${typeof namespace === "string" ? `${namespace}/` : ""}${ownName}`;
+  const chartPrefix = prefix === "" ? "" : `${String(prefix)}:`;
+  const namespacePrefix = typeof namespace === "string" ? `${namespace}/` : "";
+  const name = `${chartPrefix}${namespacePrefix}${ownName}`;
   const type = `kubernetes:${groupOf(object) === "" ? "core/" : ""}${apiVersion}:${kind}`;
   const urn = `${chart.urn.split("::").slice(0, 3).join("::")}$${type}::${name}`;
   const resource = { urn, type, name, props: body, protect: false, parent: chart.urn, propertyDependencies: {} };
@@ -385,19 +389,22 @@ export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 export function runsOnControlPlanes(spec: Section): Known<boolean> {
   const tolerations = within(spec, "tolerations");
   const selector = within(spec, "nodeSelector").value;
-  return allOf([
-    isHidden(tolerations.value) ? UNKNOWN : listed(tolerations).some(({ value }) => isTolerant(value)),
-    isHidden(selector)
-      ? UNKNOWN
-      : Object.keys(selector ?? {}).every((key) => /^kubernetes\.io\/|control-plane$/.test(key)),
-  ]);
+  const toleratesTaint: Known<boolean> = isHidden(tolerations.value)
+    ? UNKNOWN
+    : listed(tolerations).some(({ value }) => isTolerant(value));
+  const selectsControlPlaneNodes: Known<boolean> = isHidden(selector)
+    ? UNKNOWN
+    : Object.keys(selector ?? {}).every((key) => /^kubernetes\.io\/|control-plane$/.test(key));
+  return allOf([toleratesTaint, selectsControlPlaneNodes]);
 }
 
 /** Returns whether a toleration matches the NoSchedule taint of control plane nodes, which has no value. */
 function isTolerant(toleration: Value | undefined): boolean {
-  const [key, operator, effect, value] = ["key", "operator", "effect", "value"].map(
-    (name) => at(toleration, name) || undefined,
-  );
+  const readField = (name: string): Value | undefined => at(toleration, name) || undefined;
+  const key = readField("key");
+  const operator = readField("operator");
+  const effect = readField("effect");
+  const value = readField("value");
   const isTheirs = key === undefined ? operator === "Exists" : key === CONTROL_PLANE && value === undefined;
   return isTheirs && (effect === undefined || effect === "NoSchedule");
 }

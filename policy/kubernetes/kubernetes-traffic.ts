@@ -83,10 +83,10 @@ export const namespaceIsolation = stackRule({
   judge: (stack) => {
     const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
     return judgeObjects(stack, (object) => {
-      if (isNamespace(object))
-        return object.partial
-          ? []
-          : isolation(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
+      if (isNamespace(object)) {
+        if (object.partial) return [];
+        return isolation(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
+      }
       return isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES) ? [PASS, ...openness(object)] : [];
     });
   },
@@ -113,25 +113,27 @@ function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
   if (policy.partial) return [];
   const specs = specsOf(policy);
   if (policy.namespace === UNKNOWN || specs.some(({ value }) => hasHidden(value, 1))) return undefined;
-  return DIRECTIONS.filter((direction) =>
-    specs.some(({ value }) => {
-      const rules = at(value, direction);
-      if (isKind(policy, NETWORK_POLICY)) {
-        const types = texts(at(value, "policyTypes"));
-        // A NetworkPolicy without `policyTypes` applies to ingress, and also to egress if it has egress rules.
-        const isFor =
-          types.length > 0
-            ? types.some((type) => type.toLowerCase() === direction)
-            : direction === "ingress" || !isEmpty(rules);
-        return isFor && isEmptySelector(at(value, "podSelector"));
-      }
-      const asked =
-        truth(at(value, "enableDefaultDeny", direction)) ?? !(isEmpty(rules) && isEmpty(at(value, `${direction}Deny`)));
-      return (
-        asked === true && isObject(at(value, "endpointSelector")) && isEmptySelector(at(value, "endpointSelector"))
-      );
-    }),
-  );
+  const deniesByDefault = isKind(policy, NETWORK_POLICY) ? isKubernetesDefaultDeny : isCiliumDefaultDeny;
+  return DIRECTIONS.filter((direction) => specs.some(({ value }) => deniesByDefault(value, direction)));
+}
+
+/** Returns whether a NetworkPolicy's spec selects every pod of its namespace, and applies to the direction. */
+function isKubernetesDefaultDeny(spec: Value | undefined, direction: Direction): boolean {
+  const types = texts(at(spec, "policyTypes"));
+  // A NetworkPolicy without `policyTypes` applies to ingress, and also to egress if it has egress rules.
+  const appliesToDirection =
+    types.length > 0
+      ? types.some((type) => type.toLowerCase() === direction)
+      : direction === "ingress" || !isEmpty(at(spec, direction));
+  return appliesToDirection && isEmptySelector(at(spec, "podSelector"));
+}
+
+/** Returns whether a Cilium policy's spec has an empty endpoint selector, and enables the direction's default deny. */
+function isCiliumDefaultDeny(spec: Value | undefined, direction: Direction): boolean {
+  const hasRules = !isEmpty(at(spec, direction)) || !isEmpty(at(spec, `${direction}Deny`));
+  const enablesDefaultDeny = truth(at(spec, "enableDefaultDeny", direction)) ?? hasRules;
+  const selector = at(spec, "endpointSelector");
+  return enablesDefaultDeny === true && isObject(selector) && isEmptySelector(selector);
 }
 
 /** Returns the specs of a network policy. A Cilium policy can have one in `spec` and several in `specs`. */
@@ -179,13 +181,12 @@ function isEverybody(peer: Value): boolean {
  */
 function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObject): boolean {
   const peers = (name: string) => ["from", "to"].flatMap((way) => listItems(at(rule, `${way}${name}`)));
+  if (isHidden(rule) || !isEmpty(at(rule, "toPorts"))) return false;
   return (
-    !isHidden(rule) &&
-    isEmpty(at(rule, "toPorts")) &&
-    (peers("Entities").some((entity) => entity === "all" || entity === "cluster") ||
-      peers("CIDR").some((cidr) => isEveryAddress(cidr, [])) ||
-      peers("CIDRSet").some((set) => isEveryAddress(at(set, "cidr"), listItems(at(set, "except")))) ||
-      (namespace === undefined && peers("Endpoints").some(isEmptySelector)))
+    peers("Entities").some((entity) => entity === "all" || entity === "cluster") ||
+    peers("CIDR").some((cidr) => isEveryAddress(cidr, [])) ||
+    peers("CIDRSet").some((set) => isEveryAddress(at(set, "cidr"), listItems(at(set, "except")))) ||
+    (namespace === undefined && peers("Endpoints").some(isEmptySelector))
   );
 }
 

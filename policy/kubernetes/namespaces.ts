@@ -91,15 +91,17 @@ function checkLabels(object: KubernetesObject, reaching: KubernetesObject | unde
   // A namespace that enforces "privileged" may have any audit and warn level, so that this one decision is reported
   // once.
   const isMeant = isPrivileged || labels[`${PREFIX}enforce`] === "privileged";
+  const auditAndWarnLevels = isMeant ? ["privileged", "baseline", "restricted"] : ["restricted"];
+  const label = (name: string, holds: boolean, says: string): Check => {
+    if (holds || (object.partial && !Object.hasOwn(labels, name))) return PASS;
+    return isHidden(labels[name])
+      ? inconclusive(`${field}.${name} is not known`)
+      : fail(`${field}.${name} must be ${says}`);
+  };
   return MODES.flatMap((mode) => {
-    const levels = mode === "enforce" ? enforced : isMeant ? ["privileged", "baseline", "restricted"] : ["restricted"];
-    const label = (name: string, holds: boolean, says: string): Check => {
-      if (holds || (object.partial && !Object.hasOwn(labels, name))) return PASS;
-      return isHidden(labels[name])
-        ? inconclusive(`${field}.${name} is not known`)
-        : fail(`${field}.${name} must be ${says}`);
-    };
-    const [level, version] = [`${PREFIX}${mode}`, `${PREFIX}${mode}-version`];
+    const levels = mode === "enforce" ? enforced : auditAndWarnLevels;
+    const level = `${PREFIX}${mode}`;
+    const version = `${PREFIX}${mode}-version`;
     return [
       label(level, levels.includes(String(labels[level])), levels.join(" or ")),
       label(version, isPinned(String(labels[version])), `a release from v1.${VERSION.oldest}, and not latest`),
@@ -108,7 +110,8 @@ function checkLabels(object: KubernetesObject, reaching: KubernetesObject | unde
 }
 
 function isPinned(version: string): boolean {
-  return Number(/^v1\.(\d\d)$/.exec(version)?.[1]) >= VERSION.oldest;
+  const minor = /^v1\.(\d\d)$/.exec(version)?.[1];
+  return minor !== undefined && Number(minor) >= VERSION.oldest;
 }
 
 export const namespaceQuotas = stackRule({

@@ -77,7 +77,8 @@ export function listFlows(policy: KubernetesObject): readonly Flow[] {
         ...(at(rule, `${PEERS[direction]}Entities`, 0) === "kube-apiserver" ? ["kube-apiserver" as const] : []),
       ];
       return [...listOf(at(rule, "ports")), ...listCiliumPorts(rule)].flatMap((entry) => {
-        const [port, protocol] = [Number(at(entry, "port")), String(at(entry, "protocol"))];
+        const port = Number(at(entry, "port"));
+        const protocol = String(at(entry, "protocol"));
         return peers.map((peer): Flow => ({ direction, own, peer, port, protocol, ...named }));
       });
     }),
@@ -98,7 +99,8 @@ function matchSelector(selector: Value | undefined, read: (key: string) => Value
     if (operator === "Exists" || operator === "DoesNotExist") return operator === "Exists";
     return listOf(at(condition, "values")).includes(value) === (operator === "In");
   });
-  return answers.includes(false) ? false : answers.includes(undefined) ? undefined : true;
+  if (answers.includes(false)) return false;
+  return answers.includes(undefined) ? undefined : true;
 }
 
 /**
@@ -127,7 +129,8 @@ function matchPort(entries: readonly Value[], { port, protocol }: AnyFlow, byDef
     if (Number.isNaN(first)) return undefined;
     return first === 0 || (first <= port && port <= Number(at(entry, "endPort") ?? first));
   });
-  return entries.length === 0 || answers.includes(true) || (answers.includes(undefined) ? undefined : false);
+  if (entries.length === 0 || answers.includes(true)) return true;
+  return answers.includes(undefined) ? undefined : false;
 }
 
 /** Returns whether a rule of a Cilium policy matches the flow's peer and port, or undefined if that is not known. */
@@ -153,7 +156,7 @@ function matchCiliumRule(rule: Value, flow: AnyFlow, policy: KubernetesObject): 
   ];
   const onPort = matchPort(listCiliumPorts(rule), flow, "ANY");
   if (onPort === false || answers.every((answer) => answer === false)) return false;
-  return (onPort && answers.includes(true)) || undefined;
+  return onPort === true && answers.includes(true) ? true : undefined;
 }
 
 /**

@@ -69,7 +69,9 @@ export function isPrivileged(object: KubernetesObject): boolean {
 function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] {
   const open = checks.filter(({ outcome }) => outcome !== "pass");
   if (!open.some(({ outcome }) => outcome === "fail")) return checks;
-  const fields = [...new Set(open.map(({ message }) => message.split(" ")[0]?.split(".").at(-1)))].join(", ");
+  // Each finding's message begins with the path of its field, of which the last key is kept.
+  const fieldNames = open.map(({ message }) => message.split(" ")[0]?.split(".").at(-1));
+  const fields = [...new Set(fieldNames)].join(", ");
   return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
 }
 
@@ -91,7 +93,17 @@ function needs({ namespace, name }: Pod["object"], what: Value | undefined): boo
   return namespace === "kube-system" && NEEDS.get(name)?.includes(String(what)) === true;
 }
 
-const VOLUMES = "configMap csi downwardAPI emptyDir ephemeral image persistentVolumeClaim projected secret".split(" ");
+const VOLUMES = [
+  "configMap",
+  "csi",
+  "downwardAPI",
+  "emptyDir",
+  "ephemeral",
+  "image",
+  "persistentVolumeClaim",
+  "projected",
+  "secret",
+];
 /** Matches the Linux capabilities that the container runtime gives every container by default. */
 const USUAL =
   /^(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/;

@@ -54,7 +54,8 @@ const indexRoles = oncePerStack((stack): ReadonlyMap<string, readonly Kubernetes
  * is looked up by its URN.
  */
 export function findNamedRoles(stack: StackView, binding: KubernetesObject): readonly KubernetesObject[] {
-  const [kind, name] = ["kind", "name"].map((field) => at(binding.body, "roleRef", field));
+  const kind = at(binding.body, "roleRef", "kind");
+  const name = at(binding.body, "roleRef", "name");
   const names = typeof name === "string" ? [name] : (binding.resource.propertyDependencies["roleRef"] ?? []);
   return names.flatMap((one) => indexRoles(stack).get(formatKey(kind, binding.namespace, one)) ?? []);
 }

@@ -83,13 +83,8 @@ const SCOPED_RIGHTS: readonly ScopedRight[] = [
  * expanded, because a rule with a wildcard is already a finding in any scope.
  */
 export function checkScopedRights(role: KubernetesObject, binding: KubernetesObject, scope: Scope): readonly Check[] {
-  const namespace = scope === Scope.privileged ? "a privileged namespace" : "its namespace";
-  const place =
-    scope === Scope.cluster
-      ? "across the cluster"
-      : `in ${scope === Scope.system ? String(binding.namespace) : namespace}`;
   const name = binding.field === "" ? binding.resource.name : String(binding.name);
-  const where = `${place}, where ${binding.kind} ${name} grants it`;
+  const where = `${describeScope(scope, binding)}, where ${binding.kind} ${name} grants it`;
   const rights = SCOPED_RIGHTS.filter(({ from }) => from <= scope);
   const checks = listed(part(role, "rules")).flatMap((rule) => {
     const allowed = rights.filter((right) => allows(rule, right)).map(({ what }) => what);
@@ -98,6 +93,12 @@ export function checkScopedRights(role: KubernetesObject, binding: KubernetesObj
   if (scope === Scope.namespace || !readSelectors(role).some(selectsOthers)) return checks;
   const { field } = part(role, "aggregationRule");
   return [...checks, fail(`${field} must match labels of your own, not roles of Kubernetes or an add-on, ${where}`)];
+}
+
+function describeScope(scope: Scope, binding: KubernetesObject): string {
+  if (scope === Scope.cluster) return "across the cluster";
+  if (scope === Scope.system) return `in ${String(binding.namespace)}`;
+  return scope === Scope.privileged ? "in a privileged namespace" : "in its namespace";
 }
 
 function allows({ value: rule }: Section, { resources, verbs, isDangerous = () => true }: ScopedRight): boolean {
