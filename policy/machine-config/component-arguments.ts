@@ -249,7 +249,10 @@ const REQUIRED: Readonly<Record<string, Requirement>> = {
   ),
   "cluster-signing-duration": {
     says: "must be at most 8760h, in hours",
-    allows: (value) => Number(/^(\d+)h(?:0m)?(?:0s)?$/.exec(value)?.[1] ?? Number.NaN) <= 8760,
+    allows: (value) => {
+      const hours = /^(\d+)h(?:0m)?(?:0s)?$/.exec(value)?.[1];
+      return hours !== undefined && Number(hours) <= 8760;
+    },
   },
   controllers: each("must not switch off a controller", (name) => !name.startsWith("-")),
   "service-account-lookup": isSwitch(true, "a token would outlive its account"),

@@ -9,6 +9,7 @@ import {
   HARMLESS_FEATURES,
   isSwitch,
   oneOf,
+  type Requirement,
   STRONG_SUITES,
 } from "./component-arguments";
 import { decimal, items, type MachineConfig, mustBe, mustBeFalse, type Section, texts, within } from "./machine-config";
@@ -92,11 +93,19 @@ export const authorization = machineRule({
  * tokens, namespaces and certificates.
  */
 const GUARDS = [
-  ...["NodeRestriction", "PodSecurity", "ServiceAccount", "NamespaceLifecycle"],
-  ...["CertificateApproval", "CertificateSigning", "CertificateSubjectRestriction"],
+  "NodeRestriction",
+  "PodSecurity",
+  "ServiceAccount",
+  "NamespaceLifecycle",
+  "CertificateApproval",
+  "CertificateSigning",
+  "CertificateSubjectRestriction",
   // Without these plugins, the API server would still accept quotas, admission policies and webhooks, but not enforce
   // them.
-  ...["ResourceQuota", "ValidatingAdmissionPolicy", "MutatingAdmissionPolicy", "ValidatingAdmissionWebhook"],
+  "ResourceQuota",
+  "ValidatingAdmissionPolicy",
+  "MutatingAdmissionPolicy",
+  "ValidatingAdmissionWebhook",
 ];
 
 export const admissionPlugins = machineRule({
@@ -159,7 +168,7 @@ export const apiTls = machineRule({
  * would fill the disk, after which nothing more is logged.
  */
 const LEAST = { "audit-log-maxage": 30, "audit-log-maxbackup": 10, "audit-log-maxsize": 100 };
-const AUDIT_FILE = {
+const AUDIT_FILE: Requirement = {
   says: "must be a file below /var/log/audit/kube: the log is lost anywhere else",
   /**
    * Accepts only a file below /var/log/audit/kube. Talos mounts no other directory for the audit log into
@@ -247,7 +256,7 @@ function checkPolicy(policy: Section): readonly Check[] {
   const all = items(within(policy, "rules"));
   const last = all.findIndex(({ value }) => isFor(value, []));
   const rules = last < 0 ? all : all.slice(0, last + 1);
-  const isLevel = (level: string) => (rule: Section) => at(rule.value, "level") === level;
+
   return [
     must(
       last >= 0,
@@ -258,24 +267,30 @@ function checkPolicy(policy: Section): readonly Check[] {
       `${policy.field} must not leave out the stage ResponseComplete, which says how a request ended`,
     ),
     ...rules
-      .filter(isLevel("None"))
+      .filter((rule) => hasAuditLevel(rule, "None"))
       .map(({ field, value }) =>
         must(
           isRoutine(value),
           `${field} must not have level None: it hides more than health checks, events and the routine of Kubernetes`,
         ),
       ),
-    ...CREDENTIALS.map((credential) => {
-      const about = rules.filter(({ value }) => isAbout(value, credential));
-      const [first] = about.filter((rule) =>
-        isLevel("Metadata")(rule) ? isFor(rule.value, ["resources"]) : recordsContent(rule.value),
-      );
-      return must(
-        first === undefined || isLevel("Metadata")(first),
-        `${first?.field} records the content of ${credential.resource}: an earlier rule must give them level Metadata`,
-      );
-    }),
+    ...CREDENTIALS.map((credential) => checkContentIsNotRecorded(rules, credential)),
   ];
+}
+
+function hasAuditLevel(rule: Section, level: string): boolean {
+  return at(rule.value, "level") === level;
+}
+
+/** Checks that no audit rule records an API resource's content, unless an earlier rule limits it to metadata. */
+function checkContentIsNotRecorded(rules: readonly Section[], credential: (typeof CREDENTIALS)[number]): Check {
+  const decidingRule = rules
+    .filter(({ value }) => isAbout(value, credential))
+    .find((rule) => (hasAuditLevel(rule, "Metadata") ? isFor(rule.value, ["resources"]) : recordsContent(rule.value)));
+  return must(
+    decidingRule === undefined || hasAuditLevel(decidingRule, "Metadata"),
+    `${decidingRule?.field} records the content of ${credential.resource}: an earlier rule must give them level Metadata`,
+  );
 }
 
 const CONDITIONS = ["users", "userGroups", "verbs", "namespaces", "nonResourceURLs", "resources"];
@@ -322,13 +337,10 @@ function isRoutine(rule: Value | undefined): boolean {
     named.length > 0 && named.every((names) => names.length > 0 && names.every((name) => pattern.test(name)));
   if (isOnly(/^events$/)) return true;
   const whose = [...texts(at(rule, "users")), ...texts(at(rule, "userGroups"))];
-  return (
-    isOnly(ROUTINE) &&
-    whose.length > 0 &&
-    whose.every((name) => CONTROLLERS.test(name)) &&
-    texts(at(rule, "verbs")).length > 0 &&
-    texts(at(rule, "verbs")).every((verb) => ROUTINE_VERBS.includes(verb))
-  );
+  const verbs = texts(at(rule, "verbs"));
+  const isOnlyForControllers = whose.length > 0 && whose.every((name) => CONTROLLERS.test(name));
+  const hasOnlyRoutineVerbs = verbs.length > 0 && verbs.every((verb) => ROUTINE_VERBS.includes(verb));
+  return isOnly(ROUTINE) && isOnlyForControllers && hasOnlyRoutineVerbs;
 }
 
 /**
@@ -430,12 +442,14 @@ function checkPlugin(configuration: Section, minor: number): readonly Check[] {
       const level = within(configuration, "defaults", mode);
       const version = within(configuration, "defaults", `${mode}-version`);
       const named = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
+      // A Kubernetes release that can't be parsed from the setting or the image's tag is NaN, which counts as too old.
+      const isRecent = named >= minor;
       return [
         must(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
         // A version pins a Pod Security level to its definition in that release, so an older version admits what has
         // since been found to be dangerous.
         must(
-          !version.value || version.value === "latest" || named >= minor,
+          !version.value || version.value === "latest" || isRecent,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,
         ),
       ];

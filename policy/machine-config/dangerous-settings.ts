@@ -173,10 +173,9 @@ export function dangerousSettings(config: MachineConfig): readonly Check[] {
   const keys = within(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
   const isRotating = /^\d+-(?:accept|issue|reverted)\b/.test(String(keys));
   const unknown = config.kinds().filter((kind) => !REVIEWED_KINDS.has(kind));
+  const documents = [config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))];
   return [
-    ...[config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))].flatMap((one) =>
-      wrongIn(one, isRotating),
-    ),
+    ...documents.flatMap((document) => wrongIn(document, isRotating)),
     // A document's kind is a value, so a message quotes it only if it has the form of a Talos kind.
     ...unknown.map((kind) =>
       fail(
@@ -215,10 +214,9 @@ function isEmpty(value: Value): boolean {
 function hasOneAuthority(document: Value, isRotating: boolean): boolean {
   const issuer = at(document, "issuingCA", "cert");
   const accepted = texts(at(document, "acceptedCAs"));
-  return (
-    new Set([...accepted, ...(typeof issuer === "string" ? [issuer] : [])].map((text) => text.trim())).size <=
-    (isRotating ? 2 : 1)
-  );
+  const certificates = typeof issuer === "string" ? [...accepted, issuer] : accepted;
+  const distinctCount = new Set(certificates.map((text) => text.trim())).size;
+  return distinctCount <= (isRotating ? 2 : 1);
 }
 
 /**

@@ -30,12 +30,11 @@ export const etcdEncryption = machineRule({
 });
 
 function byKey(config: MachineConfig): Check {
-  const [secretbox, aescbc] = ["secretboxEncryptionSecret", "aescbcEncryptionSecret"].map((name) =>
-    config.main("cluster", name),
-  );
+  const secretbox = config.main("cluster", "secretboxEncryptionSecret");
+  const aescbc = config.main("cluster", "aescbcEncryptionSecret");
   return must(
-    isKey(secretbox?.value) || isKey(aescbc?.value),
-    `${secretbox?.field} must be set: without it secrets are written in plain text`,
+    isKey(secretbox.value) || isKey(aescbc.value),
+    `${secretbox.field} must be set: without it secrets are written in plain text`,
   );
 }
 
@@ -196,11 +195,9 @@ function checkEncryption(volume: SystemVolume): readonly Check[] {
 }
 
 function checkKey(key: Section): readonly Check[] {
-  const [written, endpoint, pcrs] = [
-    within(key, "static"),
-    within(key, "kms", "endpoint"),
-    within(key, "tpm", "options", "pcrs"),
-  ];
+  const written = within(key, "static");
+  const endpoint = within(key, "kms", "endpoint");
+  const pcrs = within(key, "tpm", "options", "pcrs");
   // A key source counts if it is present at all, because a source without settings is an empty map.
   const has = (...path: readonly string[]) => within(key, ...path).value !== undefined;
   return [

@@ -60,6 +60,7 @@ function checkRule(rule: Section, role: MachineConfig["role"], clients: readonly
   ];
 }
 
+/** Parses a port or a range such as "2379-2380". A part that is not a number is NaN, so the result is undefined. */
 function portRange(value: Value): readonly [low: number, high: number] | undefined {
   const [low = Number.NaN, high = low, ...others] = String(value).split("-").map(decimal);
   return others.length === 0 && low >= 0 && low <= high && high <= 65_535 ? [low, high] : undefined;

@@ -44,7 +44,7 @@ const configs = new Map<Contract | undefined, WeakMap<object, MachineConfig>>();
 export const carriersOf = oncePerStack((stack): readonly Carrier[] => {
   const facts = clusterFacts(stack);
   const shown = stack.ofType(MACHINE_CONFIGS);
-  return [
+  const carriers: Carrier[] = [
     ...stack.resources
       .filter(({ type }) => !REPEATS.test(type))
       .map((resource) => ({
@@ -52,15 +52,10 @@ export const carriersOf = oncePerStack((stack): readonly Carrier[] => {
         configs: [...configsIn(resource.props, [], facts.contract), ...hiddenConfigs(resource, facts)],
       })),
     ...shown.map((component) => shownConfigs(component, facts)),
-    ...(shown.length === 0 && facts.shown !== undefined
-      ? [
-          {
-            urn: facts.shown.urn,
-            configs: facts.shown.names.map((name) => ({ name, problem: "is not shown by any component" })),
-          },
-        ]
-      : []),
   ];
+  if (shown.length > 0 || facts.shown === undefined) return carriers;
+  const missing = facts.shown.names.map((name) => ({ name, problem: "is not shown by any component" }));
+  return [...carriers, { urn: facts.shown.urn, configs: missing }];
 });
 
 /**
@@ -180,15 +175,18 @@ export function judgeMachineConfigs(
   const facts = clusterFacts(stack);
   const answers = new Map<MachineConfig, readonly Check[]>();
   const answerOf = (config: MachineConfig) => cached(answers, config, () => check(config, facts));
-  const looksAt = (carried: CarriedConfig): boolean =>
-    !("config" in carried) ||
-    ((contract === undefined || carried.config.contract === contract) &&
-      (of === "any" || (of === "complete" ? carried.config.role !== undefined : carried.config.role === of)));
+  const isSelected = (config: MachineConfig): boolean => {
+    if (contract !== undefined && config.contract !== contract) return false;
+    if (of === "any") return true;
+    return of === "complete" ? config.role !== undefined : config.role === of;
+  };
   return carriersOf(stack).flatMap(({ urn, configs }) => {
-    const told = new Set<MachineConfig>();
-    const looked = configs.filter(looksAt).filter((carried) => {
+    const reported = new Set<MachineConfig>();
+    const looked = configs.filter((carried) => {
       if (!("config" in carried)) return true;
-      return !told.has(carried.config) && told.add(carried.config);
+      if (!isSelected(carried.config) || reported.has(carried.config)) return false;
+      reported.add(carried.config);
+      return true;
     });
     if (looked.length === 0) return [];
     const checks = looked.flatMap((carried) =>

@@ -112,13 +112,8 @@ export const unusedFeatures = machineRule({
       // Without KubePrism, nodes reach the Kubernetes API only through its load balancer, so a control plane node would
       // call itself through it.
       must(hasPrism, `${prism.field} must be true`),
-      ...[config.main("machine", "features", "hostDNS"), within(config.document("ResolverConfig"), "hostDNS")].map(
-        (dns) => {
-          const isForwarding =
-            truth(at(dns.value, "forwardKubeDNSToHost")) === true && truth(at(dns.value, "enabled")) !== true;
-          return must(!isForwarding, `${dns.field} must not forward while it is off: Talos rejects the configuration`);
-        },
-      ),
+      checkHostDnsForwarding(config.main("machine", "features", "hostDNS")),
+      checkHostDnsForwarding(within(config.document("ResolverConfig"), "hostDNS")),
       mustBe(
         config.main("machine", "kernel", "modules"),
         "empty, or name only NVIDIA's modules: another can switch off protections of the kernel",
@@ -132,6 +127,11 @@ export const unusedFeatures = machineRule({
     ];
   },
 });
+
+function checkHostDnsForwarding({ field, value }: Section): Check {
+  const forwardsWhileOff = truth(at(value, "forwardKubeDNSToHost")) === true && truth(at(value, "enabled")) !== true;
+  return must(!forwardsWhileOff, `${field} must not forward while it is off: Talos rejects the configuration`);
+}
 
 /**
  * Checks that control plane nodes are tainted. With the v1alpha1 document, Talos taints them unless scheduling is
@@ -209,7 +209,8 @@ export const talosApiFromPods = machineRule({
     const access = config.section(kind, "machine", "features", "kubernetesTalosAPIAccess");
     // KubeTalosAPIAccessConfig has no `enabled` field to check, because the document's presence switches the access on.
     if (!config.has(kind) && (truth(within(access, "enabled").value) ?? false) === false) return [];
-    const [roles, namespaces] = [within(access, "allowedRoles"), within(access, "allowedKubernetesNamespaces")];
+    const roles = within(access, "allowedRoles");
+    const namespaces = within(access, "allowedKubernetesNamespaces");
     const named = texts(namespaces.value);
     return [
       must(
@@ -226,29 +227,45 @@ export const talosApiFromPods = machineRule({
  * kernel_param_defaults) and the hardening guide's values. `*` stands for the name of a network interface. A value in a
  * machine configuration overrides Talos' default.
  */
-const LEAST = boundsOf(`
-  fs.protected_fifos=2 fs.protected_hardlinks=1 fs.protected_regular=2 fs.protected_symlinks=1 kernel.dmesg_restrict=1 kernel.kptr_restrict=2
-  kernel.perf_event_paranoid=3 kernel.randomize_va_space=2 kernel.unprivileged_bpf_disabled=1 kernel.yama.ptrace_scope=2
-  net.bridge.bridge-nf-call-ip6tables=1 net.bridge.bridge-nf-call-iptables=1 net.core.bpf_jit_harden=2 net.ipv4.conf.*.log_martians=1
-  net.ipv4.icmp_echo_ignore_broadcasts=1 net.ipv4.icmp_ignore_bogus_error_responses=1 net.ipv4.tcp_syncookies=1 vm.mmap_min_addr=65536
-`);
+const LEAST: ReadonlyMap<string, number> = new Map([
+  ["fs.protected_fifos", 2],
+  ["fs.protected_hardlinks", 1],
+  ["fs.protected_regular", 2],
+  ["fs.protected_symlinks", 1],
+  ["kernel.dmesg_restrict", 1],
+  ["kernel.kptr_restrict", 2],
+  ["kernel.perf_event_paranoid", 3],
+  ["kernel.randomize_va_space", 2],
+  ["kernel.unprivileged_bpf_disabled", 1],
+  ["kernel.yama.ptrace_scope", 2],
+  ["net.bridge.bridge-nf-call-ip6tables", 1],
+  ["net.bridge.bridge-nf-call-iptables", 1],
+  ["net.core.bpf_jit_harden", 2],
+  ["net.ipv4.conf.*.log_martians", 1],
+  ["net.ipv4.icmp_echo_ignore_broadcasts", 1],
+  ["net.ipv4.icmp_ignore_bogus_error_responses", 1],
+  ["net.ipv4.tcp_syncookies", 1],
+  ["vm.mmap_min_addr", 65536],
+]);
 /**
  * The maximum value of each kernel parameter, from the same sources as `SYSCTL_MINIMUMS`.
  * kernel.unprivileged_bpf_disabled must be exactly 1, because 2 can be undone while the node runs.
  */
-const MOST = boundsOf(`
-  dev.tty.ldisc_autoload=0 dev.tty.legacy_tiocsti=0 fs.suid_dumpable=0 kernel.ctrl-alt-del=0 kernel.unprivileged_bpf_disabled=1
-  net.ipv4.conf.*.accept_redirects=0 net.ipv4.conf.*.accept_source_route=0 net.ipv4.conf.*.secure_redirects=0 net.ipv4.conf.*.send_redirects=0
-  net.ipv6.conf.*.accept_redirects=0 net.ipv6.conf.*.accept_source_route=0 user.max_user_namespaces=0 vm.unprivileged_userfaultfd=0
-`);
-
-function boundsOf(table: string): ReadonlyMap<string, number> {
-  const pairs = table
-    .trim()
-    .split(/\s+/)
-    .map((pair) => pair.split("="));
-  return new Map(pairs.map(([name = "", bound]) => [name, Number(bound)]));
-}
+const MOST: ReadonlyMap<string, number> = new Map([
+  ["dev.tty.ldisc_autoload", 0],
+  ["dev.tty.legacy_tiocsti", 0],
+  ["fs.suid_dumpable", 0],
+  ["kernel.ctrl-alt-del", 0],
+  ["kernel.unprivileged_bpf_disabled", 1],
+  ["net.ipv4.conf.*.accept_redirects", 0],
+  ["net.ipv4.conf.*.accept_source_route", 0],
+  ["net.ipv4.conf.*.secure_redirects", 0],
+  ["net.ipv4.conf.*.send_redirects", 0],
+  ["net.ipv6.conf.*.accept_redirects", 0],
+  ["net.ipv6.conf.*.accept_source_route", 0],
+  ["user.max_user_namespaces", 0],
+  ["vm.unprivileged_userfaultfd", 0],
+]);
 
 /** The kernel parameters that name a program that the kernel runs as root. */
 const PROGRAMS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "kernel.poweroff_cmd"];
@@ -276,11 +293,17 @@ export const kernelParameters = machineRule({
 function passIfStrong(field: string, name: string, given: string): Check {
   if (PROGRAMS.includes(name))
     return must(false, `${field} must not set ${name}: the kernel would run the program as root`);
-  const [least, most] = [LEAST.get(name), MOST.get(name)];
+  const least = LEAST.get(name);
+  const most = MOST.get(name);
+  // A sysctl's value that is not an integer becomes NaN, which satisfies neither a minimum nor a maximum.
   const value = /^-?\d+$/.test(given) ? Number(given) : Number.NaN;
   const isStrong = (least === undefined || value >= least) && (most === undefined || value <= most);
-  const bound = least === most ? least : least === undefined ? `at most ${most}` : `at least ${least}`;
-  return must(isStrong, `${field} sets ${name}, which must be ${bound}`);
+  return must(isStrong, `${field} sets ${name}, which must be ${describeBound(least, most)}`);
+}
+
+function describeBound(least: number | undefined, most: number | undefined): string {
+  if (least === most) return String(least);
+  return least === undefined ? `at most ${most}` : `at least ${least}`;
 }
 
 /**
