@@ -53,7 +53,9 @@ export function checkRecipients(recipients: readonly string[]): void {
   // validated. Such a recipient is only 32 bytes and their checksum.
   const isX25519 = (text: string) =>
     RECIPIENT.test(text) && attempt(() => bech32.decodeToBytes(text))?.bytes.length === 32;
-  if (recipients.length === 0 || !recipients.every(isX25519)) encrypterFor(recipients);
+  if (recipients.length > 0 && recipients.every(isX25519)) return;
+  // Creating an encrypter validates all other lists of recipients, and throws for an invalid one.
+  encrypterFor(recipients);
 }
 
 /**
@@ -152,7 +154,8 @@ export function encrypterFor(recipients: readonly string[]): Encrypter {
     const which = recipients.length === 1 ? "" : `number ${index + 1} `;
     if (fault !== undefined) throw new AgeError("recipient", `${which}${fault.message}`, fault.fix);
   }
-  if (new Set(recipients.map((recipient) => recipient.startsWith(POST_QUANTUM))).size > 1) {
+  const kinds = new Set(recipients.map((recipient) => recipient.startsWith(POST_QUANTUM)));
+  if (kinds.size > 1) {
     throw new AgeError(
       "recipient",
       "is post-quantum but another one is not: the file would only be as safe as the weaker one",
@@ -171,7 +174,10 @@ function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
     };
   }
   try {
-    if (RECIPIENT.test(text)) return void encrypter.addRecipient(text);
+    if (RECIPIENT.test(text)) {
+      encrypter.addRecipient(text);
+      return undefined;
+    }
   } catch {
     return { message: "has a wrong character: its checksum does not match", fix: "copy it again from its owner" };
   }

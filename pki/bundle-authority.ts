@@ -62,27 +62,65 @@ export interface CheckedKeys {
  * is skipped, because it has been reported already.
  */
 export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedKeys {
-  const pem = new Map<Part, string>();
-  const facts: KeyFacts[] = [];
-  const problems: BundleProblem[] = [];
-  const warnings: BundleProblem[] = [];
-  /** Maps each public key (its DER in base64) to the path at which it first appears in the bundle. */
-  const owners = new Map<string, string>();
-  const report = (part: Part, fault: Fault): undefined => void problems.push(at(part, fault));
+  const validator = new KeyPairValidator(texts, now);
+  for (const keyPair of PLACES) validator.validate(keyPair);
+  const { pem, facts, problems, warnings } = validator;
+  return { pem, facts, problems, warnings };
+}
 
-  function read<T extends object>(
-    part: Part,
-    parse: (block: PemBlock) => T | { readonly fault: Fault },
-  ): T | undefined {
-    const text = texts.get(part);
+/** Validates the key pairs of one secrets bundle in turn, and collects the results. */
+class KeyPairValidator {
+  readonly pem = new Map<Part, string>();
+  readonly facts: KeyFacts[] = [];
+  readonly problems: BundleProblem[] = [];
+  readonly warnings: BundleProblem[] = [];
+  /** Maps each public key (its DER in base64) to the path at which it first appears in the bundle. */
+  readonly #owners = new Map<string, string>();
+  readonly #texts: ReadonlyMap<Part, string>;
+  readonly #now: Date;
+
+  constructor(texts: ReadonlyMap<Part, string>, now: Date) {
+    this.#texts = texts;
+    this.#now = now;
+  }
+
+  validate({ crt, key: keyPart, purpose, uses }: Place): void {
+    const certificate = crt && this.#parseField(crt, readCertificate);
+    const key = this.#parseField(keyPart, readPrivateKey);
+    const publicKey = certificate?.publicKey ?? key;
+    if (publicKey === undefined) return;
+    const place = keyPart.replace(/\.key$/, "");
+    const reported = crt && certificate ? crt : keyPart;
+    const algorithm = algorithmOf(publicKey);
+    const details = certificate && certificateFacts(certificate, this.#now);
+    this.facts.push({ place, algorithm: algorithm.name, ...(details && { certificate: details }) });
+    if (certificate) {
+      for (const fault of authorityFaults(certificate, uses, this.#now)) this.#report(reported, fault);
+    }
+    if (details) this.warnings.push(...authorityWarnings(details).map((fault) => at(reported, fault)));
+    if (!accepts(purpose, algorithm)) {
+      const fix = purpose === "serviceAccount" ? "use another key" : "use another CA";
+      this.#report(reported, { message: `must have a key of ${ACCEPTED[purpose].text}`, got: algorithm.name, fix });
+    }
+    this.#checkKeyIsUnique(reported, publicKey, place);
+    if (key && crt === undefined && !belongTogether(key, key)) this.#report(keyPart, DAMAGED_KEY);
+    if (key && certificate && !belongTogether(key, publicKey)) {
+      this.#report(keyPart, { message: `is not the key of ${crt}`, fix: "use the two that belong together" });
+      this.#checkKeyIsUnique(keyPart, key, place);
+    }
+  }
+
+  /** Decodes and parses a field of the bundle. Returns undefined if it is missing, or after reporting its fault. */
+  #parseField<T extends object>(part: Part, parse: (block: PemBlock) => T | { readonly fault: Fault }): T | undefined {
+    const text = this.#texts.get(part);
     if (text === undefined) return undefined;
-    if (text === REDACTED) return report(part, REDACTED_PART);
+    if (text === REDACTED) return this.#report(part, REDACTED_PART);
     const decoded = decodeBase64(text)?.toString("latin1");
-    if (decoded === undefined) return report(part, NO_BASE64);
+    if (decoded === undefined) return this.#report(part, NO_BASE64);
     const block = readPem(decoded);
     const value = "fault" in block ? block : parse(block);
-    if ("fault" in value) return report(part, value.fault);
-    pem.set(part, decoded);
+    if ("fault" in value) return this.#report(part, value.fault);
+    this.pem.set(part, decoded);
     return value;
   }
 
@@ -90,38 +128,18 @@ export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedK
    * Records which key pair uses a key, and reports a key that another pair already uses. Every CA, and the service
    * accounts, must have a separate key.
    */
-  function claim(part: Part, key: KeyObject, place: string): void {
+  #checkKeyIsUnique(part: Part, key: KeyObject, place: string): void {
     const der = publicDer(key).toString("base64");
-    const owner = owners.get(der) ?? place;
-    owners.set(der, owner);
+    const owner = this.#owners.get(der) ?? place;
+    this.#owners.set(der, owner);
     const message = `has the same key as ${owner}: anyone who can issue for one can issue for both`;
-    if (owner !== place) report(part, { message, fix: "give each a key of its own" });
+    if (owner !== place) this.#report(part, { message, fix: "give each a key of its own" });
   }
 
-  for (const { crt, key: keyPart, purpose, uses } of PLACES) {
-    const certificate = crt && read(crt, readCertificate);
-    const key = read(keyPart, readPrivateKey);
-    const publicKey = certificate?.publicKey ?? key;
-    if (publicKey === undefined) continue;
-    const place = keyPart.replace(/\.key$/, "");
-    const reported = crt && certificate ? crt : keyPart;
-    const algorithm = algorithmOf(publicKey);
-    const about = certificate && certificateFacts(certificate, now);
-    facts.push({ place, algorithm: algorithm.name, ...(about && { certificate: about }) });
-    if (certificate) for (const fault of authorityFaults(certificate, uses, now)) report(reported, fault);
-    if (about) warnings.push(...authorityWarnings(about).map((fault) => at(reported, fault)));
-    if (!accepts(purpose, algorithm)) {
-      const fix = purpose === "serviceAccount" ? "use another key" : "use another CA";
-      report(reported, { message: `must have a key of ${ACCEPTED[purpose].text}`, got: algorithm.name, fix });
-    }
-    claim(reported, publicKey, place);
-    if (key && crt === undefined && !belongTogether(key, key)) report(keyPart, DAMAGED_KEY);
-    if (key && certificate && !belongTogether(key, publicKey)) {
-      report(keyPart, { message: `is not the key of ${crt}`, fix: "use the two that belong together" });
-      claim(keyPart, key, place);
-    }
+  #report(part: Part, fault: Fault): undefined {
+    this.problems.push(at(part, fault));
+    return undefined;
   }
-  return { pem, facts, problems, warnings };
 }
 
 /** The placeholder that talosctl writes for a redacted key. */

@@ -44,14 +44,12 @@ export function readBundle(text: string, now: Date, mayBeExpired = false): GoodB
   const other = parts.texts.get("rotation.accepted");
   const accepted = other === undefined ? undefined : readBundle(String(Buffer.from(other, "base64")), now, true);
   const retired = parts.texts.get("rotation.retired")?.split(" ");
-  const all = [
-    ...parts.problems,
-    ...valueProblems(parts.texts),
-    ...problems.filter(({ message }) => !(mayBeExpired && message === EXPIRED)),
-    ...(accepted && "problems" in accepted
-      ? [at("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
-      : []),
-  ];
+  const keyProblems = problems.filter(({ message }) => !(mayBeExpired && message === EXPIRED));
+  const isAcceptedDamaged = accepted !== undefined && "problems" in accepted;
+  const rotationProblems = isAcceptedDamaged
+    ? [at("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
+    : [];
+  const all = [...parts.problems, ...valueProblems(parts.texts), ...keyProblems, ...rotationProblems];
   const report = { keys: facts, warnings: mayBeExpired ? [] : warnings };
   if (all.length > 0) return { problems: all, isBundle: true, ...report };
   const bundle = {

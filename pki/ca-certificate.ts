@@ -95,6 +95,12 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
     };
   }
 
+  yield* findKeyUsageFaults(certificate, uses);
+  yield* findSignatureFaults(certificate);
+  yield* findValidityFaults(certificate, now);
+}
+
+function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly Use[]): Iterable<Fault> {
   // If a certificate in a chain lists extended key usages, Go requires the usage that it needs to be among them. This
   // also applies to the certificate of a CA.
   const given = (certificate.keyUsage as string[] | undefined) ?? [];
@@ -105,7 +111,9 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
       fix: `use a CA with ${uses.join(" and ")}, or without extended key usages`,
     };
   }
+}
 
+function* findSignatureFaults(certificate: X509Certificate): Iterable<Fault> {
   // The CA's own signature algorithm matters, because Talos signs each new certificate with that same algorithm.
   const oid = signatureOid(certificate.raw) ?? "";
   const signature = SIGNATURES.get(oid);
@@ -123,10 +131,15 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
       fix: "use a self-signed CA",
     };
   }
+}
 
+function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<Fault> {
   const { notBefore, notAfter } = certificateFacts(certificate, now);
-  if (now > notAfter) yield { message: EXPIRED, got: day(notAfter), fix: "rotate this CA, or create a new bundle" };
-  else if (!(now >= notBefore)) {
+  // A start date that can't be parsed counts as not started, because every comparison with an invalid date is false.
+  const hasStarted = now >= notBefore;
+  if (now > notAfter) {
+    yield { message: EXPIRED, got: day(notAfter), fix: "rotate this CA, or create a new bundle" };
+  } else if (!hasStarted) {
     yield {
       message: "is not valid yet",
       got: `from ${notBefore.toISOString()}`,

@@ -89,7 +89,8 @@ export async function signCertificate(
   // The issuer is copied from the CA's subject, because Go compares the two names byte for byte.
   const issuer = new x509.X509Certificate(crt).subjectName;
   const request = { ...fields, issuer, signingKey: key, signingAlgorithm: { name: key.algorithm.name, hash } };
-  return pemOf("CERTIFICATE", Buffer.from((await x509.X509CertificateGenerator.create(request, crypto)).rawData));
+  const certificate = await x509.X509CertificateGenerator.create(request, crypto);
+  return pemOf("CERTIFICATE", Buffer.from(certificate.rawData));
 }
 
 const EC_HASHES: Readonly<Record<string, string>> = { "P-256": "SHA-256", "P-384": "SHA-384", "P-521": "SHA-512" };

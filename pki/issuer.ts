@@ -40,11 +40,11 @@ export async function issuerCertificate(root: CertificateAndKey, publicKey: stri
 export function remoteSigner(crt: string, sign: (message: Uint8Array) => Promise<Uint8Array>): Signer {
   const algorithm = { name: "ECDSA", namedCurve: "P-256" };
   const subtle = {
-    sign: async (_algorithm: unknown, _key: unknown, message: ArrayBuffer) =>
-      new (loadX509().AsnEcSignatureFormatter)().toWebSignature(
-        algorithm,
-        new Uint8Array(await sign(new Uint8Array(message))),
-      ),
+    sign: async (_algorithm: unknown, _key: unknown, message: ArrayBuffer) => {
+      const formatter = new (loadX509().AsnEcSignatureFormatter)();
+      const derSignature = await sign(new Uint8Array(message));
+      return formatter.toWebSignature(algorithm, new Uint8Array(derSignature));
+    },
   };
   const crypto = { subtle, getRandomValues: webcrypto.getRandomValues.bind(webcrypto) } as unknown as webcrypto.Crypto;
   return { crt, crypto, hash: "SHA-256", key: { algorithm, type: "private", extractable: false, usages: ["sign"] } };

@@ -53,7 +53,8 @@ export function separateTokens(bundle: SecretsBundle, render: (secrets: SecretsB
   const text = render({ ...bundle, bootstrapToken: deriveControlPlaneToken(bundle) });
   const { accepted } = bundle;
   const others = accepted ? `# also accepted: ${deriveControlPlaneToken(accepted)} ${accepted.bootstrapToken}\n` : "";
-  return `# workers join with ${bundle.bootstrapToken}\n${others}${text.replace(WORKER_COMMENT, "").replace(ACCEPTED_COMMENT, "")}`;
+  const withoutOldComments = text.replace(WORKER_COMMENT, "").replace(ACCEPTED_COMMENT, "");
+  return `# workers join with ${bundle.bootstrapToken}\n${others}${withoutOldComments}`;
 }
 
 /**

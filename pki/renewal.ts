@@ -36,7 +36,9 @@ export async function renewAuthorities(bundle: SecretsBundle, date: string): Pro
 async function renew(authority: CertificateAndKey, notBefore: Date): Promise<CertificateAndKey> {
   const notAfter = new Date(notBefore.getTime() + CA_HOURS * HOUR);
   const old = new X509Certificate(authority.crt);
-  if (new Date(old.validTo) >= notAfter || !old.verify(old.publicKey)) return authority;
+  if (new Date(old.validTo) >= notAfter) return authority;
+  const isSelfSigned = old.verify(old.publicKey);
+  if (!isSelfSigned) return authority;
   const x509 = loadX509();
   const { subjectName, publicKey, extensions } = new x509.X509Certificate(authority.crt);
   const signer = { ...(await signerOf(authority)), crypto: selectDeterministicCrypto(authority.key) };

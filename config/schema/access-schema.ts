@@ -59,15 +59,8 @@ export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
   const parsed = blocks.map(parseCidr);
   return parsed.flatMap((block, index) => {
     const first = parsed.findIndex((other) => block !== undefined && other !== undefined && overlaps(block, other));
-    return first < 0 || first === index
-      ? []
-      : [
-          {
-            wrong: `overlaps entry ${first} (${blocks[first]})`,
-            fix: "keep the wider of the two",
-            at: [index],
-          },
-        ];
+    if (first < 0 || first === index) return [];
+    return [{ wrong: `overlaps entry ${first} (${blocks[first]})`, fix: "keep the wider of the two", at: [index] }];
   });
 }
 

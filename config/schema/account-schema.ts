@@ -92,14 +92,17 @@ const permission = z.strictObject({
   }),
 });
 
+function findFirstAvailableZone(settings: Settings): Setting | undefined {
+  return toList(settings["account.zones"] ?? null).find((name) => name !== settings["account.unavailableZone"]);
+}
+
 /** The effect of a change that moves a single NAT gateway, which is always in the first available zone. */
 const MOVES_NAT = capacity("replaces the NAT gateway: open connections end, and the outgoing address changes", {
   label: "if a single NAT gateway moves",
   holds: ({ key, before }, after) => {
-    const findZone = (settings: Settings): Setting | undefined =>
-      toList(settings["account.zones"] ?? null).find((zone) => zone !== settings["account.unavailableZone"]);
-    const hasOne = after["network.nat"] === "single" && hasOwnEgress(after);
-    return hasOne && findZone(after) !== findZone({ ...after, [key]: before });
+    const hasSingleNatGateway = after["network.nat"] === "single" && hasOwnEgress(after);
+    const withOldValue = { ...after, [key]: before };
+    return hasSingleNatGateway && findFirstAvailableZone(after) !== findFirstAvailableZone(withOldValue);
   },
 });
 

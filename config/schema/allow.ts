@@ -119,9 +119,8 @@ function checkName(name: string, allow: Entry, { namespace }: AllowContext): rea
   // Traffic within the namespace needs two network policies, and the name of the second ends in "-out". An entry with
   // that suffix could therefore collide with another entry's network policy.
   const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
-  return isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace)
-    ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }]
-    : [];
+  const collides = isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace);
+  return collides ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }] : [];
 }
 
 /** Returns whether the `from` or `to` of an entry selects pods of the entry's own namespace. */
@@ -166,6 +165,11 @@ function checkSide(side: "from" | "to", value: unknown, { destinations }: AllowC
   }
   if (!("destination" in value)) return checkPods(value);
   if (side === "from") return [{ wrong: "cannot be a destination", fix: "use it as to: pods open the connection" }];
+  return checkDestination(value, destinations);
+}
+
+/** Checks that a `to` of the form `{ destination }` has no other keys, and names a declared destination. */
+function checkDestination(value: Entry, destinations: AllowContext["destinations"]): readonly Fault[] {
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
   const near = nearest(String(destination), names ?? []);
@@ -210,7 +214,9 @@ function checkLabel(key: string, value: unknown): readonly Fault[] {
     return report("must be a string", 'write pod labels directly and in quotes, for example { app: "web" }');
   }
   const slash = key.indexOf("/");
-  if (!LABEL_TEXT.test(key.slice(slash + 1)) || (slash >= 0 && !SUBDOMAIN.test(key.slice(0, slash)))) {
+  const hasValidName = LABEL_TEXT.test(key.slice(slash + 1));
+  const hasValidPrefix = slash < 0 || SUBDOMAIN.test(key.slice(0, slash));
+  if (!hasValidName || !hasValidPrefix) {
     return report("is not a valid label key", `${LABEL_FIX}, after an optional prefix such as "example.com/"`);
   }
   return value === "" || LABEL_TEXT.test(value) ? [] : report("is not a valid label value", LABEL_FIX);
@@ -235,15 +241,12 @@ function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }
     if (!Number.isInteger(port) || port < 1 || port > 65535) {
       return report("must be a number from 1 to 65535", "write for example 8080, without quotes");
     }
-    if (fixed?.includes(port) === false) {
+    if (fixed !== undefined && !fixed.includes(port)) {
       const fix = to === "internet" ? `for a host with another port, ${DECLARE}` : "remove ports";
       return report(`has no effect: "${String(to)}" opens only port ${fixed[0]}`, fix);
     }
-    return open?.includes(port) === false
-      ? report(
-          SECURITY_GROUP,
-          `use ${open.join(" or ")}, or add it to ${String(name)} in palisade:network.destinations`,
-        )
-      : [];
+    if (open === undefined || open.includes(port)) return [];
+    const fix = `use ${open.join(" or ")}, or add it to ${String(name)} in palisade:network.destinations`;
+    return report(SECURITY_GROUP, fix);
   });
 }

@@ -58,25 +58,21 @@ export const SAMPLE_RECIPIENTS = {
 
 const MOST_SIGNERS = 8;
 
-const signers = checked(
-  z.array(
-    checked(z.string(), (text) =>
-      parseTrustedSigner(text)
-        ? undefined
-        : {
-            wrong: "must be ed25519- and 64 hexadecimal digits, and may end with until and a time in UTC",
-            fix: `use the key that ${spellCommand("backups --now")} prints`,
-          },
-    ),
-  ),
-  ({ length }) =>
-    length >= 1 && length <= MOST_SIGNERS
-      ? undefined
-      : {
-          wrong: `must name 1 to ${MOST_SIGNERS} keys`,
-          fix: `list the key that ${spellCommand("backups --now")} prints`,
-        },
-);
+const signerSchema = checked(z.string(), (text) => {
+  if (parseTrustedSigner(text)) return undefined;
+  return {
+    wrong: "must be ed25519- and 64 hexadecimal digits, and may end with until and a time in UTC",
+    fix: `use the key that ${spellCommand("backups --now")} prints`,
+  };
+});
+
+const signers = checked(z.array(signerSchema), ({ length }) => {
+  if (length >= 1 && length <= MOST_SIGNERS) return undefined;
+  return {
+    wrong: `must name 1 to ${MOST_SIGNERS} keys`,
+    fix: `list the key that ${spellCommand("backups --now")} prints`,
+  };
+});
 
 const SAMPLE_KEY = "arn:aws:kms:eu-north-1:444455556666:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const secondAccount = z.strictObject({

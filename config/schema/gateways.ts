@@ -59,12 +59,13 @@ export function listGateways(applications: GatewayKeys = {}): readonly Gateway[]
     const { dnsRecord = GATEWAY_DEFAULTS.dnsRecord, redirectHttp = GATEWAY_DEFAULTS.redirectHttp } = keys;
     if (domain === undefined) return [];
     const path = isFirst ? ["applications"] : ["applications", "secondGateway"];
-    const names = [
-      { name: `*.${domain}`, hostedZoneId, path: [...path, "domain"] },
-      ...additionalNames.flatMap(({ name, hostedZoneId: zone = hostedZoneId } = {}, index) =>
-        name === undefined ? [] : { name, hostedZoneId: zone, path: [...path, "additionalNames", index, "name"] },
-      ),
-    ];
+    const wildcard = { name: `*.${domain}`, hostedZoneId, path: [...path, "domain"] };
+    const otherNames = additionalNames.flatMap((entry, index) => {
+      if (entry?.name === undefined) return [];
+      const zone = entry.hostedZoneId ?? hostedZoneId;
+      return [{ name: entry.name, hostedZoneId: zone, path: [...path, "additionalNames", index, "name"] }];
+    });
+    const names = [wildcard, ...otherNames];
     const name = isFirst ? "applications" : kind;
     return { kind, name, isFirst, path, domain, hostedZoneId, names, dnsRecord, redirectHttp };
   });

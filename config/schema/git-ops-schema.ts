@@ -104,9 +104,11 @@ const SOURCE = [access("changes whose commits Flux applies"), ...REVISION];
 const SMALLER: Condition = {
   label: "if lower",
   holds: ({ before, after }) =>
-    Object.keys(before ?? {}).some(
-      (name) => (parseQuantity(partOf(after, name)) ?? 0) < (parseQuantity(partOf(before, name)) ?? 0),
-    ),
+    Object.keys(before ?? {}).some((name) => {
+      const newLimit = parseQuantity(partOf(after, name)) ?? 0;
+      const oldLimit = parseQuantity(partOf(before, name)) ?? 0;
+      return newLimit < oldLimit;
+    }),
 };
 
 /**
@@ -117,8 +119,9 @@ const LEAVES_GATEWAY: Condition = {
   label: SHORTER.label,
   holds: ({ before, after }, settings) => {
     const first = settings["applications.exposure"] === "internet" ? "public" : "internal";
-    const [old = [], now = []] = [before, after].map((value) => (value === true ? [first] : toList(value)));
-    return after !== false && old.some((kind) => !now.includes(kind));
+    const kindsBefore = before === true ? [first] : toList(before);
+    const kindsAfter: readonly unknown[] = after === true ? [first] : toList(after);
+    return after !== false && kindsBefore.some((kind) => !kindsAfter.includes(kind));
   },
 };
 

@@ -32,19 +32,18 @@ export interface Routing {
 export function checkHostnames({ hostnames, reachable }: Routing): readonly Fault[] {
   if (hostnames === undefined) return [];
   const at = ["hostnames"];
-  return [
-    ...(reachable ? [] : [{ at, wrong: "has no effect without reachable", fix: "set reachable to true" }]),
-    ...(hostnames.length > 0 ? [] : [{ at, wrong: "must not be empty", fix: "add a name, or remove the list" }]),
-    ...hostnames.flatMap((name, index) =>
-      DNS_LABEL.test(name) || DNS_NAME.test(name)
-        ? []
-        : {
-            at: [...at, index],
-            wrong: "must be a lower-case host name without a wildcard",
-            fix: 'write for example "www" or "www.apps.example.com"',
-          },
-    ),
-  ];
+  const faults: Fault[] = [];
+  if (!reachable) faults.push({ at, wrong: "has no effect without reachable", fix: "set reachable to true" });
+  if (hostnames.length === 0) faults.push({ at, wrong: "must not be empty", fix: "add a name, or remove the list" });
+  const malformed = hostnames.flatMap((name, index) => {
+    if (DNS_LABEL.test(name) || DNS_NAME.test(name)) return [];
+    return {
+      at: [...at, index],
+      wrong: "must be a lower-case host name without a wildcard",
+      fix: 'write for example "www" or "www.apps.example.com"',
+    };
+  });
+  return [...faults, ...malformed];
 }
 
 /** Returns the gateways that `reachable` lists, or the first gateway if `reachable` is not a list. */
@@ -56,15 +55,18 @@ export function selectGateways({ reachable }: Routing, gateways: readonly Gatewa
 export function checkHostnameDomains(routing: Routing, gateways: readonly Gateway[]): readonly Fault[] {
   const own = selectGateways(routing, gateways);
   const served = own.flatMap(({ names }) => names.map(({ name }) => name)).join(", ");
-  return (routing.hostnames ?? []).flatMap((name, index) =>
-    own[0] === undefined || !DNS_NAME.test(name) || own.some((gateway) => gateway === resolveHost(name, gateways))
-      ? []
-      : {
-          at: ["hostnames", index],
-          wrong: `must be a name of the namespace's gateway, which serves only ${served}`,
-          fix: `use a name such as "www", which stands for www.${own[0].domain}, or ${resolveHost(name, gateways) ? "add the other gateway to reachable" : "add it to the gateway's additionalNames"}`,
-        },
-  );
+  const [firstGateway] = own;
+  return (routing.hostnames ?? []).flatMap((name, index) => {
+    if (firstGateway === undefined || !DNS_NAME.test(name)) return [];
+    const resolved = resolveHost(name, gateways);
+    if (own.some((gateway) => gateway === resolved)) return [];
+    const alternative = resolved ? "add the other gateway to reachable" : "add it to the gateway's additionalNames";
+    return {
+      at: ["hostnames", index],
+      wrong: `must be a name of the namespace's gateway, which serves only ${served}`,
+      fix: `use a name such as "www", which stands for www.${firstGateway.domain}, or ${alternative}`,
+    };
+  });
 }
 
 /**

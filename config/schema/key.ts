@@ -65,6 +65,11 @@ export interface Fault {
   readonly at?: readonly PropertyKey[];
 }
 
+function toFaultList(result: Fault | readonly Fault[] | undefined): readonly Fault[] {
+  if (result === undefined) return [];
+  return "wrong" in result ? [result] : result;
+}
+
 /**
  * Adds a custom constraint to a schema. `find` receives a value that already has the right type, and returns its
  * faults.
@@ -74,8 +79,7 @@ export function checked<S extends z.ZodType>(
   find: (value: z.output<S>) => Fault | readonly Fault[] | undefined,
 ): S {
   return schema.check((context) => {
-    const found = find(context.value as z.output<S>);
-    const faults = found === undefined ? [] : "wrong" in found ? [found] : found;
+    const faults = toFaultList(find(context.value as z.output<S>));
     for (const { wrong, fix, at } of faults) {
       context.issues.push({
         code: "custom",

@@ -89,7 +89,8 @@ export function findRevert(from: unknown): { readonly rotation: string | undefin
 export function isAllowedStep(from: unknown, to: unknown): boolean {
   const revert = findRevert(from);
   const allowed = [from, formatRotation(parseRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];
-  return allowed.some((one) => ROTATION.exec(String(one))?.[0] === ROTATION.exec(String(to))?.[0]);
+  const target = ROTATION.exec(String(to))?.[0];
+  return allowed.some((value) => ROTATION.exec(String(value))?.[0] === target);
 }
 
 const OUT_OF_ORDER: Condition = {

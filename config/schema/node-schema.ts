@@ -92,27 +92,28 @@ function createVolumeSchema(onResize: readonly KeyEffect[], onTuning: readonly K
         onChange: onTuning,
       }),
     }),
-    ({ sizeGiB, iops, throughputMiBps }) => [
-      ...(iops > sizeGiB * 500
-        ? [
-            {
-              wrong: `must be at most 500 per GiB, and the volume has ${sizeGiB} GiB`,
-              fix: `use at most ${sizeGiB * 500}, or a larger volume`,
-              at: ["iops"],
-            },
-          ]
-        : []),
-      ...(throughputMiBps > iops / 4
-        ? [
-            {
-              wrong: `must be at most a quarter of ${iops} IOPS`,
-              fix: `use at most ${Math.floor(iops / 4)}, or at least ${throughputMiBps * 4} IOPS`,
-              at: ["throughputMiBps"],
-            },
-          ]
-        : []),
-    ],
+    ({ sizeGiB, iops, throughputMiBps }) => checkVolumePerformance(sizeGiB, iops, throughputMiBps),
   );
+}
+
+/** Checks gp3's limits on the IOPS for a volume's size, and on the throughput for its IOPS. */
+function checkVolumePerformance(sizeGiB: number, iops: number, throughputMiBps: number): readonly Fault[] {
+  const faults: Fault[] = [];
+  if (iops > sizeGiB * 500) {
+    faults.push({
+      wrong: `must be at most 500 per GiB, and the volume has ${sizeGiB} GiB`,
+      fix: `use at most ${sizeGiB * 500}, or a larger volume`,
+      at: ["iops"],
+    });
+  }
+  if (throughputMiBps > iops / 4) {
+    faults.push({
+      wrong: `must be at most a quarter of ${iops} IOPS`,
+      fix: `use at most ${Math.floor(iops / 4)}, or at least ${throughputMiBps * 4} IOPS`,
+      at: ["throughputMiBps"],
+    });
+  }
+  return faults;
 }
 
 const controlPlaneVolume = createVolumeSchema(
@@ -240,11 +241,20 @@ const LOSES_LABEL: Condition = {
 const GAINS_TAINT: Condition = {
   label: "if an entry is added",
   holds: ({ before, after }) =>
-    toList(after).some(
-      (taint) =>
-        partOf(taint, "effect") !== "PreferNoSchedule" && !JSON.stringify(before).includes(JSON.stringify(taint)),
-    ),
+    toList(after).some((taint) => {
+      if (partOf(taint, "effect") === "PreferNoSchedule") return false;
+      const existedBefore = JSON.stringify(before).includes(JSON.stringify(taint));
+      return !existedBefore;
+    }),
 };
+
+function checkPoolSize(size: number, min: number, max: number): readonly Fault[] {
+  const faults: Fault[] = [];
+  if (size < min) faults.push({ wrong: `must be at least min (${min})`, fix: "raise size or lower min", at: ["size"] });
+  if (size > max) faults.push({ wrong: `must be at most max (${max})`, fix: "lower size or raise max", at: ["size"] });
+  if (min > max) faults.push({ wrong: `must be at most max (${max})`, fix: "lower min or raise max", at: ["min"] });
+  return faults;
+}
 
 export const workerPoolSchema = checked(
   z.strictObject({
@@ -343,9 +353,7 @@ export const workerPoolSchema = checked(
     patches: createPatchesKey("Talos configuration patches for the pool's nodes, applied last.", [WORKERS]),
   }),
   ({ size, min, max, taints }) => [
-    ...(size < min ? [{ wrong: `must be at least min (${min})`, fix: "raise size or lower min", at: ["size"] }] : []),
-    ...(size > max ? [{ wrong: `must be at most max (${max})`, fix: "lower size or raise max", at: ["size"] }] : []),
-    ...(min > max ? [{ wrong: `must be at most max (${max})`, fix: "lower min or raise max", at: ["min"] }] : []),
+    ...checkPoolSize(size, min, max),
     ...repeated(
       taints.map((taint) => `${taint.key}:${taint.effect}`),
       (index) => ["taints", index],

@@ -146,6 +146,7 @@ export function findPart(urn: string): PartName | undefined {
   if (!urn.includes("palisade:index:Environment$")) return undefined;
   // The key of a role or log group is the end of its resource name. An inline IAM policy's name has its role's key,
   // followed by the policy's own name.
-  const key = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn)?.slice(1).join("") ?? "";
+  const match = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn);
+  const key = match?.[1] ?? match?.[2] ?? "";
   return PART_NAMES.find((name) => OPTIONAL_PARTS[name].urns?.test(urn) || OPTIONAL_PARTS[name].keys?.test(key));
 }

@@ -39,7 +39,8 @@ function defineLimit(name: keyof Quota, meaning: string): z.ZodOptional<z.ZodTyp
   const example = { ...DEFAULT_QUOTA, ...PINNED_QUOTA }[name];
   const absent = `\`${example}\`${name in PINNED_QUOTA ? ", or no limit below `requirements.version` 0.4.0" : ""}`;
   const isCount = name === "pods" || name === "objects";
-  const [form, limits] = isCount ? [/^\d+k?$/, "a whole number"] : [QUANTITY, "a Kubernetes quantity"];
+  const form = isCount ? /^\d+k?$/ : QUANTITY;
+  const limits = isCount ? "a whole number" : "a Kubernetes quantity";
   // The value is coerced to a string, so that a number needs no quotes, as in Kubernetes.
   const schema = checked(z.coerce.string(), (value) =>
     form.test(value) ? undefined : { wrong: `must be ${limits}`, fix: `write for example "${example}"` },

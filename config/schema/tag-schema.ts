@@ -24,17 +24,21 @@ function tagFault(name: string, value: string): Fault | undefined {
   return TEXT.test(value) ? undefined : { wrong: "has characters that AWS rejects", fix: TEXT_FIX };
 }
 
+/** Returns the fault of a tag whose name differs from an earlier tag's name only in case, if there is such a tag. */
+function toCaseConflictFault(earlierName: string | undefined): Fault | undefined {
+  if (earlierName === undefined) return undefined;
+  return {
+    wrong: `differs from ${renderName(earlierName)} in case only`,
+    fix: "keep one: IAM treats them as the same tag",
+  };
+}
+
 export const tagsSchema = checked(z.record(z.string(), z.string()), (tags) => {
   const entries = Object.entries(tags);
   if (entries.length > 40) return { wrong: "must have at most 40 tags", fix: `remove ${entries.length - 40}` };
   return entries.flatMap(([name, value], index) => {
     const twin = entries.slice(0, index).find(([other]) => other.toLowerCase() === name.toLowerCase())?.[0];
-    const fault =
-      objectNameFault(name) ??
-      tagFault(name, value) ??
-      (twin === undefined
-        ? undefined
-        : { wrong: `differs from ${renderName(twin)} in case only`, fix: "keep one: IAM treats them as the same tag" });
+    const fault = objectNameFault(name) ?? tagFault(name, value) ?? toCaseConflictFault(twin);
     return fault === undefined ? [] : [{ ...fault, at: [name] }];
   });
 });

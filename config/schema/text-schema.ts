@@ -86,9 +86,8 @@ function cidrFaults(value: string, limits: CidrLimits): readonly Fault[] {
     fix: `write it as "${formatAddress(block.first)}/${block.prefix}"`,
   };
   // Host bits are reported only for a block of an allowed size, because the prefix determines which bits are host bits.
-  return [size ?? (block.canonical ? undefined : bits), addressFault(block, limits)].filter(
-    (fault) => fault !== undefined,
-  );
+  const prefixFault = size ?? (block.canonical ? undefined : bits);
+  return [prefixFault, addressFault(block, limits)].filter((fault) => fault !== undefined);
 }
 
 export const hostedZoneId = text(

@@ -124,27 +124,36 @@ const imageRule = z.discriminatedUnion("verify", [
   z.strictObject({ image: imagePattern, verify: z.enum(["skip", "deny"]) }),
 ]);
 
+type ImageVerificationRule = z.output<typeof imageRule>;
+
+function checkKeylessSubject(rule: ImageVerificationRule, index: number): readonly Fault[] {
+  if (rule.verify !== "keyless") return [];
+  const hasSubject = rule.subject !== undefined;
+  const hasSubjectRegex = rule.subjectRegex !== undefined;
+  if (hasSubject !== hasSubjectRegex) return [];
+  return [{ wrong: "must name subject or subjectRegex", fix: "give one of the two", at: [index] }];
+}
+
+/**
+ * Checks that the last verification rule matches every image. Talos doesn't verify an image that matches no rule, so
+ * skipping the verification must be an explicit choice.
+ */
+function checkCatchAllRule(rules: readonly ImageVerificationRule[]): readonly Fault[] {
+  if (rules.length === 0 || /^\*{1,2}$/.test(rules.at(-1)?.image ?? "")) return [];
+  return [
+    {
+      wrong: 'must end with a rule for "*"',
+      fix: 'add image "*" with verify "deny" or "skip": Talos does not verify images that no rule matches',
+    },
+  ];
+}
+
 export const imageVerificationSchema = checked(z.array(imageRule), (rules) => {
   if (rules.length > 50) return { wrong: "must have at most 50 rules", fix: "merge some with a pattern" };
+  const images = rules.map(({ image }) => image);
   return [
-    ...repeated(
-      rules.map(({ image }) => image),
-      (index) => [index, "image"],
-    ),
-    ...rules.flatMap((rule, index): readonly Fault[] =>
-      rule.verify === "keyless" && (rule.subject === undefined) === (rule.subjectRegex === undefined)
-        ? [{ wrong: "must name subject or subjectRegex", fix: "give one of the two", at: [index] }]
-        : [],
-    ),
-    // Talos doesn't verify an image that matches no rule. The last rule must therefore match every image, so that
-    // skipping the verification is an explicit choice.
-    ...(rules.length > 0 && !/^\*{1,2}$/.test(rules.at(-1)?.image ?? "")
-      ? [
-          {
-            wrong: 'must end with a rule for "*"',
-            fix: 'add image "*" with verify "deny" or "skip": Talos does not verify images that no rule matches',
-          },
-        ]
-      : []),
+    ...repeated(images, (index) => [index, "image"]),
+    ...rules.flatMap(checkKeylessSubject),
+    ...checkCatchAllRule(rules),
   ];
 });

@@ -38,6 +38,10 @@ const talosVersion = checked(z.string(), (value) => {
     : undefined;
 });
 
+function parseMinorVersion(release: unknown): number {
+  return Number(String(release).split(".")[1]);
+}
+
 /**
  * The effect that rejects skipping a minor version or going back to an older one. Talos and Kubernetes both upgrade by
  * one minor version at a time, and etcd's data can't be downgraded.
@@ -46,7 +50,8 @@ const ONE_MINOR: KeyEffect = {
   kind: "rejected",
   summary: "cannot skip a minor version or go back one",
   describe: ({ before, after }) => {
-    const [from = 0, to = 0] = [before, after].map((release) => Number(String(release).split(".")[1]));
+    const from = parseMinorVersion(before);
+    const to = parseMinorVersion(after);
     if (to > from + 1) return { text: "skips a minor version", fix: `go to 1.${from + 1} first` };
     if (to >= from) return undefined;
     return { text: "is an older minor version", fix: `stay on 1.${from}, or create a new environment` };
