@@ -1,4 +1,4 @@
-/** The commands as people run them, with their output and exit code. */
+/** Runs the commands as users do, and returns their output and exit code. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";
@@ -11,11 +11,12 @@ export interface Ended {
 }
 
 /**
- * In this process: a process of its own takes most of a second. cli/finish.ts, which gives a command's process its exit code, has tests of its own, and `started`
- * is for what only a process shows.
+ * Runs a command in the test's process, because starting a process takes most of a second. cli/finish.ts, which sets
+ * the exit code of a command's process, has its own tests. Use `runCommandInChildProcess` for behavior that only a real
+ * process shows.
  */
 export async function run(...args: readonly string[]): Promise<Ended> {
-  // A program makes its resources when it is loaded, and so once for each registry of modules.
+  // The Pulumi program creates its resources when it is loaded, so it runs only once for each module registry.
   if (join(ROOT, "index.ts") in require.cache) jest.resetModules();
   jest.doMock("../../../cli/offline/throw-away-keys", () => ({ ThrowAwayKeys: KeptKeys }));
   const { allCommands } = require("../../../dev/commands") as typeof import("../../../dev/commands");
@@ -36,7 +37,7 @@ export async function run(...args: readonly string[]): Promise<Ended> {
     return { code: Number(process.exitCode ?? 2), ...printed };
   } catch (error) {
     if (error instanceof CommanderError) return { code: error.exitCode === 0 ? 0 : 2, ...printed };
-    // Anything else is a defect.
+    // Any other type of error is a bug, and fails the test.
     if (!(error instanceof ExpectedError || error instanceof ConfigError)) throw error;
     const subject = error instanceof ConfigError ? "palisade: " : "";
     return { code: 2, stdout: printed.stdout, stderr: `${printed.stderr}${subject}${error.message}\n` };
@@ -46,7 +47,7 @@ export async function run(...args: readonly string[]): Promise<Ended> {
   }
 }
 
-/** In a process of its own, as npm starts it. */
+/** Runs a command in a child process, as npm starts it. */
 export function started(args: readonly string[], folder = ROOT): Ended {
   const { FORCE_COLOR: _, ...env } = process.env;
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "cli", "start.mjs"), ...args], {

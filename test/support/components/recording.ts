@@ -4,6 +4,7 @@ import { type RecordedStack, type RecordOptions, record } from "../../../cli/off
 import { inClear } from "../../../cli/offline/secret-marks";
 import type { PropertyMap } from "../../../model/state";
 
+/** The resources that a program registered in an offline preview, with methods to look them up. */
 export class Recording {
   readonly stack: RecordedStack;
   private readonly resources: readonly DeploymentResource[];
@@ -17,11 +18,12 @@ export class Recording {
     return new Recording(await record({ project: "palisade", stack: "test", ...options }, program));
   }
 
-  /** Custom resources of a type token such as "aws:kms/key:Key". */
+  /** Returns the resources of a type token, such as "aws:kms/key:Key". */
   all(type: string): readonly DeploymentResource[] {
     return this.resources.filter((resource) => resource.type === type);
   }
 
+  /** Returns the resource with this type and logical name. Throws if there is none. */
   one(type: string, name: string): DeploymentResource {
     const found = this.all(type).find((resource) => resource.urn.endsWith(`::${name}`));
     if (found === undefined) {
@@ -34,12 +36,12 @@ export class Recording {
     return this.one(type, name).inputs;
   }
 
-  /** Logical names of all resources of a type. */
+  /** Returns the logical names of all resources of a type. */
   names(type: string): readonly string[] {
     return this.all(type).map(({ urn }) => urn.slice(urn.lastIndexOf("::") + 2));
   }
 
-  /** As the provider sees them, with secrets in plain text. */
+  /** Returns a resource's inputs and outputs as the provider sees them, with secrets in plain text. */
   inClear(type: string, name: string): Pick<DeploymentResource, "inputs" | "outputs"> {
     const { urn } = this.one(type, name);
     const found = this.stack.judged.deployment.resources.find((resource) => resource.urn === urn);
@@ -49,7 +51,7 @@ export class Recording {
     };
   }
 
-  /** Custom resources of the given types without the environment's tags or a Name. */
+  /** Returns the URNs of the resources of the given types that lack one of `tags` or a Name tag. */
   untagged(types: readonly string[], tags: Readonly<Record<string, string>>): readonly string[] {
     return this.resources
       .filter((resource) => types.includes(resource.type))
@@ -60,7 +62,7 @@ export class Recording {
       .map((resource) => resource.urn);
   }
 
-  /** Custom resources outside any component. */
+  /** Returns the URNs of the custom resources that are outside any component. */
   orphans(): readonly string[] {
     return this.resources
       .filter((resource) => resource.custom && (!resource.parent || resource.parent.includes("pulumi:pulumi:Stack::")))

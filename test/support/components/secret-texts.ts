@@ -2,10 +2,10 @@
 import { mapSecrets } from "../../../model/machine/redaction";
 import type { SecretsBundle } from "../../../pki/bundle";
 
-/** Long enough that no text contains it by chance. */
+/** The length of the pieces that are searched for. It is long enough that no text contains a piece by chance. */
 const PIECE = 12;
 
-/** Texts by path, such as "certs.os.key". */
+/** Returns the values of a secrets bundle by their paths, such as "certs.os.key". */
 export function partsOf(bundle: SecretsBundle): Readonly<Record<string, string>> {
   const parts: Record<string, string> = {};
   mapSecrets(bundle, (path, text) => {
@@ -15,7 +15,7 @@ export function partsOf(bundle: SecretsBundle): Readonly<Record<string, string>>
   return parts;
 }
 
-/** Parts that aren't certificates. */
+/** Returns the paths of the bundle's values that aren't certificates. */
 export function secretPaths(bundle: SecretsBundle): readonly string[] {
   return Object.keys(partsOf(bundle)).filter((path) => !path.endsWith(".crt"));
 }
@@ -24,7 +24,10 @@ export function base64(text: string): string {
   return Buffer.from(text, "utf8").toString("base64");
 }
 
-/** Paths of the secrets of which a text contains any piece, in plain text or base64. Certificates, and what keys share with them, don't count. */
+/**
+ * Returns the paths of the secrets of which the text contains any piece, in plain text or base64. Certificates, and the
+ * parts that keys share with them, don't count.
+ */
 export function secretsIn(text: string, bundle: SecretsBundle): readonly string[] {
   const parts = partsOf(bundle);
   return secretPaths(bundle).filter((path) => pieces(parts[path] ?? "").some((piece) => text.includes(piece)));
@@ -34,7 +37,8 @@ function pieces(secret: string): readonly string[] {
   const [start, end] = secret.startsWith("-----") ? privateRange(secret) : [0, secret.length];
   const within = secret.slice(start, end);
   return [
-    // Each half of a token is a resource of its own, and the cluster's ID is random bytes in the URL-safe alphabet.
+    // A token is split, because each half of it is a separate resource. The alphabet is converted, because the
+    // cluster's ID is random bytes in URL-safe base64.
     ...within.split(/[\n.]/),
     within.replaceAll("-", "+").replaceAll("_", "/"),
     base64(secret).slice(Math.ceil(start / 3) * 4, Math.floor(end / 3) * 4),
@@ -42,8 +46,8 @@ function pieces(secret: string): readonly string[] {
 }
 
 /**
- * The secret characters of a PEM text. The second half of a PKCS#1 key is primes and exponents. ECDSA P-256 (SEC 1) and
- * Ed25519 (PKCS#8) both have their private number at characters 22 to 52.
+ * Returns the range of the secret characters in a PEM key. The second half of a PKCS#1 key is primes and exponents.
+ * ECDSA P-256 (SEC 1) and Ed25519 (PKCS#8) both have their private number at characters 22 to 52.
  */
 function privateRange(pem: string): readonly [start: number, end: number] {
   const start = pem.indexOf("\n") + 1;

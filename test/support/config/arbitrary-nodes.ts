@@ -1,10 +1,10 @@
-/** Generated control planes and worker pools, as one would write them. */
+/** Generates the control plane and the worker pools of a stack file, for property tests. */
 import fc from "fast-check";
 import type { ConfigInput } from "./arbitrary";
 
 type Pool = ConfigInput["workers"][number];
 
-/** What the rest of the configuration decides for nodes. */
+/** The settings of the rest of the configuration that the generated nodes must fit. */
 export interface NodeBasis {
   readonly zones: readonly string[];
   readonly architecture: "amd64" | "arm64";
@@ -50,7 +50,7 @@ const pool = (name: string, types: readonly string[]) =>
     );
   });
 
-/** At least one pool starts with a node that takes pods without tolerations. */
+/** Changes a pool so that it starts with at least one node that accepts pods without tolerations. */
 function withRoom({ size, taints = [], ...rest }: Pool): Pool {
   return {
     ...rest,

@@ -1,4 +1,4 @@
-/** Generated configuration: valid ones as one would write them, and ones with something broken. */
+/** Generates valid configurations, as a user would write them, for property tests. */
 import fc from "fast-check";
 import type { z } from "zod";
 import { arnPartition, REGIONS, zonesOf } from "../../../config/schema/regions";
@@ -6,7 +6,7 @@ import { REQUIRED_MIRRORS } from "../../../config/schema/registry-schema";
 import type { configSchema } from "../../../config/schema/schema";
 import { type NodeBasis, nodes } from "./arbitrary-nodes";
 
-/** What stands in a stack file, before defaults. */
+/** The settings as they are written in a stack file, before defaults are applied. */
 export type ConfigInput = z.input<typeof configSchema>;
 
 const hex = (length: number) =>
@@ -25,6 +25,7 @@ const version = fc.oneof(
   }),
 );
 
+/** The choices that are generated first, because several sections depend on them. */
 interface Basis extends NodeBasis {
   readonly region: string;
   readonly id: string;
@@ -87,7 +88,7 @@ function access(from: Basis): fc.Arbitrary<ConfigInput["access"]> {
       ...(saml ? { samlProviderArn: `arn:${arnPartition(from.region)}:iam::${from.id}:saml-provider/vpn` } : {}),
       ...(saml && group ? { accessGroupId: "operators" } : {}),
     }));
-  // The networks that come in share the entries of one network ACL.
+  // The allowlist is shorter if there are admin networks, because both share the entries of one network ACL.
   const api = from.isolated
     ? fc.constant({ exposure: "private" as const })
     : fc.oneof(
@@ -137,7 +138,9 @@ function logs(from: Basis): fc.Arbitrary<NonNullable<ConfigInput["logs"]>> {
   );
 }
 
-/** An ASN.1 sequence in PEM: what the configuration looks at of a certificate. */
+/**
+ * Returns a PEM block that only begins like an ASN.1 sequence, which is all that validation checks of a certificate.
+ */
 function pem(label: string, digits: string): string {
   const der = Buffer.concat([Buffer.from([0x30, 0x82]), Buffer.from(digits, "hex")]);
   return `-----BEGIN ${label}-----\n${der.toString("base64")}\n-----END ${label}-----\n`;
@@ -177,7 +180,7 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
   });
   const switches = fc.record({
     nat: fc.constantFrom("per-zone" as const, "single" as const),
-    // Nothing else leads from an isolated network to AWS.
+    // An isolated network needs all endpoints, because it has no other route to AWS.
     endpoints: from.isolated ? fc.constant("all" as const) : fc.constantFrom("all" as const, "s3" as const),
     large: fc.boolean(),
     // KubeSpan needs the discovery service, which an isolated network does not reach.
@@ -211,7 +214,7 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
           : {}),
       },
       network: {
-        // Associations of a Client VPN need more than the subnets of a /20.
+        // The associations of a Client VPN need larger subnets than a /20 VPC has.
         vpcCidr: `10.${from.vpcSecond}.0.0/${part.access.clientVpn === undefined ? from.vpcPrefix : Math.min(19, from.vpcPrefix)}`,
         mode: from.isolated ? "isolated" : "public-egress",
         nat: on.nat,
@@ -252,13 +255,13 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
   });
 }
 
-/** A configuration that loads and plans. */
+/** Generates configurations that pass validation and can be planned. */
 export const validConfig: fc.Arbitrary<ConfigInput> = basis.chain(config);
 
-/** A stack's name that is valid. */
+/** Generates valid stack names. */
 export const environmentName: fc.Arbitrary<string> = fc.constantFrom("staging", "prod", "a", "dev-1", "abcdefghijkl");
 
-/** The flat map that `pulumi.runtime.allConfig()` gives for it. */
+/** Converts settings to the flat map of strings that `pulumi.runtime.allConfig()` returns. */
 export function flat(input: Readonly<Record<string, unknown>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(input).map(([name, value]) => [

@@ -1,8 +1,8 @@
-/** Generated configuration with something broken. */
+/** Generates configurations with random mistakes, for property tests. */
 import fc from "fast-check";
 import { validConfig } from "./arbitrary";
 
-/** Values that are wrong in most places, some of them nearly right. */
+/** Generates values that are invalid for most keys. Some of them are nearly valid. */
 const wrong: fc.Arbitrary<unknown> = fc.oneof(
   fc.jsonValue({ maxDepth: 2 }),
   fc.constantFrom(
@@ -82,7 +82,7 @@ function change(target: unknown, { at, depth, kind, value, name }: Step): unknow
   return rebuilt(entries.map((entry, other) => (other === index ? [entry[0], value] : entry)));
 }
 
-/** A valid configuration with one to four changes, most of which break it. */
+/** Generates a valid configuration and applies one to four random changes, most of which make it invalid. */
 export const changedConfig: fc.Arbitrary<Readonly<Record<string, unknown>>> = fc
   .tuple(validConfig, fc.array(step, { minLength: 1, maxLength: 4 }))
   .map(([input, steps]) => steps.reduce<unknown>(change, input))

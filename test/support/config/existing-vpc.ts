@@ -1,4 +1,4 @@
-/** The network section of a /22 that another team owns. */
+/** Builds the `network` section of a stack file for an existing /22 VPC that another team owns. */
 const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
 const LAYOUT = {
   "control-plane": [1, (index) => `10.60.0.${16 * index}/28`],
@@ -8,7 +8,7 @@ const LAYOUT = {
   endpoints: [3, (index) => `10.60.0.${128 + 32 * index}/27`],
 } as const satisfies Record<string, readonly [number, (index: number) => string]>;
 
-/** By tier, and within a tier by zone. */
+/** Returns the subnets of the VPC's first zones, ordered by tier and then by zone. */
 export function listSubnets(zones = 3) {
   return Object.entries(LAYOUT).flatMap(([tier, [digit, locate]]) =>
     ZONES.slice(0, zones).map((zone, index) => ({

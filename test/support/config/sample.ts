@@ -1,4 +1,4 @@
-/** A small valid configuration to break, one edit at a time, and the problems it then has. */
+/** A small valid configuration that tests edit, and functions that return the validation messages of the result. */
 
 import { ConfigError, formatProblem } from "../../../config/error";
 import { checkConfig } from "../../../config/read/check";
@@ -17,7 +17,7 @@ export function sample(): ConfigInput {
   };
 }
 
-/** One value at a path such as "workers.0.size"; undefined removes the key. */
+/** An edit that sets the value at a path such as "workers.0.size". The value undefined removes the key. */
 export type Edit = readonly [path: string, value: unknown];
 
 export function edited(edits: readonly Edit[]): Record<string, unknown> {
@@ -36,7 +36,7 @@ export function edited(edits: readonly Edit[]): Record<string, unknown> {
   return root;
 }
 
-/** Messages of a flat map, in the order they are told. */
+/** Validates a flat configuration map, and returns the messages of its problems in the order they are reported. */
 export function messagesOf(
   values: Record<string, string>,
   secretKeys: readonly string[] = [],

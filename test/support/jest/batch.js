@@ -6,11 +6,14 @@ const { readdirSync, readFileSync } = require("node:fs");
 const { join } = require("node:path");
 
 const TESTS = join(__dirname, "..", "..");
-/** These mock or reset modules, replace globals, change variables, or would skip the other tests of a batch. */
+/**
+ * Matches the source of tests that can't run in a batch, because they mock or reset modules, replace globals, change
+ * environment variables, or would skip the other tests of the batch.
+ */
 const NEEDS_OWN_MODULES =
   /\bjest\s*\.(?!fn\b)|process\.env\S* = |assign\(process\.env|\.only\b|support\/cli\/command"|recorded-environment"|sdk-handlers"/;
 
-/** The folders of each file in batches/. Tests in other folders run file by file. */
+/** The test folders that each file in batches/ loads. Tests in other folders run file by file. */
 const FOLDERS = {
   model: ["model", "iam"],
   policy: ["policy"],
@@ -19,7 +22,7 @@ const FOLDERS = {
   components: ["components", "program"],
 };
 
-/** Paths below test/. */
+/** Returns the test files of a batch, as paths below test/. */
 function listBatch(name) {
   return FOLDERS[name]
     .flatMap((folder) => readdirSync(join(TESTS, folder), { recursive: true }).map((file) => join(folder, file)))

@@ -1,4 +1,4 @@
-/** `npm test` without arguments: the tests of jest.config.js, most of them in batches (batch.js). */
+/** Configures `npm test` without arguments. It runs the tests of jest.config.js, most of them in batches (batch.js). */
 const base = require("../../../jest.config.js");
 const { BATCHES, listBatch } = require("./batch");
 

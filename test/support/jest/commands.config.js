@@ -1,4 +1,7 @@
-/** What needs processes or servers: signals, pipes, full disks, npm's options, TLS. `*.command.ts`; each takes most of a second. */
+/**
+ * Configures the tests `*.command.ts`, which need processes or servers: signals, pipes, full disks, npm's options and
+ * TLS. Each takes most of a second.
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {

@@ -1,4 +1,4 @@
-/** What the real Pulumi engine says and does: `*.engine.ts`. The programs are built by dev/tools/build.mjs. */
+/** Configures the tests `*.engine.ts`, which run the real Pulumi engine. dev/tools/build.mjs builds its programs. */
 const base = require("../../../jest.config.js");
 
 module.exports = {
@@ -7,6 +7,7 @@ module.exports = {
   roots: ["<rootDir>/test/e2e/engine"],
   testMatch: ["**/*.engine.ts"],
   globalSetup: "<rootDir>/test/e2e/engine/compiled-pack.ts",
-  // An environment that is made, changed and destroyed takes minutes on a busy machine; killed at each type of resource, longer.
+  // Creating, changing and destroying an environment takes minutes on a busy machine, and longer if the engine is
+  // killed at each type of resource.
   testTimeout: process.env.PALISADE_KILLS === "types" ? 3 * 3_600_000 : 900_000,
 };

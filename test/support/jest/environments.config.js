@@ -1,4 +1,7 @@
-/** What takes whole environments: each change that a rule must refuse, and generated configurations. `*.environment.ts`. */
+/**
+ * Configures the tests `*.environment.ts`, which need entire environments: the changes that policies must reject, and
+ * generated configurations.
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {

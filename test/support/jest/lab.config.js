@@ -1,4 +1,7 @@
-/** What real Talos nodes do with the configurations: `*.lab.ts`. The programs are built by dev/tools/build.mjs. */
+/**
+ * Configures the tests `*.lab.ts`, which run real Talos nodes with the machine configurations. dev/tools/build.mjs
+ * builds their programs.
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {
@@ -7,14 +10,15 @@ module.exports = {
   roots: ["<rootDir>/test/e2e/lab"],
   testMatch: ["**/*.lab.ts"],
   testPathIgnorePatterns: [
-    // It needs programs that no Go module provides: see PALISADE_AGENTS.
+    // The test of the agents needs programs that no Go module provides. PALISADE_AGENTS names their folder.
     ...(process.env.PALISADE_AGENTS === undefined ? ["/agents.lab.ts$"] : []),
-    // Opt-in: test/rigs/README.md. Asked for by name without the variable, it fails and says why.
+    // These tests are opt-in (see test/rigs/README.md). A test that is requested by name without the variable fails and
+    // explains why.
     ...["add-ons", "gateway", "shop"]
       .filter((name) => process.env.PALISADE_LAB_PRIVILEGED !== "1" && !process.argv.includes(name))
       .map((name) => `/${name}.lab.ts$`),
   ],
-  // One cluster at a time: two keep each other waiting.
+  // Only one cluster runs at a time, because two slow each other down.
   maxWorkers: 1,
   testTimeout: 600_000,
 };

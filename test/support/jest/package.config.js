@@ -1,4 +1,7 @@
-/** What a team has that installs the package: `*.package.ts`. `npm run test:package` builds the Pulumi CLI first (dev/tools/build.mjs). */
+/**
+ * Configures the tests `*.package.ts`, which install the package as a team does. `npm run test:package` builds the
+ * Pulumi CLI first (dev/tools/build.mjs).
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {
@@ -6,8 +9,8 @@ module.exports = {
   rootDir: "../../..",
   roots: ["<rootDir>/test/e2e/package"],
   testMatch: ["**/*.package.ts"],
-  // Packing writes dist/.
+  // The tests run one at a time, because packing writes dist/.
   maxWorkers: 1,
-  // An install from git installs what the package is built with, too.
+  // The timeout is long, because an install from Git also installs the package's build tools.
   testTimeout: 1_200_000,
 };

@@ -1,4 +1,7 @@
-/** The program and the policy pack on the real engine with real providers: `*.providers.ts`. */
+/**
+ * Configures the tests `*.providers.ts`, which run the program and the policy pack on the real engine with real
+ * providers.
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {

@@ -1,4 +1,7 @@
-/** What the charts of add-ons install, by the real Helm: `*.review.ts`. Needs the archives, which `npm run charts` gets: no part of .ci/run. */
+/**
+ * Configures the tests `*.review.ts`, which check with the real Helm what the add-ons' charts install. They need the
+ * chart archives that `npm run charts` downloads, so .ci/run doesn't run them.
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {

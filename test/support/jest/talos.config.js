@@ -1,4 +1,7 @@
-/** What the real programs of Talos and Kubernetes say: `*.talos.ts`. `npm run test:talos` builds them first (dev/tools/build.mjs). */
+/**
+ * Configures the tests `*.talos.ts`, which check Palisade's output with the real code of Talos and Kubernetes. `npm run
+ * test:talos` builds those programs first (dev/tools/build.mjs).
+ */
 const base = require("../../../jest.config.js");
 
 module.exports = {

@@ -1,4 +1,7 @@
-/** Two environments in one account that differ as real ones do. Whatever they share here, they'd share in AWS. */
+/**
+ * Configurations of environments in one account that differ as real ones do. Anything that their plans share, they
+ * would also share in AWS.
+ */
 import { SAMPLE_RECIPIENTS } from "../../../config/schema/backups-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { parseConfig } from "./stack-config";
@@ -24,7 +27,7 @@ export const staging: StackConfig = parseConfig("staging", {
   protection: { deletionProtection: false },
 });
 
-/** With Client VPN besides the bastion, longer retention, and backups in two other regions. */
+/** A configuration with a Client VPN besides the bastion, longer log retention, and backups in two other regions. */
 export const prod: StackConfig = parseConfig("prod", {
   ...shared,
   account: { ...shared.account, backupRegions: ["eu-west-1", "eu-north-1"] },
@@ -32,7 +35,7 @@ export const prod: StackConfig = parseConfig("prod", {
   logs: { ...shared.logs, retentionDays: 365 },
 });
 
-/** Disposable, with an existing trail, and with Client VPN as the only way in. */
+/** A disposable configuration with an existing trail, and with a Client VPN as its only access method. */
 export const disposable: StackConfig = parseConfig("drill", {
   ...shared,
   account: { ...shared.account, region: "us-east-1", zones: ["us-east-1a"] },

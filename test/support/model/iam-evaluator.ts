@@ -1,4 +1,4 @@
-/** Passes requests and policies to @cloud-copilot/iam-simulate. */
+/** Simulates AWS requests against IAM policies with @cloud-copilot/iam-simulate. */
 import { createValidatedPolicy } from "@cloud-copilot/iam-policy";
 import { anonymousPrincipal, runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
 import type { Statement } from "../../../model/iam/iam-document";
@@ -7,7 +7,7 @@ export interface Request {
   /** A principal ARN, a service principal, or "*" for an anonymous caller. */
   readonly principal?: string;
   readonly action: string;
-  /** By default, whatever the document is attached to. */
+  /** The resource's ARN. Without it, the request is for whatever the document is attached to. */
   readonly resource?: string;
   readonly context?: Readonly<Record<string, string | readonly string[]>>;
 }
@@ -17,12 +17,12 @@ export interface Document {
 }
 
 const DECISIONS = { Allowed: "allowed", ExplicitlyDenied: "denied", ImplicitlyDenied: "not allowed" } as const;
-/** "denied" is an explicit deny, which no other policy can override. */
+/** The result of a simulated request. "denied" is an explicit deny, which no other IAM policy can override. */
 export type Decision = (typeof DECISIONS)[keyof typeof DECISIONS];
 
 const ALLOW_ALL = { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" }] } as const;
 
-/** What a single document says. */
+/** Returns the decision of a single identity or resource policy on a request. */
 export function decide(document: Document, request: Request): Decision {
   const { principal = "arn:aws:iam::111122223333:role/caller", action, resource, context = {} } = request;
   const isResourcePolicy = document.Statement.some(({ Principal }) => Principal !== undefined);
@@ -51,7 +51,10 @@ export interface Policies {
   readonly resource?: Document | undefined;
 }
 
-/** `accountId` owns the resource. */
+/**
+ * Returns the decision of an identity policy, a boundary and a resource policy together. The account `accountId` owns
+ * the resource.
+ */
 export function simulate(
   { principal, action, resource, accountId, context }: Required<Request> & { readonly accountId: string },
   policies: Policies,
@@ -63,7 +66,8 @@ export function simulate(
       request: {
         principal: principal === "*" ? anonymousPrincipal : principal,
         action,
-        // It would read "*" as "some resource", but an action without resources matches only `Resource: "*"`.
+        // The simulator would read "*" as "some resource", but an action without resources matches only `Resource:
+        // "*"`.
         resource: { resource: resource === "*" ? "arn:aws:none:::none" : resource, accountId },
         contextVariables: context as Record<string, string | string[]>,
       },
@@ -71,7 +75,7 @@ export function simulate(
       ...(policies.boundary && {
         permissionBoundaryPolicies: [{ name: "boundary", policy: prepare(policies.boundary) }],
       }),
-      // It fails on a resource policy without a name.
+      // The resource policy gets a name, because the simulator fails without one.
       resourcePolicy:
         policies.resource && createValidatedPolicy(prepare(policies.resource), () => [], { name: "resource" }),
       serviceControlPolicies: [],
@@ -82,7 +86,10 @@ export function simulate(
   return DECISIONS[result];
 }
 
-/** Leaves out statements that list only other actions, because the simulator analyzes each one in full. */
+/**
+ * Returns the statements that may apply to the action. The others are left out, because the simulator analyzes each
+ * statement in full.
+ */
 function selectStatements({ Statement }: Document, action: string): Document["Statement"] {
   const wanted = action.toLowerCase();
   return Statement.flatMap((statement) => {

@@ -1,4 +1,4 @@
-/** A configuration with an ECR source and a registry login. */
+/** Creates a configuration with an ECR image source and a registry login. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { everyAddOn, stackConfig } from "./stack-config";
 

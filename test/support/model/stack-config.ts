@@ -1,4 +1,4 @@
-/** Simple configurations for tests of the model: a fixed one, and an arbitrary for every setting that affects the network. */
+/** Builds simple configurations for tests of the model, and generates every setting that affects the network. */
 import fc from "fast-check";
 import type { z } from "zod";
 import { applicationsSchema } from "../../../config/schema/applications-schema";
@@ -11,10 +11,13 @@ import { configSchema, type StackConfig } from "../../../config/schema/schema";
 export const ADMIN_POOL = ["10.200.0.0/16", "10.201.0.0/16", "172.20.0.0/14", "192.168.8.0/24"];
 export const CLIENT_POOL = ["198.51.100.0/24", "203.0.113.0/25", "192.0.2.7/32", "203.0.113.128/28"];
 const WEB_POOL = ["10.202.0.0/16", "192.168.16.0/20"];
-/** Behind the transit gateway, on the internet, and in the VPC of PLAIN. */
+/**
+ * CIDRs for a SIEM collector: behind the transit gateway, on the internet, and in the VPC of `DEFAULT_NETWORK_OPTIONS`.
+ */
 export const SIEM_POOL = ["10.220.4.0/24", "192.0.2.128/26", "10.40.112.0/24"];
 export const MIRROR_POOL = ["10.230.0.0/24", "192.0.2.64/28"];
 
+/** The settings that affect the network, in a short form from which `createStackConfig` builds a configuration. */
 export interface Switches {
   readonly mode: "public-egress" | "isolated";
   readonly nat: "per-zone" | "single";
@@ -22,12 +25,12 @@ export interface Switches {
   readonly vpcCidr: string;
   readonly letters: readonly string[];
   readonly adminCidrs: readonly string[];
-  /** Undefined: private. */
+  /** The allowlist of the Kubernetes API. Without a list, the API is private. */
   readonly clients: readonly string[] | undefined;
-  /** Undefined: no collector. */
+  /** The SIEM collector, if there is one. */
   readonly siem: { readonly cidrs: readonly string[]; readonly port: number } | undefined;
   readonly mirrors?: readonly { readonly cidrs: readonly string[]; readonly port: number }[];
-  /** Undefined: nobody reaches applications. */
+  /** How applications are exposed. Without this option, nobody reaches them. */
   readonly applications?: { readonly exposure: "networks" | "internet"; readonly cidrs: readonly string[] };
   readonly kubeSpan: boolean;
   readonly wireGuard: boolean;
@@ -48,7 +51,10 @@ export const PLAIN: Switches = {
 
 const POOL = { name: "web", instanceType: "m7i.large", size: 3, min: 3, max: 9 };
 
-/** The schema fills in the defaults. The result has no pool, although a stack file needs one. */
+/**
+ * Returns a configuration with the given sections and the schema's defaults. The result has no pool, although a stack
+ * file needs one.
+ */
 export function parseConfig(environment: string, sections: Partial<z.input<typeof configSchema>> = {}): StackConfig {
   const parsed = configSchema.parse({
     account: { id: "111122223333", region: "eu-central-1", zones: ["eu-central-1a", "eu-central-1b"] },
@@ -64,7 +70,10 @@ export function parseConfig(environment: string, sections: Partial<z.input<typeo
   return { environment, ...parsed, workers: [] };
 }
 
-/** Most switches are not validated, so that tests can give the model what the schema rejects. */
+/**
+ * Returns a configuration with the given network options. Most options are not validated, so that tests can give the
+ * model what the schema rejects.
+ */
 export function stackConfig(change: Partial<Switches> = {}): StackConfig {
   const on = { ...PLAIN, ...change };
   const base = parseConfig("test");
@@ -117,7 +126,7 @@ export function stackConfig(change: Partial<Switches> = {}): StackConfig {
   };
 }
 
-/** A configuration with every add-on. */
+/** Returns a copy of the configuration with every add-on enabled. */
 export function everyAddOn(config: StackConfig): StackConfig {
   return {
     ...config,
@@ -133,7 +142,10 @@ export function everyAddOn(config: StackConfig): StackConfig {
   };
 }
 
-/** Within the quota of network ACLs: at most 4 administrator networks and 4 listed clients. */
+/**
+ * Generates network options. They stay within the quota of network ACLs, with at most 4 admin networks and 4 allowlist
+ * entries.
+ */
 export const switches: fc.Arbitrary<Switches> = fc
   .record({
     mode: fc.constantFrom("public-egress", "isolated"),

@@ -1,4 +1,7 @@
-/** Actions that AWS can't limit to a resource, with the reason why each is needed. Only these may have Resource "*". */
+/**
+ * The IAM actions that AWS can't limit to a resource, with the reason why each is needed. Only these may have Resource
+ * "*".
+ */
 export const UNSCOPED_ACTIONS: Readonly<Record<string, string>> = {
   "autoscaling:DescribeAutoScalingGroups": "the autoscaler finds the sizes of worker groups",
   "autoscaling:DescribeAutoScalingInstances": "the autoscaler finds the group of a node",

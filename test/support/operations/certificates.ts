@@ -1,4 +1,4 @@
-/** Server certificates for tests: signed by a cluster's CA, or self-signed. */
+/** Issues Ed25519 server certificates for tests, from a cluster's CA or a throwaway CA. */
 import { KeyObject, webcrypto } from "node:crypto";
 import type { CertificateAndKey } from "../../../pki/bundle";
 import { certificateAuthority } from "../../../pki/certificate-authority";
@@ -7,7 +7,10 @@ import { loadX509 } from "../../../pki/x509-library";
 
 const ED25519 = { name: "Ed25519" };
 
-/** For an address or a name, signed by the given Ed25519 CA. Without one, a throwaway CA signs it, as Talos does while it waits for its configuration. */
+/**
+ * Issues a server certificate for an address or a name from the given Ed25519 CA. Without a CA, a throwaway CA signs
+ * it, as Talos does in maintenance mode.
+ */
 export async function serverCertificate(subject: string, authority?: CertificateAndKey): Promise<CertificateAndKey> {
   const x509 = loadX509();
   const issuer = authority ?? (await certificateAuthority({ algorithm: "Ed25519", now: new Date() }));

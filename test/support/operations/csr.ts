@@ -4,7 +4,10 @@ import { loadX509 } from "../../../pki/x509-library";
 
 const P256 = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
-/** A certificate signing request with a new key. `name` is its subject, such as "O=system:nodes, CN=system:node:a". */
+/**
+ * Creates a certificate signing request with a new key. `name` is its subject, such as "O=system:nodes,
+ * CN=system:node:a".
+ */
 export async function createCsr(
   name: string,
   address?: string,

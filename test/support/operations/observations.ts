@@ -1,11 +1,12 @@
-/** Observations of a cluster for table tests, from one word for each control plane node. */
+/** Builds observations of a cluster for table tests, from one word for each control plane node. */
 import type { NodeObservation, Observation } from "../../../operations/reconcile/observation";
 import type { EtcdMember } from "../../../operations/talos/machine-service";
 
 /**
- * `voter`, `learner`, `survivor` (etcd answers without a leader), `restarted` (etcd does not answer), `ready` (for
+ * Creates an observation from words that are separated by spaces, one for each of the nodes a, b, c and so on. A word
+ * is `voter`, `learner`, `survivor` (etcd answers without a leader), `restarted` (etcd does not answer), `ready` (for
  * etcd), `empty`, `new` (empty, and never a member), `silent`, `stopped`, `isolated` or `absent`. A Raft index may
- * follow, as in `survivor:38`. The nodes are a, b, c and so on.
+ * follow, as in `survivor:38`.
  */
 export function createObservation(text: string, more: Partial<Observation> = {}): Observation {
   const words = text.split(" ");

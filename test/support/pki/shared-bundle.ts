@@ -1,10 +1,13 @@
 import type { SecretsBundle } from "../../../pki/bundle";
 import { onceAWorker } from "../setup/once-a-worker";
 
-/** A new and valid bundle for tests that need any: finding its RSA key takes a second. */
+/**
+ * Returns a valid secrets bundle for tests that accept any. It is cached for each Jest worker, because generating its
+ * RSA key takes a second.
+ */
 export async function sharedBundle(created?: Date): Promise<SecretsBundle> {
-  // The real one, where a test has this in its place.
+  // The real module is loaded, because a test may have mocked it with this function.
   const { newBundle } = jest.requireActual<typeof import("../../../pki/new-bundle")>("../../../pki/new-bundle");
-  // The key is the exact time, or a test would get the dates of whichever file its worker ran before.
+  // The cache key has the exact time. Otherwise a test would get the dates of whichever file its worker ran before.
   return await onceAWorker(`bundle of ${created?.toISOString() ?? "now"}`, () => newBundle(created ?? new Date()));
 }

@@ -1,4 +1,7 @@
-/** Judging as the environments are judged: with what policy/suppressions.yaml accepts, on a day on which it does. */
+/**
+ * Evaluates policies as for the environments: with the suppressions of policy/suppressions.yaml, on a day when they
+ * apply.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { judge, type State } from "../../../cli/evaluate/judge";
@@ -9,7 +12,10 @@ import { readSuppressions, type Suppressions, suppressionOf } from "../../../pol
 
 const FILE = readFileSync(join(__dirname, "../../../policy/suppressions.yaml"), "utf8");
 
-/** The latest day on which an entry was written: that it holds today is the gate's affair, and no test fails on its last day. */
+/**
+ * The latest day on which a suppression was created. Tests use it in place of today, so that none fails when a
+ * suppression expires. The gate checks that they still apply.
+ */
 const DAY =
   [...FILE.matchAll(/^ +created: (\S+)$/gm)]
     .map(([, day = ""]) => day)
@@ -18,7 +24,10 @@ const DAY =
 
 export const ACCEPTED: Suppressions = readSuppressions(FILE, RULES, DAY);
 
-/** Whether anything mandatory stands against the state, findings that nobody accepted, and each rule's result. */
+/**
+ * Evaluates policies on a state, and returns whether it passes, the findings that aren't suppressed, and each policy's
+ * result.
+ */
 export function judgeAccepted(
   state: State,
   rules: readonly Rule[] = RULES,

@@ -1,4 +1,4 @@
-/** Palisade's planned admission policies and namespaces, as resources of a stack. */
+/** Returns Palisade's planned admission policies and namespaces as resources of a stack. */
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import type { StackConfig } from "../../../config/schema/schema";
 import { admission } from "../../../model/kubernetes/admission";
@@ -17,7 +17,10 @@ export function toResources(objects: readonly KubernetesObject[]): readonly Stat
   });
 }
 
-/** Of a cluster with a gateway for example.com, whose applications may use the images of registry.k8s.io. */
+/**
+ * Returns the admission policies of a cluster with a gateway for example.com, whose applications may use the images of
+ * registry.k8s.io.
+ */
 export function planAdmission(applications: Partial<StackConfig["applications"]> = {}): readonly StateResource[] {
   const base = stackConfig();
   const settings = { ...base.applications, domain: "example.com", images: ["registry.k8s.io/"], ...applications };

@@ -1,4 +1,7 @@
-/** Certificates for keys of one run. Nobody checks who signed them, so nobody did. */
+/**
+ * Builds certificates for the keys that a test run generates. Their signatures are random bytes, because nothing
+ * verifies them.
+ */
 import { type KeyObject, randomBytes } from "node:crypto";
 import { boundary } from "./private-keys";
 
@@ -13,18 +16,21 @@ function der(tag: number, ...parts: readonly Buffer[]): Buffer {
 
 const hex = (text: string) => Buffer.from(text, "hex");
 
-/** ecdsa-with-SHA256. */
+/** The signature algorithm ecdsa-with-SHA256. */
 const ALGORITHM = der(SEQUENCE, der(0x06, hex("2a8648ce3d040302")));
 const NAME = der(SEQUENCE);
 const TIME = (year: string) => der(0x17, Buffer.from(`${year}0101000000Z`));
 
-/** Several organizations are one part of the name, as Go writes them. */
+/** Encodes a subject. Several organizations form one part of the name, as Go writes them. */
 function subject(organizations: readonly string[]): Buffer {
   const values = organizations.map((name) => der(SEQUENCE, der(0x06, hex("55040a")), der(0x0c, Buffer.from(name))));
   return values.length === 0 ? NAME : der(SEQUENCE, der(0x31, ...values));
 }
 
-/** X.509 version 3, without a name unless organizations are given, from 2024 until a year of this century, as PEM with its newline. */
+/**
+ * Returns an X.509 version 3 certificate as PEM, with a final newline. Its subject is empty unless organizations are
+ * given. It is valid from 2024 until the two-digit year `until`.
+ */
 export function certificateOf(publicKey: KeyObject, organizations: readonly string[] = [], until = "34"): string {
   const signed = der(
     SEQUENCE,

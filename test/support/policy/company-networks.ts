@@ -1,4 +1,4 @@
-/** Environments whose network others manage, and changes to them that policies must reject. */
+/** Stack files of environments whose network another team manages, and changes to them that policies must reject. */
 import { join } from "node:path";
 import type { State } from "../../../cli/evaluate/judge";
 import { ROOT } from "../../../cli/lib/root";
@@ -27,7 +27,7 @@ export async function record(stackFile: StackFile, ids: (typeof IDS)[number]): P
 export interface NetworkChange {
   readonly change: string;
   apply(draft: Draft): void;
-  /** Among the findings, as "<policy> <resource>: <message>". */
+  /** The pattern that one of the findings must match, in the form "<policy> <resource>: <message>". */
   readonly finding: RegExp;
 }
 

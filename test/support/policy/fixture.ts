@@ -1,4 +1,4 @@
-/** Small stacks in the form of a state file, and what one rule says of them. */
+/** Builds small stacks in the form of a state file, and evaluates a single policy on them. */
 import { judge, type State } from "../../../cli/evaluate/judge";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import type { RuleResult } from "../../../cli/evaluate/verdict";
@@ -13,9 +13,9 @@ export type Inputs = Readonly<Record<string, unknown>>;
 interface Extras {
   readonly outputs?: Inputs;
   readonly protect?: boolean;
-  /** Property, then names of resources as `resource` made them. */
+  /** The resources that each property depends on. */
   readonly refersTo?: Readonly<Record<string, readonly StateResource[]>>;
-  /** Null: not known, as before the first deployment. */
+  /** The resource's ID. Null means that it is unknown, as before the first deployment. */
   readonly id?: string | null;
 }
 
@@ -23,7 +23,7 @@ export function idOf(name: string): string {
   return `id-of-${name}`;
 }
 
-/** A resource with an id, which it also gives back as an output, as AWS resources do. */
+/** Creates a resource of a state. Its outputs repeat its inputs and its ID, as those of AWS resources do. */
 export function resource(type: string, name: string, inputs: Inputs = {}, extras: Extras = {}): StateResource {
   const id = extras.id === undefined ? idOf(name) : extras.id;
   return {
@@ -43,13 +43,14 @@ export function stateOf(...resources: readonly StateResource[]): State {
   return { deployment: { resources } };
 }
 
+/** The outcome and the findings of one policy, in a form that is easy to compare. */
 export interface Told {
   readonly outcome: RuleResult["outcome"];
-  /** "fail <name of the resource>: <message>" */
+  /** The findings, each as "<outcome> <resource name>: <message>". */
   readonly findings: readonly string[];
 }
 
-/** What a rule says of a stack of these resources. */
+/** Evaluates a policy on a stack of these resources, and returns its outcome and findings. */
 export function told(rule: Rule, ...resources: readonly StateResource[]): Told {
   const verdict = judge(stateOf(...resources), [rule]);
   return {
@@ -71,7 +72,7 @@ export function undecided(...findings: readonly string[]): Told {
   return { outcome: "inconclusive", findings: findings.map((finding) => `inconclusive ${finding}`) };
 }
 
-/** What the program registers about itself. */
+/** Creates the Environment component, in whose outputs the program registers facts about itself. */
 export function environment(facts: Inputs = {}): StateResource {
   return resource(
     "palisade:index:Environment",

@@ -1,4 +1,4 @@
-/** Kubernetes objects as a program makes them, each such that every rule is content with it. */
+/** Creates Kubernetes objects as resources of a program. By default, each passes every policy. */
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { type Inputs, resource } from "./fixture";
 
@@ -7,12 +7,12 @@ type Extras = Parameters<typeof resource>[3];
 const DIGEST = `sha256:${"0123456789abcdef".repeat(4)}`;
 export const IMAGE = `registry.k8s.io/pause:3.10@${DIGEST}`;
 
-/** Type of a typed resource: "kubernetes:core/v1:Pod". */
+/** Returns the Pulumi type of a Kubernetes object, such as "kubernetes:core/v1:Pod". */
 export function typeOf(apiVersion: string, kind: string): string {
   return `kubernetes:${apiVersion.includes("/") ? "" : "core/"}${apiVersion}:${kind}`;
 }
 
-/** A typed resource; `fields` beside version, kind and metadata. */
+/** Creates a typed Kubernetes resource. `fields` are the object's fields other than version, kind and metadata. */
 export function object(
   apiVersion: string,
   kind: string,
@@ -76,13 +76,15 @@ export function quota(of: string): StateResource {
   return object("v1", "ResourceQuota", `quota-${of}`, { spec: { hard: { pods: "50" } } }, { namespace: of });
 }
 
-/** Refuses what no other policy allows, both ways. */
+/**
+ * Creates a network policy that denies all ingress and egress in a namespace, unless another network policy allows it.
+ */
 export function denyAll(of: string): StateResource {
   const spec = { podSelector: {}, policyTypes: ["Ingress", "Egress"] };
   return object("networking.k8s.io/v1", "NetworkPolicy", `deny-${of}`, { spec }, { namespace: of });
 }
 
-/** The resource as a child of one of Palisade's components. */
+/** Returns the resource as a child of one of Palisade's Kubernetes components. */
 export function inComponent(component: string, child: StateResource): StateResource {
   return { ...child, urn: child.urn.replace(child.type, () => `palisade:kubernetes:${component}$${child.type}`) };
 }

@@ -1,4 +1,7 @@
-/** Hardened machine configurations of both contracts, changes to them, and resources that carry them. No secret is in them: names stand for each. */
+/**
+ * Builds hardened machine configurations of both Talos minor versions, changes them, and wraps them in resources. They
+ * have names in place of secrets.
+ */
 import { stringify } from "yaml";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { environment, type Inputs, resource } from "./fixture";
@@ -52,7 +55,10 @@ const SYSCTLS = { "kernel.kptr_restrict": "2", "net.ipv4.conf.all.accept_redirec
 const image = (name: string) => `registry.k8s.io/${name}:v1.35.3`;
 const document = (kind: string, fields: Inputs): TalosDocument => ({ apiVersion: "v1alpha1", kind, ...fields });
 
-/** PEM in base64 in the v1alpha1 document, PEM as it is in the documents of 1.14; here a name stands for either. */
+/**
+ * Returns placeholders for a certificate and its key, which a worker doesn't get. The real values are PEM, in base64 in
+ * the v1alpha1 document and unencoded in the documents of 1.14.
+ */
 function pair(role: Role, name: string): Inputs {
   return { crt: `secret:certs.${name}.crt`, key: role === "control-plane" ? `secret:certs.${name}.key` : "" };
 }
@@ -65,7 +71,7 @@ function rule(name: string, ports: readonly (number | string)[], subnets: readon
   });
 }
 
-/** What a node boots with: no v1alpha1 document. */
+/** Returns the firewall documents that a node boots with. They include no v1alpha1 document. */
 export function bootFirewall(): readonly TalosDocument[] {
   return [document("NetworkDefaultActionConfig", { ingress: "block" }), rule("talos-api", [50000], ["10.0.48.0/24"])];
 }
@@ -239,13 +245,19 @@ function controlPlaneDocuments(): readonly TalosDocument[] {
   ];
 }
 
-/** Documents of a node that passes every rule. Fresh at each call, so that a test may change them. */
+/**
+ * Returns the documents of a machine configuration that passes every policy. Each call returns a copy, which a test may
+ * change.
+ */
 export function hardened(contract: Contract, role: Role = "control-plane"): TalosDocument[] {
   const documents = [...(contract === "1.13" ? of113(role) : of114(role)), ...firewall(role), ...VOLUMES, SIGNERS];
   return structuredClone(documents);
 }
 
-/** A change leaves most documents as they were, and writing YAML takes longer than judging it. */
+/**
+ * The YAML of each document, by its JSON. It is cached because a change leaves most documents as they were, and writing
+ * YAML takes longer than evaluating it.
+ */
 const written = new Map<string, string>();
 
 export function yamlOf(documents: readonly TalosDocument[]): string {
@@ -258,10 +270,16 @@ export function yamlOf(documents: readonly TalosDocument[]): string {
   return documents.map(textOf).join("---\n");
 }
 
-/** One change: the kind of a document ("" for v1alpha1, "VolumeConfig.1" for the second of a kind), the path in it, and what is there then. */
+/**
+ * A change to a machine configuration: the kind of a document ("" for v1alpha1, "VolumeConfig.1" for the second of a
+ * kind), the path in the document, and the new value.
+ */
 export type Change = readonly [kind: string, path: string, value: unknown];
 
-/** Undefined takes the value away, or the whole document where the path is empty. A document that is not there is made. */
+/**
+ * Returns a copy of the documents with the changes applied. The value undefined removes the field, or the entire
+ * document if the path is empty. A missing document is created.
+ */
 export function changed(documents: readonly TalosDocument[], ...changes: readonly Change[]): TalosDocument[] {
   let after = structuredClone([...documents]);
   for (const [place, path, value] of changes) {
@@ -279,7 +297,10 @@ export function changed(documents: readonly TalosDocument[], ...changes: readonl
   return after;
 }
 
-/** Path by "/", because names of arguments and parameters have dots. */
+/**
+ * Sets the value at a path. Changes separate the path's parts with "/", because names of arguments and parameters have
+ * dots.
+ */
 function set(target: Record<string, unknown>, [key = "", ...rest]: readonly string[], value: unknown): void {
   if (rest.length === 0) {
     if (value === undefined) delete target[key];
@@ -291,7 +312,7 @@ function set(target: Record<string, unknown>, [key = "", ...rest]: readonly stri
   set(target[key] as Record<string, unknown>, rest, value);
 }
 
-/** Our own component, whose outputs show every configuration. */
+/** Creates Palisade's MachineConfigs component, whose outputs show every machine configuration. */
 export function machineConfigs(documents: unknown, outputs: Inputs = {}): StateResource {
   return resource(
     "palisade:talos:MachineConfigs",
@@ -301,12 +322,12 @@ export function machineConfigs(documents: unknown, outputs: Inputs = {}): StateR
   );
 }
 
-/** The component with one configuration, named "node". */
+/** Creates the MachineConfigs component with a single machine configuration, named "node". */
 export function carried(documents: readonly TalosDocument[]): StateResource {
   return machineConfigs({ node: yamlOf(documents) });
 }
 
-/** Facts of an environment of this contract. */
+/** Creates the Environment component of a cluster with this Talos minor version. */
 export function facts(contract: Contract, more: Inputs = {}): StateResource {
   return environment({ talosVersion: `v${contract}.1`, apiEndpoint: ENDPOINT, vpcCidr: "10.0.0.0/16", ...more });
 }

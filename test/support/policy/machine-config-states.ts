@@ -1,4 +1,7 @@
-/** The resources of a real stack that rules about machine configurations look at, with one configuration changed. */
+/**
+ * Reduces a recorded stack to the resources that the machine configuration policies read, and changes one
+ * configuration.
+ */
 import { parseAllDocuments } from "yaml";
 import type { State } from "../../../cli/evaluate/judge";
 import type { StateResource } from "../../../cli/evaluate/state-view";
@@ -13,12 +16,15 @@ const CONTRACTS: Readonly<Record<EnvironmentName, Contract>> = { staging: "1.14"
 
 type Texts = Readonly<Record<string, string>>;
 
-/** Mutations in the contract of the environment. */
+/** Returns the machine configuration mutations for the environment's Talos minor version. */
 export function mutationsOf(environment: EnvironmentName): readonly MachineConfigMutation[] {
   return MACHINE_CONFIG_MUTATIONS.filter(({ contract }) => contract === CONTRACTS[environment]);
 }
 
-/** With the first configuration of the role changed; without changes it is only written anew. */
+/**
+ * Returns a state in which the role's first machine configuration is changed. Without changes, its YAML is only
+ * rewritten.
+ */
 export function withConfiguration({ deployment }: State, role: string, changes: readonly Change[]): State {
   const environment = one(deployment.resources, ENVIRONMENT);
   const configs = one(deployment.resources, MACHINE_CONFIGS);

@@ -1,4 +1,4 @@
-/** A VPC with a private and a public subnet, for rules about where nodes are. */
+/** A VPC with a private and a public subnet, for tests of the policies about where nodes run. */
 
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { privateNodes } from "../../../policy/network/interfaces";
@@ -25,7 +25,7 @@ export const associate = (name: string, table: string) =>
   resource(ASSOCIATION, `association-${name}`, { subnetId: idOf(name), routeTableId: table });
 export const instance = (inputs: Inputs = {}, name = "node") => resource(INSTANCE, name, inputs);
 
-/** Each subnet has a table of its own. */
+/** The resources of the VPC. Each subnet has its own route table. */
 export const NETWORK: readonly StateResource[] = [
   vpc,
   gateway,
@@ -39,5 +39,5 @@ export const NETWORK: readonly StateResource[] = [
   route(idOf("outside"), { gatewayId: idOf("internet") }),
 ];
 export const TO_INTERNET = "subnet public has a route to an internet gateway";
-/** What the rule says of nodes in that network. */
+/** Evaluates the policy that nodes are in private subnets on the test VPC and these resources. */
 export const inNetwork = (...resources: readonly StateResource[]): Told => told(privateNodes, ...NETWORK, ...resources);

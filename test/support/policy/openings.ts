@@ -1,4 +1,4 @@
-/** One opening of a security group in every spelling that the AWS provider has. */
+/** Writes a security group rule in each form that the AWS provider offers. */
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { type Inputs, idOf, resource } from "./fixture";
 
@@ -10,7 +10,7 @@ export interface Opening {
     | { readonly cidr: string }
     | { readonly ipv6: string }
     | { readonly prefixList: string }
-    /** Id of a group. */
+    /** The ID of a security group. */
     | { readonly group: string }
     | "self";
 }
@@ -33,13 +33,13 @@ const ports = ({ from, to }: Opening): Inputs => ({
 
 export interface Spelling {
   readonly spelling: string;
-  /** The group and, but for inline rules, the rule. */
+  /** The security group, and the rule's resource unless the rule is inline. */
   readonly resources: readonly StateResource[];
-  /** Name of the resource that a finding is about. */
+  /** The name of the resource that a finding is about. */
   readonly at: string;
 }
 
-/** The opening on the group of a role, three times. */
+/** Returns the three forms of an opening in the security group of a role. */
 export function spellings(
   role: string,
   opening: Opening,

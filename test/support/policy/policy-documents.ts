@@ -1,4 +1,4 @@
-/** Policy documents for fixtures, each statement an Allow unless it says otherwise. */
+/** Builds IAM policy documents for fixtures. A statement's effect is Allow unless it sets another. */
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { type Inputs, resource } from "./fixture";
 
@@ -21,7 +21,7 @@ export const POD_TRUST = document({
 
 export const OTHER_ACCOUNT = "210987654321";
 
-/** The provider of a stack, as the engine keeps its inputs. */
+/** Creates the stack's AWS provider, with its inputs as the engine stores them. */
 export function awsProvider(accounts: readonly string[] = [ACCOUNT]): StateResource {
   return resource("pulumi:providers:aws", "aws", { allowedAccountIds: JSON.stringify(accounts) });
 }

@@ -1,11 +1,14 @@
-/** Keys made for one run, as PEM and as programs carry them. No key is in the repository, and no header that a scan would take for one. */
+/**
+ * Generates keys for each test run, as PEM and in the encodings that programs use. The repository therefore contains no
+ * key, and no header that a secret scan would mistake for one.
+ */
 import { generateKeyPairSync } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { secretsIn } from "../../../policy/keys/plain-secrets";
 
 const DASHES = "-".repeat(5);
 
-/** The first or last line of a PEM block. */
+/** Returns the first or last line of a PEM block. */
 export function boundary(edge: "BEGIN" | "END", kind: string): string {
   return `${DASHES}${edge} ${kind}${DASHES}`;
 }
@@ -14,7 +17,7 @@ const P256 = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const ED25519 = generateKeyPairSync("ed25519");
 const RSA = generateKeyPairSync("rsa", { modulusLength: 2048 });
 
-/** PKCS #8, Ed25519: the kind that Talos makes. */
+/** An Ed25519 key in PKCS #8, the kind that Talos generates. */
 export const KEY = pem(ED25519.privateKey.export({ type: "pkcs8", format: "pem" }));
 
 export const KEYS: Readonly<Record<string, string>> = {
@@ -37,7 +40,7 @@ export const KEYS: Readonly<Record<string, string>> = {
 export const PUBLIC_KEYS: Readonly<Record<string, string>> = {
   "PKCS #1": pem(RSA.publicKey.export({ type: "pkcs1", format: "pem" })),
   SPKI: pem(P256.publicKey.export({ type: "spki", format: "pem" })),
-  // The bytes of a public key stand in: what names a certificate is its first line.
+  // The certificate below has the bytes of a public key, because only the first line identifies a certificate.
   "DER of RSA": RSA.publicKey.export({ type: "pkcs1", format: "der" }).toString("base64"),
   "DER of ECDSA": P256.publicKey.export({ type: "spki", format: "der" }).toString("base64"),
   "JSON Web Keys": JSON.stringify({
@@ -65,7 +68,10 @@ function relabelled(kind: string): string {
   );
 }
 
-/** What is found of private keys. */
+/**
+ * Returns whether the policy pack finds a private key in the text. "unread" means that compressed data is damaged or
+ * too large to search.
+ */
 export const findPrivateKey = (text: string) => {
   const found = secretsIn(text);
   return found.has("private key") ? "found" : found.has("unread") ? "unread" : "none";

@@ -1,4 +1,4 @@
-/** The real program's resources, and changes to them that a hostile pull request could make. */
+/** Returns the real program's resources, and lets tests change them as a hostile pull request could. */
 import type { State } from "../../../cli/evaluate/judge";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import type { RuleResult } from "../../../cli/evaluate/verdict";
@@ -13,9 +13,10 @@ export async function recorded(environment: EnvironmentName, ids: (typeof IDS)[n
 }
 
 /**
- * Rules that an environment has no subject for: Talos 1.13 has no workload isolation, staging is lost with its region, no certificate for a client is in the
- * stack, no job saves etcd or watches certificates yet, the add-ons are in Kubernetes' own namespace, both reach the internet, and all that they make is in
- * a form that rules read.
+ * Returns the names of the policies that apply to no resource of the environment. For example, Talos 1.13 has no
+ * workload isolation, staging is lost with its region, no client certificate is in the stack, the add-ons are in
+ * Kubernetes' own namespace, both environments reach the internet, and all that they create is in a form that policies
+ * read.
  */
 export function withoutSubject(environment: EnvironmentName): readonly string[] {
   return [
@@ -36,7 +37,10 @@ export function withoutSubject(environment: EnvironmentName): readonly string[] 
   ];
 }
 
-/** Outcome of each rule that does not pass; what only advises or is accepted stops nothing, and is not told. */
+/**
+ * Returns the outcome of each mandatory policy that neither passes nor is suppressed. Advisory and suppressed policies
+ * are left out, because they stop nothing.
+ */
 export function notPassed(results: readonly RuleResult[]): Readonly<Record<string, RuleResult["outcome"]>> {
   return Object.fromEntries(
     results
@@ -45,15 +49,18 @@ export function notPassed(results: readonly RuleResult[]): Readonly<Record<strin
   );
 }
 
-/** The stack with the defaults and unknowns that real providers return before the first deployment. */
+/** Returns the state with the defaults and unknown values that real providers return before the first deployment. */
 export function asInFirstPreview(state: State): State {
   return replayBehavior(state, readBehavior("preview"));
 }
 
-/** What each resource must have, for those that something else is wrong with, in a spelling that no other rule reads. */
+/**
+ * The tags that every resource must have, in a form that no other policy reads. Tests give them to resources that are
+ * meant to violate something else.
+ */
 export const TAGS: Inputs = { stage: "test", owner: "test", "data-class": "test", "cost-center": "test" };
 
-/** A recorded stack while it is being changed. */
+/** A recorded state that a test changes. */
 export class Draft {
   private resources: readonly StateResource[];
 
@@ -65,7 +72,7 @@ export class Draft {
     return { deployment: { resources: this.resources } };
   }
 
-  /** The first resource of a type, or the first of a role or segment. */
+  /** Returns the first resource of a type that has these tags, such as those of a role or a tier. */
   first(type: string, tags: Inputs = {}): StateResource {
     const found = this.resources.find((candidate) => {
       const given = candidate.inputs["tags"] as Inputs | undefined;
@@ -81,7 +88,9 @@ export class Draft {
     return found;
   }
 
-  /** Inputs, and outputs as a provider would copy them; undefined takes a property away. */
+  /**
+   * Changes a resource's inputs, and its outputs as a provider would copy them. The value undefined removes a property.
+   */
   change(target: StateResource, inputs: Inputs, more: Partial<StateResource> = {}): void {
     this.replace(target, {
       ...target,
@@ -91,7 +100,10 @@ export class Draft {
     });
   }
 
-  /** Makes a property name other resources: by their ids where they are known, by the engine's word where not. */
+  /**
+   * Makes a property refer to other resources, by their IDs if these are known, and by the engine's property
+   * dependencies.
+   */
   point(target: StateResource, property: string, to: readonly StateResource[]): void {
     const propertyDependencies = { ...target.propertyDependencies, [property]: to.map(({ urn }) => urn) };
     this.change(target, { [property]: to.map(({ id }) => id ?? UNKNOWN) }, { propertyDependencies });
@@ -105,7 +117,10 @@ export class Draft {
     this.resources = this.resources.filter(({ urn }) => urn !== target.urn);
   }
 
-  /** References by resource: their ids where they are known, the mark and the engine's word where not. */
+  /**
+   * Adds a resource. Each property in `references` gets the ID of the resource that it refers to, or the mark of an
+   * unknown value, and a property dependency.
+   */
   add(
     type: string,
     name: string,

@@ -1,4 +1,7 @@
-/** The SDK's own request handlers, which the engine calls over gRPC. They are internal to it: this is the only file that calls them. */
+/**
+ * Calls the policy SDK's request handlers, which the engine calls over gRPC. They are internal to the SDK, so no other
+ * file calls them.
+ */
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
 import type { State } from "../../../cli/evaluate/judge";
@@ -21,14 +24,18 @@ export const server = require("@pulumi/policy/server") as {
   readonly makeRemediateRpcFun: Maker<proto.AnalyzeRequest, proto.RemediateResponse>;
 };
 
-/** The SDK unpacks every resource anew for each policy, most of an analysis' time. Tests analyse hundreds of stacks: here it does so once a message, and policies only read. */
+/**
+ * The SDK's module that deserializes properties, which is patched below. The SDK deserializes every resource again for
+ * each policy, which takes most of an analysis' time. Tests analyze hundreds of stacks and policies only read, so the
+ * patch deserializes each message once.
+ */
 const unpacking = require("@pulumi/policy/deserialize") as {
   deserializeProperties(struct: object, proxySecrets: boolean): object;
 };
 const { deserializeProperties } = unpacking;
 const unpacked = new WeakMap<object, object>();
 unpacking.deserializeProperties = (struct, proxySecrets) => {
-  // With marks for secrets the properties are for a remediation, which may change them.
+  // Properties with secret marks aren't cached, because they are for a remediation, which may change them.
   if (proxySecrets) return deserializeProperties(struct, true);
   const properties = unpacked.get(struct) ?? deserializeProperties(struct, false);
   unpacked.set(struct, properties);
@@ -37,7 +44,10 @@ unpacking.deserializeProperties = (struct, proxySecrets) => {
 
 export const SIGNATURE = "4dabf18193072939515e22adb298388d";
 
-/** State has a secret's value as JSON, the wire as it is. */
+/**
+ * Converts a value of a state to the wire format. A state has a secret's value as JSON text, and the wire format has
+ * the value itself.
+ */
 function wire(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(wire);
   if (typeof value !== "object" || value === null) return value;
@@ -68,7 +78,10 @@ export function resourceRequest(made: StateResource): proto.AnalyzeRequest {
     .setOptions(options(made));
 }
 
-/** Many states share most resources: one message for each, which handlers only read. */
+/**
+ * The message of each resource. Messages are shared, because many states have the same resources and handlers only read
+ * them.
+ */
 const messages = new WeakMap<StateResource, proto.AnalyzerResource>();
 
 export function stackRequest({ deployment }: State): proto.AnalyzeStackRequest {

@@ -1,4 +1,4 @@
-/** Runs Jest on small files of tests that give a secret away, each in one way. */
+/** Runs Jest on small test files, each of which leaks a secret in a different way. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 const ROOT = join(__dirname, "../../..");
 
-/** Secrets are put together where they are needed, so that this file holds none. */
+/** Source code that builds the secrets when a test file runs, so that this file contains none. */
 const MADE = `
 const { randomBytes } = require("node:crypto");
 const key = "-----BEGIN EC PRIVATE" + " KEY-----";
@@ -44,18 +44,18 @@ const GIVEN_AWAY: Readonly<Record<string, readonly [body: string, message: strin
   ],
 };
 
-/** A file that gives nothing away. */
+/** The body of a test file that leaks nothing. */
 const GOOD = 'test("a", () => { console.log("abcdef.0123456789abcdef"); expect(key).not.toBe(token) })';
-/** Where the secret is in an error or a name, and the test prints nothing itself. */
+/** The cases in which the secret is in an error or a name, and the test itself prints nothing. */
 const SILENT = ["fails with a token", "throws a cause with a key", "fails in a hook", "has a token for a name"];
 
 interface Ended {
-  /** All that Jest prints. */
+  /** Everything that Jest prints. */
   readonly text: string;
   readonly files: readonly { readonly status: string; readonly message: string }[];
 }
 
-/** One run of Jest for files with these bodies, in their order. */
+/** Runs Jest once on files with these bodies, and returns the files' results in the same order. */
 function ended(bodies: readonly string[]): Ended {
   const folder = mkdtempSync(join(tmpdir(), "palisade-secret-scan-"));
   try {

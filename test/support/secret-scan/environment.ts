@@ -1,6 +1,7 @@
 /**
- * Where every test file runs: nothing that a test prints, fails with or is called holds a secret. What does is replaced, so that Jest does not
- * print it either, and the test fails. What is printed between tests and after the last fails its file.
+ * The Jest environment of every test file. It fails a test whose output, error or name contains a secret. Such an error
+ * or name is replaced, so that Jest doesn't print it either. A secret that is printed between tests or after the last
+ * one fails the file.
  */
 import { format, inspect } from "node:util";
 import { type Context, runInContext } from "node:vm";
@@ -9,7 +10,10 @@ import type { Circus } from "@jest/types";
 import NodeEnvironment from "jest-environment-node";
 import { secretIn } from "./secret-text";
 
-/** For test/support/setup/once-a-worker.ts: this module stays loaded while the worker runs one file of tests after the other. */
+/**
+ * The cache of test/support/setup/once-a-worker.ts. It is here because this module stays loaded while a worker runs one
+ * test file after another.
+ */
 const KEPT_TEXTS = new Map<string, string>();
 
 /**
@@ -74,14 +78,17 @@ export default class SecretScanEnvironment extends NodeEnvironment {
     return texts.map(secretIn).find((kind) => kind !== undefined);
   }
 
-  /** Before the test is there at all, so that no reporter gets to know the name. */
+  /** Throws if a name contains a secret. It runs before the test is added, so that no reporter receives the name. */
   private named(name: string): void {
     const kind = secretIn(name);
     if (kind !== undefined) throw new Error(`a test or a group of them has ${kind} in its name`);
   }
 }
 
-/** All that a reporter may show of what was thrown: jest-circus keeps it in several shapes, causes included. */
+/**
+ * Returns everything that a reporter may show of a thrown value. jest-circus keeps errors in several shapes, with their
+ * causes.
+ */
 function textOf(error: unknown): string {
   return inspect(error, { depth: 6, maxStringLength: null, maxArrayLength: null });
 }

@@ -1,9 +1,18 @@
-/** What takes long to make and is never changed, made once for all files of tests that a worker runs: each file has modules of its own. */
+/**
+ * Caches values that are slow to create and never change, for all test files that a Jest worker runs. A variable can't
+ * do that, because each test file loads its own modules.
+ */
 
-/** From test/support/secret-scan/environment.ts, which stays loaded. In memory only: there are keys in it. */
+/**
+ * The cache, which test/support/secret-scan/environment.ts provides because that module stays loaded. It is only in
+ * memory, because it contains keys.
+ */
 declare const keptTexts: Map<string, string>;
 
-/** `make` gives plain data. Each call returns a copy. */
+/**
+ * Returns a copy of the value that is cached under `name`, and creates it on the first call. The value must be plain
+ * data.
+ */
 export async function onceAWorker<Made>(name: string, make: () => Promise<Made>): Promise<Made> {
   const text = keptTexts.get(name) ?? JSON.stringify(await make());
   keptTexts.set(name, text);

@@ -1,6 +1,7 @@
 /**
- * Seeds every property test, so that a run can be repeated: PALISADE_SEED=1 and others try other values. PALISADE_RUNS=20 tries 20 times as many. Here rather than in
- * each file, so that none can forget it; fast-check is loaded only where a test imports it.
+ * Seeds every property test, so that a run can be repeated. PALISADE_SEED=1 or another seed tries other values, and
+ * PALISADE_RUNS=20 tries 20 times as many. The seed is set here so that no test file can forget it. fast-check is
+ * loaded only where a test imports it.
  */
 import type { IRawProperty, Parameters } from "fast-check";
 

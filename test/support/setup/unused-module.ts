@@ -1,5 +1,6 @@
 /**
- * Stands in for what libraries load at their start and no test uses (moduleNameMapper in jest.config.js): each test file, and each recording of a stack, would load
- * it anew. A test that needs one after all fails, because nothing is here.
+ * An empty module that replaces modules that libraries load at startup and no test uses (`moduleNameMapper` in
+ * jest.config.js). Each test file and each recording of a stack would otherwise load them again. A test that does need
+ * such a module fails.
  */
 export {};

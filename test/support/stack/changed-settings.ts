@@ -1,6 +1,6 @@
 import type { StackFile } from "../../../config/read/stack-file";
 
-/** A stack file as somebody would change it: with other settings in one section. */
+/** Returns a copy of a stack file with other settings in one section. */
 export function changed(stackFile: StackFile, section: string, settings: Readonly<Record<string, unknown>>): StackFile {
   const key = `palisade:${section}`;
   const before = JSON.parse(stackFile.values[key] ?? "{}") as Readonly<Record<string, unknown>>;

@@ -1,7 +1,10 @@
 import { type KeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
 import { onceAWorker } from "../setup/once-a-worker";
 
-/** An RSA key takes a second: each environment has its own, for all recordings of a worker. */
+/**
+ * A source of throwaway keys that caches RSA keys, because generating one takes a second. Each environment has its own
+ * key, which all recordings of a Jest worker share.
+ */
 export class KeptKeys extends ThrowAwayKeys {
   override prepare(): void {}
 

@@ -1,4 +1,7 @@
-/** The tests' own environments: whoever edits the sample stack files changes no test, and contract 1.13, which no sample uses, has one here (prod). */
+/**
+ * Loads the tests' own stack files, so that editing the sample stack files changes no test. The prod file uses Talos
+ * 1.13, which no sample does.
+ */
 import { join } from "node:path";
 import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";

@@ -1,4 +1,4 @@
-/** The real program for a real stack file. */
+/** Records the resources that the real program registers for a stack file. */
 
 import type { DeploymentResource } from "../../../cli/offline/deployment";
 import type { RecordedStack, RecordOptions } from "../../../cli/offline/recorder";
@@ -13,7 +13,10 @@ export type EnvironmentName = (typeof ENVIRONMENTS)[number];
 
 const ownKeys = new KeptKeys();
 
-/** A module runs once for each registry of modules, and index.ts is the program: each recording loads it, and the SDK below it, anew. */
+/**
+ * Records the program for a stack file. Each call loads index.ts and the Pulumi SDK again, because a module runs only
+ * once for each module registry.
+ */
 export async function recordedStack(
   stackFile: StackFile,
   ids?: RecordOptions["ids"],
@@ -24,7 +27,7 @@ export async function recordedStack(
   return await recordProgram(stackFile, ids, keys);
 }
 
-/** Recorded once for all files of tests that a worker runs. */
+/** Returns the recording of a test environment. It is recorded once for all test files that a Jest worker runs. */
 export async function recordedEnvironment(
   name: EnvironmentName,
   ids: RecordOptions["ids"] = "recorded",
@@ -32,7 +35,7 @@ export async function recordedEnvironment(
   return await onceAWorker(`${name} with ids ${ids}`, () => recordedStack(ownStackFile(name), ids));
 }
 
-/** As they are written: without the values of secrets. */
+/** Returns a test environment's resources as they are written, without the values of secrets. */
 export async function recordedResources(
   name: EnvironmentName,
   ids?: RecordOptions["ids"],
@@ -40,7 +43,7 @@ export async function recordedResources(
   return (await recordedEnvironment(name, ids)).deployment.deployment.resources;
 }
 
-/** As a policy pack gets them: with the values of secrets. */
+/** Returns a test environment's resources as a policy pack receives them, with the values of secrets. */
 export async function judgedResources(
   name: EnvironmentName,
   ids?: RecordOptions["ids"],
@@ -48,7 +51,7 @@ export async function judgedResources(
   return (await recordedEnvironment(name, ids)).judged.deployment.resources;
 }
 
-/** Logical name. */
+/** Returns the logical name of a resource. */
 export function nameOf({ urn }: Pick<DeploymentResource, "urn">): string {
   return urn.slice(urn.lastIndexOf("::") + 2);
 }

@@ -1,4 +1,7 @@
-/** Stands in for an API server: has a certificate of the cluster's CA, requires one from clients, and answers with the client's name. */
+/**
+ * A mock Kubernetes API server. It has a certificate from the cluster's CA, requires a client certificate from that CA,
+ * and answers with the client's name and organization.
+ */
 import { webcrypto } from "node:crypto";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -44,6 +47,7 @@ export class ApiServer {
   }
 }
 
+/** Issues a server certificate for a DNS name from an ECDSA P-256 CA. The certificate expires after an hour. */
 export async function serverCertificate(
   authority: CertificateAndKey,
   name: string,

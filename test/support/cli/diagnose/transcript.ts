@@ -2,7 +2,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../../../cli/lib/root";
 
-/** Keeps the output for a planted fault in .palisade/diagnoses/, and returns its first problem on one line. */
+/**
+ * Saves the output of `diagnose` for a planted fault in .palisade/diagnoses/, and returns its first problem on one
+ * line.
+ */
 export function recordDiagnosis(fault: string, output: string): string {
   const folder = join(ROOT, ".palisade", "diagnoses");
   mkdirSync(folder, { recursive: true });

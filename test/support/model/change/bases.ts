@@ -1,4 +1,7 @@
-/** Valid stack files that the catalog edits, each as edits of the sample. Most are small, which makes the engine fast. */
+/**
+ * The valid stack files that the catalog of changes starts from, each written as edits of the sample configuration.
+ * Most are small, so that the engine tests are fast.
+ */
 import { describeNetwork } from "../../config/existing-vpc";
 import type { Edits } from "./sides";
 
@@ -86,14 +89,14 @@ const MIRRORED = ["docker.io", "ghcr.io", "registry.k8s.io", "factory.talos.dev"
 export const BASES = {
   small,
   featured: { ...small, ...features },
-  /** Protected, in three zones. */
+  /** A protected environment in three zones. */
   production: {
     ...features,
     "account.backupRegions": ["eu-west-1"],
     "access.clientVpn": VPN,
     alarmWebhook: "first",
   },
-  /** Protected, with few features. */
+  /** A protected environment with few features. */
   protected: {
     ...small,
     "account.zones": ZONES.slice(0, 2),
@@ -112,7 +115,7 @@ export const BASES = {
       cidrs: ["10.20.250.0/24"],
     })),
   },
-  /** In the first zone of an existing VPC. */
+  /** An environment in the first zone of an existing VPC. */
   company: { network: describeNetwork(1), ...small },
   gateways: {
     ...small,
@@ -123,7 +126,7 @@ export const BASES = {
       secondGateway: { domain: "example.org", hostedZoneId: "Z0123456789ABCDEFGHIJ" },
     },
   },
-  /** Talos 1.13, in two zones. */
+  /** An environment with Talos 1.13, in two zones. */
   older: {
     ...small,
     ...selectTalos("v1.13.9"),
@@ -133,7 +136,7 @@ export const BASES = {
     "account.backupRegions": ["eu-west-1"],
     backups: BACKUPS,
   },
-  /** With imported keys, and a termination protection that the provider may not lift. */
+  /** An environment with imported keys, and with termination protection that the provider may not lift. */
   imported: {
     ...small,
     protection: { disposable: true, deletionProtection: true },

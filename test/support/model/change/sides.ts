@@ -1,4 +1,4 @@
-/** Both sides of a change, from edits of a small stack file. */
+/** Builds and compares the configurations before and after a change, from edits of the sample stack file. */
 import { checkConfig } from "../../../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../../../config/read/secret-values";
 import { compareConfigurations } from "../../../../model/change/compare";
@@ -8,14 +8,14 @@ import { buildPlan, planProblems } from "../../../../model/plan";
 import { flat } from "../../config/arbitrary";
 import { edited } from "../../config/sample";
 
-/** By path, such as "workers.0.size". A secret key has its ciphertext. */
+/** New values by their paths, such as "workers.0.size". The value of a secret key is its ciphertext. */
 export type Edits = Readonly<Record<string, unknown>>;
 
 const SECRET = /^(?:secretsBundle|secretsBundleIdentity|talosAuthority|alarmWebhook|registryPasswords)$/;
 
-/** `types`: of the program's resources. */
+/** Validates and plans the edited sample. `types` lists the resource types of the program. */
 export function describeEdited(edits: Edits, types: readonly string[] = Object.keys(TYPE_ACTIONS)) {
-  // Through JSON, because two paths may share an object.
+  // The values are copied through JSON, because two paths may share an object.
   const entries = Object.entries(edits).map(
     ([path, value]) => [path, value && JSON.parse(JSON.stringify(value))] as const,
   );
@@ -34,7 +34,10 @@ export function describeEdited(edits: Edits, types: readonly string[] = Object.k
   return { values, secrets, plan, configuration: describeConfiguration(config, plan, { secrets, types }) };
 }
 
-/** `change` is applied on top of `base`. The first side goes through JSON, as a baseline does. */
+/**
+ * Returns the effects of applying `change` on top of `base`. The configuration before the change goes through JSON, as
+ * a baseline does.
+ */
 export function compareEdits(change: Edits, base: Edits = {}) {
   const before = JSON.parse(JSON.stringify(describeEdited(base).configuration));
   return compareConfigurations(before, describeEdited({ ...base, ...change }).configuration);

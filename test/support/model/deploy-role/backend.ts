@@ -1,4 +1,4 @@
-/** Where Pulumi keeps state, for tests. */
+/** The Pulumi state backend that the tests of the deploy role use. */
 import type { StateBackend } from "../../../../model/deploy-role/state-grants";
 
 export const BACKEND: StateBackend = {

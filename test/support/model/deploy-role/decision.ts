@@ -1,4 +1,6 @@
-/** What the deploy role may do, with the actions of every type. */
+/**
+ * Simulates requests against the deploy role's IAM policies, which are built with the actions of every resource type.
+ */
 import type { StackConfig } from "../../../../config/schema/schema";
 import { type DeployPolicy, deployPolicies } from "../../../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../../../model/deploy-role/type-actions";

@@ -1,6 +1,6 @@
 /**
- * NOT RECORDED: requests built from the deploy role's tables for a resource of the offline preview. They cover what
- * test/iam cannot record, any configuration, and what the role must not reach.
+ * Builds the AWS requests for a resource of the offline preview. They are NOT RECORDED, but derived from the deploy
+ * role's tables. They cover what test/iam cannot record, any configuration, and what the role must not reach.
  */
 
 import type { DeploymentResource } from "../../../../cli/offline/deployment";
@@ -17,15 +17,18 @@ export const TAG = "palisade:environment";
 const OWN_TAG = `aws:ResourceTag/${TAG}`;
 const MADE_TAG = `aws:RequestTag/${TAG}`;
 
-/** EC2 types that an environment has. An action that may touch one is checked against one with the environment's tag. */
+/**
+ * The EC2 resource types that an environment has. An action that may touch such a type is checked against a resource
+ * with the environment's tag.
+ */
 const EXISTING = new Set(
   "vpc subnet internet-gateway elastic-ip natgateway route-table network-acl security-group vpc-endpoint transit-gateway-attachment client-vpn-endpoint network-interface instance volume launch-template".split(
     " ",
   ),
 );
-/** Types that belong to others, who may or may not tag them. */
+/** The EC2 resource types that belong to others, who may or may not tag them. */
 const NEVER_OWN = new Set(["image", "snapshot", "transit-gateway", "transit-gateway-route-table"]);
-/** Tagged after their creation, in a separate call. */
+/** The Pulumi types that are tagged after their creation, in a separate call. */
 const TAGGED_LATER = new Set([
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup",
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl",
@@ -40,12 +43,13 @@ const UNTAGS = /:(?:DeleteTags|RemoveTags|UntagResource|UntagRole|UntagInstanceP
 export interface AskedRequest extends Request {
   readonly resource: string;
   readonly context: Readonly<Record<string, string | readonly string[]>>;
+  /** The Pulumi type and the operation that need the request. */
   readonly of: string;
 }
 
 type Context = Record<string, string | readonly string[]>;
 
-/** All requests for one resource. Each must be allowed. */
+/** Returns all requests that the operations on a resource need. The deploy role must allow each of them. */
 export function requestsOf(config: StackConfig, resource: DeploymentResource): readonly AskedRequest[] {
   const actions = TYPE_ACTIONS[resource.type];
   if (actions === undefined) return [];
@@ -54,6 +58,7 @@ export function requestsOf(config: StackConfig, resource: DeploymentResource): r
   );
 }
 
+/** Builds the requests of one IAM action, for one operation on one resource. */
 class Asking {
   private readonly config: StackConfig;
   private readonly resource: DeploymentResource;
@@ -84,7 +89,7 @@ class Asking {
 
   private ask(resource: string, context: Context): AskedRequest {
     const { action, config, operation, resource: of } = this;
-    // The provider's stand-in writes every ARN for the commercial partition.
+    // The partition is corrected, because the mock provider writes every ARN for the commercial partition.
     const inPartition = resource.replace(/^arn:aws:/, `arn:${arnPartition(config.account.region)}:`);
     return { action, resource: inPartition, context, of: `${of.type} ${operation}` };
   }
@@ -100,7 +105,7 @@ class Asking {
     if (service === "ec2") return this.ec2Arns(type, required);
     if (service === "kms" && !this.resource.type.startsWith("aws:kms/"))
       return [arn(this.config, "kms", "key/0123", this.region)];
-    // What another service's resource needs from IAM or Route 53: its own profile, its trail role, or its VPC's zone.
+    // A resource of another service needs IAM or Route 53 for its instance profile, its trail's role or its VPC's zone.
     if (service === "iam" && this.action === "iam:GetInstanceProfile" && !this.resource.type.startsWith("aws:iam/")) {
       const profile = this.resource.inputs["iamInstanceProfile"];
       return [arn(this.config, "iam", `instance-profile/${String(profile)}`, "")];
@@ -118,7 +123,7 @@ class Asking {
   private ec2Arns(type: string, required: boolean): readonly string[] {
     const { config, region } = this;
     const own = ec2TypesOf(this.resource);
-    // Tags are for the resource itself; an instance's root volume has its own.
+    // Tag actions apply only to the resource's own EC2 types. Those of an instance include its root volume.
     if (TAGS.test(this.action) || UNTAGS.test(this.action)) return own.includes(type) ? [this.ec2Arn(type)] : [];
     if (type === "image" || type === "snapshot")
       return [`arn:${arn(config, "s3", "").split(":")[1]}:ec2:${region}::${type}/x-0123`];
@@ -151,7 +156,7 @@ class Asking {
     const tags = this.resource.inputs["tags"] !== undefined || !tagging;
     if (has("aws:RequestTag") && isMade && tags && !fromTemplate && !this.isLaunchedTag())
       context[MADE_TAG] = config.environment;
-    // For existing resources: not for one that this call creates or tags for the first time.
+    // A resource has the environment's tag already, unless this call creates it or tags it for the first time.
     const isItself = this.isMadeHere(type.type);
     if (has("aws:ResourceTag") && !(isMade && isItself) && !NEVER_OWN.has(type.type))
       context[OWN_TAG] = config.environment;
@@ -173,11 +178,15 @@ class Asking {
     return true;
   }
 
-  /** Tags in a group's launch template, which don't include the environment's. */
+  /**
+   * Returns whether the action applies the tags of a group's launch template, which don't include the environment's
+   * tag.
+   */
   private isLaunchedTag(): boolean {
     return this.resource.type === "aws:autoscaling/group:Group" && this.action === "ec2:CreateTags";
   }
 
+  /** Returns the condition keys that are specific to the action. */
   private special(type: AuthorizedType): Context {
     const { action, config, operation, resource } = this;
     switch (action) {
@@ -217,7 +226,7 @@ class Asking {
         const boundary = resource.inputs["permissionsBoundary"];
         return typeof boundary === "string" ? { "iam:PermissionsBoundary": boundary } : {};
       }
-      // For the role, not the policy.
+      // For inline policies, the key has the boundary of the role, not of the policy.
       case "iam:PutRolePolicy":
       case "iam:DeleteRolePolicy": {
         const boundary = config.account.permissionsBoundaryArn;
@@ -233,7 +242,10 @@ class Asking {
     }
   }
 
-  /** EC2 names the call that the tags come with. A call only for tags has no such name. */
+  /**
+   * Returns `ec2:CreateAction`, in which EC2 names the call that the tags come with. A call that only sets tags has no
+   * such key.
+   */
   private createAction({ type }: AuthorizedType): Context {
     const { operation, resource } = this;
     const late =
@@ -300,7 +312,7 @@ class Asking {
   }
 }
 
-/** The service that uses a key for the resources that it creates. */
+/** Returns the service that uses a KMS key on behalf of the resource. */
 function usingKeys({ type }: DeploymentResource): string {
   if (type.startsWith("aws:ec2/")) return "ec2";
   return type.startsWith("aws:lambda/") ? "lambda" : "secretsmanager";

@@ -1,10 +1,12 @@
-/** What a recorded resource is, or consists of, in the terms of AWS' reference: ARNs by resource type. */
+/**
+ * Returns the ARNs of a recorded resource and its parts, by the resource types of AWS' Service Authorization Reference.
+ */
 
 import type { DeploymentResource } from "../../../../cli/offline/deployment";
 import type { StackConfig } from "../../../../config/schema/schema";
 import { arn, roleArn } from "../../../../model/names";
 
-/** EC2 types of a program's resource, by Pulumi type. The first is the resource itself. */
+/** The EC2 resource types that belong to each Pulumi type. The first is the resource itself. */
 const EC2: Readonly<Record<string, readonly string[]>> = {
   "aws:ec2/vpc:Vpc": ["vpc"],
   "aws:ec2/subnet:Subnet": ["subnet"],
@@ -34,7 +36,7 @@ const EC2: Readonly<Record<string, readonly string[]>> = {
   "aws:autoscaling/group:Group": ["instance", "volume", "network-interface"],
 };
 
-/** EC2 types of a resource; empty for other services. */
+/** Returns the EC2 resource types of a resource, or an empty list for other services. */
 export function ec2TypesOf({ type }: Pick<DeploymentResource, "type">): readonly string[] {
   return EC2[type] ?? [];
 }
@@ -49,7 +51,7 @@ function text(inputs: Inputs, ...keys: readonly string[]): string {
   throw new Error(`none of ${keys.join(", ")} is a text`);
 }
 
-/** ARNs of a resource by "<service>:<type of AWS's reference>". */
+/** Returns the ARNs of a resource, keyed by "<service>:<resource type in AWS' reference>". */
 export function subjectsOf(
   config: StackConfig,
   resource: DeploymentResource,

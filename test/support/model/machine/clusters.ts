@@ -1,4 +1,7 @@
-/** Configurations that together use everything a machine configuration can contain, and bundles that name their parts. */
+/**
+ * Stack configurations that together use everything a machine configuration can contain, and a secrets bundle whose
+ * values name their paths.
+ */
 import type { StackConfig } from "../../../../config/schema/schema";
 import { type MachinePlan, planMachines } from "../../../../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../../../../model/machine/redaction";
@@ -27,7 +30,7 @@ const pool: StackConfig["workers"][number] = {
   taints: [],
 };
 
-/** As few settings as possible. */
+/** Returns a configuration for a Talos minor version with as few settings as possible. */
 export function plain(contract: Contract): StackConfig {
   const config = stackConfig();
   return {
@@ -38,11 +41,11 @@ export function plain(contract: Contract): StackConfig {
   };
 }
 
-/** PEM with only an ASN.1 sequence: enough for a configuration, and not a key. */
+/** A PEM block with only an ASN.1 sequence. It is enough for a configuration, and contains no key. */
 const CERTIFICATE = `-----BEGIN CERTIFICATE-----\n${Buffer.from([0x30, 0x03, 0x02, 0x01, 0x01]).toString("base64")}\n-----END CERTIFICATE-----\n`;
 const PUBLIC_KEY = CERTIFICATE.replaceAll("CERTIFICATE", "PUBLIC KEY");
 
-/** Every setting that adds a document or a field. */
+/** Returns a configuration with every setting that adds a document or a field to a machine configuration. */
 export function full(contract: Contract): StackConfig {
   const config = plain(contract);
   return {
@@ -98,7 +101,10 @@ export function machinesOf(config: StackConfig): MachinePlan {
   return planMachines(config, planNetwork(config), planFlows(config));
 }
 
-/** PEM-like texts that name their part, so that a document shows what it contains. */
+/**
+ * A secrets bundle whose values name their own paths, so that a document shows which secrets it contains. Certificates
+ * and keys look like PEM.
+ */
 export const MARKED_SECRETS: SecretsBundle = mapSecrets(NAMED_SECRETS, (path) =>
   path.startsWith("certs.") ? `-----BEGIN ${path}-----\n` : `marked-${path}`,
 );

@@ -1,4 +1,7 @@
-/** Machine configurations as files, with names in place of secrets, so that reviews show what changes. `UPDATE_GOLDEN=1 npm test -- golden` writes them. */
+/**
+ * Lists the golden files of machine configurations, which let reviews show what changes. They have names in place of
+ * secrets. `UPDATE_GOLDEN=1 npm test -- golden` writes them.
+ */
 import { join } from "node:path";
 import { ROOT } from "../../../../cli/lib/root";
 import { renderMachineConfig } from "../../../../model/machine/documents";
@@ -10,13 +13,16 @@ import { full, machinesOf } from "./clusters";
 export const GOLDEN_FOLDER = join(ROOT, "test", "golden", "machine");
 
 export interface Golden {
-  /** Below the folder: "prod/worker-general.yaml". */
+  /** The path below the golden folder, such as "prod/worker-general.yaml". */
   readonly file: string;
   readonly machines: MachinePlan;
   readonly node: MachineNodePlan;
 }
 
-/** The tests' two environments, one for each contract, and a node of each role with all settings. */
+/**
+ * Returns the golden files of the two test environments, one for each Talos minor version, and of a node of each role
+ * with all settings.
+ */
 export function goldens(): readonly Golden[] {
   const clusters: readonly (readonly [string, MachinePlan])[] = [
     ["staging", ownEnvironment("staging").plan.machines],
@@ -26,7 +32,7 @@ export function goldens(): readonly Golden[] {
   ];
   return clusters.flatMap(([name, machines]) =>
     allMachines(machines)
-      // The other control planes differ only in their addresses.
+      // Only the first control plane node is kept, because the others differ only in their addresses.
       .filter(({ name: node }) => !/^control-plane-[b-z]$/.test(node))
       .map((node) => ({ file: `${name}/${node.name}.yaml`, machines, node })),
   );

@@ -1,4 +1,4 @@
-/** Kubelet settings as a patch for either Talos version. */
+/** Writes kubelet settings as a patch for either Talos minor version. */
 import type { Contract } from "./clusters";
 
 export function createKubeletPatch(contract: Contract, config: object, extraArgs: object = {}): string {

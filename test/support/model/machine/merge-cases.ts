@@ -1,4 +1,7 @@
-/** Patches for a control plane node with their results. `npm test` checks the results, and `npm run test:talos` that Talos agrees. */
+/**
+ * Patches for a control plane node, with their expected results. `npm test` checks the results, and `npm run
+ * test:talos` checks that Talos agrees.
+ */
 import type { Contract } from "./clusters";
 
 export type MergeCase = {
@@ -15,7 +18,7 @@ const volume = (fields: string): string => createDocument("UserVolumeConfig", `n
 const SYSCTLS = ["v1alpha1", "machine", "sysctls"];
 const API_SERVER = ["v1alpha1", "cluster", "apiServer"];
 
-/** `at` begins with the kind. */
+/** The test cases of the strategic merge. The path `at` begins with the document's kind. */
 export const MERGE_CASES: readonly MergeCase[] = [
   {
     title: "a number in a field for strings keeps its spelling",

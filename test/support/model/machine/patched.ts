@@ -1,4 +1,4 @@
-/** Plans with patches, read and checked as those of a stack file are. */
+/** Plans machines with patches, which are read and checked like those of a stack file. */
 import { formatProblem } from "../../../../config/error";
 import { readPatches } from "../../../../config/talos/patches";
 import { findPatchProblems } from "../../../../model/machine/patch-problems";
@@ -14,7 +14,7 @@ export interface GivenPatches {
 
 const plans = new Map<Contract, MachinePlan>();
 
-/** With one control plane node and one pool. */
+/** Returns the plan of one control plane node and one pool with the patches, and the problems of the patches. */
 export function planPatched(
   contract: Contract,
   { all, controlPlane, workers, pool }: GivenPatches,

@@ -1,4 +1,4 @@
-/** Helm resources, and what the pack finds in them. */
+/** Creates Helm resources, and lists the policy pack's findings for them. */
 import { judge } from "../../../../cli/evaluate/judge";
 import type { StateResource } from "../../../../cli/evaluate/state-view";
 import type { Finding } from "../../../../cli/evaluate/verdict";
@@ -11,7 +11,7 @@ export function createRelease(inputs: Inputs, type: string = HELM_RELEASE): Stat
   return resource(type, "shop", { namespace: "shop", ...inputs });
 }
 
-/** Findings that still fail the gate with these suppressions. */
+/** Returns the findings of the Kubernetes checklist items (K8S-) that these suppressions don't cover. */
 export function listOpenFindings(
   resources: readonly StateResource[],
   ...entries: readonly object[]
