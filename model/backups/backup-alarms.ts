@@ -1,4 +1,7 @@
-/** Failures around backups in which none of our code runs, so that only AWS' own metrics show them. */
+/**
+ * Plans the alarms for backup failures during which none of Palisade's code runs, so that only AWS' own metrics show
+ * them.
+ */
 
 import { spellDocs } from "../../policy/spelling";
 import type { JobPlan } from "../jobs";
@@ -10,8 +13,12 @@ import { SECOND_ACCOUNT } from "./second-account";
 export const VOLUME_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-snapshot");
 export const SNAPSHOTS_OVERDUE = "alert-volume-snapshots-overdue";
 
+/** A CloudWatch alarm on a metric with which an AWS service counts backup failures. */
 export interface BackupAlarmPlan<Value = string> {
-  /** The deploy role may only manage alarms of jobs, and those that begin with "alert-". */
+  /**
+   * The alarm's name without the environment's prefix. It must begin with "alert-", because the deploy role may manage
+   * only such alarms and those of the scheduled jobs.
+   */
   readonly key: `alert-${string}`;
   readonly alarmDescription: string;
   readonly namespace: string;
@@ -19,6 +26,10 @@ export interface BackupAlarmPlan<Value = string> {
   readonly dimensions: Readonly<Record<string, Value>>;
 }
 
+/**
+ * Plans the alarms that fire when Data Lifecycle Manager fails to create a volume snapshot or, with `hasCopies`, to
+ * copy one to a backup region.
+ */
 export function planVolumeAlarms<Value>(DLMPolicyId: Value, hasCopies: boolean): readonly BackupAlarmPlan<Value>[] {
   const build = (key: BackupAlarmPlan["key"], metricName: string, verb: string): BackupAlarmPlan<Value> => ({
     key,
@@ -33,24 +44,27 @@ export function planVolumeAlarms<Value>(DLMPolicyId: Value, hasCopies: boolean):
   ];
 }
 
+/** A CloudWatch metric that an alarm on overdue snapshots aggregates for each hour. */
 export interface HourlyMetric<Value = string> extends Omit<BackupAlarmPlan<Value>, "key" | "alarmDescription"> {
   readonly stat: "Minimum" | "Sum";
 }
 
-/** The alarm fires when `expression` has been above 0 in each of the last `hours` hours. */
+/** An alarm on overdue snapshots, which fires when `expression` has been above 0 in each of the last `hours` hours. */
 export interface OverdueAlarmPlan<Value = string> extends Pick<BackupAlarmPlan, "key" | "alarmDescription"> {
   readonly hours: number;
   readonly expression: string;
-  /** The metrics, by their names in the expression. */
+  /** The metrics that `expression` uses, by their names in it. */
   readonly metrics: Readonly<Record<string, HourlyMetric<Value>>>;
 }
 
 /**
- * A policy that is disabled, deleted or in error reports no failure, so these alarms look for its successes. An hour
- * counts only if the cluster had a volume throughout, which spares a cluster without PVCs and a new first volume.
+ * Plans the alarms that fire when volume snapshots or their copies are overdue. They watch for missing successes,
+ * because a Data Lifecycle Manager policy that is disabled, deleted or in error reports no failure. An hour counts only
+ * if the cluster had a volume throughout, so that neither a cluster without PVCs nor a new first volume raises an
+ * alarm.
  *
- * All metrics are in the home region, the only one that an isolated environment reaches. The expressions use only
- * arithmetic, for which CloudWatch treats a missing value as 0 ("Using metric math" in its user guide).
+ * All metrics are in the home region, which is the only one that an isolated environment reaches. The expressions use
+ * only arithmetic, for which CloudWatch treats a missing value as 0 ("Using metric math" in its user guide).
  */
 export function planOverdueAlarms<Value>(
   DLMPolicyId: Value,
@@ -74,7 +88,7 @@ export function planOverdueAlarms<Value>(
     hours,
     alarmDescription: `${what} for ${hours} hours. Runbook: ${VOLUME_RUNBOOK}`,
   });
-  // They are ordered by the number of backup regions that they need: none, one and two.
+  // The alarms are ordered by the number of backup regions that each needs: none, one and two.
   const alarms: readonly OverdueAlarmPlan<Value | string>[] = [
     {
       key: SNAPSHOTS_OVERDUE,
@@ -89,7 +103,8 @@ export function planOverdueAlarms<Value>(
       metrics: { volumes, copied: count("SnapshotsCopiedRegionCompleted") },
     },
     {
-      // The metrics don't name the destination, so a missing region shows as too few copies for each snapshot.
+      // The metrics don't name the destination, so this alarm detects a missing region as too few copies for each
+      // snapshot.
       key: "alert-volume-copies-partial",
       ...describe(`Volume snapshots of ${environment} have not been copied to every backup region`, copyOverdueHours),
       expression: `volumes + ${copies.length - 1} * created - started`,
@@ -104,6 +119,7 @@ interface Watched {
   readonly backups?: { readonly restoreTest: JobPlan };
 }
 
+/** Plans the alarms that fire when S3 fails to replicate a backup, or when the scheduled restore test isn't run. */
 export function planBackupAlarms({ storage, backups }: Watched): readonly BackupAlarmPlan[] {
   const source = storage.buckets.find(({ key }) => key === "backups")?.name ?? "";
   const rules = [
@@ -115,13 +131,14 @@ export function planBackupAlarms({ storage, backups }: Watched): readonly Backup
       key: `alert-replication-${id}`,
       alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${spellDocs("docs/guides/troubleshooting.md#failed-replication")}`,
       namespace: "AWS/S3",
-      // The only replication metric that S3 publishes in the source's region.
+      // This is the only replication metric that S3 publishes in the source bucket's region.
       metricName: "OperationsFailedReplication",
       dimensions: { SourceBucket: source, DestinationBucket: bucket.name, RuleId: id },
     }),
   );
   if (backups === undefined) return replication;
-  // Lambda can deactivate a function in a VPC after 14 idle days. No other job is idle that long.
+  // Only the restore test gets alarms on failed invocations, because Lambda can deactivate a function in a VPC after 14
+  // idle days, and no other job is idle for that long.
   const { name } = backups.restoreTest;
   const alarmDescription = `${name} did not complete its scheduled run. Start it with the command backups --test.`;
   return [

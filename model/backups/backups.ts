@@ -1,4 +1,4 @@
-/** Backups: where they are, the functions that write and test them, and snapshots of volumes. */
+/** Plans the backups: the Lambda functions that write and test the etcd backups, and the snapshots of volumes. */
 import type { StackConfig } from "../../config/schema/schema";
 import { type Chart, overrideChart } from "../add-ons/release";
 import { keyAlias } from "../arns";
@@ -9,7 +9,10 @@ import { bucketName, clusterTags, physicalName } from "../names";
 import { type ControlPlaneNodePlan, getEtcdQuotaGiB } from "../nodes";
 import { planVolumeSchedule, type VolumeSchedule } from "./volume-schedule";
 
-/** etcd's own release, for the restore test: the version that Talos 1.14 runs. It is downloaded like a chart. */
+/**
+ * The official etcd release that the restore test runs, in the version of Talos 1.14. It is pinned and downloaded like
+ * a Helm chart.
+ */
 export const ETCD_RELEASE: Chart = {
   name: "etcd",
   version: "3.7.1",
@@ -18,14 +21,14 @@ export const ETCD_RELEASE: Chart = {
 };
 
 export interface BackupsPlan {
-  /** The age recipients of snapshots and of the secrets bundle. */
+  /** The age recipients to which the etcd snapshots and the secrets bundle are encrypted. */
   readonly recipients: readonly string[];
   readonly backup: JobPlan;
   readonly restoreTest: JobPlan;
   readonly etcd: Chart;
   readonly volumes: VolumeSchedule & {
     readonly name: string;
-    /** Only volumes of claims have these tags. */
+    /** The tags that select the volumes to snapshot. Only the volumes of PVCs have them. */
     readonly targetTags: Readonly<Record<string, string>>;
     readonly keepDays: number;
     readonly prefix: string;
@@ -34,6 +37,10 @@ export interface BackupsPlan {
   };
 }
 
+/**
+ * Plans the etcd backup, its restore test and the volume snapshots. Returns undefined if the stack file has no
+ * `backups`.
+ */
 export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNodePlan[]): BackupsPlan | undefined {
   const { backups, environment } = config;
   if (backups === undefined) return undefined;
@@ -44,7 +51,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
     BUCKET: bucketName(config, "backups"),
     TEST_KEY: keyAlias(config, "backups"),
   };
-  // One run may fail, as it does when its control plane is being replaced.
+  // The alarm tolerates one failed run, which happens when the control plane node that it uses is being replaced.
   const overdueHours = Math.min(2 * everyHours + 1, everyHours + 6);
   const etcd = overrideChart(config, ETCD_RELEASE);
   return {
@@ -70,14 +77,14 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       description: "Restores the newest snapshot into a scratch etcd",
       handler: "restoreTest",
       memoryMiB,
-      // The first Tuesday of the month, so that a failure comes on a working day.
+      // The test runs on the first Tuesday of each month, so that a failure is reported on a working day.
       schedule: "cron(0 9 ? * 3#1 *)",
       variables: {
         ...store,
         ETCD_QUOTA_BYTES: String(getEtcdQuotaGiB(config) * 2 ** 30),
         ETCD_FOLDER: `etcd/etcd-v${etcd.version}-linux-arm64`,
       },
-      // The most that Lambda has. A restore needs the snapshot twice.
+      // The disk has Lambda's maximum size, because a restore needs room for two copies of the snapshot.
       diskMiB: 10_240,
       alarm: { text: `The newest backup of ${environment} could not be restored` },
     }),

@@ -1,8 +1,11 @@
-/** A stack file that was copied from a sample would write backups that nobody can read, and the restore test would pass. */
+/**
+ * Detects age recipients that were copied from a sample stack file. With them, the stack would write backups that
+ * nobody can decrypt, and the restore test would still pass.
+ */
 import { SAMPLE_RECIPIENTS } from "../../config/schema/backups-schema";
 import { spellDocs } from "../../policy/spelling";
 
-/** AWS uses these in its documentation, and so do the samples. */
+/** The example account IDs of AWS' documentation, which the sample stack files use too. */
 const SAMPLE_ACCOUNTS = ["111122223333", "444455556666"];
 
 interface Subject {
@@ -10,7 +13,9 @@ interface Subject {
   readonly backups?: { readonly recipients: readonly string[] } | undefined;
 }
 
-/** Returns the problem, if a real account has a recipient of the samples. */
+/**
+ * Returns an error message if a real account's backups have an age recipient from the samples, and otherwise undefined.
+ */
 export function describeSampleRecipients({ account, backups }: Subject): string | undefined {
   if (backups === undefined || SAMPLE_ACCOUNTS.includes(account.id)) return undefined;
   const samples = Object.values(SAMPLE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));

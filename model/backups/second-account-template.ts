@@ -1,6 +1,7 @@
 /**
- * The second account's side of the replication, for its own administrators to deploy. It is a CloudFormation template
- * so that neither the deploy role nor Pulumi's state has any part in it.
+ * Builds the template for the KMS key and the bucket into which backups are replicated in a second AWS account. That
+ * account's own administrators deploy it. It is a CloudFormation template, so that neither the deploy role nor Pulumi's
+ * state is involved.
  */
 
 import { arnPartition } from "../../config/schema/regions";
@@ -14,6 +15,10 @@ import { nameCopyBucket } from "./second-account";
 const [ACCOUNT, REGION] = [`\${AWS::AccountId}`, `\${AWS::Region}`];
 const RETAINED = { DeletionPolicy: "Retain", UpdateReplacePolicy: "Retain" };
 
+/**
+ * Builds the CloudFormation template of the second account. Each string with a `${...}` variable is wrapped in
+ * `Fn::Sub`.
+ */
 export function buildSecondAccountTemplate(config: StackConfig): object {
   const name = nameCopyBucket(config, ACCOUNT, REGION);
   const arn = bucketArn(config, name);
@@ -67,7 +72,7 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
       ObjectLockEnabled: Status,
       Rule: { DefaultRetention: { Mode: "GOVERNANCE", Days: lockDays } },
     },
-    // Otherwise the first account would own the replicas.
+    // The bucket's owner owns all objects. Otherwise the first account would own the replicas.
     OwnershipControls: { Rules: [{ ObjectOwnership: "BucketOwnerEnforced" }] },
     PublicAccessBlockConfiguration: {
       BlockPublicAcls: true,
@@ -86,7 +91,8 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
           Status,
           Prefix,
           ExpirationInDays: days,
-          // A replicated overwrite makes the real backup noncurrent, which must not shorten its life.
+          // A noncurrent version is kept for the full period, because a replicated overwrite makes the real backup
+          // noncurrent, and must not shorten its life.
           NoncurrentVersionExpiration: { NoncurrentDays: days },
         })),
         {
@@ -99,7 +105,10 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
   };
 }
 
-/** A condition names the role, because AWS rejects a principal that doesn't exist yet. */
+/**
+ * Grants a statement to the first account's replication role. The role is named in a condition, because AWS rejects a
+ * principal that doesn't exist yet.
+ */
 function grantReplication(config: StackConfig, statement: Statement): Statement {
   const Condition = {
     ...statement.Condition,
@@ -126,7 +135,8 @@ function buildBucketPolicy(config: StackConfig, bucket: string): PolicyDocument 
   const objects = `${bucket}/*`;
   return policy(
     deny("TlsOnly", "s3:*", [bucket, objects], { Bool: { "aws:SecureTransport": "false" } }),
-    // A replica follows its source's retention, which the first account can shorten. Lifecycle rules ignore this policy.
+    // Nobody may delete a version, because a replica follows its source's retention, which the first account can
+    // shorten. Lifecycle rules still expire versions, because they ignore the bucket policy.
     deny("KeepVersions", ["s3:BypassGovernanceRetention", "s3:DeleteObjectVersion"], objects),
     deny("NamedWritersOnly", ["s3:PutObject", "s3:ReplicateObject"], objects, {
       ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },

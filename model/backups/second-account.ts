@@ -1,4 +1,7 @@
-/** The copy of the backups in another AWS account. That account owns the bucket and the key: the stack only replicates. */
+/**
+ * Plans the copy of the backups in a second AWS account. That account owns the bucket and the key, and the stack only
+ * replicates into them.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { bucketArn, physicalName } from "../names";
 
@@ -9,10 +12,13 @@ export interface SecondAccountPlan {
   readonly bucket: { readonly name: string; readonly arn: string };
 }
 
-/** ID of the replication rule. */
+/** The ID of the S3 replication rule that copies backups to the second account. */
 export const SECOND_ACCOUNT = "second-account";
 
-/** Not "backups": the second account may get an environment of the same name after a disaster. */
+/**
+ * Returns the name of the bucket in the second account. The name has "copy" instead of "backups", because after a
+ * disaster that account may get an environment of the same name.
+ */
 export function nameCopyBucket(config: StackConfig, account: string, region: string): string {
   return physicalName(config, "copy", account, region);
 }

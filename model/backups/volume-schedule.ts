@@ -1,18 +1,27 @@
-/** How often volumes get snapshots, when one is overdue, and how many of them a region can hold. */
+/**
+ * Computes the schedule of volume snapshots and when one is overdue, and checks their number against the regional
+ * quota.
+ */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 
 export interface VolumeSchedule {
   readonly everyHours: number;
-  /** A volume whose newest completed snapshot is this old has missed a run. */
+  /** The age at which a volume's newest completed snapshot shows that a run was missed. */
   readonly overdueHours: number;
-  /** The same limit for the copies in a backup region. */
+  /** The age at which a volume's newest copy in a backup region shows that a run was missed. */
   readonly copyOverdueHours: number;
 }
 
-/** Data Lifecycle Manager starts a snapshot up to an hour late and retries for an hour. The third is for completing it. */
+/**
+ * The time allowed for a scheduled snapshot. Data Lifecycle Manager starts a snapshot up to an hour late and retries
+ * for an hour, and the third hour is for completing it.
+ */
 const SNAPSHOT_HOURS = 3;
-/** A copy starts after its snapshot. AWS promises no duration, so this allowance is Palisade's own. */
+/**
+ * The time allowed for a copy, which starts after its snapshot. AWS promises no duration, so this figure is Palisade's
+ * own.
+ */
 const COPY_HOURS = 3;
 
 export function planVolumeSchedule(everyHours: number): VolumeSchedule {
@@ -25,6 +34,9 @@ const SNAPSHOT_QUOTA = 100_000;
 /** The stack file doesn't say how many PVCs there are, so the warning assumes that a cluster can have this many. */
 const EXPECTED_VOLUMES = 100;
 
+/**
+ * Returns a warning if the schedule keeps so many snapshots that the default EBS quota is too small for 100 volumes.
+ */
 export function warnOfSnapshotQuota({ backups, disabledParts }: StackConfig): readonly Problem[] {
   if (backups === undefined || disabledParts?.includes("volume-snapshots")) return [];
   const perVolume = (24 / backups.volumesEveryHours) * backups.keepDays;

@@ -2,7 +2,7 @@ import { planBackupAlarms, planOverdueAlarms, planVolumeAlarms } from "../backup
 import type { Plan } from "../plan";
 import { HEALTH_ALARMS, planAcmAlarms, planGatewayAlarms } from "./health";
 
-/** Every CloudWatch alarm of the environment. */
+/** Returns the names of all CloudWatch alarms of the environment. */
 export function listAlarmNames(plan: Plan): readonly string[] {
   const { backups, disabledParts, logAlarms, prefix, talosAccess } = plan;
   if (disabledParts.includes("metric-alarms")) return [];

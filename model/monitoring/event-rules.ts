@@ -1,4 +1,4 @@
-/** EventBridge patterns for events of AWS: what people are alerted to at once. */
+/** Plans the EventBridge rules for the AWS events that raise an alarm at once, such as use of the root user. */
 
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import { isEnforced } from "../../config/schema/requirements";
@@ -14,15 +14,17 @@ export interface EventRulePlan {
   readonly key: string;
   readonly name: string;
   readonly description: string;
-  /** EventBridge pattern. */
+  /** The EventBridge event pattern that the rule matches. */
   readonly pattern: Readonly<Record<string, unknown>>;
-  /** The second state also matches read-only calls. */
+  /**
+   * The rule's state. With "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS", the rule also matches read-only API calls.
+   */
   readonly state: "ENABLED" | "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
-  /** Sent instead of the event's JSON. */
+  /** The input transformer that builds a message, which is sent instead of the event's JSON. */
   readonly message?: { readonly inputPaths: Readonly<Record<string, string>>; readonly inputTemplate: string };
 }
 
-/** A rule in another region that sends to the default bus of the home region. */
+/** An EventBridge rule in another region that forwards events to the default bus of the home region. */
 export interface EventForwardingPlan {
   readonly region: string;
   readonly rule: EventRulePlan;
@@ -32,13 +34,16 @@ export interface EventForwardingPlan {
 const API_CALL = "AWS API Call via CloudTrail";
 const SIGN_IN = "AWS Console Sign In via CloudTrail";
 
-/** Leaves out calls that AWS itself makes as the root user. */
+/** Matches use of the root user, except for calls that AWS itself makes as that user. */
 const ROOT_USE = {
   userIdentity: { type: ["Root"], invokedBy: [{ exists: false }] },
   eventType: [{ "anything-but": "AwsServiceEvent" }],
 };
 
-/** IAM users only: federated sign-ins always say "No", because their identity provider asked for the second factor. */
+/**
+ * Matches a successful console sign-in of an IAM user without MFA. Federated sign-ins are left out, because they always
+ * report "No" for MFA: their identity provider asks for the second factor.
+ */
 const SIGN_IN_WITHOUT_MFA = {
   eventName: ["ConsoleLogin"],
   userIdentity: { type: ["IAMUser"] },
@@ -62,7 +67,8 @@ const SECURITY_GROUP_CHANGES = [
   "AuthorizeSecurityGroupIngress",
   "CreateSecurityGroup",
   "DeleteSecurityGroup",
-  // Changing the groups of an interface or an instance opens as much as a new rule. Changes to other attributes are reported too.
+  // The next two calls can change the security groups of an instance or a network interface, which opens as much as a
+  // new rule. Changes to their other attributes are reported too.
   "ModifyInstanceAttribute",
   "ModifyNetworkInterfaceAttribute",
   "ModifySecurityGroupRules",
@@ -72,12 +78,15 @@ const SECURITY_GROUP_CHANGES = [
 
 const TRAIL_CHANGES = ["DeleteTrail", "PutEventSelectors", "StopLogging", "UpdateTrail"];
 
+/**
+ * Returns an event pattern for the named API calls to an AWS service. `extraDetail` adds conditions to its `detail`.
+ */
 function calls(service: string, eventName: readonly string[], more: object = {}): EventRulePlan["pattern"] {
   const detail = { eventSource: [`${service}.amazonaws.com`], eventName, ...more };
   return { source: [`aws.${service}`], "detail-type": [API_CALL], detail };
 }
 
-/** GuardDuty's own severity levels: medium starts at 4. */
+/** Matches GuardDuty findings of medium or higher severity. On GuardDuty's scale, medium starts at 4. */
 const THREATS = {
   source: ["aws.guardduty"],
   "detail-type": ["GuardDuty Finding"],
@@ -85,9 +94,9 @@ const THREATS = {
 };
 
 /**
- * Reads of secrets that contain the cluster's CAs, by anyone whom the secrets' policies don't allow. Whoever reads one
- * anyway has changed a policy, or is trying to. A call for several secrets creates one event for each. The caller may
- * give a secret's name or its ARN.
+ * Returns an event pattern for reads of the secrets that contain the cluster's CAs, by anyone whom the secrets'
+ * resource policies don't allow. Such a reader has changed a resource policy, or is trying to. A call for several
+ * secrets creates one event for each.
  */
 function secretReads(config: StackConfig): EventRulePlan["pattern"] {
   const by = (name: string, readers: readonly string[]) => ({
@@ -100,12 +109,18 @@ function secretReads(config: StackConfig): EventRulePlan["pattern"] {
 
 const matchSecretReads = (detail: object) => calls("secretsmanager", ["GetSecretValue"], detail);
 
+/**
+ * Returns a pattern for the request parameters that identify a secret. A caller may give the secret's name or its ARN.
+ */
 function matchSecret(config: StackConfig, name: string) {
   const path = pathName(config, name);
   return { secretId: [path, arn(config, "secretsmanager", `secret:${path}`)].map((prefix) => ({ prefix })) };
 }
 
-/** A pipeline's session comes from an OIDC provider. Unlike the session's name, a user cannot choose that. */
+/**
+ * Plans the rule that reports when the deploy role reads the secrets bundle outside a pipeline. A pipeline is
+ * recognized by the OIDC provider of its session, because a user can choose the session's name, but not its provider.
+ */
 function planBundleReads(config: StackConfig): EventRulePlan {
   const sessionContext = {
     sessionIssuer: { arn: deployRoleArns(config) },
@@ -122,15 +137,18 @@ function planBundleReads(config: StackConfig): EventRulePlan {
   };
 }
 
-/** Anyone without a session of these roles: another role, or an IAM user, whose events have no session. */
+/**
+ * Returns a pattern for any caller that has no session of one of `roles`. That is another role, or an IAM user, whose
+ * events have no session.
+ */
 function byOthersThan(roles: readonly string[]) {
   return { sessionContext: { sessionIssuer: { arn: [{ "anything-but": roles }, { exists: false }] } } };
 }
 
 /**
- * Changes by anyone but the roles that run Pulumi. An `up` makes a call for every group and rule, and some 90 messages
- * at once would hide the one that matters. Changes by those roles are only in the trail: stolen credentials of theirs
- * raise no alarm here.
+ * Returns an event pattern for changes of security groups by anyone but the roles that run Pulumi. Those roles are left
+ * out, because an `up` makes a call for every group and rule, and some 90 messages at once would hide the one that
+ * matters. Their changes are only in the trail, so stolen credentials of those roles raise no alarm here.
  */
 function securityGroupChanges(config: StackConfig): EventRulePlan["pattern"] {
   return calls("ec2", SECURITY_GROUP_CHANGES, { userIdentity: byOthersThan(deployRoleArns(config)) });
@@ -149,12 +167,12 @@ function rule(
 }
 
 /**
- * Read-only calls are management events too, and a stolen root key would first be used for them. The patterns keep the
- * number of events small.
+ * The rule state that also matches read-only API calls. These are management events too, and a stolen root key would
+ * first be used for them. The rules' patterns keep the number of events small.
  */
 const WITH_READS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 
-/** Rules of the home region. Each one sends to the alarm topic. */
+/** Plans the EventBridge rules of the home region, each of which publishes to the alarm topic. */
 export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
   return [
     rule(
@@ -189,7 +207,8 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
       secretReads(config),
       WITH_READS,
     ),
-    // Until a team has moved to its own roles, each of its kubectl calls would send a message.
+    // Reads of the secrets bundle are reported only from the pin 0.4.0 on. Until a team has moved to its own roles,
+    // each of its kubectl calls would send a message.
     ...(isEnforced("0.4.0", config.requirements.version) ? [planBundleReads(config)] : []),
     rule(config, "threat-finding", "GuardDuty found a threat", THREATS),
     {
@@ -217,7 +236,10 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
   ];
 }
 
-/** What other regions forward to the home region, where the rules above see it. */
+/**
+ * Plans the rules that forward events from other regions to the home region, where the rules of `planEventRules` match
+ * them.
+ */
 export function planForwardings(config: StackConfig): readonly EventForwardingPlan[] {
   if (!isEnabled(config, "event-alarms")) return [];
   const targetBusArn = arn(config, "events", "event-bus/default");
@@ -225,7 +247,8 @@ export function planForwardings(config: StackConfig): readonly EventForwardingPl
     ...(forwardsGlobalEvents(config) && isEnabled(config, "sign-in-forwarding")
       ? [{ region: GLOBAL_EVENTS_REGION, rule: signInForwarding(config), targetBusArn }]
       : []),
-    // The replica's key is as good a target for an attacker as the key in the home region.
+    // Key changes are forwarded from each backup region, because a replica's key is as good a target for an attacker as
+    // the key in the home region.
     ...config.account.backupRegions.map((region) => ({ region, rule: keyForwarding(config), targetBusArn })),
   ];
 }

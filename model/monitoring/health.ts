@@ -1,12 +1,21 @@
-/** The metrics that the reconcile function publishes every minute, with the alarm and the row of `status` for each. */
+/**
+ * Defines the health metrics that the reconcile Lambda function publishes every minute, with their alarms and their
+ * rows in the output of `status`. It also plans the alarms for gateways and for Client VPN's certificates.
+ */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
 
+/** The CloudWatch namespace of the health metrics. */
 export const HEALTH_NAMESPACE = "Palisade";
-/** This metric is 1 while the cluster has a PVC's volume, and otherwise 0. The alarms on overdue snapshots read it. */
+/**
+ * The name of the metric that is 1 while the cluster has a PVC's volume, and otherwise 0. The alarms on overdue
+ * snapshots read it.
+ */
 export const HAS_VOLUMES = "HasVolumes";
+/** The share of its quota at which etcd's database raises an alarm. */
 export const ETCD_ALARM_PERCENT = 70;
+/** The name of the etcd argument that sets the database's quota. */
 export const ETCD_QUOTA_ARGUMENT = "quota-backend-bytes";
 
 export type HealthMetric =
@@ -25,29 +34,34 @@ export type HealthMetric =
   | "BrokenAddOns"
   | "FailedChecks";
 
-/** A metric's value, and what it means in words. */
+/** The current value of a health metric, with an explanation for users. */
 export interface Reading {
   readonly value: number;
   readonly detail: string;
 }
 
+/** A CloudWatch alarm on one of the health metrics. */
 export interface HealthAlarm {
-  /** The deploy role may manage alarms that begin with "alert-". */
+  /**
+   * The alarm's name without the environment's prefix. The deploy role may manage alarms whose key begins with
+   * "alert-".
+   */
   readonly key: `alert-${string}`;
   readonly metric: HealthMetric;
-  /** The lowest value that breaches. */
+  /** The lowest value of the metric that breaches the alarm. */
   readonly threshold: number;
-  /** For how long it must breach, if not for three minutes. */
+  /** How many minutes the metric must breach before the alarm fires. The default is three. */
   readonly minutes?: number;
-  /** The metric is 0 in the cluster's first hour, while the first `up` installs the add-ons. */
+  /** Whether the metric is published as 0 in the cluster's first hour, while the first `up` installs the add-ons. */
   readonly sparesNewCluster?: true;
-  /** The row of `status` that shows its reading. */
+  /** The label of the row in which the `status` command shows the metric's reading. */
   readonly row?: string;
-  /** ENV stands for the environment. */
+  /** The alarm's description, in which "ENV" is a placeholder for the environment's name. */
   readonly text: string;
   readonly runbook: string;
 }
 
+/** How long a drain must have lasted to count as blocked. */
 export const BLOCKED_DRAIN_MINUTES = 30;
 export const FULL_ETCD_RUNBOOK = spellDocs("docs/runbooks/full-etcd.md");
 const CERTIFICATES_RUNBOOK = spellDocs("docs/guides/monitoring.md#certificates");
@@ -103,7 +117,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
     key: "alert-disk",
     metric: "DiskUsedPercent",
-    // At 85% the kubelet begins to delete images and to evict pods.
+    // The alarm fires before 85%, at which the kubelet begins to delete images and to evict pods.
     threshold: 80,
     row: "disks",
     text: "The volume that holds etcd is 80% full on a control plane node",
@@ -131,7 +145,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     key: "alert-certificates",
     metric: "ExpiringCertificates",
     threshold: 1,
-    // The first order for a new gateway waits for DNS.
+    // This alarm waits longer, because the first certificate order for a new gateway waits for DNS.
     minutes: 15,
     sparesNewCluster: true,
     row: "certificates",
@@ -163,12 +177,16 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   },
 ];
 
+/** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */
 export interface AcmAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {
   readonly certificateArn: string;
   readonly days: number;
 }
 
-/** Client VPN's certificates are in ACM, which publishes their remaining days itself. */
+/**
+ * Plans the expiry alarms for Client VPN's certificates. These are in ACM, which publishes their remaining days as its
+ * own metric.
+ */
 export function planAcmAlarms({ clientVpn }: Pick<AccessPlan, "clientVpn">): readonly AcmAlarm[] {
   if (clientVpn === undefined) return [];
   const days = 30;
@@ -189,7 +207,10 @@ export interface GatewayAlarm extends Pick<HealthAlarm, "key" | "text" | "runboo
   readonly metric: "HealthyHostCount" | "UnHealthyHostCount";
 }
 
-/** Two alarms, so that one bad node doesn't hide the outage that follows. */
+/**
+ * Plans a gateway's two alarms, for no healthy node and for any unhealthy node. They are separate, so that the alarm
+ * for one bad node doesn't hide an outage that follows.
+ */
 export function planGatewayAlarms(kind: string): readonly GatewayAlarm[] {
   return [
     {

@@ -1,16 +1,20 @@
-/** Which lines in the nodes' logs raise an alarm. The forwarder copies them into a log group for each alarm. */
+/**
+ * Defines which lines in the nodes' logs raise an alarm. The log forwarder copies those lines into a separate log group
+ * for each alarm.
+ */
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, type Alert, logGroupName } from "../arns";
 import { physicalName } from "../names";
 
 interface AlertRule {
-  /** Regular expressions: for the forwarder's tag of a file, and for a line. Neither may have a space. */
+  /** A regular expression for the forwarder's tag of the log file. Neither it nor `line` may contain a space. */
   readonly source: RegExp;
   readonly line: RegExp;
   readonly text: string;
 }
 
+/** The log lines that raise each alarm, and the alarm's description. */
 export const ALERT_RULES: Readonly<Record<Alert, AlertRule>> = {
   "alert-talos-api": {
     source: /^node\.talos\.apid$/,
@@ -19,7 +23,8 @@ export const ALERT_RULES: Readonly<Record<Alert, AlertRule>> = {
   },
   "alert-kernel": {
     source: /^node\.talos\.(?:kernel|auditd)$/,
-    // Talos runs SELinux permissively by default, and what it only notes would raise the alarm all day.
+    // An SELinux denial matches only if it was enforced. Talos runs SELinux in permissive mode by default, and the
+    // denials that it only logs would raise the alarm all day.
     line: /avc:\s+denied.*permissive=0|apparmor=.DENIED|Lockdown:\s|module\sverification\sfailed|Loading\sof\s.*module.*\srejected|type=SECCOMP|\bBUG:\s/,
     text: "A node's kernel reported a security event",
   },
@@ -42,6 +47,7 @@ export interface LogAlarmPlan {
   readonly text: string;
 }
 
+/** Plans the alarms on log lines, and the alarm that fires when the Kubernetes audit log stops arriving. */
 export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
   if (!isEnabled(config, "logs")) return [];
   const alarm = (key: LogAlarmPlan["key"], logGroup: string, text: string) => ({
@@ -51,7 +57,7 @@ export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
     text: `${text}: see the log group ${logGroup}.`,
   });
   return [
-    // The log group of an add-on that is turned off stays, with what it has recorded.
+    // An add-on that is turned off has no alarm, but its log group stays, with what it has recorded.
     ...ALERTS.filter((key) => isEnabled(config, key.slice("alert-".length))).map((key) =>
       alarm(key, logGroupName(config, key), ALERT_RULES[key].text),
     ),

@@ -1,6 +1,9 @@
 import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
 
-/** Such as "Kubernetes support ends 2027-06-28", for each running version that Palisade knows. */
+/**
+ * Returns when upstream support ends for the running versions of Talos and Kubernetes, as texts such as "Kubernetes
+ * support ends 2027-06-28". A version that Palisade doesn't know is left out.
+ */
 export function listSupportEnds(versions: Readonly<Record<Product, string>>, now: Date): readonly string[] {
   return (["talos", "kubernetes"] as const).flatMap((product) => {
     const text = describeSupport(product, versions[product], now)?.text;
