@@ -1,6 +1,7 @@
 /**
- * Exceptions from a namespace's default deny. Kubernetes' own policies say what they can. They can't name the API server
- * or the gateway, whose traffic has a node's address: for those there are Cilium's.
+ * Builds the network policies for the exceptions from a namespace's default deny. Kubernetes NetworkPolicies are used
+ * wherever possible. They can't select the API server or the gateway, whose traffic has a node's address, so
+ * CiliumNetworkPolicies cover those, and also DNS names.
  */
 import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
 import type { Gateway } from "../../config/schema/gateways";
@@ -8,31 +9,37 @@ import type { RequirementsVersion } from "../../config/schema/requirements";
 import type { DestinationPlan } from "../network/destinations";
 import { type KubernetesObject, OURS } from "./object";
 
-/** What policies need to know about the cluster. */
+/** The facts about the cluster from which a namespace and its network policies are planned. */
 export interface Surroundings {
   readonly gateways?: readonly Gateway[];
-  /** Network of the interface endpoints, if AWS services have such addresses. */
+  /** The CIDR blocks of the VPC's interface endpoints, if AWS services resolve to such addresses. */
   readonly awsEndpoints?: string | readonly string[];
   readonly destinations?: readonly DestinationPlan[];
-  /** The VPC has no route to the internet. */
+  /** Whether the VPC has no route to the internet. */
   readonly isolated?: boolean;
-  /** The environment's pin. Without it, a namespace gets only what every version requires. */
+  /** The environment's pin of the requirements. If it is missing, a namespace gets only what every version requires. */
   readonly requirements?: RequirementsVersion;
 }
 
 type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;
 type Metadata = KubernetesObject["metadata"];
 
-/** An entry that `checkAllow` has accepted, in the one shape that covers all of its forms. */
+/** An `allow` entry that `checkAllow` has accepted, as one type that covers all of its forms. */
 interface CheckedEntry {
   readonly from?: Pods | "kubernetes-api";
   readonly to?: Pods | "aws" | "internet" | "kubernetes-api" | "dns";
   readonly ports?: readonly number[];
 }
 
-/** Everything that is not on the internet: the VPC, networks behind it, pods, services, and link-local addresses such as the metadata service. */
+/**
+ * The CIDR blocks that aren't on the internet. They cover the VPC, the networks behind it, pods, Services, and
+ * link-local addresses such as the metadata service.
+ */
 const NOT_INTERNET = ["10.0.0.0/8", "100.64.0.0/10", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"];
-/** By name, because these names also lead to the VPC's endpoints. "**." stands for any number of labels. */
+/**
+ * The destination for `to: "aws"`. It uses DNS names, because these also resolve to the VPC's endpoints. The prefix
+ * "**." matches any number of DNS labels.
+ */
 const AWS_SERVICES: Destination = {
   cidrs: [],
   hosts: ["**.amazonaws.com", "**.api.aws"],
@@ -41,9 +48,10 @@ const AWS_SERVICES: Destination = {
 };
 export const KUBERNETES_API_PORT = 6443;
 const NAMESPACE_NAME = "kubernetes.io/metadata.name";
-/** Cilium's label for a pod's namespace, which the pod can't choose. */
+/** The key of Cilium's label for a pod's namespace. A pod can't set this label itself. */
 export const POD_NAMESPACE = "k8s:io.kubernetes.pod.namespace";
 
+/** Builds the network policies for one entry of a namespace's `allow`. */
 export function allowObjects(
   namespace: string,
   name: string,
@@ -53,7 +61,7 @@ export function allowObjects(
   const metadata = { name, namespace, labels: OURS };
   const { from = {}, to = {}, ports }: CheckedEntry = allowed;
   if (from === "kubernetes-api") {
-    // The API server may run on the pod's own node, and is then the host.
+    // The entity "host" is included, because the API server may run on the pod's own node.
     const fromEntities = ["kube-apiserver", "remote-node", "host"];
     return [cilium(metadata, to as Pods, { ingress: [{ fromEntities, toPorts: ciliumPorts(ports ?? []) }] })];
   }
@@ -86,7 +94,10 @@ export function allowObjects(
   }
 }
 
-/** A namespace opens only its own side: the other one must agree. */
+/**
+ * Builds the network policies that let one set of pods call another. If one set is in another namespace, only this
+ * namespace's side is opened, and the other namespace must allow the traffic too.
+ */
 function connectPods(
   metadata: Metadata,
   from: Pods,
@@ -107,6 +118,10 @@ function connectPods(
   ];
 }
 
+/**
+ * Builds the network policy that lets pods call a destination, by its DNS names if it has any, and otherwise by its
+ * CIDRs.
+ */
 function allowDestination(metadata: Metadata, pods: Pods, destination: Destination): KubernetesObject {
   const { cidrs, hosts, ports } = destination;
   const protocol = destination.protocol === "udp" ? "UDP" : "TCP";
@@ -119,8 +134,9 @@ function allowDestination(metadata: Metadata, pods: Pods, destination: Destinati
       ports.map((number) => port(number, protocol)),
     );
   }
-  // Cilium learns a host's addresses only from answers that pass its DNS proxy, which takes a rule with `rules.dns`.
-  // A narrower pattern would refuse the pod's other lookups, and with musl also its search list.
+  // The pods' DNS lookups need a rule with `rules.dns`, because Cilium learns a host's addresses only from responses
+  // that pass its DNS proxy. A pattern narrower than "*" would deny the pod's other lookups, and with musl also those
+  // of its search list.
   const lookups = {
     toEndpoints: [{ matchLabels: { [POD_NAMESPACE]: "kube-system", ...DNS_SERVERS.podSelector.matchLabels } }],
     toPorts: [{ ports: [{ port: "53", protocol: "ANY" }], rules: { dns: [{ matchPattern: "*" }] } }],
@@ -129,7 +145,10 @@ function allowDestination(metadata: Metadata, pods: Pods, destination: Destinati
   return cilium(metadata, pods, { egress: [lookups, { toFQDNs, toPorts: ciliumPorts(ports, protocol) }] });
 }
 
-/** Lets the gateway call all pods of a namespace. The namespace's routes say which it calls. */
+/**
+ * Builds the network policy that lets the gateway call all pods of a namespace. The namespace's routes determine which
+ * pods it does call.
+ */
 export function allowGateway(namespace: string): KubernetesObject {
   const metadata = { name: "allow-gateway", namespace, labels: OURS };
   return cilium(metadata, {}, { ingress: [{ fromEntities: ["ingress"] }] });
@@ -166,7 +185,7 @@ function port(number: number, protocol: "TCP" | "UDP" = "TCP"): object {
   return { port: number, protocol };
 }
 
-/** A string is the name of a container port. */
+/** Builds the `toPorts` of a Cilium rule. A string in `ports` is the name of a container port. */
 export function ciliumPorts(ports: readonly (number | string)[], protocol: "TCP" | "UDP" = "TCP"): readonly object[] {
   return [{ ports: ports.map((number) => ({ port: String(number), protocol })) }];
 }

@@ -1,18 +1,24 @@
-/** In 27369fb, every key in `from` and `to` of an `ApplicationNamespace` was a pod label. Later, some got a meaning. */
+/**
+ * Keeps the `allow` entries of programs for Palisade 0.1.0 (commit 27369fb) working. In that release, every key in
+ * `from` and `to` of an `ApplicationNamespace` was a pod label. Some keys, such as `namespace`, now have their own
+ * meaning.
+ */
 
 import { isObject } from "../../config/read/schema-walk";
 import { type AllowContext, checkEntry, hasPodLabels } from "../../config/schema/allow";
 
 type Entry = Readonly<Record<string, unknown>>;
 
+/** An `allow` map or entry after its ambiguous keys are resolved, with the warnings about them. */
 export interface Resolved<Value> {
   readonly value: Value;
   readonly warnings: readonly string[];
 }
 
 /**
- * An entry that is valid both ways has the later meaning. One that is valid only as pod labels is rewritten to say so.
- * Both get a warning. Everything else is left to `checkAllow`.
+ * Resolves the `allow` entries whose keys could be meant as pod labels. An entry that is valid both ways has the
+ * current meaning, and an entry that is valid only as pod labels is rewritten to use `podLabels`. Both get a warning.
+ * All other entries are left to `checkAllow`.
  */
 export function resolveAllow<Allow>(allow: Allow, context: AllowContext): Resolved<Allow> {
   if (!isObject(allow)) return { value: allow, warnings: [] };
@@ -46,7 +52,10 @@ function resolveEntry(entry: unknown, context: AllowContext): Resolved<unknown> 
   return { value: entry, warnings };
 }
 
-/** Such an entry was not written for 27369fb. So where the stack file has destinations, a misspelled one is an error. */
+/**
+ * Returns whether an entry uses a feature that Palisade 0.1.0 didn't have, so that it can't have been written for that
+ * release. If the stack file has destinations, a misspelled destination is therefore an error, and not a pod label.
+ */
 function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);
   return isDestination || to === "aws" || hasPodLabels(from) || hasPodLabels(to);

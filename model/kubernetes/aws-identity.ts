@@ -1,11 +1,16 @@
-/** What a pod needs to act as an AWS role: variables that AWS' SDKs read, and a short-lived token of its own service account. */
+/**
+ * Builds what a pod needs to assume an IAM role: the environment variables that the AWS SDKs read, and a short-lived
+ * token of the pod's own service account.
+ */
 
-/** Whom the tokens are for. */
+/** The audience of the service account tokens that pods exchange for AWS credentials. */
 export const TOKEN_AUDIENCE = "sts.amazonaws.com";
 
+/** The folder in a container at which the service account token for AWS is mounted. */
 export const TOKEN_FOLDER = "/var/run/secrets/aws";
 const VOLUME = "aws-token";
 
+/** The environment variables, volumes and volume mounts with which a pod assumes an IAM role. */
 export interface PodIdentity {
   readonly env: readonly { readonly name: string; readonly value: string }[];
   readonly volumes: readonly {
@@ -26,7 +31,7 @@ export interface PodIdentity {
 export function podIdentityFor(roleArn: string, region: string): PodIdentity {
   return {
     env: [
-      // boto3 reads only this one.
+      // The region is set under both names, because boto3 reads only AWS_DEFAULT_REGION.
       { name: "AWS_DEFAULT_REGION", value: region },
       { name: "AWS_REGION", value: region },
       { name: "AWS_ROLE_ARN", value: roleArn },

@@ -1,6 +1,6 @@
 /**
- * Keeps DNS up when a node fails or is drained. Talos' CoreDNS only prefers different nodes, so in a new cluster both
- * pods land on the first node that is Ready.
+ * Plans the changes to Talos' CoreDNS that keep DNS up when a node fails or is drained. Talos' manifest only prefers
+ * different nodes for the pods, so in a new cluster both would land on the first node that is Ready.
  */
 
 import type { Problem } from "../../config/error";
@@ -11,14 +11,15 @@ import { countMostNodes, WORKING_NODES } from "../add-ons/placement";
 import { type ObjectGroup, OURS, PATCH_FORCE, PATCH_MANAGER } from "./object";
 
 /**
- * What objects of Cilium's CRDs wait for. Cilium's operator creates the CRDs, and the release doesn't prove that it has
- * run: Helm subtracts `maxUnavailable`, so in a cluster of two nodes it waits for no pod. A ready DNS pod does.
+ * The name of the object group that patches CoreDNS. Objects of Cilium's CRDs wait for this group, because a ready DNS
+ * pod proves that Cilium's operator, which creates the CRDs, has run. Cilium's Helm release doesn't prove that: Helm
+ * subtracts `maxUnavailable`, so in a cluster of two nodes it waits for no pod.
  */
 export const POD_NETWORK = "cluster-dns";
 
 export const CLUSTER_DNS: AddOn = {
   name: POD_NETWORK,
-  // The requests are those of Talos' manifest (k8stemplates/coredns.go).
+  // CoreDNS' requests are those of Talos' manifest (k8stemplates/coredns.go).
   workloads: [
     { ...CONTROLLER, name: "coredns", nodes: "all", containers: [{ defaults: { cpu: "100m", memory: "70Mi" } }] },
   ],
@@ -26,31 +27,34 @@ export const CLUSTER_DNS: AddOn = {
 
 const COREDNS = { name: "coredns", namespace: "kube-system" };
 const TALOS_REPLICAS = 2;
-/** As in Kubernetes' DNS autoscaler. */
+/** The number of nodes for each CoreDNS replica, which is the same as in Kubernetes' DNS autoscaler. */
 const NODES_PER_REPLICA = 16;
 const AWAIT_ONE_POD = { "pulumi.com/waitFor": "jsonpath={.status.readyReplicas}", "pulumi.com/timeoutSeconds": "900" };
 
+/** Plans a patch that spreads the CoreDNS pods over the nodes, and a PodDisruptionBudget for them. */
 export function planClusterDns(): ObjectGroup {
   const selector = { matchLabels: { "k8s-app": "kube-dns" } };
   const onePodPerNode = {
     topologyKey: "kubernetes.io/hostname",
     maxSkew: 1,
-    // While there is only one node, the second pod waits: nothing would move it later.
+    // While there is only one node, the second pod stays Pending, because nothing would move it to another node later.
     minDomains: 2,
     whenUnsatisfiable: "DoNotSchedule",
     labelSelector: selector,
-    // In a rollout, a new pod may start beside an old one.
+    // Only pods of the same revision count, so that in a rollout a new pod may start beside an old one.
     matchLabelKeys: ["pod-template-hash"],
   };
   return {
     name: POD_NETWORK,
-    // Talos creates the Deployment with the objects that let nodes join, so it exists by the time a pod runs.
+    // Talos creates the CoreDNS Deployment together with the objects that let nodes join, so it exists by the time any
+    // pod runs.
     after: WORKING_NODES,
     objects: [
       {
         apiVersion: "apps/v1",
         kind: "Deployment",
-        // Without a second node, Pulumi would wait for the second pod until its timeout.
+        // Pulumi waits for only one ready pod. Without a second node, it would otherwise wait for the second pod until
+        // its timeout.
         metadata: { ...COREDNS, annotations: { [PATCH_MANAGER]: "palisade", ...AWAIT_ONE_POD } },
         spec: { template: { spec: { topologySpreadConstraints: [onePodPerNode] } } },
       },
@@ -65,9 +69,12 @@ export function planClusterDns(): ObjectGroup {
 }
 
 /**
- * These patches take fields over from Talos' manifest. Server-side apply removes a field that its last manager gives
- * up, which would leave one replica, or no limit. So each value has its own patch, which is retained. They name no
- * field manager, because that annotation would conflict with the first patch's.
+ * Plans the patches that set CoreDNS' replica count and memory limit, which take those fields over from Talos'
+ * manifest.
+ *
+ * Each value has its own patch, which is retained on deletion. Otherwise server-side apply would remove the field when
+ * its last manager gives it up, and leave one replica, or no limit. The patches name no field manager, because that
+ * annotation would conflict with the one in the patch of `planClusterDns`.
  */
 export function planDnsSize(config: StackConfig): readonly ObjectGroup[] {
   const { dnsReplicas: replicas = computeReplicas(config), dnsMemoryMiB } = config.kubernetes;
@@ -85,26 +92,36 @@ export function planDnsSize(config: StackConfig): readonly ObjectGroup[] {
 }
 
 function limitMemory(mebibytes: number): object {
-  // The same share as in Talos' manifest.
+  // GOMEMLIMIT is 95% of the memory limit, as in Talos' manifest.
   const env = [{ name: "GOMEMLIMIT", value: `${Math.floor(mebibytes * 0.95)}MiB` }];
   const resources = { limits: { memory: `${mebibytes}Mi` } };
   return { template: { spec: { containers: [{ name: COREDNS.name, env, resources }] } } };
 }
 
-/** Undefined if Talos' number is enough, and under an older pin, whose program may have a patch of its own. */
+/**
+ * Returns the number of CoreDNS replicas for the cluster's size. The result is undefined if Talos' two replicas are
+ * enough, and under a pin before 0.4.0, whose program may have its own patch.
+ */
 function computeReplicas(config: StackConfig): number | undefined {
-  // One node stays free for the pod that a drain evicts.
+  // One node stays free of CoreDNS, so that there is room for the pod that a drain evicts.
   const replicas = Math.min(Math.ceil(countMostNodes(config) / NODES_PER_REPLICA), countPermanentNodes(config) - 1);
   return replicas > TALOS_REPLICAS && isEnforced("0.4.0", config.requirements.version) ? replicas : undefined;
 }
 
-/** Those that CoreDNS tolerates. While any other node has no pod, the spread constraint allows each of them only one. */
+/**
+ * Counts the nodes that always exist and whose taints CoreDNS tolerates. While any other node has no CoreDNS pod, the
+ * spread constraint allows only one pod on each of these nodes.
+ */
 function countPermanentNodes({ controlPlane, workers }: StackConfig): number {
   return workers
     .filter(({ taints }) => taints.every(({ effect }) => effect === "PreferNoSchedule"))
     .reduce<number>((sum, { min }) => sum + min, controlPlane.count);
 }
 
+/**
+ * Returns a warning if `kubernetes.dnsReplicas` exceeds both Talos' default and the nodes that CoreDNS can always run
+ * on.
+ */
 export function warnOfDnsReplicas(config: StackConfig): readonly Problem[] {
   const [{ dnsReplicas = 0 }, nodes] = [config.kubernetes, countPermanentNodes(config)];
   if (dnsReplicas <= Math.max(nodes, TALOS_REPLICAS)) return [];

@@ -1,6 +1,6 @@
 /**
- * Denies each destination with known addresses to the namespaces that have no `allow` for it. In Cilium a deny rule
- * overrides every policy that allows, and teams can't write Cilium's policies.
+ * Builds the Cilium policies that deny each destination with known addresses to the namespaces that have no `allow`
+ * entry for it. In Cilium, a deny rule overrides every policy that allows, and teams can't write Cilium policies.
  */
 import type { Allowed } from "../../config/schema/allow";
 import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
@@ -8,12 +8,16 @@ import { ciliumPorts, POD_NAMESPACE, type Surroundings } from "./allowed-traffic
 import { type KubernetesObject, OURS } from "./object";
 
 const HTTPS = 443;
-/** On a namespace that Palisade didn't create: its network policies decide. Teams can't label namespaces. */
+/**
+ * The label that exempts a namespace that Palisade didn't create from the denials, so that only its own network
+ * policies apply. Teams can't label namespaces.
+ */
 const OWN_POLICIES = { "palisade/destinations": "unrestricted" };
 
 /**
- * One policy for each namespace, which excludes what the namespace allows. A cluster-wide one would need labels on the
- * namespaces, and would drop allowed traffic until they are set.
+ * Builds the Cilium policy that denies a namespace the destinations that its `allow` doesn't open. Each namespace has
+ * its own policy, because a cluster-wide one would need labels on the namespaces, and would drop allowed traffic until
+ * those are set.
  */
 export function denyDestinations(
   namespace: string,
@@ -24,11 +28,14 @@ export function denyDestinations(
   return buildDenial("CiliumNetworkPolicy", metadata, {}, listDenied(allow, surroundings));
 }
 
-/** Namespaces that Palisade didn't create have no `allow`. They keep HTTPS to the internet and to AWS. */
+/**
+ * Builds the cluster-wide Cilium policy that denies the destinations to namespaces that Palisade didn't create, and
+ * that therefore have no `allow`. It doesn't block their HTTPS traffic to the internet and to AWS.
+ */
 export function denyDestinationsElsewhere(surroundings: Surroundings): readonly KubernetesObject[] {
   const matchExpressions = [
     { key: POD_NAMESPACE, operator: "Exists" },
-    // CoreDNS may forward to a destination.
+    // kube-system is exempt, because CoreDNS may forward queries to a destination.
     { key: POD_NAMESPACE, operator: "NotIn", values: ["kube-system"] },
     ...Object.entries({ ...OURS, ...OWN_POLICIES }).map(([label, value]) => ({
       key: `k8s:io.cilium.k8s.namespace.labels.${label}`,
@@ -51,7 +58,10 @@ function buildDenial(
   return egressDeny.length === 0 ? [] : [{ apiVersion: "cilium.io/v2", kind, metadata, spec }];
 }
 
-/** Destinations may overlap each other and the VPC's endpoints, so the rules subtract addresses, not names. */
+/**
+ * Returns the `egressDeny` rules for all destinations, without the addresses and ports that `allow` opens. The rules
+ * subtract addresses instead of names, because destinations may overlap each other and the VPC's endpoints.
+ */
 function listDenied(allow: readonly Allowed[], { destinations = [], awsEndpoints = [] }: Surroundings): object[] {
   return destinations.flatMap(({ cidrs, ports, protocol }) =>
     ports.flatMap((port) => {

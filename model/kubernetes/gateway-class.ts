@@ -1,18 +1,25 @@
-/** The gateways' class, which turns on Envoy's access log. The class of Cilium's chart takes no parameters. */
+/**
+ * Plans the GatewayClass of Palisade's gateways, which turns on Envoy's access log. The class that Cilium's chart
+ * creates can't be used, because it takes no parameters.
+ */
 import { POD_NETWORK } from "./cluster-dns";
 import { type ObjectGroup, OURS } from "./object";
 
 export const GATEWAY_CLASS = "palisade";
 
-/** Without the query string and the Referer, which often contain tokens. A number limits the length of a client's text. */
+/**
+ * The fields of Envoy's access log. The query string and the Referer are left out, because they often contain tokens. A
+ * number after a colon limits the length of a text that the client controls.
+ */
 const FIELDS = {
   start_time: "%START_TIME%",
   gateway: "%CILIUM_GATEWAY_NAME%",
-  // From the PROXY header. A client can forge X-Forwarded-For.
+  // The client's address comes from the PROXY header, because a client can forge X-Forwarded-For.
   client: "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%",
   method: "%REQ(:METHOD):32%",
   authority: "%REQ(:AUTHORITY):256%",
-  // After a rewrite. The original path is a header, which a client with a private address can forge.
+  // The log has the path after any rewrite. The original path is in a header, which a client with a private address can
+  // forge.
   path: "%PATH(NQ:PATH):1024%",
   protocol: "%PROTOCOL%",
   user_agent: "%REQ(USER-AGENT):256%",
@@ -27,7 +34,10 @@ const FIELDS = {
   upstream_host: "%UPSTREAM_HOST%",
 } as const;
 
-/** Gateways must wait for this group: Cilium deletes the listeners of a Gateway whose class doesn't exist. */
+/**
+ * Plans the GatewayClass and its Cilium parameters. Gateways must wait for this group, because Cilium deletes the
+ * listeners of a Gateway whose class doesn't exist.
+ */
 export function planGatewayClass(): ObjectGroup {
   const kind = "CiliumGatewayClassConfig";
   const parameters = { name: GATEWAY_CLASS, namespace: "kube-system" };

@@ -1,4 +1,4 @@
-/** Where requests enter the cluster: the gateways, their own routes and their certificates. */
+/** Plans the Gateways through which requests enter the cluster, with their own routes and their certificates. */
 
 import { listHostedNames } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
@@ -8,29 +8,36 @@ import { GATEWAY_CLASS, planGatewayClass } from "./gateway-class";
 import { namespaceObjects, selectNamespaces } from "./namespace";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
 
+/** The namespace of the Gateways and their certificates, which is also the name of their object group. */
 export const GATEWAY = "gateway";
+/** The name of the cert-manager ClusterIssuer that obtains the gateways' certificates from Let's Encrypt. */
 export const ISSUER = "lets-encrypt";
 const API = "gateway.networking.k8s.io/v1";
 
 /**
- * Gateway API needs a port for each protocol, but nothing connects to this one. Cilium gives a Gateway one Envoy
- * listener that tells HTTP from TLS on all its ports (desiredEnvoyListenerCombined). So the load balancer sends port 80
- * to the HTTPS port, and a redirect needs neither a target group nor another host firewall, which would replace nodes.
+ * Returns the port of a gateway's HTTP listener. Gateway API needs a port for each protocol, but nothing connects to
+ * this one, because Cilium gives a Gateway one Envoy listener that tells HTTP from TLS on all its ports
+ * (desiredEnvoyListenerCombined). The load balancer sends port 80 to the HTTPS port instead. So a redirect needs
+ * neither a target group nor a change of the host firewall, which would replace nodes.
  */
 function findHttpPort({ isFirst }: GatewayPlan): number {
   return isFirst ? 8480 : 8481;
 }
 
-/** All ports on which Envoy listens. */
+/** Returns all ports on which Envoy listens for the gateways. */
 export function listGatewayPorts(config: StackConfig): readonly number[] {
   return planGateways(config).flatMap((plan) => [plan.gatewayPort, ...(plan.redirectHttp ? [findHttpPort(plan)] : [])]);
 }
 
-/** Empty if nobody outside the cluster may reach applications. */
+/**
+ * Plans the object groups of the gateways: their class, their namespace with the Gateways, and their certificates. The
+ * list is empty if no client outside the cluster may reach applications.
+ */
 export function gateway(config: StackConfig): readonly ObjectGroup[] {
   const gateways = planGateways(config);
   if (gateways.length === 0) return [];
-  // Cilium creates a Service with a node port for each port. Security groups open them to nobody.
+  // The quota allows node ports, because Cilium creates a Service with a node port for each of a gateway's ports. No
+  // security group opens them.
   const nodePorts = listGatewayPorts(config).length;
   const namespace = namespaceObjects({ name: GATEWAY, quota: { pods: "0" }, nodePorts }, {});
   const certificates = gateways.filter(({ hostedZoneId }) => hostedZoneId !== undefined).map(planCertificate);
@@ -44,6 +51,7 @@ export function gateway(config: StackConfig): readonly ObjectGroup[] {
   ];
 }
 
+/** Plans one Gateway, with its routes for the health check and for the redirect from HTTP to HTTPS. */
 function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
   const { name, names, redirectHttp } = plan;
   const tls = { protocol: "HTTPS", port: plan.gatewayPort, tls: { mode: "Terminate", certificateRefs: [{ name }] } };
@@ -54,9 +62,11 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
     allowedRoutes: { namespaces: { from: "Selector", selector: selectNamespaces(plan) } },
   }));
   const allowedRoutes = { namespaces: { from: "Same" } };
-  // Without a hostname, because the health check sends no SNI. It shares Envoy's route table with the teams' listeners.
+  // The health listener has no host name, because the health check sends no SNI. It shares Envoy's route table with the
+  // teams' listeners.
   const health = { name: "health", ...tls, allowedRoutes };
-  // Open to teams, it would serve every route without a sectionName in plain text.
+  // The HTTP listener is closed to the teams' routes, because it would serve every route without a sectionName in plain
+  // text.
   const http = { name: "http", protocol: "HTTP", port: findHttpPort(plan), allowedRoutes };
   const redirect = (route: string, sectionName: string, path: object, answer: object): KubernetesObject => {
     const filters = [{ type: "RequestRedirect", requestRedirect: { port: 443, ...answer } }];
@@ -74,7 +84,8 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
       metadata: { name, namespace: GATEWAY, labels: OURS },
       spec: { gatewayClassName: GATEWAY_CLASS, listeners: [...ofTeams, health, ...(redirectHttp ? [http] : [])] },
     },
-    // A redirect is the only answer that needs no pod. With a scheme, Cilium would skip requests that already have it.
+    // The health check gets a redirect, which is the only response that needs no pod. The redirect has no scheme,
+    // because Cilium would skip the requests that already use that scheme.
     redirect("health", health.name, { type: "Exact", value: HEALTH_PATH }, { statusCode: 302 }),
     ...(redirectHttp
       ? [redirect("redirect", http.name, { type: "PathPrefix", value: "/" }, { scheme: "https", statusCode: 301 })]
@@ -84,7 +95,8 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
 
 function planIssuer({ account, applications }: StackConfig): KubernetesObject {
   const zones = [...grouped(listHostedNames(applications), ({ hostedZoneId }) => hostedZoneId)];
-  // By a DNS record, because requests from the internet may not be let in, and a wildcard needs one anyway.
+  // The issuer uses DNS-01 challenges, because requests from the internet may be blocked, and a wildcard certificate
+  // requires DNS-01 anyway.
   const solvers = zones.map(([hostedZoneID, names], index) => ({
     dns01: { route53: { region: account.region, hostedZoneID } },
     ...(index > 0 && { selector: { dnsNames: names.map(({ name }) => name) } }),

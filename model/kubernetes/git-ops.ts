@@ -1,4 +1,4 @@
-/** Namespaces of application teams whose contents come from a repository, and the namespace of Flux, which brings them. */
+/** Plans the namespace of Flux, and the application teams' namespaces whose contents Flux applies from a repository. */
 
 import { isOciUrl, REF_KEYS, type Repository } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
@@ -10,6 +10,10 @@ import { confineHelm, HELM_KINDS, OWN_SOURCE } from "./helm-admission";
 import { namespaceObjects } from "./namespace";
 import { bindRole, type KubernetesObject, type ObjectGroup, OURS, RBAC } from "./object";
 
+/**
+ * Plans the namespace of Flux with its network policies, and the admission policies for the Helm controller if that is
+ * on.
+ */
 export function gitOpsSystem({ gitOps }: StackConfig, surroundings: Surroundings): ObjectGroup {
   const source = { app: "source-controller" };
   const readArtifacts = (app: string) => ({ from: { app }, to: source, ports: [ARTIFACTS_PORT] });
@@ -24,12 +28,14 @@ export function gitOpsSystem({ gitOps }: StackConfig, surroundings: Surroundings
     after: [POD_NETWORK],
     objects: [
       ...namespaceObjects({ name: FLUX_NAMESPACE, quota: { pods: "10" }, allow }, surroundings),
-      // In this group, so that they are created before the controller and the teams' Roles, and deleted after them.
+      // The admission policies for Helm are in this group, so that they are created before the controller and the
+      // teams' Roles, and deleted after them.
       ...(gitOps.helmController ? confineHelm() : []),
     ],
   };
 }
 
+/** Plans an object group for each repository in `gitOps`, with its namespace, its permissions and its Flux objects. */
 export function gitOpsNamespaces(config: StackConfig, surroundings: Surroundings): readonly ObjectGroup[] {
   const { gitOps } = config;
   return gitOps.repositories.map((repository) => ({
@@ -44,8 +50,9 @@ export function gitOpsNamespaces(config: StackConfig, surroundings: Surroundings
 }
 
 /**
- * `edit` is Kubernetes' own role: workloads, their settings and network policies, but no quotas, no limits, and no
- * rights for others. It doesn't know routes and volume snapshots.
+ * Plans the service account as which Flux applies a repository, and its permissions in the namespace. Kubernetes'
+ * built-in role `edit` covers workloads, their settings and network policies, but not quotas, limits or granting
+ * permissions to others. Routes and volume snapshots get their own Roles, because `edit` doesn't cover them.
  */
 function rights({ namespace }: Repository, hasHelm: boolean): readonly KubernetesObject[] {
   const metadata = (name: string) => ({ name, namespace, labels: OURS });
@@ -63,26 +70,34 @@ function rights({ namespace }: Repository, hasHelm: boolean): readonly Kubernete
     binding("edit", "ClusterRole"),
     ...grant("routes", "gateway.networking.k8s.io", ["grpcroutes", "httproutes"]),
     ...grant("snapshots", "snapshot.storage.k8s.io", ["volumesnapshots"]),
-    // Without their status, from which the controllers take the URL of an artifact and the namespace of a release.
+    // The Roles for Helm don't cover the objects' status, because the controllers take the URL of an artifact and the
+    // namespace of a release from it.
     ...(hasHelm
       ? Object.entries(HELM_KINDS).flatMap(([name, { group, resources }]) => grant(name, group, resources))
       : []),
   ];
 }
 
-/** `spec.ref` of the repository's source. */
+/**
+ * Returns the `spec.ref` of a repository's Flux source. The default is the tag "latest" for OCI, and the branch "main"
+ * for Git.
+ */
 export function selectRef(repository: Repository): Readonly<Record<string, string | undefined>> {
   const name = REF_KEYS.find((one) => repository[one] !== undefined);
   if (name !== undefined) return { [name]: repository[name] };
   return isOciUrl(repository.url) ? { tag: "latest" } : { branch: "main" };
 }
 
-/** The stack owns the Namespace, whose labels set Pod Security. Applying the repository's own would be forbidden. */
+/**
+ * Returns a kustomize patch that removes the repository's own Namespace object, which Flux wouldn't be allowed to
+ * apply. The stack owns the Namespace, because its labels set Pod Security.
+ */
 function dropNamespace(name: string): object {
   const patch = JSON.stringify({ $patch: "delete", apiVersion: "v1", kind: "Namespace", metadata: { name } });
   return { target: { version: "v1", kind: "Namespace", name }, patch };
 }
 
+/** Plans the Flux source of a repository, and the Kustomization that applies it. */
 function source(repository: Repository, isSuspended: boolean): readonly KubernetesObject[] {
   const { namespace, url, path, signIn, wait, decryption, postBuild } = repository;
   const metadata = { name: OWN_SOURCE, namespace, labels: OURS };
@@ -108,10 +123,11 @@ function source(repository: Repository, isSuspended: boolean): readonly Kubernet
         interval: "10m",
         retryInterval: "1m",
         path,
-        // What is no longer in the repository is deleted.
+        // Flux deletes the objects that are no longer in the repository.
         prune: true,
         wait,
-        // The default is the interval, for which an unhealthy rollout would hold up the commit that fixes it.
+        // The timeout is shorter than its default, the interval, for which an unhealthy rollout would hold up the
+        // commit that fixes it.
         timeout: "5m",
         serviceAccountName: FLUX_ACCOUNT,
         sourceRef: { kind, name: metadata.name },

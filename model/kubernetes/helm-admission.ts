@@ -1,16 +1,19 @@
 /**
- * Keeps teams' HelmReleases and sources within their namespace and its account. Flux's multi-tenancy flags leave gaps:
- * they allow any account of the namespace, a kubeconfig, the controller's cloud identity, and `dependsOn` across
- * namespaces, whose `readyExpr` can read the other release's values.
+ * Plans the admission policies that keep a team's HelmReleases and Flux sources within its namespace and its service
+ * account. Flux's multi-tenancy flags leave gaps. They allow any service account of the namespace, a kubeconfig, the
+ * controller's cloud identity, and `dependsOn` across namespaces, whose `readyExpr` can read the other release's
+ * values.
  */
 import { FLUX_ACCOUNT, FLUX_NAMESPACE } from "../add-ons/flux";
 import { IS_ADMINISTRATOR, refusal, rules } from "./admission";
 import type { KubernetesObject } from "./object";
 
-/** Name of the source and of the Kustomization that the stack creates for a repository. */
+/** The name of the Flux source and of the Kustomization that the stack creates for a repository. */
 export const OWN_SOURCE = "applications";
 
-/** What a repository may have with the Helm controller, by the name of the Role that grants it. */
+/**
+ * The resources that a repository may create when the Helm controller is on, by the name of the Role that grants them.
+ */
 export const HELM_KINDS = {
   "helm-releases": { group: "helm.toolkit.fluxcd.io", resources: ["helmreleases"] },
   "helm-sources": {
@@ -19,12 +22,15 @@ export const HELM_KINDS = {
   },
 } as const;
 
-/** Flux's controllers set finalizers under their own names, and Kubernetes empties a namespace that is deleted. */
+/**
+ * A match condition for requests by teams. Besides administrators, it exempts Flux's controllers, which set finalizers
+ * under their own identities, and Kubernetes' controllers, which empty a namespace that is being deleted.
+ */
 const BY_TEAMS = {
   name: "by-teams",
   expression: `!(${IS_ADMINISTRATOR}) && !['kube-system', '${FLUX_NAMESPACE}'].exists(n, request.userInfo.username.startsWith('system:serviceaccount:' + n + ':'))`,
 };
-/** `dyn`, because not every kind of source has every field. */
+/** The admission policy variable `spec`. It uses `dyn`, because not every kind of source has every field. */
 const SPEC = { name: "spec", expression: "dyn(object).?spec.orValue({})" };
 
 const OWN_ACCOUNT = {
@@ -32,7 +38,7 @@ const OWN_ACCOUNT = {
   message: `spec.serviceAccountName must be ${FLUX_ACCOUNT}; remove it`,
 };
 
-/** CEL: whether an optional field is missing, empty, or the object's own namespace. */
+/** Returns a CEL condition that is true if an optional field is missing, empty, or the object's own namespace. */
 function isOwnNamespace(field: string): string {
   return `${field}.orValue('') in ['', request.namespace]`;
 }
@@ -44,6 +50,7 @@ function requireOwnNamespace(path: string): object {
   };
 }
 
+/** Plans the admission policies that restrict the teams' HelmReleases and Flux sources. */
 export function confineHelm(): readonly KubernetesObject[] {
   const { "helm-releases": releases, "helm-sources": sources } = HELM_KINDS;
   const common = { matchConditions: [BY_TEAMS], variables: [SPEC] };
@@ -67,7 +74,7 @@ export function confineHelm(): readonly KubernetesObject[] {
       validations: [
         OWN_ACCOUNT,
         {
-          // A GitHub App's key comes from `secretRef`.
+          // The provider "github" is allowed, because a GitHub App's key comes from `secretRef`.
           expression: "variables.spec.?provider.orValue('generic') in ['generic', 'github']",
           message: "spec.provider would use the controller's cloud identity; remove it, and set spec.secretRef",
         },
@@ -78,7 +85,8 @@ export function confineHelm(): readonly KubernetesObject[] {
         },
       ],
     }),
-    // By name, so that a team can't prepare the source that a later change of the stack file's url would adopt.
+    // The stack's source is protected by its name, so that a team can't prepare a source that a later change of the
+    // stack file's url would adopt.
     ...refusal(
       "only-the-stack-sets-a-repository",
       [rules(sources.group, ["gitrepositories", "ocirepositories"], ["CREATE", "UPDATE", "DELETE"])],

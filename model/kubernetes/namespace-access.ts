@@ -1,4 +1,7 @@
-/** Says in words what a namespace's options open, so that the comment of a pull request can show what changes. */
+/**
+ * Describes in words what access a namespace's options open, so that the comment on a pull request can show what
+ * changes.
+ */
 import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
 import { selectGateways } from "../../config/schema/hostnames";
 import type { Surroundings } from "./allowed-traffic";
@@ -11,6 +14,9 @@ const PEERS = {
   dns: "the cluster's DNS",
 } as const;
 
+/**
+ * Returns sorted descriptions of a namespace's allowed traffic, its gateways, and whether it may run privileged pods.
+ */
 export function describeNamespaceAccess(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] {
   const { allow = {}, reachable, hostnames, podSecurity } = options;
   const served = reachable ? selectGateways(options, gateways) : [];

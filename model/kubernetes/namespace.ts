@@ -1,4 +1,7 @@
-/** A namespace that is closed until something is allowed: pod security, a quota, defaults, and no traffic in either direction. */
+/**
+ * Builds a namespace that is locked down by default. It has Pod Security labels, a quota and default limits, and denies
+ * traffic in both directions unless it is allowed.
+ */
 
 import { ConfigError, formatProblem } from "../../config/error";
 import type { Allowed } from "../../config/schema/allow";
@@ -14,33 +17,45 @@ import { type KubernetesObject, OURS } from "./object";
 
 export interface NamespaceOptions {
   readonly name: string;
-  /** Traffic by name. The name is part of the policies' names. */
+  /** The traffic to allow, as named entries. Each name becomes part of the names of the entry's network policies. */
   readonly allow?: Readonly<Record<string, Allowed>> | undefined;
-  /** Limits for all pods together, in Kubernetes' units. */
+  /** The limits for all pods of the namespace together, in Kubernetes' units. */
   readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
   /** Lets routes of this namespace use gateways, so that clients outside the cluster reach its applications. */
   readonly reachable?: Reachable;
-  /** Host names that are reserved for its routes, which may use no others. */
+  /** The host names that are reserved for the namespace's routes, which may use no others. */
   readonly hostnames?: readonly string[] | undefined;
   readonly podSecurity?: "restricted" | "privileged" | undefined;
-  /** Services that may have a port on every node; none by default. */
+  /** The number of node ports that the namespace's Services may have. The default is none. */
   readonly nodePorts?: number;
 }
 
-/** The Pod Security Standards as of this release. A newer cluster would otherwise refuse pods after an upgrade. */
+/**
+ * The version of the Pod Security Standards that this release uses. It is pinned, because a newer cluster could
+ * otherwise reject pods after an upgrade.
+ */
 export const POD_SECURITY_VERSION = "v1.35";
-/** Namespaces with this label may attach routes to the gateway. */
+/** The label that allows a namespace to attach routes to a gateway. */
 export const REACHABLE = { "palisade/reachable": "true" } as const;
-/** Annotation of a Namespace, which its team can't edit: its host names, separated by commas. */
+/**
+ * The key of the Namespace annotation that lists its reserved host names, separated by commas. The namespace's team
+ * can't edit it.
+ */
 export const HOSTNAMES = "palisade/hostnames";
 /** The name of the network policy that denies all traffic of a namespace. */
 export const DEFAULT_DENY = "default-deny";
-/** The start of the names of the temporary namespaces of `verify`. */
+/** The prefix of the names of the temporary namespaces that the `verify` command creates. */
 export const VERIFY_PREFIX = "palisade-verify-";
-/** Kinds that a mistake creates in large numbers, and that fill etcd. The last also costs an EBS snapshot each. */
+/**
+ * The resources whose number the quota limits, because a mistake can create enough of them to fill etcd. Each
+ * VolumeSnapshot also costs an EBS snapshot.
+ */
 const COUNTED = ["configmaps", "secrets", "jobs.batch", "volumesnapshots.snapshot.storage.k8s.io"];
 
-/** All six labels: the levels, and the release that they are of. */
+/**
+ * Returns the six Pod Security labels of a namespace, which are a level and a version for each mode. `level` is
+ * enforced, while audit and warn always use "restricted".
+ */
 export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<Record<string, string>> {
   return Object.fromEntries(
     ["enforce", "audit", "warn"].flatMap((mode) => [
@@ -50,7 +65,10 @@ export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<
   );
 }
 
-/** One message with all problems of options that come from a team's program. */
+/**
+ * Validates the namespace options from a team's program. Returns one message with all problems, or undefined if there
+ * are none.
+ */
 export function checkNamespace(
   options: NamespaceOptions,
   { destinations = [], gateways }: Surroundings,
@@ -59,23 +77,31 @@ export function checkNamespace(
   return problems.length === 0 ? undefined : new ConfigError(`ApplicationNamespace ${options.name}`, problems).message;
 }
 
+/** Returns the warnings about a namespace's host names. */
 export function warnOfNamespace(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] {
   return warnOfHostnames(options, gateways).map(formatProblem);
 }
 
+/** Returns the labels by which gateways select a namespace. */
 function labelGateways(reachable: Reachable): Readonly<Record<string, string>> {
   if (typeof reachable === "boolean") return reachable ? REACHABLE : {};
   const labels = GATEWAY_KINDS.map((kind) => [`palisade/${kind}`, String(reachable.includes(kind))]);
   return { ...REACHABLE, ...Object.fromEntries(labels) };
 }
 
-/** The label selector of a gateway's namespaces. Those that name no gateway are on the first one. */
+/**
+ * Returns the label selector for the namespaces that may use a gateway. A reachable namespace that names no gateway
+ * uses the first one.
+ */
 export function selectNamespaces({ kind, isFirst }: Gateway): object {
   const condition = isFirst ? { operator: "NotIn", values: ["false"] } : { operator: "In", values: ["true"] };
   return { matchLabels: REACHABLE, matchExpressions: [{ key: `palisade/${kind}`, ...condition }] };
 }
 
-/** Admission completes a name without a dot with the first gateway's domain, so those of the second are written out. */
+/**
+ * Returns the host names for a namespace's annotation. If the namespace uses the second gateway, its names are written
+ * out in full, because the admission policy completes a name without a dot with the first gateway's domain.
+ */
 function listHostnames(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] | undefined {
   const own = selectGateways(options, gateways);
   if (own.every(({ isFirst }) => isFirst)) return options.hostnames;
@@ -84,6 +110,7 @@ function listHostnames(options: NamespaceOptions, { gateways = [] }: Surrounding
   );
 }
 
+/** Builds a Namespace with its ResourceQuota, its LimitRange and its network policies. */
 export function namespaceObjects(options: NamespaceOptions, surroundings: Surroundings): readonly KubernetesObject[] {
   const { name: namespace, allow = {}, reachable = false } = options;
   const hostnames = listHostnames(options, surroundings);
@@ -115,7 +142,8 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
           pods: quota.pods,
           ...defined({ "limits.ephemeral-storage": ephemeralStorage }),
           ...(objects !== undefined && Object.fromEntries(COUNTED.map((kind) => [`count/${kind}`, objects]))),
-          // Requests come through the gateway. A port on every node would be a second way in.
+          // Node ports are denied by default, because requests should come through the gateway, and a port on every
+          // node would be a second entry point.
           "services.nodeports": String(options.nodePorts ?? 0),
           "services.loadbalancers": "0",
         },

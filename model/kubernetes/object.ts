@@ -1,4 +1,7 @@
-/** Kubernetes objects that are Palisade's own, as plain data. What others keep up comes as a chart (model/add-ons). */
+/**
+ * Describes Palisade's own Kubernetes objects as plain data. Software that others maintain is installed as a Helm chart
+ * instead (model/add-ons).
+ */
 
 export interface KubernetesObject {
   readonly apiVersion: string;
@@ -9,36 +12,52 @@ export interface KubernetesObject {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  /** "spec" and the like. */
+  /** The object's other top-level fields, such as `spec`. */
   readonly [field: string]: unknown;
 }
 
-/** Objects that belong together. */
+/** A named set of Kubernetes objects that are installed together. */
 export interface ObjectGroup {
-  /** Unique among groups and releases. It is part of URNs, so a new name makes new objects. */
+  /**
+   * The group's name, which is unique among groups and releases. It is part of URNs, so a new name creates new objects.
+   */
   readonly name: string;
-  /** Releases and groups that must be there first: they bring a kind of object, or a namespace. */
+  /**
+   * The names of the releases and groups that must be installed first, such as those that provide a CRD or a namespace.
+   */
   readonly after: readonly string[];
   readonly objects: readonly KubernetesObject[];
-  /** Pulumi leaves the objects as they are when the group is no longer planned. */
+  /** Whether Pulumi leaves the objects in the cluster when the group is no longer planned. */
   readonly retainOnDelete?: true;
 }
 
-/** Marks what the stack makes. Only administrators may change it (model/kubernetes/admission.ts). */
+/**
+ * The label that marks an object as created by the stack. Only administrators may change a quota, a limit range or a
+ * network policy with this label (model/kubernetes/admission.ts).
+ */
 export const OURS = { "app.kubernetes.io/managed-by": "palisade" } as const;
 
-/** With this annotation, an object only adds its fields to one that exists, by server-side apply. */
+/**
+ * The annotation that names the field manager of a patch. An object with this annotation only adds its fields to an
+ * existing object, by server-side apply.
+ */
 export const PATCH_MANAGER = "pulumi.com/patchFieldManager";
-/** The same, for fields that another manager has set. */
+/**
+ * The annotation for a patch that takes over fields that another manager has set. An object with this annotation only
+ * patches an existing object, by server-side apply.
+ */
 export const PATCH_FORCE = "pulumi.com/patchForce";
 
-/** The last part of the object's type in Pulumi. */
+/**
+ * Returns the last part of an object's Pulumi resource type, which is its kind, with the suffix "Patch" for a patch.
+ */
 export function getResourceKind({ kind, metadata }: KubernetesObject): string {
   return [PATCH_MANAGER, PATCH_FORCE].some((key) => metadata.annotations?.[key]) ? `${kind}Patch` : kind;
 }
 
 export const RBAC = "rbac.authorization.k8s.io";
 
+/** Builds a RoleBinding, or a ClusterRoleBinding if the metadata has no namespace. */
 export function bindRole(place: KubernetesObject["metadata"], role: object, subjects: object[]): KubernetesObject {
   const kind = place.namespace === undefined ? "ClusterRoleBinding" : "RoleBinding";
   const metadata = { ...place, labels: OURS };

@@ -1,20 +1,30 @@
 /**
- * What people may do with the Kubernetes API, by group. A group comes with a client certificate or from single sign-on,
- * where the stack file says which groups of the identity provider are meant.
+ * Plans the RBAC permissions of each group of users in the Kubernetes API. A user's group comes from a client
+ * certificate or from single sign-on, for which the stack file maps the identity provider's groups to Palisade's.
  */
 import { isOciUrl } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { bindRole, type KubernetesObject, type ObjectGroup, OURS, RBAC } from "./object";
 
+/** The groups of users that have their own permissions in the Kubernetes API. */
 export type People = "administrators" | "sre" | "developers" | "backup" | "monitoring";
 
-/** Put before the names that the identity provider gives, so that none of them can be one of Kubernetes' own. */
+/**
+ * The prefix for the names that come from the identity provider, so that none of them can equal one of Kubernetes' own
+ * names.
+ */
 export const SIGN_ON_PREFIX = "sso:";
 
-/** Start of the group in the credential command's certificates. `revoke` changes the rest, and so ends them all. */
+/**
+ * The prefix of the administrators' group in the certificates that the credential command issues. The `revoke` command
+ * changes the rest of the group's name, which invalidates all of those certificates.
+ */
 export const OPERATORS_PREFIX = "palisade:operators:";
 
-/** The same for the certificates of each role of `access.talos`, with the ClusterRoles that its group is bound to. */
+/**
+ * The Kubernetes group in the certificates of each role of `access.talos`. Each entry has the prefix of the group's
+ * name, and the ClusterRoles that the group is bound to, by the name of the binding.
+ */
 export const CERTIFICATE_GROUPS = {
   admin: { prefix: OPERATORS_PREFIX, bindings: { "palisade:operators": "cluster-admin" } },
   operator: describeGroup("sre"),
@@ -28,7 +38,7 @@ function describeGroup(people: "sre" | "developers") {
 
 interface Rights {
   readonly purpose: string;
-  /** A role of Kubernetes' own. `view` reads everything but secrets. */
+  /** A built-in ClusterRole of Kubernetes that the group also gets. `view` can't read Secrets. */
   readonly includes?: "cluster-admin" | "view";
   readonly rules?: readonly Rule[];
 }
@@ -44,7 +54,10 @@ const READ = ["get", "list", "watch"];
 const USAGE: Rule = { apiGroups: ["metrics.k8s.io"], resources: ["nodes", "pods"], verbs: ["get", "list"] };
 const NODES: Rule = { apiGroups: [""], resources: ["nodes"], verbs: READ };
 
-/** What add-ons bring and `view` doesn't know. Nothing here holds a secret. */
+/**
+ * The rules to read the add-ons' custom resources, which the role `view` doesn't cover. None of these resources holds a
+ * secret.
+ */
 const ADD_ONS: readonly Rule[] = [
   { apiGroups: ["cilium.io"], resources: ["ciliumclusterwidenetworkpolicies", "ciliumnetworkpolicies"], verbs: READ },
   { apiGroups: ["gateway.networking.k8s.io"], resources: ["gateways", "grpcroutes", "httproutes"], verbs: READ },
@@ -53,6 +66,7 @@ const ADD_ONS: readonly Rule[] = [
   { apiGroups: ["source.toolkit.fluxcd.io"], resources: ["gitrepositories"], verbs: READ },
 ];
 
+/** The purpose and the RBAC permissions of each group of users. */
 export const RIGHTS: Readonly<Record<People, Rights>> = {
   administrators: { purpose: "everything: changes of the platform, and emergencies", includes: "cluster-admin" },
   sre: {
@@ -62,7 +76,8 @@ export const RIGHTS: Readonly<Record<People, Rights>> = {
       NODES,
       USAGE,
       ...ADD_ONS,
-      // A deleted pod is made again: a restart needs no right to change the workload, which could read its secrets.
+      // Deleting a pod restarts it, because its controller creates a new one. So a restart needs no permission to
+      // change the workload, which would allow reading its Secrets.
       { apiGroups: [""], resources: ["pods"], verbs: ["delete"] },
       { apiGroups: [""], resources: ["pods/eviction"], verbs: ["create"] },
       { apiGroups: [""], resources: ["nodes"], verbs: ["patch"] },
@@ -107,7 +122,7 @@ export const RIGHTS: Readonly<Record<People, Rights>> = {
   },
 };
 
-/** Flux's kinds that only some environments use. */
+/** Returns the rules to read those Flux resources that only some environments use. */
 function listFluxRules({ helmController, repositories }: StackConfig["gitOps"]): readonly Rule[] {
   const sources = [
     ...(helmController ? ["helmcharts", "helmrepositories"] : []),
@@ -119,6 +134,7 @@ function listFluxRules({ helmController, repositories }: StackConfig["gitOps"]):
   ];
 }
 
+/** Plans the ClusterRoles and ClusterRoleBindings of all groups of users. */
 export function peoplesRights({ access, gitOps }: StackConfig): ObjectGroup {
   const signOn = access.singleSignOn?.groups;
   return {

@@ -1,6 +1,7 @@
 /**
- * Closes nodes to pods. Talos' host firewall lets pod networks through before any rule, so this is Cilium's part. A
- * denial is stronger than any policy that allows, whoever writes it.
+ * Plans the Cilium policies that keep pods from reaching the nodes' services. Talos' host firewall can't do that,
+ * because it lets the pod networks through before any rule. In Cilium, a deny rule overrides any policy that allows,
+ * whoever writes it.
  */
 
 import type { StackConfig } from "../../config/schema/schema";
@@ -12,17 +13,22 @@ import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
 import { allowScraper, KUBELET_PORT, NODE_EXPORTER_PORT, POD_ACCOUNT, type Scraper } from "./scraper";
 
 const METADATA_SERVICE = "169.254.169.254/32";
-/** Talos API, trustd, and etcd with its metrics. */
+/** The ports of the Talos API, of trustd, and of etcd with its metrics. */
 const NODE_SERVICES = [50000, 50001, 2379, 2380, 2381, 2383];
-/** Reads the kubelets' metrics, from kube-system. */
+/** The name of the metrics-server pods in kube-system, which may reach the kubelets because they read their metrics. */
 const METRICS_SERVER = "metrics-server";
 
 type Condition = readonly [key: string, operator: "In" | "NotIn", value: string];
 
+/**
+ * Plans the cluster-wide Cilium policies that deny pods the nodes' services, the kubelets and the instance metadata
+ * service, with exceptions for the scraper.
+ */
 export function podIsolation(config: StackConfig): ObjectGroup {
   const { scraper } = config.applications;
   const scraped = listComponentPorts(config);
-  // The gateway trusts the client address in the PROXY header, so only the load balancer may connect to it.
+  // The gateway's ports are denied too. The gateway trusts the client address in the PROXY header, so only the load
+  // balancer may connect to it.
   const ports = NODE_SERVICES.filter((port) => !scraped.includes(port)).concat(listGatewayPorts(config));
   const kubelets = [selectNodePorts([KUBELET_PORT])];
   const systemPods: readonly Condition[] = [
@@ -49,6 +55,10 @@ export function podIsolation(config: StackConfig): ObjectGroup {
   };
 }
 
+/**
+ * Builds a cluster-wide Cilium policy that denies traffic to the pods that match all conditions in `pods`, except those
+ * of the scraper `exempt`.
+ */
 function denial(
   name: string,
   pods: readonly Condition[],
@@ -57,11 +67,12 @@ function denial(
 ): KubernetesObject {
   const deny = (...more: readonly Condition[]): object => ({
     endpointSelector: where(...pods, ...more),
-    // Without this, pods that no other policy is about would lose all other traffic.
+    // Default deny stays off, because pods that no other policy selects would otherwise lose all their other traffic.
     enableDefaultDeny: { ingress: false, egress: false },
     egressDeny,
   });
-  // A selector has no "or", and a pod is not the scraper if either its namespace or its account differs.
+  // Exempting the scraper takes two rules, because a selector has no "or", and a pod isn't the scraper if either its
+  // namespace or its service account differs.
   const rules =
     exempt === undefined
       ? { spec: deny() }

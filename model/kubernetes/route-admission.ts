@@ -1,23 +1,39 @@
 /**
- * Cilium puts all routes of a gateway into one RouteConfiguration, which Envoy accepts or rejects whole. After a
- * rejection no team's route changes, and a restarted Envoy has none. test/e2e/lab/gateway.lab.ts tests this policy with
- * generated routes.
+ * Plans the admission policy that rejects routes that Envoy wouldn't accept. Cilium puts all routes of a gateway into
+ * one RouteConfiguration, which Envoy accepts or rejects as a whole. After a rejection, no team's route changes take
+ * effect, and a restarted Envoy has no routes. test/e2e/lab/gateway.lab.ts tests this policy with generated routes.
  */
 import { ROUTES, refusal } from "./admission";
 import type { KubernetesObject } from "./object";
 
-/** Flux applies every object again, so one from before a policy would stop the whole repository. */
+/**
+ * A CEL condition that is true if a request creates an object or changes its spec. Admission policies skip unchanged
+ * objects, because Flux applies every object again, so one that is older than the policy would stop the entire
+ * repository.
+ */
 export const IS_CHANGED = "oldObject == null || object.spec != oldObject.spec";
 
-/** Cilium merges the backends of equal matches, and their sum must fit into 32 bits. */
+/**
+ * The largest weight that a backend may have. Cilium merges the backends of equal matches, and the sum of their weights
+ * must fit into 32 bits.
+ */
 const MAX_WEIGHT = 10_000;
-/** RE2 expands counted repetitions, and compiles less than Go, with which Cilium checks the syntax. */
+/**
+ * The limit for a regular expression's length times its largest repetition count. Envoy's RE2 expands counted
+ * repetitions, and compiles fewer expressions than Go, with which Cilium checks the syntax.
+ */
 const MAX_EXPANDED_LENGTH = 10_000;
 
-/** Returns CEL that requires a condition of each part of some kind. The condition gets the CEL that names the part. */
+/**
+ * Returns a CEL expression that requires a condition of every part of one kind in a route, such as every filter.
+ * `condition` gets the CEL expression for one part.
+ */
 type Each = (condition: (part: string) => string) => string;
 
-/** Loops are nested, because Kubernetes has `flatten` only from 1.35 on. */
+/**
+ * Returns a quantifier over the items of the given lists in each part of `outer`. The CEL loops are nested, because
+ * Kubernetes has `flatten` only from 1.35 on.
+ */
 function eachOf(outer: Each, variable: string, ...lists: readonly string[]): Each {
   return (condition) =>
     outer((parent) =>
@@ -25,7 +41,10 @@ function eachOf(outer: Each, variable: string, ...lists: readonly string[]): Eac
     );
 }
 
-/** Like `eachOf`, for fields that hold one part. Those that are absent count as `empty`. */
+/**
+ * Returns a quantifier over the given fields in each part of `outer`, where each field holds a single part. A field
+ * that is absent counts as `empty`.
+ */
 function eachField(outer: Each, variable: string, empty: string, ...fields: readonly string[]): Each {
   return (condition) =>
     outer((parent) => {
@@ -34,6 +53,7 @@ function eachField(outer: Each, variable: string, empty: string, ...fields: read
     });
 }
 
+/** Combines quantifiers into one that covers the parts of all of them. */
 function eachOfAll(...kinds: readonly Each[]): Each {
   return (condition) => kinds.map((each) => each(condition)).join(" && ");
 }
@@ -59,11 +79,14 @@ const PATTERNS = eachField(EXPRESSIONS, "p", "''", ".?value", ".?service", ".?me
 
 const BREAKS_LINE = String.raw`matches(r'[\x00\r\n]')`;
 
-/** The parts, the condition for each of them, which is named `x`, and the message. */
+/**
+ * The requirements for a route. Each has the parts that it applies to, a CEL condition in which `x` is one part, and
+ * the message for a violation.
+ */
 const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
   [
     NAMES,
-    // cilium/cilium#39588
+    // The Host header and pseudo-headers are off limits because of cilium/cilium#39588.
     "x.lowerAscii() != 'host' && !x.startsWith(':')",
     "a filter must not modify the header Host or a pseudo-header; use a URLRewrite filter",
   ],
@@ -77,13 +100,15 @@ const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
   [PATHS, `!x.exists(key, x[key].${BREAKS_LINE})`, "a filter's path must be one line"],
   [
     BACKENDS,
-    // Envoy rejects a sum of 0. Another backend's weight doesn't prevent that: Cilium omits a missing Service.
+    // A weight of 0 is denied, because Envoy rejects weights whose sum is 0. Another backend's weight doesn't prevent
+    // that, because Cilium omits a backend whose Service is missing.
     `x.weight >= 1 && x.weight <= ${MAX_WEIGHT}`,
     `a backend's weight must be from 1 to ${MAX_WEIGHT}; remove a backend that should get no requests`,
   ],
   [
     PATTERNS,
-    // Envoy's RE2 reads bytes, and knows fewer Unicode classes than Go. An open \Q would swallow what Cilium appends.
+    // Patterns are limited to ASCII, because Envoy's RE2 reads bytes, and supports fewer Unicode classes than Go. An
+    // unclosed \Q would swallow what Cilium appends to the pattern.
     String.raw`!x.matches(r'[^ -~]|\\([pPQ4-7]|x\{)')`,
     String.raw`a regular expression must be printable ASCII without \p, \P, \Q, \x{ and \4 to \7; write bytes as \xFF`,
   ],
@@ -99,6 +124,7 @@ const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
   ],
 ];
 
+/** Plans the admission policy that rejects a route that would make Envoy reject the gateway's entire configuration. */
 export function validateRoutes(actions: readonly string[]): readonly KubernetesObject[] {
   const spec = {
     matchConditions: [{ name: "changed", expression: IS_CHANGED }],

@@ -1,4 +1,7 @@
-/** What `applications.scraper` may read. model/kubernetes/pod-isolation.ts exempts it from the denials. */
+/**
+ * Builds the network policy and the RBAC binding with which the metrics scraper in `applications.scraper` reads
+ * metrics. model/kubernetes/pod-isolation.ts exempts the scraper from the denials of the ports that it reads.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { ciliumPorts, KUBERNETES_API_PORT, POD_NAMESPACE } from "./allowed-traffic";
 import { bindRole, type KubernetesObject, OURS } from "./object";
@@ -7,18 +10,22 @@ export type Scraper = NonNullable<StackConfig["applications"]["scraper"]>;
 
 export const KUBELET_PORT = 10250;
 export const NODE_EXPORTER_PORT = 9100;
-/** Cilium's label for a pod's service account. It drops a pod's own label with this key. */
+/** The key of Cilium's label for a pod's service account. Cilium drops a pod's own label with this key. */
 export const POD_ACCOUNT = "k8s:io.cilium.k8s.policy.serviceaccount";
 const METRICS_PORTS = ciliumPorts(["metrics", "http-metrics"]);
 
-/** `componentPorts`: the node ports of its `components`. */
+/**
+ * Builds the Cilium policy that lets the scraper reach the metrics of nodes, pods and the API server, and binds it to
+ * the monitoring role. `componentPorts` are the ports on the nodes of the scraper's `components`.
+ */
 export function allowScraper(
   { namespace, serviceAccount }: Scraper,
   componentPorts: readonly number[],
 ): readonly KubernetesObject[] {
   const scraper = { matchLabels: { [POD_NAMESPACE]: namespace, [POD_ACCOUNT]: serviceAccount } };
   const everyPod = { matchExpressions: [{ key: POD_NAMESPACE, operator: "Exists" }] };
-  // These rules only add: a pod that no other policy selects keeps all of its traffic.
+  // Default deny stays off, so that these rules only add traffic. A pod that no other policy selects keeps all of its
+  // traffic.
   const enableDefaultDeny = { ingress: false, egress: false };
   const egress = [
     {

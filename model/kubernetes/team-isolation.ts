@@ -1,4 +1,7 @@
-/** Keeps teams off the control plane nodes, and away from what other teams have. All of it is new in 0.4.0. */
+/**
+ * Plans the admission and network policies that keep teams off the control plane nodes, and away from each other's
+ * resources. All of them were added with the requirements of 0.4.0.
+ */
 
 import { isServed, rankNames } from "../../config/schema/gateways";
 import { isEnforced } from "../../config/schema/requirements";
@@ -27,7 +30,7 @@ import { IS_CHANGED, validateRoutes } from "./route-admission";
 
 const SINCE = "0.4.0";
 
-/** `addOns`: the names of the planned add-ons. */
+/** Plans the admission and network policies that isolate teams. `addOns` are the names of the planned add-ons. */
 export function planTeamIsolation(
   config: StackConfig,
   surroundings: Surroundings,
@@ -50,8 +53,9 @@ export function planTeamIsolation(
 }
 
 /**
- * A taint only stops pods that don't tolerate it, `nodeName` skips the scheduler, and the kubelet never evicts a pod
- * with a system priority. Controllers are not exempt, because they create pods for teams.
+ * Plans the admission policy that keeps the teams' pods off the control plane nodes. The taint alone isn't enough: it
+ * only stops pods that don't tolerate it, `nodeName` skips the scheduler, and the kubelet never evicts a pod with a
+ * system priority. Controllers aren't exempt, because they create pods for teams.
  */
 function restrictPlacement(
   { applications: { nodeAgents = [] } }: StackConfig,
@@ -82,7 +86,7 @@ function restrictPlacement(
       ],
       validations: [
         require(`!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`, "the pod must not tolerate the taint of control plane nodes; name another key in each toleration"),
-        // A scheduled pod has one, and an update can't set it.
+        // An update of a Pod is exempt, because a scheduled pod has a `nodeName`, and an update can't set one.
         require("(object.kind == 'Pod' && oldObject != null) || variables.pod.?nodeName.orValue('') == ''", "the pod must not set nodeName; use a nodeSelector"),
         require("!variables.pod.?priorityClassName.orValue('').startsWith('system-')", "the pod must not have a system priority class; remove priorityClassName"),
       ],
@@ -91,7 +95,10 @@ function restrictPlacement(
   );
 }
 
-/** The scheduler applies a running pod's required anti-affinity to new pods too, so it can keep them off every node. */
+/**
+ * Plans the admission policy that limits required pod anti-affinity to the pod's own namespace. The scheduler applies a
+ * running pod's required anti-affinity to new pods too, so it could keep other teams' pods off every node.
+ */
 function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesObject[] {
   const terms = "variables.pod.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([])";
   const validation = {
@@ -101,7 +108,11 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
   return restrictPods("anti-affinity-stays-in-its-namespace", [], validation, actions);
 }
 
-/** A public listener for `*.example.com` also matches `admin.corp.example.com`, which any client can send as its Host. */
+/**
+ * Plans the admission policy that keeps routes on the public gateway from naming a host of the internal gateway. A
+ * public listener for `*.example.com` also matches `admin.corp.example.com`, which any client can send as its Host
+ * header.
+ */
 function keepNamesInternal({ gateways = [] }: Surroundings): readonly KubernetesObject[] {
   const open = gateways.find(({ kind }) => kind === "public");
   if (open === undefined || gateways.length < 2) return [];
@@ -117,12 +128,15 @@ function keepNamesInternal({ gateways = [] }: Surroundings): readonly Kubernetes
   return refusal("internal-names-stay-internal", [ROUTES], { validations: [validation] });
 }
 
-/** Any team could add paths to a name that nobody reserves. Another policy covers namespaces with `hostnames`. */
+/**
+ * Plans the admission policy that limits a route to the host name `<namespace>.<domain>`, unless its namespace has
+ * `hostnames`, which another policy covers. Otherwise any team could add paths to a name that nobody has reserved.
+ */
 function requireReservedHostnames(domain: string, actions: readonly string[]): readonly KubernetesObject[] {
   const own = `request.namespace + '.${domain}'`;
   const isOnGateway = (route: string): string =>
     `${route}.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}')`;
-  // A route keeps the names that it already has on the gateway.
+  // Only newly added host names are checked, so that a route keeps the names that it already has on the gateway.
   const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${listAdded("hostnames")} : object.spec.?hostnames.orValue([])`;
   return refusal(
     "routes-use-reserved-hostnames",
@@ -142,8 +156,9 @@ function requireReservedHostnames(domain: string, actions: readonly string[]): r
 }
 
 /**
- * Cilium can't deny by DNS name. So teams' policies may not open the ports of such destinations to addresses outside
- * the cluster. A named port counts as every port, because the team's own pods can define its number.
+ * Plans the admission policy that protects the destinations that have DNS names. Cilium can't deny by DNS name, so a
+ * team's NetworkPolicy may not open the ports of such a destination to addresses outside the cluster. A named port
+ * counts as every port, because the team's own pods can define its number.
  */
 function reserveHosts({ destinations = [] }: Surroundings, actions: readonly string[]): readonly KubernetesObject[] {
   const validations = destinations

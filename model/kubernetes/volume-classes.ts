@@ -1,4 +1,4 @@
-/** Kinds of volumes that claims may ask for. */
+/** Plans the StorageClass for PVCs and the VolumeSnapshotClass for their snapshots. */
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { parseQuantity } from "../../policy/admission/quantity";
@@ -9,12 +9,15 @@ import { type ObjectGroup, OURS } from "./object";
 export const EBS_DRIVER = "ebs.csi.aws.com";
 export const VOLUME_CLASS = "encrypted";
 
-/** Returns the size of the volume that the EBS driver creates for a request, such as 1 for "500Mi". */
+/** Returns the size in GiB of the volume that the EBS driver creates for a storage request, such as 1 for "500Mi". */
 export function countGiB(request: string | undefined): number {
   return Math.ceil((parseQuantity(request) ?? 0) / 2 ** 30);
 }
 
-/** One class, which is the default: encrypted with the environment's key. The driver's role can use no other. */
+/**
+ * Plans the default StorageClass, and the default VolumeSnapshotClass if the snapshot controller is on. Volumes are
+ * encrypted with the environment's KMS key, and the driver's IAM role can use no other key.
+ */
 export function volumeClasses(config: StackConfig): ObjectGroup {
   const hasSnapshots = isEnabled(config, "snapshot-controller");
   return {
@@ -30,12 +33,12 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
         provisioner: EBS_DRIVER,
-        // With an alias the driver refuses clones, because it compares this text with the source volume's key ARN.
-        // Changing a parameter would replace the class.
+        // The key is named by its alias, with which the driver rejects clones, because it compares this text with the
+        // key ARN of the source volume. The alias stays, because changing a parameter would replace the class.
         parameters: { type: "gp3", encrypted: "true", kmsKeyId: arn(config, "kms", keyAlias(config, "volumes")) },
         allowVolumeExpansion: true,
         reclaimPolicy: "Delete",
-        // A volume can't leave its zone, so the pod's place is chosen first.
+        // A volume is created only after its pod is scheduled, because a volume can't leave its zone.
         volumeBindingMode: "WaitForFirstConsumer",
       },
       {
@@ -47,7 +50,8 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
           annotations: { "snapshot.storage.kubernetes.io/is-default-class": "true" },
         },
         driver: EBS_DRIVER,
-        // Not through IAM, as for volumes: a snapshot that can't be deleted would keep its namespace in Terminating.
+        // Snapshots are protected by this setting, and not through IAM as volumes are, because a snapshot that can't be
+        // deleted would keep its namespace in Terminating.
         deletionPolicy: config.protection.disposable ? "Delete" : "Retain",
       },
     ].filter(({ kind }) => hasSnapshots || kind === "StorageClass"),
