@@ -64,6 +64,8 @@ export function nodes(from: NodeBasis): fc.Arbitrary<Pick<ConfigInput, "controlP
   const types = from.disposable
     ? [...TYPES[from.architecture], BURSTABLE[from.architecture]]
     : TYPES[from.architecture];
+  const spreadOverZones = (count: number) =>
+    Array.from({ length: count }, (_, index) => from.zones[(index + 1) % from.zones.length] ?? "");
   const controlPlane = fc
     .record({
       count: fc.constantFrom(...counts),
@@ -71,17 +73,7 @@ export function nodes(from: NodeBasis): fc.Arbitrary<Pick<ConfigInput, "controlP
       volume,
       placed: fc.boolean(),
     })
-    .map(({ placed, ...rest }) => ({
-      ...rest,
-      ...(placed
-        ? {
-            placement: Array.from(
-              { length: rest.count },
-              (_, index) => from.zones[(index + 1) % from.zones.length] ?? "",
-            ),
-          }
-        : {}),
-    }));
+    .map(({ placed, ...rest }) => ({ ...rest, ...(placed ? { placement: spreadOverZones(rest.count) } : {}) }));
   const workers = fc
     .uniqueArray(fc.constantFrom("general", "ingress", "gpu-1", "a", "batch"), { minLength: 1, maxLength: 4 })
     .chain((names) =>

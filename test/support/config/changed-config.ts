@@ -69,17 +69,14 @@ function change(target: unknown, { at, depth, kind, value, name }: Step): unknow
     list ? next.map(([, child]) => child) : Object.fromEntries(next);
   if (kind === "add") return rebuilt([...entries, [name, value]]);
   if (chosen === undefined) return value;
-  if (depth > 0)
-    return rebuilt(
-      entries.map((entry, other) =>
-        other === index
-          ? [entry[0], change(entry[1], { at: Math.floor(at / 7), depth: depth - 1, kind, value, name })]
-          : entry,
-      ),
-    );
+  const withChosenValue = (next: unknown) =>
+    rebuilt(entries.map((entry, other) => (other === index ? [entry[0], next] : entry)));
+  if (depth > 0) {
+    return withChosenValue(change(chosen[1], { at: Math.floor(at / 7), depth: depth - 1, kind, value, name }));
+  }
   if (kind === "remove") return rebuilt(entries.filter((_, other) => other !== index));
   if (kind === "repeat") return rebuilt([...entries, chosen]);
-  return rebuilt(entries.map((entry, other) => (other === index ? [entry[0], value] : entry)));
+  return withChosenValue(value);
 }
 
 /** Generates a valid configuration and applies one to four random changes, most of which make it invalid. */

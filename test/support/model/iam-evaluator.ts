@@ -32,7 +32,8 @@ export function decide(document: Document, request: Request): Decision {
   const accountId = isResourcePolicy ? "000000000000" : (principal.split(":")[4] ?? "");
   // The simulator's KMS rules would ask for a key policy besides the identity policy.
   const keyPolicy = { Statement: [{ ...ALLOW_ALL.Statement[0], Principal: { AWS: accountId } }] };
-  const attached = isResourcePolicy ? policy : action.startsWith("kms:") ? keyPolicy : undefined;
+  const impliedPolicy = action.startsWith("kms:") ? keyPolicy : undefined;
+  const attached = isResourcePolicy ? policy : impliedPolicy;
   return simulate(
     {
       principal,

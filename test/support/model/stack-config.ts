@@ -77,6 +77,11 @@ export function parseConfig(environment: string, sections: Partial<z.input<typeo
 export function stackConfig(change: Partial<Switches> = {}): StackConfig {
   const on = { ...PLAIN, ...change };
   const base = parseConfig("test");
+  const routedCount =
+    on.adminCidrs.length +
+    (on.siem?.cidrs.length ?? 0) +
+    (on.mirrors?.length ?? 0) +
+    (on.applications?.cidrs.length ?? 0);
   return {
     ...base,
     account: { ...base.account, zones: on.letters.map((letter) => `eu-central-1${letter}`) },
@@ -91,13 +96,7 @@ export function stackConfig(change: Partial<Switches> = {}): StackConfig {
     access: {
       ...base.access,
       adminCidrs: [...on.adminCidrs],
-      ...(on.adminCidrs.length +
-        (on.siem?.cidrs.length ?? 0) +
-        (on.mirrors?.length ?? 0) +
-        (on.applications?.cidrs.length ?? 0) >
-      0
-        ? { transitGatewayId: "tgw-0123456789abcdef0" }
-        : {}),
+      ...(routedCount > 0 ? { transitGatewayId: "tgw-0123456789abcdef0" } : {}),
       api: on.clients === undefined ? { exposure: "private" } : { exposure: "allow-list", cidrs: [...on.clients] },
     },
     applications: {

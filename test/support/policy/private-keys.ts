@@ -74,5 +74,6 @@ function relabelled(kind: string): string {
  */
 export const findPrivateKey = (text: string) => {
   const found = secretsIn(text);
-  return found.has("private key") ? "found" : found.has("unread") ? "unread" : "none";
+  if (found.has("private key")) return "found";
+  return found.has("unread") ? "unread" : "none";
 };

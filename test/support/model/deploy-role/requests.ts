@@ -21,11 +21,23 @@ const MADE_TAG = `aws:RequestTag/${TAG}`;
  * The EC2 resource types that an environment has. An action that may touch such a type is checked against a resource
  * with the environment's tag.
  */
-const EXISTING = new Set(
-  "vpc subnet internet-gateway elastic-ip natgateway route-table network-acl security-group vpc-endpoint transit-gateway-attachment client-vpn-endpoint network-interface instance volume launch-template".split(
-    " ",
-  ),
-);
+const EXISTING = new Set([
+  "vpc",
+  "subnet",
+  "internet-gateway",
+  "elastic-ip",
+  "natgateway",
+  "route-table",
+  "network-acl",
+  "security-group",
+  "vpc-endpoint",
+  "transit-gateway-attachment",
+  "client-vpn-endpoint",
+  "network-interface",
+  "instance",
+  "volume",
+  "launch-template",
+]);
 /** The EC2 resource types that belong to others, who may or may not tag them. */
 const NEVER_OWN = new Set(["image", "snapshot", "transit-gateway", "transit-gateway-route-table"]);
 /** The Pulumi types that are tagged after their creation, in a separate call. */
