@@ -1,6 +1,7 @@
 /**
- * Reports errors that happen before a command starts, such as in a damaged installation, in one line and with exit code 2. Node itself would print a stack
- * trace and exit with 1, which means "judged and failed". Node loads this file first, and `run-command.ts` takes over from it.
+ * Reports an error that happens before a command starts, such as in a damaged installation, in one line and with exit
+ * code 2. Node itself would print a stack trace and exit with 1, which Palisade uses for a failed check. Node loads
+ * this file first, and `run-command.ts` takes over the error handling later.
  */
 function onEarlyError(error) {
   const text = error instanceof Error ? error.message.split("\n")[0] : String(error);
@@ -9,5 +10,5 @@ function onEarlyError(error) {
 }
 
 process.on("uncaughtException", onEarlyError);
-/** The command calls this when it handles errors itself. */
+/** Removes the early error handler. `runCommand` calls this hook when it starts to handle errors itself. */
 globalThis.palisadeStarted = () => process.off("uncaughtException", onEarlyError);

@@ -1,29 +1,31 @@
 /**
- * Lets Node load TypeScript in commands, tests and rehearsals: this repository's, and the program of a team that has installed the package. Types are taken off, never
- * checked (`npm run check` does that), and what was translated once is kept. `pulumi up` has a compiler of its own.
+ * Lets Node load TypeScript files in commands, tests and lifecycle tests: the files of this repository, and the program
+ * of a team that has installed the package. Types are stripped and never checked (`npm run check` does that), and the
+ * transpiled code is cached. `pulumi up` uses its own compiler.
  */
 const { createHash } = require("node:crypto");
 const { mkdirSync, readFileSync, renameSync, writeFileSync } = require("node:fs");
 const Module = require("node:module");
 const { dirname, join, sep } = require("node:path");
 
-/** Beside the packages that are installed. */
+/** The folder for caches, which is `.cache` in the node_modules folder that contains esbuild. */
 const CACHES = join(dirname(require.resolve("esbuild/package.json")), "..", ".cache");
 const CACHE = join(CACHES, "palisade-typescript");
-/** Part of each name in the cache: other options give other JavaScript. */
+/** The esbuild options. They are part of each cache key, because other options produce other JavaScript. */
 const OPTIONS = {
   loader: "ts",
   format: "cjs",
   platform: "node",
   target: "node20",
 };
-/** Palisade's folders, in a checkout. */
+/** The names of Palisade's own source folders in a checkout. */
 const OWN = "cli components config dev model operations pki policy program".split(" ");
 const OWN_FOLDERS = OWN.map((name) => join(__dirname, "..", name, sep));
 const isDebugging = process.env.PALISADE_DEBUG !== undefined;
 
-// Node parses the map of each file that it loads, which would take a fifth of the gate's time. Only the lines of
-// the team's program are needed. Node has the option from 22.14 on.
+// Source maps are turned off for node_modules, because Node parses the map of each file that it loads, which would take
+// a fifth of the gate's time. Only the line numbers of the team's program are needed. Node has this option from 22.14
+// on.
 if (process.sourceMapsEnabled && !isDebugging) Module.setSourceMapsSupport?.(true, { nodeModules: false });
 
 function selectOptions(file) {
@@ -33,20 +35,24 @@ function selectOptions(file) {
 
 const VERSION = require("esbuild/package.json").version;
 
-// Code that was compiled once is read again: from Node 22 on.
+// Node's compile cache reuses the code that V8 compiled in earlier runs. It exists from Node 22 on.
 Module.enableCompileCache?.(join(CACHES, "palisade-compile"));
 
 Module._extensions[".ts"] = (module, file) => {
   const source = readFileSync(file, "utf8");
   const options = selectOptions(file);
   const key = createHash("sha256")
-    // A map names the file: another checkout with the same modules has others.
+    // The file's path is part of the key if there is a source map, because the map contains the path, and another
+    // checkout that shares the same node_modules has other paths.
     .update(JSON.stringify([VERSION, options, source, options.sourcemap ? file : ""]))
     .digest("hex");
   module._compile(kept(join(CACHE, `${key}.js`)) ?? translated(source, file, `${key}.js`), file);
 };
 
-/** A file that was cut short or changed is none: an empty program would tell the engine that everything may go. */
+/**
+ * Returns the cached code, or undefined if the cache file is missing, truncated or modified. A damaged file must not
+ * run, because an empty program would make Pulumi's engine delete every resource.
+ */
 function kept(file) {
   try {
     const text = readFileSync(file, "utf8");
@@ -57,12 +63,14 @@ function kept(file) {
   }
 }
 
+/** Returns the checksum comment that is the first line of a cache file. */
 function seal(code) {
   return `//${createHash("sha256").update(code).digest("hex")}`;
 }
 
+/** Transpiles a TypeScript file with esbuild, and tries to store the result in the cache under `name`. */
 function translated(source, file, name) {
-  // Loaded where it is needed: most runs translate nothing.
+  // esbuild is loaded only here, because most runs find every file in the cache.
   const { code } = require("esbuild").transformSync(source, { ...selectOptions(file), sourcefile: file });
   try {
     mkdirSync(CACHE, { recursive: true });
@@ -70,7 +78,7 @@ function translated(source, file, name) {
     writeFileSync(beside, `${seal(code)}\n${code}`);
     renameSync(beside, join(CACHE, name));
   } catch {
-    // A folder that cannot be written, or a full disk: the next run translates again.
+    // If the cache folder can't be written or the disk is full, the next run transpiles the file again.
   }
   return code;
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * Starts every command: of the installed package (`npx palisade preview`) and of a checkout (`npm run preview`). Plain JavaScript without dependencies: `node` may
- * be too old for the rest, and on a fresh clone nothing is installed.
+ * Starts every command, both in the installed package (`npx palisade preview`) and in a checkout (`npm run preview`).
+ * This file is plain JavaScript without dependencies, because `node` may be too old for the rest of the code, and
+ * because nothing is installed in a fresh clone.
  */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -10,32 +11,41 @@ import { dirname, join, sep } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { fail, nodeBinary, TOOL_ERROR } from "./node-binary.mjs";
 
-/** The checkout, or what was compiled of it. */
+/** The root folder of Palisade's code: the checkout, or the compiled files of the installed package. */
 const CODE = dirname(dirname(fileURLToPath(import.meta.url)));
-/** Only a checkout has it: it installs what is missing, and has commands of its own. */
+/**
+ * The path of a script that exists only in a checkout. It installs missing dependencies, and adds the test suites as
+ * commands.
+ */
 const CHECKOUT = join(CODE, "dev", "checkout.mjs");
 /**
- * Nearly everything that a recording makes stays alive until its end: a small young generation would be copied, and a small old one searched, again
- * and again for nothing. MiB; neither is taken before it is needed.
+ * V8's heap sizes, in MiB. Nearly everything that an offline preview allocates stays alive until its end, so the
+ * garbage collector would copy a small young generation, and scan a small old one, many times for nothing. The memory
+ * isn't taken before it is needed.
  */
 const NODE_OPTIONS = ["--min-semi-space-size=64", "--max-semi-space-size=64", "--initial-old-space-size=3000"];
-/** Commands that tell the line of the program that made a resource: the JavaScript that runs has other lines. */
+/**
+ * The commands that report the line of the program that created a resource. They need source maps, because the
+ * transpiled JavaScript has other line numbers.
+ */
 const TELLS_LINES = ["gate"];
 
-// A mask that takes the owner's own rights would leave files and folders that not even they can read.
+// The owner's bits are cleared from the umask, because they would produce files and folders that not even the owner can
+// read.
 process.umask(process.umask(0o077) & 0o077);
 
 process.on("uncaughtException", (error) => fail(`palisade: cannot start (${error.message})`));
 
 const [command = "--help", ...args] = process.argv.slice(2);
-/** Then no program is recorded. */
+/** Whether the command reads an exported state (`--state`), in which case it doesn't run the Pulumi program. */
 const readsState = args.some((arg) => /^--state(?:=|$)/.test(arg));
 const needsSourceMaps = (TELLS_LINES.includes(command) && !readsState) || process.env.PALISADE_DEBUG !== undefined;
 
 const checkout = existsSync(CHECKOUT) ? await import(pathToFileURL(CHECKOUT).href) : undefined;
 checkout?.installOnce(command);
 const project = checkout === undefined ? projectFolder(process.cwd()) : CODE;
-// The first release kept a Node in node_modules, and the install has just removed it with the rest: the one on PATH starts again.
+// Palisade's first release kept a Node binary in node_modules. If the install has just removed the running binary, the
+// command starts again with the Node on PATH.
 if (!existsSync(process.execPath)) {
   process.exit(await run("node", [fileURLToPath(import.meta.url), command, ...args]));
 }
@@ -45,7 +55,10 @@ for (const nodeArgs of checkout?.suite(command, args) ?? [main()]) {
   if (code !== 0) process.exit(code);
 }
 
-/** The nearest folder with a Pulumi.yaml, from where the command was given upwards; that place itself where there is none, as for `init`. */
+/**
+ * Returns the nearest folder with a Pulumi.yaml, searching upwards from `from`. Returns `from` itself if there is none,
+ * as for `init`.
+ */
 function projectFolder(from) {
   for (let folder = from; ; folder = dirname(folder)) {
     if (existsSync(join(folder, "Pulumi.yaml"))) return folder;
@@ -53,6 +66,7 @@ function projectFolder(from) {
   }
 }
 
+/** Returns the arguments with which Node runs the command. */
 function main() {
   const required = [
     ["cli", "guard.cjs"],
@@ -60,11 +74,14 @@ function main() {
   ];
   return [
     ...NODE_OPTIONS,
-    // One background thread for each further core. With the default of four, V8's compilers displace the command on two.
+    // This makes V8 use one background thread for each additional core. With the default of four threads, V8's
+    // compilers take CPU time from the command on a machine with two cores.
     "--v8-pool-size=0",
-    // Touching the larger young generation would cost more than it saves.
+    // A command that reads a state starts with a smaller young generation, because touching the larger one's memory
+    // would cost more than it saves.
     ...(readsState ? ["--min-semi-space-size=16"] : []),
-    // The compile cache lacks functions that V8 compiles at their first call, and the gate calls most of what it loads.
+    // `--no-lazy` is set because the compile cache lacks the functions that V8 compiles at their first call, and the
+    // gate calls most of what it loads.
     ...(needsSourceMaps ? ["--enable-source-maps", "--no-lazy"] : []),
     ...required.flatMap((path) => ["--require", join(CODE, ...path)]),
     checkout === undefined ? join(CODE, "cli", "main.js") : join(CODE, "dev", "main.ts"),
@@ -73,19 +90,26 @@ function main() {
   ];
 }
 
-/** Where the person was, which relative paths are meant from: npm runs scripts in the project's folder and tells it; a variable of another npm run may be inherited. */
+/**
+ * Returns the folder in which the user typed the command, from which relative paths are resolved. npm runs scripts in
+ * the project's folder and passes the user's folder as INIT_CWD. That variable is only trusted if npm ran this
+ * project's script, because it may be inherited from another npm run.
+ */
 function callersDirectory() {
   const byNpm = process.env.npm_package_json === join(project, "package.json") && process.cwd() === project;
   return (byNpm ? process.env.INIT_CWD : undefined) ?? process.cwd();
 }
 
-/** The folder of installed packages that this file is in, or that stands beside it. */
+/** Returns the node_modules folder that contains Palisade's code, or the one at the root of a checkout. */
 function modulesFolder() {
   const [before, ...behind] = CODE.split(`${sep}node_modules${sep}`);
   return join(behind.length === 0 ? CODE : before, "node_modules");
 }
 
-/** The exit code. This process only waits and passes signals on. A terminal's Ctrl-C reaches the child twice, which ends once. */
+/**
+ * Runs a program as a child process, forwards signals to it, and resolves to its exit code. A terminal's Ctrl-C
+ * therefore reaches the child twice, but the child exits only once.
+ */
 function run(program, programArgs) {
   const child = spawn(program, programArgs, {
     cwd: project,
@@ -94,7 +118,8 @@ function run(program, programArgs) {
       ...process.env,
       INIT_CWD: callersDirectory(),
       PALISADE_CALLER: String(process.ppid),
-      // Node keeps one entry for each file, and a file with its source map has another text.
+      // Runs with source maps get their own compile cache, because Node keeps one entry for each file, and a file's
+      // text differs when it includes its source map.
       NODE_COMPILE_CACHE: join(modulesFolder(), ".cache", `palisade-compile${needsSourceMaps ? "-maps" : ""}`),
     },
   });

@@ -1,4 +1,7 @@
-/** Palisade's commands use only the state bucket. Following another backend could point a deployed stack at an empty state. */
+/**
+ * Detects Pulumi settings that select a backend other than the state bucket. Palisade's commands use only the state
+ * bucket, because following such a setting could point a deployed stack at an empty state.
+ */
 import { PROJECT_FILE, readProjectFile } from "../../config/read/project-file";
 import type { StackConfig } from "../../config/schema/schema";
 import { nameStateBucket } from "../../model/names";
@@ -8,7 +11,10 @@ import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
 import { tell } from "./terminal";
 
-/** Names the settings with which plain `pulumi` would use another state. Undefined if there is none. */
+/**
+ * Returns a message that names the settings with which plain `pulumi` would use a backend other than the state bucket,
+ * or undefined if there is no such setting.
+ */
 export function describeOtherBackend(config: StackConfig): string | undefined {
   const own = `s3://${nameStateBucket(config)}`;
   const others = [
@@ -16,7 +22,7 @@ export function describeOtherBackend(config: StackConfig): string | undefined {
     ["PULUMI_BACKEND_URL", process.env["PULUMI_BACKEND_URL"]],
   ].flatMap(([name, url]) => {
     if (!url || url.replace(/[?&](?:region|awssdk|profile)=[^&]*/g, "").replace(/\/$/, "") === own) return [];
-    // The URL of a database may hold a password.
+    // Credentials and the query are removed from the URL, because the URL of a database backend may contain a password.
     const shown = url.replace(/\/\/.*@/s, "//").replace(/\?.*/s, "?...");
     return `${name} selects ${/^https?:/.test(url) ? "Pulumi Cloud" : "another backend"} (${shown})`;
   });
@@ -24,12 +30,16 @@ export function describeOtherBackend(config: StackConfig): string | undefined {
   return `${others.join(" and ")}, but Palisade's commands use only ${own}; remove the setting, or see ${spellDocs("docs/guides/pulumi.md")}`;
 }
 
+/** Prints a warning if a Pulumi setting selects a backend other than the state bucket. */
 export function warnOfOtherBackend(config: StackConfig): void {
   const problem = describeOtherBackend(config);
   if (problem !== undefined) tell(`Warning: ${problem}`);
 }
 
-/** Throws ExpectedError. Only warns below the pin 0.4.0, because earlier releases ignored the settings. */
+/**
+ * Throws `ExpectedError` if a Pulumi setting selects a backend other than the state bucket. With a requirements pin
+ * below 0.4.0 it only prints a warning, because earlier releases ignored these settings.
+ */
 export function rejectOtherBackend(config: StackConfig): void {
   const problem = describeOtherBackend(config);
   if (problem !== undefined && isEnforced("0.4.0", config.requirements.version)) throw new ExpectedError(problem);

@@ -1,4 +1,7 @@
-/** Accepts a stack as the Pulumi CLI does: after -s or --stack, and by its qualified name. */
+/**
+ * Extends commander so that commands accept a stack as the Pulumi CLI does: after `-s` or `--stack`, and by its fully
+ * qualified name.
+ */
 import { Command, type ParseOptionsResult } from "commander";
 import { visible } from "../../config/read/visible-text";
 import { spellCommand, spellDocs } from "../../policy/spelling";
@@ -8,6 +11,10 @@ import { NARROW, wrapped } from "./terminal";
 
 const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "state"];
 
+/**
+ * A commander command that also accepts its environment as `--stack`, and that explains how to run a Pulumi command,
+ * such as `refresh`, that was typed as a Palisade command.
+ */
 export class CommandLine extends Command {
   override createCommand(name?: string): Command {
     return new CommandLine(name);
@@ -41,7 +48,10 @@ export class CommandLine extends Command {
     return /[<[]environment[>\]]/.test(this.usage());
   }
 
-  /** In a state bucket, the organization is always "organization". */
+  /**
+   * Returns the stack's name without its organization and project, and rejects a name of another organization or
+   * project. With an S3 backend, Pulumi's organization is always the literal "organization".
+   */
   #unqualify(name: string): string {
     const [, organization, project, stack] = /^([\w-]+)\/(?:([\w.-]+)\/)?([\w-]+)$/.exec(name) ?? [];
     if (stack === undefined) return name;

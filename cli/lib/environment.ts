@@ -1,4 +1,4 @@
-/** Loads an environment: reads and checks its stack file, and builds the plan. */
+/** Loads an environment: reads and validates its stack file, and builds the plan. */
 import { basename } from "node:path";
 import { ConfigError, type Problem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
@@ -13,27 +13,35 @@ import { buildPlan, type Plan, planOnDemand, planProblems } from "../../model/pl
 import { ExpectedError } from "./exit";
 import { callersPath, PROJECT_FOLDER } from "./root";
 
+/** The environment that a command was asked to work on, and optionally the stack file to read for it. */
 export interface EnvironmentSelection {
-  /** Name of the stack. */
+  /** The name of the Pulumi stack. */
   readonly environment: string;
-  /** A stack file instead of Pulumi.<environment>.yaml, relative to the user's folder. */
+  /** The path of a stack file to read instead of Pulumi.<environment>.yaml, relative to the user's folder. */
   readonly file?: string;
 }
 
+/** An environment's stack file, together with the configuration and the plan that were derived from it. */
 export interface LoadedEnvironment {
   readonly stackFile: StackFile;
   readonly config: StackConfig;
   readonly plan: Plan;
 }
 
-/** Throws ConfigError with every problem of the file. */
+/**
+ * Reads and validates an environment's stack file, and builds its plan. Throws `ConfigError` with every problem of the
+ * file.
+ */
 export function loadEnvironment(selection: EnvironmentSelection): LoadedEnvironment {
   return checkedEnvironment(readSelection(selection));
 }
 
 /**
- * For commands of access, diagnosis and incidents, which a key that they don't use must not stop. Warns of the file's
- * problems. `config` and `plan` throw ConfigError when an invalid key is read, so read them before changing anything.
+ * Loads an environment even if its stack file is invalid, and prints the file's problems as a warning. The access,
+ * diagnosis and incident commands use this, so that an invalid key that they don't need can't stop them.
+ *
+ * The returned `config` and `plan` throw `ConfigError` when an invalid key is read, so read them before changing
+ * anything.
  */
 export function loadForOperation(selection: EnvironmentSelection): LoadedEnvironment {
   const stackFile = readSelection(selection);
@@ -47,12 +55,15 @@ export function loadForOperation(selection: EnvironmentSelection): LoadedEnviron
   }
 }
 
-/** Reads the stack file without checking its settings. */
+/** Reads the selected stack file without validating its settings. */
 export function readSelection({ environment, file }: EnvironmentSelection): StackFile {
   return file === undefined ? readStackFile(PROJECT_FOLDER, environment) : readOther(environment, file);
 }
 
-/** Throws ConfigError with every problem. `folder` has the stack file of a standby's primary. */
+/**
+ * Validates a stack file and builds its plan. Throws `ConfigError` with every problem. For a standby, `folder` is where
+ * the stack file of its primary is read from.
+ */
 export function checkedEnvironment(written: StackFile, folder: string = PROJECT_FOLDER): LoadedEnvironment {
   const stackFile = assumePrimarySecrets(written, folder);
   const { environment, values, secretKeys, inherited = [] } = stackFile;
@@ -68,7 +79,10 @@ export function checkedEnvironment(written: StackFile, folder: string = PROJECT_
   }
 }
 
-/** Names Pulumi.yaml for a value that the reader would look for in the stack file. */
+/**
+ * Prefixes a problem's path with "Pulumi.yaml" if the value is inherited from the project file, because the user would
+ * otherwise look for the value in the stack file.
+ */
 function addOrigin(problem: Problem, inherited: readonly string[]): Problem {
   const { path } = problem;
   const isInherited = inherited.some(
@@ -77,11 +91,15 @@ function addOrigin(problem: Problem, inherited: readonly string[]): Problem {
   return isInherited ? { ...problem, path: `${PROJECT_FILE}: ${path}` } : problem;
 }
 
-/** Loads a text in place of the environment's stack file, with the project's settings. Throws ConfigError. */
+/**
+ * Loads an environment from the given text instead of its stack file, together with the settings of Pulumi.yaml. Throws
+ * `ConfigError` if the text is invalid.
+ */
 export function loadStackText(file: string, environment: string, text: string): LoadedEnvironment {
   return checkedEnvironment(parseStackFile(file, environment, text, readProjectFile(PROJECT_FOLDER)));
 }
 
+/** Reads the stack file that the `--config` option names. */
 function readOther(environment: string, file: string): StackFile {
   const path = callersPath(file);
   const read = readFileText(path);

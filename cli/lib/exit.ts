@@ -2,7 +2,10 @@ import { ExpectedError } from "../../operations/expected-error";
 
 export { ExpectedError };
 
-/** Whether Palisade wrote the message, in a command or in a program (components/palisade-error.ts). It then quotes no secret. */
+/**
+ * Returns whether Palisade itself wrote the error's message, in a command or in a Pulumi program
+ * (components/palisade-error.ts). Palisade's own messages never quote a secret.
+ */
 export function isPalisadeError(error: unknown): error is Error {
   return (
     error instanceof ExpectedError ||
@@ -10,12 +13,12 @@ export function isPalisadeError(error: unknown): error is Error {
   );
 }
 
-/** Exit codes of every command. */
+/** The exit codes that all commands share. */
 export const ExitCode = {
-  /** Judged and passed. For commands that judge nothing: done. */
+  /** The check passed. For a command that checks nothing, the command completed. */
   passed: 0,
-  /** Judged and failed. */
+  /** The check ran and failed. */
   failed: 1,
-  /** Could not be judged: bad configuration, wrong usage, a tool's error. */
+  /** The command could not produce a result, because of a bad configuration, wrong usage or a tool's error. */
   notJudged: 2,
 } as const;

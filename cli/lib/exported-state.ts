@@ -1,25 +1,32 @@
-/** Reads the state that an option names. */
+/** Reads the output of `pulumi stack export` from the file that a command-line option names. */
 import type { ExportedState } from "../../model/state";
 import { EXPORT_AGAIN, parsedExport } from "../../operations/state";
 import type { State } from "../evaluate/judge";
 import { inputName, inputText } from "./input-text";
 
-/** `file`: "-" for standard input. Throws ExpectedError. */
+/**
+ * Reads an exported Pulumi state from a file, or from standard input if `file` is "-". Throws `ExpectedError` if the
+ * input can't be read or parsed.
+ */
 export function readExport(file: string): ExportedState {
   return parsedExport(inputText(file, EXPORT_AGAIN), inputName(file));
 }
 
-/** `file`: "-" for standard input. Throws ExpectedError. */
+/**
+ * Reads an exported Pulumi state from a file, or from standard input if `file` is "-", and keeps only the resources
+ * that policies evaluate. Throws `ExpectedError` if the input can't be read or parsed.
+ */
 export function readState(file: string): State {
   const state = readExport(file);
-  // Only in the file that the offline preview writes.
+  // Only a state file that the offline preview wrote has the field `reads`.
   const reads: unknown = Reflect.get(state, "reads");
   return { ...judgedState(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
 }
 
 /**
- * The resources that policies judge: without those that were replaced or deleted, and without those of `.get()`, which the
- * engine sends to no policy. Stack references stay, as in an offline preview.
+ * Returns the state with only the resources that policies evaluate. It omits resources that were replaced or deleted,
+ * and resources that were read with `.get()`, which Pulumi's engine sends to no policy. Stack references are kept, as
+ * in an offline preview.
  */
 export function judgedState({ deployment: { resources = [] } }: ExportedState): State {
   const present = resources

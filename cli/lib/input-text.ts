@@ -1,4 +1,4 @@
-/** Reads the file that an option names, or standard input. */
+/** Reads text from the file that a command-line option names, or from standard input. */
 import { readFileSync, readSync, statSync } from "node:fs";
 import { isatty } from "node:tty";
 import { visible } from "../../config/read/visible-text";
@@ -8,22 +8,28 @@ import { codeOf } from "./system";
 
 /** The file name that stands for standard input. */
 export const STANDARD_INPUT = "-";
-/** Bytes to read at a time. */
+/** The number of bytes to read from standard input at a time. */
 const PART = 64 * 1024;
-/** Milliseconds to wait for a pipe that has no data yet. */
+/** How long to wait before reading again from a pipe that has no data yet. */
 const PAUSE = 10;
 
-/** The input's name in messages. */
+/** Returns the name by which messages refer to an input: the file's name, or "standard input". */
 export function inputName(file: string): string {
   return file === STANDARD_INPUT ? "standard input" : visible(file);
 }
 
-/** Without a byte order mark. Windows PowerShell writes UTF-16 when it redirects output. */
+/**
+ * Decodes UTF-8, or UTF-16 with a byte order mark, and drops the mark. Windows PowerShell writes UTF-16 when it
+ * redirects output.
+ */
 function decodedText(bytes: Buffer): string {
   return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
 }
 
-/** `file`: "-" for standard input. `fix`: what to do if it can't be read. Throws ExpectedError then. */
+/**
+ * Returns the text of a file, or of standard input if `file` is "-". If the input can't be read, it throws an
+ * `ExpectedError` that ends with the advice in `fix`.
+ */
 export function inputText(file: string, fix: string): string {
   const name = inputName(file);
   if (file === STANDARD_INPUT && isatty(0)) {
@@ -41,7 +47,10 @@ export function inputText(file: string, fix: string): string {
   }
 }
 
-/** Waits while a non-blocking pipe has no data (EAGAIN). readFileSync would fail then. */
+/**
+ * Reads standard input to its end. It waits while a non-blocking pipe has no data (EAGAIN), where `readFileSync` would
+ * fail.
+ */
 function standardInput(): Buffer {
   const parts: Buffer[] = [];
   const part = Buffer.alloc(PART);

@@ -1,10 +1,11 @@
-/** The EC2 instances of a plan, by the key of the stack file that sets their type. */
+/** Lists the EC2 instances of a plan, each with the stack file key that sets its instance type. */
 import { isBurstable, sizeOf } from "../../config/schema/instance-type";
 import type { Image } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 
+/** Planned EC2 instances of one type in one zone: a control plane node, a worker group or a bastion. */
 export interface PlannedInstances {
-  /** "controlPlane", "workers[general]" or "access.bastion". */
+  /** The stack file key that configures the instances: "controlPlane", "workers[general]" or "access.bastion". */
   readonly key: string;
   readonly instanceType: string;
   readonly image: Image;
@@ -14,8 +15,10 @@ export interface PlannedInstances {
   readonly spotPercent: number;
 }
 
+/** The `key` of a bastion's entry in the list of planned instances. */
 export const BASTION = "access.bastion";
 
+/** Returns one entry for each control plane node, worker group and bastion instance of the plan. */
 export function listInstances({ account, controlPlane, workers, access }: Plan): readonly PlannedInstances[] {
   const one = { size: 1, max: 1, spotPercent: 0 };
   const { bastion } = access;
@@ -30,15 +33,19 @@ export function listInstances({ account, controlPlane, workers, access }: Plan):
   ];
 }
 
-/** vCPUs at the start, from the types' names. Undefined if a name doesn't tell, as for bare metal. */
+/**
+ * Returns the total number of vCPUs that the plan's instances have at their initial size, derived from the names of the
+ * instance types. Returns undefined if a name doesn't reveal the number, as for bare metal.
+ */
 export function countVcpus(plan: Plan): number | undefined {
   const total = listInstances(plan).reduce((sum, { instanceType, size }) => sum + size * readVcpus(instanceType), 0);
   return Number.isNaN(total) ? undefined : total;
 }
 
+/** Derives the number of vCPUs from the name of an instance type. Returns NaN for bare metal and HPC types. */
 function readVcpus(instanceType: string): number {
   const size = sizeOf(instanceType);
-  // HPC families have no hyperthreads, and don't follow the rule.
+  // HPC families have no hyperthreads, so their sizes don't follow the usual vCPU counts.
   if (size.startsWith("metal") || instanceType.startsWith("hpc")) return Number.NaN;
   if (size.endsWith("xlarge")) return 4 * (Number.parseInt(size, 10) || 1);
   return size === "large" || isBurstable(instanceType) ? 2 : 1;

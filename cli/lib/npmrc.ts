@@ -1,4 +1,6 @@
 /**
+ * Keeps npx from downloading an unrelated package named palisade.
+ *
  * In a clone without node_modules, `npx palisade` looks for a package of that name in the registry, and installs and
  * runs it: after a prompt in a terminal, and without one elsewhere. Palisade is not published there. `yes=false` in the
  * project's .npmrc makes npx stop instead. `npx --yes other-package` still works.
@@ -9,12 +11,16 @@ import { readFileText } from "../../config/read/file-text";
 import { spellCommand } from "../../policy/spelling";
 import { tell } from "./terminal";
 
+/** The text for a project's .npmrc that stops npx from downloading missing packages. */
 export const NPMRC = `# Without node_modules, "${spellCommand("init")}" would download another package
 # named palisade. After "canceled due to missing packages", run npm ci.
 yes=false
 `;
 
-/** The .npmrc that npm reads for a project. It is beside the lockfile, which in an npm workspace is in a folder above. */
+/**
+ * Returns the path of the .npmrc that npm reads for a project. The file is beside the lockfile, which in an npm
+ * workspace is in a parent folder.
+ */
 export function locateNpmrc(project: string): string {
   for (let folder = project; folder !== dirname(folder); folder = dirname(folder)) {
     if (["package-lock.json", "pnpm-lock.yaml"].some((name) => existsSync(join(folder, name))))

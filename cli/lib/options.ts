@@ -1,4 +1,4 @@
-/** The arguments and options that several commands share, and what the commands make of them. */
+/** Defines and interprets the command-line arguments and options that several commands share. */
 import { readdirSync } from "node:fs";
 import { InvalidArgumentError } from "commander";
 import { defined } from "../../model/defined";
@@ -8,28 +8,37 @@ import type { EnvironmentSelection } from "./environment";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
 
+/** The sorted names of the project's environments, one for each Pulumi.<environment>.yaml. */
 export const ENVIRONMENTS = readdirSync(PROJECT_FOLDER)
   .flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? [])
   .sort();
 
-/** The environment of commands that get none: staging, or the first one of a project without staging. */
+/**
+ * The environment that a command uses if none is given: staging, or the first environment of a project without staging.
+ */
 export const DEFAULT_ENVIRONMENT = ENVIRONMENTS.includes("staging") ? "staging" : (ENVIRONMENTS[0] ?? "staging");
 
 const STACK_NAME = "name of the stack: Pulumi.<environment>.yaml";
 
-/** Parameters for commander's `argument`. */
+/** The parameters for commander's `argument` that declare a required environment. */
 export const ENVIRONMENT = ["<environment>", STACK_NAME] as const;
+/** The parameters for commander's `argument` that declare an optional environment with a default. */
 export const OPTIONAL_ENVIRONMENT = ["[environment]", STACK_NAME, DEFAULT_ENVIRONMENT] as const;
-/** For commands that also take --state. Commander must not fill in the default, because they refuse an environment together with --state. */
+/**
+ * The parameters for commander's `argument` that declare the optional environment of a command that also takes
+ * `--state`. Commander must not fill in the default, because these commands reject an environment together with
+ * `--state`.
+ */
 export const ENVIRONMENT_OR_STATE = ["[environment]", `${STACK_NAME} (default: "${DEFAULT_ENVIRONMENT}")`] as const;
 
-/** Parameters for commander's `option`. */
+/** The parameters for commander's `option` that declare `--config`. */
 export const CONFIG = [
   "--config <file>",
   "read this stack file instead of Pulumi.<environment>.yaml",
   nonEmpty,
 ] as const;
 
+/** The parameters for commander's `option` that declare `--state`. */
 export const STATE = [
   "--state <file>",
   "use this output of `pulumi stack export` instead; - for standard input",
@@ -40,7 +49,7 @@ export interface ConfigOption {
   readonly config?: string | undefined;
 }
 
-/** The environment that a command's argument and `--config` select. */
+/** Returns the environment and the stack file that a command's argument and `--config` select. */
 export function selectionOf(environment: string, { config }: ConfigOption): EnvironmentSelection {
   return { environment, ...defined({ file: config }) };
 }
@@ -49,10 +58,16 @@ export interface SourceOptions extends ConfigOption {
   readonly state?: string;
 }
 
-/** The resources that a command looks at: those of an exported state, or those that an environment's program would create. */
+/**
+ * The source of the resources that a command inspects: an exported state, or an offline preview of an environment's
+ * program.
+ */
 export type StackSource = { readonly state: string } | (EnvironmentSelection & { readonly keys: ThrowAwayKeys });
 
-/** Throws ExpectedError if --state is given together with an environment or --config. */
+/**
+ * Returns the source of resources that a command's argument and options select. Throws `ExpectedError` if `--state` is
+ * given together with an environment or `--config`.
+ */
 export function sourceOf(environment: string | undefined, { state, config }: SourceOptions): StackSource {
   if (state === undefined) {
     return { ...selectionOf(environment ?? DEFAULT_ENVIRONMENT, { config }), keys: preparedKeys() };
@@ -61,7 +76,10 @@ export function sourceOf(environment: string | undefined, { state, config }: Sou
   throw new ExpectedError("--state: replaces the environment; leave out the environment and --config");
 }
 
-/** Keys for a recording. The RSA key takes longest, so another core starts to make it while this one loads the program. */
+/**
+ * Creates the throw-away keys for an offline preview. The RSA key takes longest, so another core starts to generate it
+ * while the main thread loads the program.
+ */
 export function preparedKeys(): ThrowAwayKeys {
   const { ThrowAwayKeys: Keys } = require("../offline/throw-away-keys") as typeof import("../offline/throw-away-keys");
   const keys = new Keys();
@@ -69,13 +87,16 @@ export function preparedKeys(): ThrowAwayKeys {
   return keys;
 }
 
-/** Parses the name of a file or folder. An empty name would mean the current folder. */
+/**
+ * Parses an option's value, such as the name of a file or folder, and rejects an empty one. An empty path would
+ * otherwise mean the current folder.
+ */
 export function nonEmpty(value: string): string {
   if (value !== "") return value;
   throw new InvalidArgumentError("It is empty, perhaps because a shell variable is not set; give a value.");
 }
 
-/** Parses an option that may be repeated. */
+/** Parses an option that may be repeated, by appending each value to the earlier ones. */
 export function collected(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }

@@ -1,4 +1,7 @@
-/** Writes the files of a preview to `.palisade/<environment>/`, which git ignores, and files that an option names. */
+/**
+ * Writes the files of a preview to `.palisade/<environment>/`, which Git ignores, and writes files that a command-line
+ * option names.
+ */
 
 import {
   chmodSync,
@@ -25,17 +28,24 @@ import { codeOf, isRunning, PRIVATE_FILE, PRIVATE_FOLDER, WRITE_FIXES } from "./
 
 const FOLDER = ".palisade";
 
+/** The contents of the files that a preview writes. */
 export interface OutputFiles {
   readonly "state.json": unknown;
   readonly "plan.json": unknown;
   readonly "preview.json": unknown;
-  /** YAML for `machine/`, by name. It has throw-away secrets, so only its owner can read it. */
+  /**
+   * The YAML files of the `machine/` folder, by name. Only their owner can read them, because they contain throw-away
+   * secrets.
+   */
   readonly machine: Readonly<Record<string, string>>;
 }
 
 /**
- * Writes all files or none. They are written to a folder beside the target, which replaces the target at the end, without an await, so that no signal can end
- * the process in between. Also cleans up after killed processes. Returns the folder. Throws ExpectedError if the system refuses.
+ * Writes all files of a preview or none, and returns their folder. It also cleans up after killed processes. Throws
+ * `ExpectedError` if the operating system reports an error.
+ *
+ * The files are written to a temporary folder beside the target, which then replaces the target. The function is
+ * synchronous, so that no signal handler can end the process in between.
  */
 export function writeOutputFiles(root: string, environment: string, files: OutputFiles): string {
   const parent = join(root, FOLDER);
@@ -63,8 +73,9 @@ export function writeOutputFiles(root: string, environment: string, files: Outpu
 }
 
 /**
- * Writes a file completely or not at all, and replaces an existing one. `option`: the option that names it. Creates missing folders and follows links. Throws
- * ExpectedError if the system refuses.
+ * Writes a file completely or not at all, and replaces an existing one. It creates missing folders and follows symbolic
+ * links. If the operating system reports an error, it throws an `ExpectedError` that names `option`, the command-line
+ * option that gave the path.
  */
 export function writeOutputFile(option: string, file: string, text: string): void {
   const named = callersPath(file);
@@ -90,9 +101,10 @@ function isLink(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
 }
 
-/** For pipes, devices, and links to a missing file, which a rename would replace. */
+/** Writes directly to a path that a rename would wrongly replace: a pipe, a device, or a link to a missing file. */
 function writeInto(path: string, text: string, isPipe: boolean): void {
-  // Opening a pipe without a reader would block, and no signal could end that. With O_NONBLOCK the system refuses instead.
+  // Opening a pipe that has no reader would block, and no signal could end the wait. With O_NONBLOCK the call fails
+  // instead.
   const reader = isPipe ? openSync(path, constants.O_WRONLY | constants.O_NONBLOCK) : undefined;
   try {
     writeFileSync(path, text);
@@ -101,18 +113,25 @@ function writeInto(path: string, text: string, isPipe: boolean): void {
   }
 }
 
-/** Creates one folder at a time. With `recursive`, Node would loop forever if an existing folder can't have subfolders, as in /proc. */
+/**
+ * Creates a folder and its missing parents, one at a time. With `recursive`, Node would loop forever if an existing
+ * folder can't have subfolders, as in /proc.
+ */
 function makeFolders(folder: string): void {
   if (existsSync(folder)) return;
   makeFolders(dirname(folder));
   ignoring(["EEXIST"], () => mkdirSync(folder));
 }
 
-/** Removes what a failure left behind. If that fails too, the first error is still the one to report. */
+/**
+ * Removes the temporary file or folder that a failed write left behind. Errors are ignored, so that the write's own
+ * error is the one reported.
+ */
 function discard(path: string): void {
   attempt(() => rmSync(path, { recursive: true, force: true }));
 }
 
+/** Converts an operating system error to an `ExpectedError` with a fix. Any other error is returned unchanged. */
 function refused(name: string, error: unknown, otherwise: string): unknown {
   const code = codeOf(error);
   if (code === undefined) return error;
@@ -128,7 +147,10 @@ const FIXES: Readonly<Record<string, string>> = {
   ENXIO: "first start the program that reads the pipe",
 };
 
-/** Another preview of the same environment may put its own folder there in the meantime. Then this one replaces it. */
+/**
+ * Replaces the folder `target` with `fresh`. It retries, because a concurrent preview of the same environment may put
+ * its own folder there between the two renames.
+ */
 function replace(target: string, fresh: string, former: string): void {
   const ATTEMPTS = 100;
   for (let tries = 1; ; tries++) {
@@ -144,7 +166,10 @@ function replace(target: string, fresh: string, former: string): void {
   }
 }
 
-/** Removes the folders of processes that have ended. If they left no preview in place, the previous one is restored. */
+/**
+ * Removes the temporary folders of preview processes that have ended. If such a process left no preview folder in
+ * place, the previous preview is restored.
+ */
 function clearLeftovers(parent: string, environment: string, target: string): void {
   for (const name of readdirSync(parent)) {
     const [, pid, kind] = new RegExp(`^\\.${environment}\\.(\\d+)\\.(new|old)$`).exec(name) ?? [];
@@ -155,6 +180,7 @@ function clearLeftovers(parent: string, environment: string, target: string): vo
   }
 }
 
+/** Runs `work`, and ignores the operating system errors that have one of the given codes. */
 function ignoring(codes: readonly string[], work: () => void): void {
   try {
     work();

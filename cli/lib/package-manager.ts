@@ -1,29 +1,31 @@
-/** What differs between projects that npm and pnpm have installed. */
+/** Handles the differences between projects that were installed with npm and with pnpm. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
 
 /**
- * Pulumi looks for its SDK, and a program for the providers' SDKs, in the project's own node_modules. Listing them in
- * package.json instead would install second copies as soon as an upgrade of Palisade moves to other versions.
+ * The packages that pnpm must hoist, because Pulumi looks for its SDK, and a program looks for the providers' SDKs, in
+ * the project's own node_modules. Listing them in package.json instead would install second copies as soon as an
+ * upgrade of Palisade moves to other versions.
  */
 export const HOISTED = ["@pulumi/*", "@types/node", "typescript"];
 export const PNPM_SETTINGS = "pnpm-workspace.yaml";
 
-/** From the folder itself up to the root. */
+/** Returns the folder itself and each of its ancestors, up to the root of the file system. */
 export function listFoldersAbove(folder: string): readonly string[] {
   return folder === dirname(folder) ? [folder] : [folder, ...listFoldersAbove(dirname(folder))];
 }
 
+/** The location and version of a project's pnpm installation. */
 export interface PnpmInstall {
-  /** The folder of the lockfile, which in a workspace is above the project. */
+  /** The folder of the lockfile. In a workspace, it is an ancestor of the project's folder. */
   readonly root: string;
-  /** The release that installed the packages, if it has recorded that. */
+  /** The version of pnpm that installed the packages, if pnpm recorded it. */
   readonly version: string | undefined;
 }
 
-/** Undefined unless pnpm has installed the project's packages. */
+/** Returns the project's pnpm installation, or undefined if pnpm didn't install the project's packages. */
 export function findPnpm(project: string): PnpmInstall | undefined {
   const root = listFoldersAbove(project).find((folder) =>
     ["node_modules/.pnpm", "package-lock.json", ".git"].some((name) => existsSync(join(folder, name))),
@@ -33,25 +35,30 @@ export function findPnpm(project: string): PnpmInstall | undefined {
   return { root, version: /packageManager"?: "?pnpm@([\w.-]+)/.exec(record)?.[1] };
 }
 
-/** Undefined unless the project uses pnpm, and Pulumi would not find its SDK. pnpm's wrapper of a command hides that. */
+/**
+ * Returns the project's pnpm installation if Pulumi would not find its SDK there, and otherwise undefined. The problem
+ * is easy to miss, because pnpm's wrapper script for a command hides it.
+ */
 export function findPnpmWithoutSdk(project: string): PnpmInstall | undefined {
   const isVisible = listFoldersAbove(project).some((one) => existsSync(join(one, "node_modules", "@pulumi", "pulumi")));
   return isVisible ? undefined : findPnpm(project);
 }
 
-/** Earlier releases than 10.5 read their settings only from .npmrc. */
+/**
+ * Returns whether this version of pnpm reads settings from pnpm-workspace.yaml. Versions before 10.5 read only .npmrc.
+ */
 export function readsWorkspaceSettings({ version = "10.5" }: PnpmInstall): boolean {
   return version.localeCompare("10.5", "en", { numeric: true }) >= 0;
 }
 
-/** Says which setting makes the SDKs visible, and where it belongs. */
+/** Returns a phrase that names the pnpm setting that hoists the SDKs, and the file in which it belongs. */
 export function describeHoisting(pnpm: PnpmInstall): string {
   return readsWorkspaceSettings(pnpm)
     ? `publicHoistPattern: ${JSON.stringify(HOISTED)} in ${join(pnpm.root, PNPM_SETTINGS)}`
     : `the lines ${HOISTED.map((one) => `public-hoist-pattern[]=${one}`).join(", ")} in ${join(pnpm.root, ".npmrc")}`;
 }
 
-/** Throws ExpectedError. */
+/** Throws `ExpectedError` if the project uses pnpm and `@pulumi/pulumi` is not hoisted to where Pulumi looks for it. */
 export function requireVisibleSdk(project: string): void {
   const pnpm = findPnpmWithoutSdk(project);
   if (pnpm === undefined) return;

@@ -1,4 +1,4 @@
-/** Writes folders with secrets. Only their owner can read them, and they are complete or don't exist. */
+/** Writes a folder of secret files that only its owner can read. The folder is written completely or not at all. */
 import { lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, type Stats, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { visible } from "../../config/read/visible-text";
@@ -8,9 +8,11 @@ import { rememberWritten } from "./run-command";
 import { codeOf, isOpenToOthers, modeText, NO_RIGHTS, NO_RIGHTS_FIX, PRIVATE_FILE, WRITE_FIXES } from "./system";
 
 /**
- * Writes all files to the folder, whose name is relative to the user's folder. They are written to another folder beside it, which replaces it at the end,
- * without an await, so that no signal can end the process in between. Throws ExpectedError, and changes nothing, if the folder isn't empty, others can read
- * it, the user is in it, or it can't be written.
+ * Writes all files to a folder that only its owner can read. `folder` is relative to the user's folder.
+ *
+ * The files are written to a temporary folder beside the target, which then replaces the target. The function is
+ * synchronous, so that no signal handler can end the process in between. It throws `ExpectedError` and changes nothing
+ * if the target isn't empty, is readable by others, is the user's current folder, or can't be written.
  */
 export function writePrivateFolder(folder: string, files: Readonly<Record<string, string>>): void {
   const target = callersPath(folder);
@@ -18,12 +20,13 @@ export function writePrivateFolder(folder: string, files: Readonly<Record<string
   try {
     checkTarget(folder, target);
     fresh = mkdtempSync(join(dirname(target), `.${basename(target)}.`));
-    // The folder should have mode 0700 now. A disk that stores no permissions gives it another one, and chmod would fail or do nothing there.
+    // `mkdtempSync` creates the folder with mode 0700. A disk that stores no permissions reports another mode, and
+    // chmod would fail or do nothing there.
     if (isOpenToOthers(statSync(fresh))) throw problem(folder, NO_RIGHTS, NO_RIGHTS_FIX);
     for (const [name, text] of Object.entries(files)) {
       writeFileSync(join(fresh, name), text, { mode: PRIVATE_FILE, flag: "wx" });
     }
-    // This can replace an empty folder, but fails for any other.
+    // A rename can replace an empty folder, but fails if the target folder has any content.
     renameSync(fresh, target);
     fresh = undefined;
     rememberWritten(folder);
@@ -37,6 +40,10 @@ export function writePrivateFolder(folder: string, files: Readonly<Record<string
 const NEW = "name a new folder";
 const MOUNT_POINT = "name a new folder below it: a mount point cannot be replaced";
 
+/**
+ * Throws `ExpectedError` unless the target is a new folder in an existing one, or an empty private folder that can be
+ * replaced.
+ */
 function checkTarget(folder: string, target: string): void {
   const status = lstatSync(target, { throwIfNoEntry: false });
   const above = statSync(dirname(target), { throwIfNoEntry: false });
@@ -58,7 +65,8 @@ function checkTarget(folder: string, target: string): void {
   if (isSame(status, statSync(callersPath("."), { throwIfNoEntry: false }))) {
     throw problem(folder, "is your current folder, which would be replaced", NEW);
   }
-  // Checked before anything is written. If memory is mounted there, the user doesn't want keys on the disk above it.
+  // A mount point is rejected before anything is written. If it is a memory file system, the user doesn't want keys in
+  // a temporary folder on the parent's disk.
   if (above !== undefined && above.dev !== status.dev) throw problem(folder, "is a mount point", MOUNT_POINT);
 }
 
@@ -72,12 +80,13 @@ function problem(folder: string, what: string, fix: string): ExpectedError {
 
 const FIXES: Readonly<Record<string, string>> = {
   ...WRITE_FIXES,
-  // A mount of the same disk only shows when the folder is replaced.
+  // A mount point on the same disk as its parent is only detected when the rename fails with EBUSY.
   EBUSY: MOUNT_POINT,
   ENOTDIR: "use another path: a part of this one is a file",
   ENOTEMPTY: NEW,
 };
 
+/** Converts an operating system error to an `ExpectedError` with a fix. Any other error is returned unchanged. */
 function refused(folder: string, error: unknown): unknown {
   const code = codeOf(error);
   if (code === undefined) return error;

@@ -1,9 +1,9 @@
-/** Questions on the terminal. */
+/** Prompts the user for input on the terminal. */
 import { createInterface } from "node:readline/promises";
 import { ExpectedError } from "./exit";
 import { progressDone } from "./terminal";
 
-/** Ctrl-C and Ctrl-D give an empty answer. */
+/** Asks the user a question and returns the trimmed answer. Ctrl-C and Ctrl-D give an empty answer. */
 export async function ask(question: string): Promise<string> {
   progressDone();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
@@ -12,7 +12,10 @@ export async function ask(question: string): Promise<string> {
   return answer.trim();
 }
 
-/** Rejects with ExpectedError unless the user types the environment's name. */
+/**
+ * Asks the user to confirm by typing the environment's name. Rejects with `ExpectedError` after any other answer, or if
+ * there is no terminal.
+ */
 export async function confirm(environment: string): Promise<void> {
   if (process.stdin.isTTY !== true)
     throw new ExpectedError("Nothing was changed: there is no terminal to ask; add --yes.");

@@ -1,10 +1,16 @@
-/** Where a project is in its Git repository. GitHub reads workflows and SARIF paths from the repository's root. */
+/**
+ * Reads a project's location and commit from its Git repository. The location matters because GitHub resolves workflows
+ * and SARIF paths from the repository's root.
+ */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 
-/** "infra/cluster", or "." for the root and for a folder outside any repository. */
+/**
+ * Returns a folder's path relative to the root of its Git repository, such as "infra/cluster". Returns "." for the root
+ * itself and for a folder outside any repository.
+ */
 export function locateInRepository(folder: string): string {
   for (let above = folder; above !== dirname(above); above = dirname(above)) {
     if (existsSync(join(above, ".git"))) return relative(above, folder).replaceAll("\\", "/") || ".";
@@ -12,7 +18,9 @@ export function locateInRepository(folder: string): string {
   return ".";
 }
 
-/** Returns what Git prints. `variables` are added to the environment. */
+/**
+ * Runs Git in a folder and returns its trimmed standard output. `variables` are added to Git's environment variables.
+ */
 export async function runGit(
   folder: string,
   args: readonly string[],
@@ -23,8 +31,9 @@ export async function runGit(
 }
 
 /**
- * "commit 1a2b3c4". Undefined outside a repository. GitHub checks out a merge commit that a pull request doesn't show, so
- * a workflow names the head in PALISADE_COMMIT.
+ * Returns a label for the checked-out commit, such as "commit 1a2b3c4", or undefined outside a repository.
+ * `PALISADE_COMMIT` takes precedence: a workflow sets it to the pull request's head, because GitHub checks out a merge
+ * commit that the pull request doesn't show.
  */
 export async function nameCommit(folder: string): Promise<string | undefined> {
   const given = process.env["PALISADE_COMMIT"] ?? "";

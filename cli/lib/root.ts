@@ -1,16 +1,20 @@
-/** The folders that commands work in. */
+/** Locates the folders that commands work in: Palisade's own, the project's and the user's. */
 import { resolve } from "node:path";
 
-/** Palisade's own files: the checkout, or the compiled files of the installed package. */
+/** The folder of Palisade's own files: the checkout, or the compiled files of the installed package. */
 export const ROOT = resolve(__dirname, "../..");
 
 /**
- * The project's folder. It holds Pulumi.yaml, the stack files, the program, `policy/` with accepted findings and levels, and `.palisade/`.
- * cli/start.mjs starts every command in it. In a checkout it is the same as ROOT.
+ * The project's folder, in which cli/start.mjs starts every command. It contains Pulumi.yaml, the stack files, the
+ * program, `policy/` with the suppressions and policy levels, and `.palisade/`. In a checkout of Palisade, it is the
+ * checkout's root.
  */
 export const PROJECT_FOLDER = process.cwd();
 
-/** Resolves a path relative to the folder that the user was in. npm runs scripts in the project's folder, and passes the user's folder as INIT_CWD. */
+/**
+ * Resolves a path relative to the folder in which the user typed the command. npm runs scripts in the project's folder,
+ * and passes the user's folder as INIT_CWD.
+ */
 export function callersPath(path: string): string {
   return resolve(process.env["INIT_CWD"] ?? process.cwd(), path);
 }

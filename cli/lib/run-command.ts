@@ -12,12 +12,12 @@ const UNFINISHED =
   "palisade: stopped before the command was done, because it waited for a value that never came. This is a bug in Palisade; please report it.\n";
 
 /**
- * Runs a command that sets `process.exitCode` itself. If only promises are left that never settle, Node exits early with code 0. So until the command is
- * done, an exit counts as "could not be judged".
+ * Runs a command that sets `process.exitCode` itself, and reports its errors. Node exits early with code 0 if only
+ * promises are left that never settle, so any exit before the command is done gets at least exit code 2.
  */
 export function runCommand(command: () => Promise<unknown>): void {
   process.exitCode = ExitCode.notJudged;
-  // Until here guard.cjs reported errors.
+  // This call removes the early error handler of guard.cjs, which has reported errors until now.
   (globalThis as { palisadeStarted?: () => void }).palisadeStarted?.();
   const ending = { done: false, failed: false };
   process.on("exit", (code) => {
@@ -40,7 +40,8 @@ export function runCommand(command: () => Promise<unknown>): void {
   command()
     .catch((error: unknown) => {
       if (!isCommanderError(error)) return fail(error);
-      // Commander has already printed its message. Help and the like are no failure.
+      // Commander has already printed its message. It also throws after printing help, with exit code 0, which is not a
+      // failure.
       ending.failed = error.exitCode !== 0;
       process.exitCode = error.exitCode === 0 ? ExitCode.passed : ExitCode.notJudged;
     })
@@ -49,14 +50,20 @@ export function runCommand(command: () => Promise<unknown>): void {
     });
 }
 
-/** By its code, because tests can't load commander, which is an ES module. */
+/**
+ * Returns whether commander threw the error. It checks the error's code instead of its class, because tests can't load
+ * commander, which is an ES module.
+ */
 function isCommanderError(error: unknown): error is { readonly exitCode: number } {
   return codeOf(error)?.startsWith("commander.") === true;
 }
 
 const cleanups = new Set<() => Promise<void>>();
 
-/** Runs `work` before a signal ends the process. A second signal doesn't wait for it. Returns a function that cancels this. */
+/**
+ * Registers `work` to run before a signal ends the process, and returns a function that unregisters it. A second signal
+ * ends the process without waiting for `work`.
+ */
 export function cleanUpOnSignal(work: () => Promise<void>): () => void {
   cleanups.add(work);
   return () => cleanups.delete(work);
@@ -65,8 +72,8 @@ export function cleanUpOnSignal(work: () => Promise<void>): () => void {
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Runs long synchronous work so that a signal ends the process at once. A signal listener would only run after the work, so the listeners are removed until
- * then. The work must not write files or leave anything to clean up.
+ * Runs long synchronous work in such a way that a signal ends the process at once. A signal listener would only run
+ * after the work, so the listeners are removed until then. The work must not write files or leave anything to clean up.
  */
 export function interruptible<Result>(work: () => Result): Result {
   const listeners = SIGNALS.flatMap((signal) =>
@@ -80,12 +87,18 @@ export function interruptible<Result>(work: () => Result): Result {
   }
 }
 
-/** Call this after synchronous work and before writing files. A signal that arrived during the work ends the process here. */
+/**
+ * Yields to the event loop, so that a signal that arrived during synchronous work ends the process now. Call this after
+ * such work and before writing files.
+ */
 export function waitingSignals(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Listeners run between two turns of the event loop, so a signal never ends the process while files are being put in place. */
+/**
+ * Installs the signal listeners that run the registered cleanups and then exit. Listeners run between two turns of the
+ * event loop, so a signal never ends the process while files are being put in place.
+ */
 function exitOnSignals(): void {
   let ending = false;
   for (const signal of SIGNALS) {
@@ -93,7 +106,7 @@ function exitOnSignals(): void {
       const exit = () => process.exit(128 + constants.signals[signal]);
       if (ending || cleanups.size === 0) exit();
       ending = true;
-      // The latest first, because it may need what an earlier one closes.
+      // The newest cleanup runs first, because it may need a resource that an earlier cleanup closes.
       [...cleanups].reduceRight((before, work) => before.then(work, work), Promise.resolve()).then(exit, exit);
     });
   }
@@ -101,7 +114,7 @@ function exitOnSignals(): void {
 
 function report(error: unknown): void {
   process.exitCode = ExitCode.notJudged;
-  // A call whose caller expected no failure.
+  // An AWS SDK error gets here if its caller expected no failure, and is explained like any other failed AWS call.
   const action = findFailedAction(error);
   if (action !== undefined) {
     const { cause, next } = diagnose(action, error);
@@ -112,7 +125,10 @@ function report(error: unknown): void {
   process.stderr.write(error instanceof ExpectedError ? `${message}\n` : `palisade: ${message}${placeOf(error)}\n`);
 }
 
-/** Where a bug is in the code. Stack traces make a preview slower, so they are only recorded if the user asks for them. */
+/**
+ * Returns the text to append to a bug's message: its stack trace if PALISADE_DEBUG is set, or else a hint to set that
+ * variable. Stack traces make a preview slower, so they are only recorded on request.
+ */
 function placeOf(error: unknown): string {
   if (!(error instanceof Error) || !/^(?:Type|Range|Reference)?Error$/.test(error.name)) return "";
   if (process.env["PALISADE_DEBUG"] !== undefined) return `\n${(error.stack ?? "").split("\n").slice(1).join("\n")}`;
@@ -122,17 +138,26 @@ function placeOf(error: unknown): string {
 const written: string[] = [];
 let outputIsOnlyCopy = false;
 
-/** Remembers a file or folder that the command has written, for the message if standard output fails. `path`: as the user knows it. */
+/**
+ * Remembers a file or folder that the command has written, so that the error message can list it if standard output
+ * fails. Pass `path` in the form that the user knows.
+ */
 export function rememberWritten(path: string): void {
   written.push(path);
 }
 
-/** Says that the command's result is only in its output. If the reader of a pipe stops early, the result is lost, and that is an error. */
+/**
+ * Records that the command's result exists only on standard output. A pipe whose reader stops early is then an error,
+ * because the result is lost.
+ */
 export function rememberOnlyCopy(): void {
   outputIsOnlyCopy = true;
 }
 
-/** The error for standard output that can't be written, such as on a full disk. Undefined if the reader of a pipe, such as `head`, has just seen enough. */
+/**
+ * Returns the error to report when standard output can't be written, such as on a full disk. Returns undefined if the
+ * reader of a pipe, such as `head`, merely stopped early and no result is lost.
+ */
 function outputError(code: string | undefined): ExpectedError | undefined {
   if (code === "EPIPE" && !outputIsOnlyCopy) return undefined;
   return new ExpectedError(`standard output: cannot be written (${code}); ${outputFix()}`);

@@ -1,8 +1,11 @@
-/** Whether a primary copies its backups and volume snapshots to where its standby reads them. */
+/** Checks that a primary environment copies its backups and volume snapshots to the region of its standby. */
 import type { StackConfig } from "../../config/schema/schema";
 import { listCopyRegions } from "../../model/iam/backup-policies";
 
-/** Returns a sentence with the fix, or undefined if nothing is missing. */
+/**
+ * Returns a message with the fix if the primary doesn't copy its backups and volume snapshots to the standby's
+ * `region`, or undefined if nothing is missing.
+ */
 export function describeMissingCopies(primary: StackConfig, region: string): string | undefined {
   const { account, backups, environment } = primary;
   if (backups === undefined)

@@ -1,35 +1,40 @@
-/** Tables, colours and line breaks for the terminal. */
+/** Formats and prints terminal output: tables, colours, wrapped text and progress. */
 
 import Table from "cli-table3";
 import colors from "picocolors";
 import { visible } from "../../config/read/visible-text";
 
-/** Columns of pipes, logs and ordinary terminals. */
+/** The width, in columns, of output to pipes, logs and ordinary terminals. */
 export const NARROW = 80;
 
-/** The widest line of the output. It fits the terminal, but tables need at least `NARROW` columns. */
+/**
+ * The maximum width of an output line, in columns. It is the terminal's width, but at least the 80 columns that tables
+ * need.
+ */
 export const WIDTH = process.stdout.isTTY === true ? Math.max(NARROW, process.stdout.columns ?? NARROW) : NARROW;
 
-/** Colours are for terminals that support them, or if FORCE_COLOR is set. The library itself would also use them wherever CI is set. */
+// Colours are used on terminals that support them, or if FORCE_COLOR is set. picocolors' own detection would also use
+// them wherever CI is set.
 const { NO_COLOR, FORCE_COLOR, TERM } = process.env;
 const coloured = !NO_COLOR && (Boolean(FORCE_COLOR) || (process.stdout.isTTY === true && TERM !== "dumb"));
+/** The functions that colour text. They return the text unchanged if colours are off. */
 export const paint = colors.createColors(coloured);
 
 export interface Column {
   readonly title: string;
-  /** Characters, including padding. The widths of a table add up to at most `NARROW`. */
+  /** The column's width in characters, including padding. The widths of a table's columns add up to at most 80. */
   readonly width: number;
-  /** On a wider terminal, the column gets as wide as its cells need. */
+  /** Whether the column may grow on a wider terminal, until its cells fit. */
   readonly grows?: true;
 }
 
-/** A table without borders, for terminals, logs and pipes. Long cells wrap. */
+/** Formats a table without borders, for terminals, logs and pipes. Long cells wrap. */
 export function table(columns: readonly Column[], rows: readonly (readonly string[])[], width = WIDTH): string {
   const fitted = grown(columns, rows, width - NARROW);
   return [paint.dim(drawn(fitted, [columns.map(({ title }) => title)])), drawn(fitted, rows)].join("\n");
 }
 
-/** A table with groups of rows, each below its own title. */
+/** Formats a table with groups of rows, each group below its own title. */
 export function groupedTable(
   columns: readonly Column[],
   groups: readonly (readonly [title: string, rows: readonly (readonly string[])[]])[],
@@ -40,6 +45,7 @@ export function groupedTable(
   return [head, ...groups.flatMap(([title, rows]) => [paint.bold(title), drawn(fitted, rows)])].join("\n");
 }
 
+/** Distributes the terminal's spare width, from left to right, among the columns that may grow. */
 function grown(columns: readonly Column[], rows: readonly (readonly string[])[], spare: number): readonly Column[] {
   let left = spare;
   return columns.map((column, index) => {
@@ -59,7 +65,8 @@ function drawn(columns: readonly Column[], rows: readonly (readonly string[])[])
     style: { head: [], border: [], "padding-left": 0, "padding-right": 1, compact: true },
   });
   for (const row of rows) {
-    // The library only wraps between words, and would cut off the end of a long word.
+    // Long words are split first, because cli-table3 only wraps between words, and would cut off the end of a long
+    // word.
     grid.push(row.map((cell, index) => fittedWords(cell, (columns[index]?.width ?? WIDTH) - 1)));
   }
   return grid
@@ -80,7 +87,10 @@ function fittedWords(text: string, width: number): string {
   return text.replace(/\S+/g, (word) => (word.length > width ? broken(word, width) : word));
 }
 
-/** Breaks a long word, such as a path of fields, into lines of at most `width` columns. It prefers to break after dots and similar characters. */
+/**
+ * Splits a long word, such as a path of fields, into lines of at most `width` columns. It prefers to split after dots
+ * and similar characters.
+ */
 export function broken(text: string, width: number): string {
   const lines: string[] = [];
   let line = "";
@@ -98,12 +108,15 @@ export function broken(text: string, width: number): string {
   return [...lines, line.trimEnd()].join("\n");
 }
 
-/** Wraps text into lines of at most `width` columns. Longer words are broken. */
+/** Wraps text into lines of at most `width` columns. Words that are longer than a line are split. */
 export function wrapped(text: string, width: number): readonly string[] {
   return fillLines(text.match(/\S+/g) ?? [], width, " ", (word) => broken(word, width).split("\n"));
 }
 
-/** Joins as many words as fit on each line. `begin` returns the lines for a word that starts one. */
+/**
+ * Joins words with `gap` into lines, with as many words on each line as fit into `width`. `begin` formats a word that
+ * starts a new line, and may return several lines for it.
+ */
 export function fillLines(words: readonly string[], width: number, gap: string, begin = (word: string) => [word]) {
   const lines: string[] = [];
   for (const word of words) {
@@ -114,6 +127,7 @@ export function fillLines(words: readonly string[], width: number, gap: string, 
   return lines;
 }
 
+/** Prints lines on standard output. */
 export function print(...lines: readonly string[]): void {
   process.stdout.write(`${lines.join("\n")}\n`);
 }
@@ -122,6 +136,7 @@ export function formatJson(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }
 
+/** Formats text as the wrapped, indented lines of one bullet point. */
 export function renderBullet(text: string): readonly string[] {
   return wrapped(visible(text), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`);
 }
@@ -138,26 +153,31 @@ export function progress(message: string): void {
   if (watched) process.stderr.write(`\r\u001b[2K${message}`);
 }
 
+/** Erases the progress line from the terminal. */
 export function progressDone(): void {
   if (watched) process.stderr.write("\r\u001b[2K");
 }
 
-/** Writes a command for a POSIX shell on one line, ready to be copied. */
+/** Formats a command as one quoted line that can be copied into a POSIX shell. */
 export function shellLine(args: readonly string[]): string {
   return args.map(shellWord).join(" ");
 }
 
+/** Quotes a word for a POSIX shell, unless it has only safe characters. */
 export function shellWord(word: string): string {
   return /^[\w/:=.,@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** Prints a paragraph on standard error. `lead` stands before its first line. */
+/**
+ * Prints a wrapped paragraph on standard error. `lead` is printed before the first line, and later lines are indented
+ * by its length.
+ */
 export function tell(text: string, lead = ""): void {
   progressDone();
   process.stderr.write(`${lead}${wrapped(visible(text), WIDTH - lead.length).join(`\n${" ".repeat(lead.length)}`)}\n`);
 }
 
-/** Counts the seconds while `work` runs. */
+/** Awaits `work`, and shows the elapsed seconds on the terminal meanwhile. */
 export async function withProgress<T>(work: Promise<T>): Promise<T> {
   const start = Date.now();
   const timer = setInterval(() => progress(`${Math.round((Date.now() - start) / 1000)} s`), 1000);

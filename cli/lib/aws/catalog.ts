@@ -1,9 +1,9 @@
-/** What EC2 offers to an account in a region: zones, instance types and AMIs. */
+/** Looks up the availability zones, instance types and AMIs that EC2 offers to an account in a region. */
 import { type Image as Ami, type EC2, paginateDescribeInstanceTypeOfferings } from "@aws-sdk/client-ec2";
 import type { Image } from "../../../config/schema/schema";
 import { collect } from "./client";
 
-/** The account's available zones, each with those of `types` that it offers. */
+/** Returns a map from each available zone of the account to the instance types in `types` that the zone offers. */
 export async function listOfferings(
   ec2: EC2,
   types: readonly string[],
@@ -24,12 +24,15 @@ export async function listOfferings(
   );
 }
 
-/** The newest match. A name may have wildcards, and counts only with its owner: anybody can publish any name. */
+/**
+ * Returns the newest available AMI that matches the image setting, or undefined if none does. An AMI name may have
+ * wildcards, and is always searched together with its owner, because anybody can publish an AMI under any name.
+ */
 export async function findImage(ec2: EC2, image: Image): Promise<Ami | undefined> {
   return (await listImages(ec2, image))[0];
 }
 
-/** Every match, the newest first. */
+/** Returns the available AMIs that match the image's ID, or its name and owner, with the newest first. */
 export async function listImages(ec2: EC2, image: Image): Promise<readonly Ami[]> {
   const { Images = [] } = await ec2.describeImages({
     ...("id" in image ? {} : { Owners: [image.owner] }),
@@ -42,6 +45,7 @@ export async function listImages(ec2: EC2, image: Image): Promise<readonly Ami[]
   return Images.toSorted((a, b) => (b.CreationDate ?? "").localeCompare(a.CreationDate ?? ""));
 }
 
+/** Returns the message for an AMI that was not found in the region, including the fix. */
 export function describeMissingImage(image: Image, region: string): string {
   return "id" in image
     ? `${region} has no AMI ${image.id} that this account can use; use one of this region, or have its owner share it`

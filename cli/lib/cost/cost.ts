@@ -1,4 +1,7 @@
-/** Estimates what the recorded resources cost a month at list prices, including resources that a team adds to the program. */
+/**
+ * Estimates the monthly cost of a stack's resources at list prices, including resources that a team adds to the
+ * program.
+ */
 import { priceVolume } from "../../../model/aws/ec2";
 import { KEY_FEE } from "../../../model/aws/kms";
 import { type Fee, PRICES_FROM, pricesOf, type RegionalPrices } from "../../../model/aws/prices";
@@ -9,32 +12,38 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import { commonType } from "../../../policy/stack/stack";
 import type { DeploymentResource } from "../../offline/deployment";
 
+/** One row of a cost estimate, which sums up the priced items of one kind. */
 export interface CostLine {
-  /** "m7i.large instances". */
+  /** The kind of item, such as "m7i.large instances". */
   readonly what: string;
   readonly count: number;
-  /** USD for all of them together. */
+  /** The monthly cost of all `count` items together, in USD. */
   readonly monthly: number;
 }
 
+/** The estimated monthly cost of a stack's resources. */
 export interface Cost {
-  /** USD, for everything in `lines`. */
+  /** The sum of the monthly costs in `lines`, in USD. */
   readonly monthly: number;
-  /** The most expensive first. */
+  /** The rows of the estimate, with the most expensive first. */
   readonly lines: readonly CostLine[];
-  /** The region that the prices are for. */
+  /** The AWS region whose prices were used. */
   readonly region: string;
   readonly pricesFrom: string;
-  /** Things with an hourly or monthly fee that prices.ts has no price for. They are not in the sum. */
+  /** The items with an hourly or monthly fee for which `prices.ts` has no price. They are not in the sum. */
   readonly unpriced: readonly string[];
 }
 
-/** These costs depend on use, so no sum includes them. */
+/** Names the costs that depend on usage, and that no estimate therefore includes. */
 export const NOT_COUNTED = "traffic, logs, requests and stored data";
 
-/** An exported state leaves out `custom` for a component. */
+/**
+ * The fields of a resource that a cost estimate reads. `custom` is optional, because an exported state omits it for a
+ * component.
+ */
 export type PricedResource = Pick<DeploymentResource, "urn" | "type" | "id" | "inputs"> & { readonly custom?: boolean };
 
+/** Estimates the monthly cost of the resources at the region's list prices. */
 export function costOf(resources: readonly PricedResource[], region: string): Cost {
   const prices = pricesOf(region);
   const templates = new Map(
@@ -58,6 +67,7 @@ export function costOf(resources: readonly PricedResource[], region: string): Co
 
 const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 
+/** Returns the monthly fees of one resource. A fee whose price is unknown has `each: undefined`. */
 function itemsOf(
   { urn, type, custom, inputs }: PricedResource,
   prices: RegionalPrices,
@@ -73,13 +83,16 @@ function itemsOf(
     case "aws:dynamodb/table:Table":
       return inputs["billingMode"] === "PAY_PER_REQUEST" ? [] : [{ what: type, count: 1, each: undefined }];
     default:
-      // Palisade's other types have no fixed fee.
+      // Components, the other resources that Palisade creates, and the types known to be free have no fixed fee.
       if (custom !== true || isFromStackFile(urn) || NO_FIXED_FEE.some((types) => types.test(type))) return [];
       return [{ what: type, count: 1, each: undefined }];
   }
 }
 
-/** Types that are free, or cost only what NOT_COUNTED names. Every other type is named as unpriced. */
+/**
+ * The resource types that are free, or that have only usage-based costs. A team's resource of any other type without a
+ * price is reported as unpriced.
+ */
 const NO_FIXED_FEE: readonly RegExp[] = [
   /^(?:kubernetes|pulumi|random|tls):/,
   /^aws:(?:ecr|iam|s3|sns|sqs)\//,
@@ -90,12 +103,16 @@ const NO_FIXED_FEE: readonly RegExp[] = [
 ];
 
 /**
- * Sizes up to `large` can use only 3600 IOPS and 650 Mbit/s (81 MB/s) of their disks for long, and more for half an hour a day (AWS' table of EBS-optimized
- * instances, m7i.large). Every gp3 volume has about as much without an extra fee.
+ * Matches the instance sizes up to `large`. These sizes can sustain only 3600 IOPS and 650 Mbit/s (81 MB/s) on their
+ * disks, and more for half an hour a day (AWS' table of EBS-optimized instances, m7i.large). Every gp3 volume provides
+ * about as much without an extra fee.
  */
 const SMALL = /\.(?:small|medium|large)$/;
 
-/** Advice if an environment pays for disks that are faster than their instances can use. */
+/**
+ * Returns advice if the control plane nodes pay for disks that are faster than their instance type can use, or else an
+ * empty list.
+ */
 export function costAdvice({ account, controlPlane: { nodes, instanceType, volume } }: Plan): readonly string[] {
   const { iops, throughput } = pricesOf(account.region).gp3Month;
   const surcharge = (volume.iops - 3000) * iops + (volume.throughputMiBps - 125) * (throughput ?? 0);

@@ -1,8 +1,11 @@
-/** Prints what an environment costs, as one line and as a table. */
+/** Formats an environment's cost estimate as one line and as a table. */
 import { type Cost, NOT_COUNTED } from "../cost/cost";
 import { heading, table, WIDTH, wrapped } from "../terminal";
 
-/** "about 869 USD a month at list prices of November 2025, without ...". `region`: the environment's region. */
+/**
+ * Returns a one-line summary of a cost estimate, such as "about 869 USD a month at list prices of November 2025,
+ * without ...". `region` is the environment's region, and the summary says so if another region's prices were used.
+ */
 export function costLine(
   { monthly, pricesFrom, unpriced, ...cost }: Cost,
   region: string,

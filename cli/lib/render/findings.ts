@@ -1,20 +1,25 @@
-/** Groups findings that are the same for several resources, and shortens lists. */
+/** Groups and sorts policy findings for display, and formats counts and shortened lists. */
 
 import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { Finding } from "../../evaluate/verdict";
 
+/** A group of findings that report the same problem for one or more resources. */
 export interface AlikeFindings<Found extends Finding = Finding> {
-  /** Policy, outcome and remediation are the same in all of them. */
+  /** The first finding of the group. All findings in the group have its policy, outcome and remediation. */
   readonly first: Found;
   readonly findings: readonly Found[];
-  /** The message, without the part of the resource that it may begin with. */
+  /** The shared message, without the prefix that may name a part of the resource. */
   readonly what: string;
-  /** Names of the resources, each once, with the part that the finding is about, or "pool general". */
+  /**
+   * The distinct names of the affected resources, each with the part that the finding is about, or a name for the
+   * affected nodes, such as "pool general".
+   */
   readonly names: readonly string[];
 }
 
+/** Groups the findings that have the same policy, outcome, message and remediation. */
 export function alikeFindings<Found extends Finding>(findings: readonly Found[]): readonly AlikeFindings<Found>[] {
   const groups = grouped(findings, ({ policy, outcome, message, remediation }) =>
     JSON.stringify([policy, outcome, partOf(message).what, remediation]),
@@ -26,7 +31,11 @@ export function alikeFindings<Found extends Finding>(findings: readonly Found[])
   });
 }
 
-/** A machine configuration is in a secret or a launch template for each zone. Its author knows it by its nodes. */
+/**
+ * Returns the display name of the resource that a finding is about. A machine configuration is stored in a secret or a
+ * launch template for each zone, but users know it by its nodes, so it is named "control plane nodes" or "pool
+ * general".
+ */
 function nameSubject(urn: string, part: string): string {
   const name = `${resourceName(urn)}${part}`;
   if (!isFromStackFile(urn)) return name;
@@ -37,13 +46,16 @@ function nameSubject(urn: string, part: string): string {
   return other === undefined ? name : `pool ${other}`;
 }
 
-/** Some messages begin with a part of the resource, such as one of several machine configurations: "control-plane-a: ...". */
+/**
+ * Splits a finding's message into the prefix that names a part of the resource, if there is one, and the rest. For
+ * example, "control-plane-a: ..." names one of several machine configurations.
+ */
 function partOf(message: string): { readonly part: string; readonly what: string } {
   const [, part, what] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
   return part === undefined || what === undefined ? { part: "", what: message } : { part: `: ${part}`, what };
 }
 
-/** "a, b, c and 158 more". */
+/** Joins the first few names and counts the rest, as in "a, b, c and 158 more". */
 export function firstNames(names: readonly string[], shown = 3): string {
   const rest = names.length - shown;
   return rest > 0 ? `${names.slice(0, shown).join(", ")} and ${rest} more` : names.join(", ");
@@ -52,14 +64,15 @@ export function firstNames(names: readonly string[], shown = 3): string {
 const RANKS: Readonly<Record<Finding["severity"], number>> = { critical: 1, high: 2, medium: 3, low: 4 };
 
 /**
- * Sorts by severity, because lists are cut short. Problems with the file of accepted findings come first (CMP-04): if it can't be read, all findings that it
- * accepts appear too.
+ * Sorts findings with the most severe first, because long lists are truncated. Problems with the suppressions file
+ * (CMP-04) come before all others, because if that file can't be read, every finding that it suppresses appears too.
  */
 export function worstFirst<Found extends Finding>(findings: readonly Found[]): readonly Found[] {
   const rank = ({ id, severity }: Finding) => (id === "CMP-04" ? 0 : RANKS[severity]);
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
+/** Formats a number with the singular or plural form of a noun, as in "1 finding" and "2 findings". */
 export function count(number: number, one: string, many = `${one}s`): string {
   return `${number} ${number === 1 ? one : many}`;
 }

@@ -1,4 +1,4 @@
-/** Prints each measure of the hardening guide with its value in the machine configurations. */
+/** Formats each measure of the hardening guide with its value in the machine configurations. */
 
 import { partOf } from "../../../config/read/schema-walk";
 import { grouped } from "../../../model/grouped";
@@ -8,13 +8,19 @@ import type { MachinePlan } from "../../../model/machine/plan";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { groupedTable } from "../terminal";
 
-/** A measure with its value on the environment's control planes. Secrets are shown by name. */
+/**
+ * A hardening measure with its value on the environment's control plane nodes. Secrets are shown by their names only.
+ */
 export interface Measure extends Pick<HardeningRow, "section" | "measure" | "items"> {
-  /** Document and field. For things that Talos does by default, a description, and no value. */
+  /**
+   * The machine configuration document and field that implement the measure. If Talos applies the measure by default,
+   * this is a description instead, and `value` is empty.
+   */
   readonly field: string;
   readonly value: string;
 }
 
+/** Returns every hardening measure with its value in the first control plane node's machine configuration. */
 export function measuresOf({ cluster, controlPlanes }: MachinePlan): readonly Measure[] {
   const [node] = controlPlanes;
   if (node === undefined) throw new Error("the plan has no control plane");
@@ -28,13 +34,13 @@ export function measuresOf({ cluster, controlPlanes }: MachinePlan): readonly Me
   });
 }
 
-/** The measures as a table, by section. */
+/** Formats the hardening measures as a table that is grouped by section. */
 export function renderHardening(machines: MachinePlan): string {
   return groupedTable(
     [
       { title: "MEASURE", width: 25, grows: true },
       { title: "DOCUMENT AND FIELD", width: 35, grows: true },
-      // Wide enough for the longest network with a comma, so that no address is broken.
+      // The column is wide enough for the longest CIDR block and a comma, so that no address is split across lines.
       { title: "VALUE", width: 20, grows: true },
     ],
     [...grouped(measuresOf(machines), ({ section }) => section)].map(([section, measures]) => [
@@ -51,6 +57,6 @@ function shown(value: unknown, { setting }: HardeningRow): string {
     if (words.length === 0) return "none";
     return words.every((item) => typeof item === "string") ? words.join(", ") : `${value.length} rules`;
   }
-  // A whole document is shown by its name.
+  // If the value is a whole configuration document, only the document's name is shown.
   return String(partOf(value, "name") ?? value);
 }

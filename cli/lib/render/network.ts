@@ -1,4 +1,4 @@
-/** Prints the network as tables: segments with their subnets and their way out, and the nodes. */
+/** Formats the network as two tables: the tiers with their subnets and default routes, and the nodes. */
 
 import { grouped } from "../../../model/grouped";
 import { mergeCidrs } from "../../../model/network/cidr";
@@ -10,7 +10,10 @@ import { table } from "../terminal";
 
 type Tier = Pick<SegmentPlan, "cidrs" | "subnets"> & { readonly name: string };
 
-/** In an existing VPC the provisioning subnets are a tier of their own, and a tier has no block beyond its subnets. */
+/**
+ * Returns the subnet tiers to display. In an existing VPC, the provisioning subnets form an additional tier, and a
+ * tier's CIDR blocks are just the merged ranges of its subnets.
+ */
 export function listTiers({ vpcId, segments, provisioning }: NetworkPlan): readonly Tier[] {
   if (vpcId === undefined) return segments;
   return [...segments, { name: "provisioning", ...provisioning }].map(({ name, subnets }) => ({
@@ -62,7 +65,7 @@ export function renderNodes(plan: Plan): string {
   );
 }
 
-/** One row for each pool, which has a group in each zone. */
+/** Returns one table row for each worker pool, which sums up the pool's Auto Scaling groups, one in each zone. */
 function pools(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])[] {
   return [...grouped(groups, ({ pool }) => pool)].map(([pool, own]) => {
     const total = (key: "min" | "size" | "max") => own.reduce((sum, group) => sum + group[key], 0);
@@ -75,12 +78,12 @@ function pools(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])
   });
 }
 
-/** The default route of a subnet: "internet", "NAT a", "transit" or "none". */
+/** Returns a label for the target of a subnet's default route, such as "internet", "NAT a", "transit" or "none". */
 export function wayOut({ routeTables, vpcId }: NetworkPlan, segment: string, zoneKey: string): string {
   const routed = routeTables.find((candidate) => candidate.segment === segment && candidate.zoneKeys.includes(zoneKey));
   const target = routed?.routes.find((route) => route.cidr === "0.0.0.0/0")?.target;
   if (target !== undefined) return target.kind === "nat-gateway" ? `NAT ${target.zoneKey}` : TARGET_NAMES[target.kind];
-  // The owner of an existing VPC may have one anyway.
+  // In an existing VPC the plan needs no default route here, but the VPC's owner may have added one anyway.
   return vpcId === undefined ? "none" : "none needed";
 }
 

@@ -3,7 +3,10 @@ import { spellDocs } from "../../../policy/spelling";
 import type { Verdict } from "../../evaluate/verdict";
 import { count, firstNames } from "./findings";
 
-/** What raising the pin would enforce, as one sentence. None for the newest pin. */
+/**
+ * Returns one sentence that says which policies and findings the newest requirements pin would enforce. Returns an
+ * empty list if the stack already has the newest pin.
+ */
 export function describeOlderPin({
   requirements: pin,
   rules,

@@ -1,4 +1,7 @@
-/** Prints the port matrix: the open ports of each destination, and who can reach them. docs/reference/port-matrix.md and plan.json have the reasons. */
+/**
+ * Formats the port matrix: the open ports of each destination, and the sources that can reach them. The reason for each
+ * port is in docs/reference/port-matrix.md and plan.json.
+ */
 
 import { grouped } from "../../../model/grouped";
 import type { Flow } from "../../../model/network/ports";
@@ -10,7 +13,9 @@ const KUBESPAN = [
   "groups only see 51820/udp. With encryption.wireGuard the matrix still holds.",
 ];
 
-/** With KubeSpan, it adds a warning that the matrix doesn't hold between nodes. */
+/**
+ * Formats the port matrix as a table. If KubeSpan is on, it adds a warning that the matrix doesn't apply between nodes.
+ */
 export function renderPorts(flows: readonly Flow[], kubeSpan: boolean): string {
   return [
     heading(
@@ -32,7 +37,7 @@ function flowTable(flows: readonly Flow[]): string {
   );
 }
 
-/** One row for each service of a destination, with all its sources. */
+/** Returns one table row for each service of a destination, with all sources that can reach the service. */
 function services(flows: readonly Flow[]): readonly (readonly string[])[] {
   return [...grouped(flows, ({ service }) => service)].map(([service, same]) => {
     const { fromPort, toPort, protocol } = same[0];

@@ -1,4 +1,7 @@
-/** Prints possible connections, and the path of a packet through the network. */
+/**
+ * Formats the results of the reachability analysis: the possible connections, and the path of a packet through the
+ * network.
+ */
 
 import { grouped } from "../../../model/grouped";
 import { listAssumptions } from "../../../policy/assumptions";
@@ -8,7 +11,7 @@ import { trafficText } from "../../../policy/reachability/traffic";
 import type { ReachableFlow } from "../../evaluate/flows";
 import { groupedTable, heading, paint, WIDTH, wrapped } from "../terminal";
 
-/** For a preview: whether the network matches the port matrix, and each difference. */
+/** Formats the preview's section that says whether the network matches the port matrix, and lists each difference. */
 export function renderProof({ network, matrix, differences, pairs }: Proof): string {
   const asked = `${pairs.length} pairs checked, using only the resources`;
   if (matrix === undefined)
@@ -25,7 +28,7 @@ export function renderProof({ network, matrix, differences, pairs }: Proof): str
   return [heading("Reachability"), `${verdict} (${asked})`, ...lines.map((line) => `  ${line}`)].join("\n");
 }
 
-/** The possible connections by destination, with a row for each port and path. */
+/** Formats the possible connections as a table that is grouped by destination, with a row for each port and path. */
 export function renderFlows(flows: readonly ReachableFlow[]): string {
   const portOf = ({ protocol, ports, certain, assumed }: ReachableFlow) =>
     `  ${ports === "" ? protocol : `${ports}/${protocol}`}${certain ? "" : " ?"}${assumed ? " *" : ""}`;
@@ -53,7 +56,7 @@ const STATES: Readonly<Record<Step["state"], (text: string) => string>> = {
   undecided: paint.yellow,
 };
 
-/** The steps of a path, each with the resource that decides it. */
+/** Formats the steps of a packet's path, each with its state and the resource that decides it. */
 export function renderSteps(steps: readonly Step[]): string {
   return steps
     .map((step) => {

@@ -1,4 +1,4 @@
-/** Prints the resource tree: a line for each component, and the number of its resources by type. */
+/** Formats the resource tree: a line for each component, followed by the number of its resources of each type. */
 
 import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";

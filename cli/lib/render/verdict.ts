@@ -1,4 +1,4 @@
-/** Prints the verdict: a table of the rules, and the findings below it. */
+/** Formats a policy evaluation for the terminal: a table of the policies, and the findings below it. */
 import { visible } from "../../../config/read/visible-text";
 import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
@@ -29,7 +29,10 @@ const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
 
 const QUIET: ReadonlySet<RuleResult["outcome"]> = new Set(["pass", "not-applicable", "disabled"]);
 
-/** The gate leaves out the rules that passed or had nothing to judge; their number stands in the last line. */
+/**
+ * Formats a policy evaluation as a table of policies followed by the findings. With "with-findings", which the gate
+ * uses, the table omits the policies that passed, didn't apply or are disabled.
+ */
 export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"): string {
   const shown = rules === "all" ? verdict.rules : verdict.rules.filter((rule) => !QUIET.has(rule.outcome));
   const rows = shown.map((rule) => [rule.id, rule.statement, String(rule.checked), describeResult(rule)]);
@@ -69,7 +72,10 @@ function renderBlock(title: string, texts: readonly string[], wrap = (text: stri
   return texts.length === 0 ? [] : [[title, ...texts.flatMap(wrap)].join("\n")];
 }
 
-/** Prints a rule's advice once for all its resources. preview.json has each finding. */
+/**
+ * Formats the advice of an advisory or not yet enforced policy once for all its resources. preview.json has each single
+ * finding.
+ */
 function renderAdvice({ id, policy, deferred }: RuleResult, findings: readonly Finding[]): string {
   const about = findings.filter((finding) => finding.policy === policy);
   return [
@@ -89,7 +95,7 @@ function renderRemedied({ id, policy, remedied = [] }: RuleResult): string {
   return [`${paint.bold(id)} ${policy}: ${what}`, ...namesIn(remedied)].join("\n");
 }
 
-/** The names of the resources, each once, with commas between them. */
+/** Returns indented lines with the distinct names of the resources, separated by commas. */
 function namesIn(urns: readonly string[]): readonly string[] {
   const names = [...new Set(urns.map(resourceName))];
   return indented(names.map((name, index) => (index < names.length - 1 ? `${name},` : name)));
@@ -100,7 +106,7 @@ function indented(words: readonly string[]): readonly string[] {
   return fillLines(words, WIDTH, " ", (word) => [`  ${word}`]);
 }
 
-/** Prints a finding once for all its resources. The JSON formats have each of them. */
+/** Formats a group of identical findings once for all its resources. The JSON formats list each single finding. */
 function renderFindings({ first, findings, what, names }: AlikeFindings): string {
   const { id, policy, outcome, urn, message, remediation } = first;
   const verb = outcome === "fail" ? paint.red("failed") : paint.yellow("could not be decided");
@@ -115,7 +121,9 @@ function renderFindings({ first, findings, what, names }: AlikeFindings): string
   ].join("\n");
 }
 
-/** Prints the accepted findings, grouped by reason. They have not passed. */
+/**
+ * Formats the suppressed findings, grouped by suppression. They are listed because a suppressed finding has not passed.
+ */
 function renderOpen(findings: readonly Finding[]): readonly string[] {
   const byReason = grouped(findings, ({ suppression }) => JSON.stringify(suppression));
   return [...byReason.values()].map((same) => {
@@ -129,13 +137,13 @@ function renderOpen(findings: readonly Finding[]): readonly string[] {
   });
 }
 
-/** The last line: whether the stack passed, and how many rules had each result. */
+/** Returns the last line of the output, which says whether the stack passed, and how many policies had each result. */
 export function verdictLine(environment: string, { passed, counts }: Verdict, disposable: boolean): string {
   const counted = [...tallyText(tallyOf({ counts })), ...(disposable ? ["disposable: nothing is protected"] : [])].join(
     ", ",
   );
   const line = `${passed ? "PASSED" : "FAILED"} ${environment}: ${counted}`;
-  // Colours are added after wrapping, because their characters have no width.
+  // Colours are added after wrapping, because their escape sequences would be counted as width.
   const [first = "", ...more] = indented(line.split(" ")).map((text, index) => (index === 0 ? text.trim() : text));
   return [first.replace(/^[A-Z]+/, passed ? paint.green : paint.red), ...more].join("\n");
 }
