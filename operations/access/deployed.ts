@@ -1,4 +1,7 @@
-/** A deployed environment as this machine sees it: its functions, and the way to its nodes. */
+/**
+ * Connects this machine to a deployed environment: it invokes the environment's Lambda functions, and opens connections
+ * to its nodes.
+ */
 
 import { GetFunctionCommand, InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import {
@@ -21,6 +24,10 @@ import { Session } from "../reconcile/session";
 import { openReach } from "./reach";
 import { API_PORT } from "./routes";
 
+/**
+ * Opens a deployed environment for a command that runs on this machine. Call `close` on the result to end its tunnels.
+ * Rejects with `ExpectedError` if the environment isn't deployed or the credentials are for another account.
+ */
 export async function openDeployed(
   loaded: Pick<Deployed, "config" | "plan">,
   log: Log,
@@ -45,14 +52,19 @@ export async function openDeployed(
   };
 }
 
-/** A node that can't be reached counts as silent, because it may be the one that is down. `log` gets the reason once. */
+/**
+ * Returns a `reach` function that finds the endpoint for a node's port, and a `close` function that ends its tunnels.
+ * If no route works, `reach` returns the node's own address instead of rejecting, so that the node counts as not
+ * answering, because it may be the node that is down. Each distinct reason is logged at most once.
+ */
 export function connectToNodes(
   loaded: Pick<Deployed, "config" | "plan">,
   log: Log,
 ): { readonly reach: Reach; close(): Promise<void> } {
   const way = openReach(loaded);
   const told = new Set<string>();
-  // revoke and rebuild restart nodes' APIs, so an address that was reached before is not reported.
+  // A failure is not logged for an address that was reached before, because `revoke` and `rebuild` restart the nodes'
+  // APIs.
   const reached = new Set<string>();
   const reach = async (host: string, port: number) => {
     const address = `${host}:${port}`;
@@ -70,7 +82,10 @@ export function connectToNodes(
   return { reach, close: way.close };
 }
 
-/** The plan of the last `pulumi up`. */
+/**
+ * Returns the description of the cluster that the last `pulumi up` stored in an environment variable of the reconcile
+ * Lambda function.
+ */
 export async function deployedTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
   const lambda = createClient(LambdaClient, account);
   const { Configuration } = await callDeployed(
@@ -88,23 +103,28 @@ export async function deployedTarget({ account, reconcile: { name } }: Plan): Pr
 
 const THROTTLED_MILLISECONDS = 60_000;
 
-/** The function ran, and failed. */
+/** The error for a Lambda function that was invoked successfully, but whose code failed. */
 export class FunctionFailure extends ExpectedError {}
 
-/** Calls a function once, and waits for its answer. */
+/**
+ * Invokes a Lambda function synchronously and returns its parsed response. The function runs at most once, because only
+ * invocations that Lambda rejected without running them are retried.
+ */
 export async function invokeFunction(
   { account }: Plan,
   name: string,
   payload: object,
   tell: (text: string) => void,
 ): Promise<unknown> {
-  // Lambda answers when the function ends, after at most 900 s. These two requests only read, and take seconds.
+  // Lambda responds only when the function ends, after at most 900 s. The requests "look" and "health" get a shorter
+  // timeout, because they only read and take seconds.
   const isQuick = "request" in payload && ["look", "health"].includes(String(payload.request));
   const lambda = createClient(LambdaClient, account, { attempts: 1, idleSeconds: isQuick ? 120 : 930 });
   const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });
   let isWaiting = false;
-  // Lambda rejects calls, without running them, while it reactivates a function that was idle for weeks.
-  // It does the same while the account's concurrency is used up. A reserved concurrency of 0 never ends, so that wait is short.
+  // Lambda rejects invocations, without running them, while it reactivates a function that was idle for weeks, and
+  // while the account's concurrency is used up. Throttling is retried only briefly, because with a reserved concurrency
+  // of 0 it never ends.
   const start = Date.now();
   const shouldWait = (error: unknown): boolean => {
     if (nameOf(error) === "TooManyRequestsException") return Date.now() - start < THROTTLED_MILLISECONDS;

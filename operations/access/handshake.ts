@@ -1,26 +1,35 @@
-/** Finds out what listens at an address: the cluster's own API server, another server, or nothing. */
+/**
+ * Uses a TLS handshake to find out what listens at an address: the cluster's own API server, another server, or
+ * nothing.
+ */
 import { connect } from "node:tls";
 import type { KubernetesAccessPlan } from "../../model/access";
 
 /**
- * - `api`: a server with a certificate of the cluster's CA for the API's name
+ * The result of a TLS handshake with the address at which the Kubernetes API is expected:
+ *
+ * - `api`: the server has a certificate from the cluster's CA for the API's name
  * - `closed`: nothing listens there
- * - `broken`: the connection was accepted and then closed without an answer
- * - `silent`: no answer in time
- * - `other`: a server with another certificate or without TLS; the value is the code of the TLS error
+ * - `broken`: the connection failed or was closed without an answer
+ * - `silent`: there was no answer in time
+ * - `other`: the server has another certificate or doesn't use TLS, and the value is the code of the TLS error
  */
 export type Answer = "api" | "closed" | "broken" | "silent" | { readonly other: string };
 
+/** The address to probe, with the server name and the CA that identify the cluster's API server. */
 export interface Server extends Pick<KubernetesAccessPlan, "serverName"> {
   readonly host: string;
   readonly port: number;
-  /** PEM certificate of the cluster's CA. */
+  /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
 }
 
 const TLS_ERROR = /^(?:ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|EPROTO)/;
 
-/** Never rejects. */
+/**
+ * Attempts a TLS handshake to find out whether the cluster's API server listens at an address. The promise never
+ * rejects.
+ */
 export function answerOf({ host, port, serverName, authority }: Server, milliseconds: number): Promise<Answer> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, servername: serverName, ca: authority, minVersion: "TLSv1.2" });

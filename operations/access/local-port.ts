@@ -1,4 +1,7 @@
-/** Makes sure that the API answers at its local port, and starts the process that listens there if there is none. */
+/**
+ * Makes the Kubernetes API available at its local port on this machine, and starts the background relay process if none
+ * is running.
+ */
 import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import type { AwsLookups } from "./aws-lookups";
@@ -8,9 +11,9 @@ import { findRoute, type Route } from "./routes";
 
 const LONGEST_MILLISECONDS = 18_000;
 
-/** The background process that listens on the local port. */
+/** Starts the background relay process that listens on the local port, and writes to its log. */
 export interface Listener {
-  /** Id of the process for which it stays open. */
+  /** The ID of the process that uses the API. The relay stays open for as long as this process runs. */
   readonly caller: number;
   start(port: number, route: Route): Promise<void>;
   log(text: string): void;
@@ -19,12 +22,15 @@ export interface Listener {
 export interface LocalPortArgs {
   readonly plan: Plan;
   readonly aws: AwsLookups;
-  /** PEM certificate of the cluster's CA. */
+  /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
   readonly listener: Listener;
 }
 
-/** Rejects with ExpectedError if the API can't be reached. */
+/**
+ * Makes sure that the Kubernetes API answers at its local port, and starts or replaces the relay process if necessary.
+ * Rejects with `ExpectedError` if the API can't be reached.
+ */
 export async function openLocalPort({ plan, aws, authority, listener }: LocalPortArgs): Promise<void> {
   const { localPort: port, serverName } = plan.access.kubernetes;
   const end = Date.now() + LONGEST_MILLISECONDS;
@@ -43,7 +49,8 @@ export async function openLocalPort({ plan, aws, authority, listener }: LocalPor
         await listener.start(port, await findRoute(plan, aws, authority));
         break;
       case "broken":
-        // It could not reconnect. A new process looks for another route, or says why there is none.
+        // The relay could not reconnect to the API, so it is stopped. The next iteration looks for another route, or
+        // reports why there is none.
         listener.log("the listening process has lost the API; starting another");
         await tellEnd(port);
         break;

@@ -1,4 +1,7 @@
-/** An administrator's access to the API: an open connection, and a client certificate that is signed in memory with the cluster's CA. */
+/**
+ * Gives an administrator access to the Kubernetes API: an open connection, and a client certificate that is signed in
+ * memory with the cluster's CA.
+ */
 import { OPERATORS_PREFIX } from "../../model/kubernetes/people";
 import type { Plan } from "../../model/plan";
 import { type CertificateAndKey, joinTrusted, type SecretsBundle } from "../../pki/bundle";
@@ -9,20 +12,28 @@ import { ask, type KubernetesApi } from "../kubernetes/api";
 import { AwsLookups } from "./aws-lookups";
 import { type Listener, openLocalPort } from "./local-port";
 
-/** Longer than any run, because client-go closes every connection when it gets a new certificate. */
+/**
+ * The lifetime of the client certificate. It is longer than any run, because client-go closes every connection when it
+ * gets a new certificate.
+ */
 const HOURS = 12;
 const OWNERSHIP_POLICY =
   "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/what-palisade-makes-stays-palisades";
 
+/** An administrator's credentials for the Kubernetes API at its local port. */
 export interface Operator {
   readonly plan: Plan;
-  /** PEM certificate of the cluster's CA. */
+  /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
   readonly client: CertificateAndKey;
+  /** The time at which the client certificate expires. */
   readonly until: Date;
 }
 
-/** Rejects with ExpectedError if this machine can't call the API. */
+/**
+ * Opens the API's local port, and signs an administrator's client certificate with the CA from the secrets bundle.
+ * Rejects with `ExpectedError` if this machine can't call the API.
+ */
 export async function openAsOperator(
   { config, plan }: Pick<Deployed, "config" | "plan">,
   listener: Listener,
@@ -38,8 +49,11 @@ export async function openAsOperator(
 }
 
 /**
- * Signs for the group that `revoke` can unbind. Only if the API answers that RBAC or admission doesn't know that group,
- * it signs for system:masters, which can't be revoked: for the `pulumi up` that creates, upgrades or repairs them.
+ * Signs an administrator's client certificate for the operators' group, whose RBAC binding `revoke` can remove.
+ *
+ * If the API's answer shows that RBAC or the admission policy doesn't know that group yet, the certificate is signed
+ * for system:masters instead, which can't be revoked. The `pulumi up` that creates, upgrades or repairs those objects
+ * needs that fallback.
  */
 export async function signOperator(
   bundle: SecretsBundle,

@@ -1,4 +1,7 @@
-/** Connects this machine to any address of an environment, directly or through the bastion, for commands that talk to nodes. */
+/**
+ * Connects this machine to any address of an environment, directly or through the bastion, for the commands that call
+ * nodes.
+ */
 import { connect } from "node:net";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
@@ -7,17 +10,24 @@ import type { Place } from "./relay";
 import { API_PORT, tunnelTo } from "./routes";
 import { missingTools, Session } from "./session";
 
+/** Finds the endpoints at which this machine reaches an environment's nodes, and opens bastion tunnels where needed. */
 export interface Reach {
-  /** The place to connect to for a port of a node. Rejects with ExpectedError if the node can't be reached. */
+  /**
+   * Returns the endpoint to connect to for a port of a node. Rejects with `ExpectedError` if the node can't be reached.
+   */
   reach(address: string, port: number): Promise<Place>;
-  /** The same for the Kubernetes API. From outside, only its load balancers are open, not the API servers on the nodes. */
+  /**
+   * Returns the endpoint to connect to for the Kubernetes API. It leads to a load balancer, because only the load
+   * balancers are open from outside, and not the API servers on the nodes.
+   */
   api(): Promise<Place>;
-  /** Ends every session. Open sessions keep the process alive. */
+  /** Ends every Session Manager session. Call it when done, because open sessions keep the process alive. */
   close(): Promise<void>;
 }
 
 const DIRECT_MILLISECONDS = 1_000;
 
+/** Creates a connector that tries each address directly first, and otherwise opens a tunnel through the bastion. */
 export function openReach({ config, plan }: Pick<Deployed, "config" | "plan">): Reach {
   const aws = new AwsLookups(config);
   const sessions = new Map<string, Promise<Session>>();
@@ -37,7 +47,8 @@ export function openReach({ config, plan }: Pick<Deployed, "config" | "plan">): 
 
   async function through(host: string, port: number): Promise<Place> {
     const key = `${host}:${port}`;
-    // No await before the session is stored: calls at the same time must share it, or `close` would miss some.
+    // The session's promise is stored before any await, so that concurrent calls share one session. Otherwise `close`
+    // would miss some sessions.
     const former = Promise.resolve(sessions.get(key)).catch(() => undefined);
     const session = former.then((one) => (one?.isOpen === true ? one : open(host, port)));
     sessions.set(key, session);
@@ -60,6 +71,7 @@ export function openReach({ config, plan }: Pick<Deployed, "config" | "plan">): 
   };
 }
 
+/** Returns whether a TCP connection to the address succeeds within the timeout for direct connections. */
 function answers(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: DIRECT_MILLISECONDS });

@@ -1,4 +1,4 @@
-/** Whether this machine can reach the Kubernetes API, and whether the API is ready. */
+/** Checks that this machine can reach the Kubernetes API, and waits until the API is ready. */
 
 import { request } from "node:https";
 import { setTimeout as pause } from "node:timers/promises";
@@ -11,7 +11,10 @@ import type { Operator } from "./operator";
 import { findRoute, waysBesidesBastion } from "./routes";
 import { missingTools } from "./session";
 
-/** Rejects with ExpectedError if this machine can never reach the API, however long it waits. */
+/**
+ * Rejects with `ExpectedError` if this machine has no access method that could ever reach the Kubernetes API. If access
+ * depends on the network that this machine is in, it prints the possible methods instead.
+ */
 export async function checkAccess(config: StackConfig, plan: Plan, tell: (text: string) => void): Promise<void> {
   const hasBastion = plan.access.bastion !== undefined;
   const missing = missingTools();
@@ -25,14 +28,17 @@ export async function checkAccess(config: StackConfig, plan: Plan, tell: (text: 
       `this machine will not reach the Kubernetes API, which it needs to install the add-ons; ${fix}`,
     );
   }
-  // Whether one of the others works can't be known before the network exists.
+  // The other access methods are only printed, because they can't be tested before the network exists.
   if (others.length > 0) {
     const ways = [...others, ...(hasBastion ? [install] : [])].join(", or ");
     tell(`This machine must reach the Kubernetes API to install the add-ons: ${ways}.`);
   }
 }
 
-/** A runner inside the VPC needs no tools. */
+/**
+ * Returns whether this machine reaches the Kubernetes API directly, as a CI runner inside the VPC does. Such a machine
+ * needs no tunnel tools.
+ */
 async function isInside(config: StackConfig, plan: Plan): Promise<boolean> {
   const aws = new AwsLookups(config);
   try {
@@ -45,7 +51,10 @@ async function isInside(config: StackConfig, plan: Plan): Promise<boolean> {
 
 const PAUSE_MILLISECONDS = 5_000;
 
-/** Waits until the API tells this machine that it is ready. Prints the reason for the wait each time it changes. */
+/**
+ * Waits until the Kubernetes API reports that it is ready, and prints the reason for the wait each time it changes.
+ * Rejects with `ExpectedError` after `minutes`.
+ */
 export async function waitForApi(
   open: () => Promise<Operator>,
   minutes: number,
@@ -63,6 +72,7 @@ export async function waitForApi(
   }
 }
 
+/** Returns the reason why the Kubernetes API isn't reachable or ready, or undefined if it is ready. */
 async function problemOf(open: () => Promise<Operator>): Promise<string | undefined> {
   try {
     const status = await readiness(await open());
@@ -73,6 +83,7 @@ async function problemOf(open: () => Promise<Operator>): Promise<string | undefi
   }
 }
 
+/** Requests `/readyz` through the local port, and returns the HTTP status. */
 function readiness({ plan, authority, client }: Operator): Promise<number | undefined> {
   const { localPort, serverName } = plan.access.kubernetes;
   return new Promise((resolve, reject) => {

@@ -1,15 +1,22 @@
-/** A local port that forwards to the API for as long as a caller may need it. */
+/**
+ * Implements the relay: a TCP server on a local port that forwards to the Kubernetes API for as long as a caller may
+ * need it.
+ */
 import { createServer, connect as dial, type Server, type Socket } from "node:net";
 import { isRunning } from "../processes";
 import type { HostAndPort } from "../reach";
 
+/** The host and port that this machine connects to: a server's own address, or the local end of a tunnel. */
 export type Place = HostAndPort;
 
-/** The connection that a relay forwards to. */
+/** The relay's connection to the Kubernetes API, which is either direct or a tunnel through the bastion. */
 export interface Upstream {
-  /** The current address of the API. Reopens a connection that is down, and rejects if that fails. */
+  /**
+   * Returns the endpoint at which the API is currently reachable. It reopens a tunnel that is down, and rejects if that
+   * fails.
+   */
   place(): Promise<Place>;
-  /** Reports that an address from `place` no longer works. */
+  /** Reports that an endpoint that this upstream returned no longer works. */
   lost(place: Place): Promise<void>;
   close(): Promise<void>;
 }
@@ -17,33 +24,40 @@ export interface Upstream {
 export interface RelayOptions {
   readonly port: number;
   readonly upstream: Upstream;
-  /** The relay ends after this time without a connection, unless a caller still runs. */
+  /** The relay stops after this time without a connection, unless a registered caller process is still running. */
   readonly idleMilliseconds: number;
   readonly log: (text: string) => void;
 }
 
-/** First byte of every TLS connection. Anything else is a command for the relay itself. */
+/**
+ * The first byte of every TLS connection. The relay treats a connection that starts with any other byte as a control
+ * command.
+ */
 const TLS_HANDSHAKE = 0x16;
 const CALLER = "caller ";
 const END = "end";
 
 /**
- * Registers a process that calls the API through the relay. client-go asks for a credential once and then reconnects for hours, so the relay has to run until that
- * process has ended.
+ * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. This
+ * is necessary because client-go asks for a credential once and then reconnects for hours.
  */
 export function tellCaller(port: number, pid: number): Promise<void> {
   return tell(port, `${CALLER}${pid}`);
 }
 
-/** Ends the relay at a port, because its connection no longer works. A new relay can then use another route. */
+/**
+ * Asks the relay at a port to stop. Use it when the relay's connection no longer works, so that a new relay can use
+ * another route.
+ */
 export function tellEnd(port: number): Promise<void> {
   return tell(port, END);
 }
 
+/** Sends a control command to the relay at a port, and resolves when the connection has closed. */
 function tell(port: number, command: string): Promise<void> {
   return new Promise((resolve) => {
     const socket = dial({ host: "127.0.0.1", port });
-    // The relay may have just ended.
+    // Connection errors are ignored, because the relay may have just stopped.
     socket.on("error", () => {});
     socket.once("close", () => resolve());
     socket.end(command);
@@ -51,12 +65,13 @@ function tell(port: number, command: string): Promise<void> {
   });
 }
 
-/** A TLS server answers the client's first message at once. */
+/** How long the relay waits for the API's first bytes. A TLS server answers the client's first message at once. */
 const ANSWER_MILLISECONDS = 5_000;
 const ATTEMPTS = 2;
 
+/** A TCP server on 127.0.0.1 that forwards TLS connections to the Kubernetes API, and stops when nobody needs it. */
 export class Relay {
-  /** Resolves when the relay has ended and cleaned up. */
+  /** Resolves when the relay has stopped and cleaned up. */
   readonly ended: Promise<void>;
   private readonly options: RelayOptions;
   private readonly server: Server;
@@ -74,7 +89,7 @@ export class Relay {
     });
   }
 
-  /** Rejects with the system's error if the port is taken. */
+  /** Starts a relay on its port. Rejects with the operating system's error if the port is in use. */
   static async listen(options: RelayOptions): Promise<Relay> {
     const relay = new Relay(options);
     await new Promise<void>((resolve, reject) => {
@@ -85,7 +100,7 @@ export class Relay {
     return relay;
   }
 
-  /** May be called more than once. */
+  /** Stops the relay and closes its connections. It is safe to call this more than once. */
   end(reason: string): Promise<void> {
     this.ending ??= this.close(reason);
     return this.ending;
@@ -130,13 +145,19 @@ export class Relay {
     else if (command.startsWith(CALLER)) this.callers.add(Number(command.slice(CALLER.length)));
   }
 
-  /** Keeps the relay running: the next connection tries again, and some callers have no other way to ask for that. */
+  /**
+   * Logs a forwarding error and drops that client. The relay keeps running, so that the next connection tries again,
+   * because some callers have no other way to trigger a retry.
+   */
   private fail(client: Socket, error: unknown): void {
     this.options.log(error instanceof Error ? error.message : String(error));
     client.destroy();
   }
 
-  /** A broken session may still accept connections. So the client's first data is kept, and sent again through a new session. */
+  /**
+   * Forwards a client's connection to the API. A broken tunnel may still accept connections, so the client's first data
+   * is buffered, and sent again through a new tunnel if the API doesn't answer.
+   */
   private async forward(client: Socket, first: Buffer): Promise<void> {
     const said = [first];
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
@@ -149,7 +170,11 @@ export class Relay {
   }
 }
 
-/** Connects the two once the server has answered. False if it doesn't answer; then `said` has everything that the client sent. */
+/**
+ * Pipes the client and the server into each other once the server has answered. Resolves to false if the server doesn't
+ * answer and the client is still connected. `sentChunks` then contains everything that the client has sent, for a
+ * retry.
+ */
 function join(client: Socket, server: Socket, said: Buffer[]): Promise<boolean> {
   return new Promise((resolve) => {
     const keep = (part: Buffer) => {
@@ -164,7 +189,7 @@ function join(client: Socket, server: Socket, said: Buffer[]): Promise<boolean> 
     const giveUp = () => {
       settle();
       server.destroy();
-      // If the client has gone, there is nothing to retry.
+      // A client that has disconnected counts as done, because there is nothing to retry.
       resolve(client.destroyed);
     };
     const timer = setTimeout(giveUp, ANSWER_MILLISECONDS);

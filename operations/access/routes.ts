@@ -1,4 +1,4 @@
-/** How this machine reaches the API: directly at its load balancers, or through the bastion. */
+/** Finds the route from this machine to the Kubernetes API: directly to its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
 import { spellCommand } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
@@ -7,14 +7,20 @@ import { answerOf } from "./handshake";
 import type { Place, Upstream } from "./relay";
 import { missingTools, Session, type SessionTarget } from "./session";
 
-/** What a relay forwards to: an address that this machine reaches itself, or one that the bastion reaches. */
+/** The route to the Kubernetes API: an endpoint that this machine reaches directly, or a tunnel through the bastion. */
 export type Route = { readonly direct: Place } | { readonly session: SessionTarget };
 
-/** Connections to an address that can't be reached from here would wait for minutes. */
+/**
+ * The timeout for probing a direct route. It is short, because a connection to an unreachable address would otherwise
+ * hang for minutes.
+ */
 const DIRECT_MILLISECONDS = 1_000;
 export const API_PORT = 6443;
 
-/** Rejects with ExpectedError if there is no route. */
+/**
+ * Finds a route to the Kubernetes API, and prefers a direct one to a tunnel through the bastion. Rejects with
+ * `ExpectedError` if there is no route.
+ */
 export async function findRoute(plan: Plan, aws: AwsLookups, authority: string): Promise<Route> {
   const addresses = await aws.balancerAddresses(plan);
   const direct = await firstApi(plan, addresses, authority);
@@ -32,6 +38,7 @@ export async function findRoute(plan: Plan, aws: AwsLookups, authority: string):
   throw new ExpectedError(`this machine cannot reach the Kubernetes API; ${ways}`);
 }
 
+/** Returns the first of the addresses at which the cluster's API server answers, or undefined if there is none. */
 async function firstApi({ access }: Plan, addresses: readonly string[], authority: string): Promise<Place | undefined> {
   const { serverName } = access.kubernetes;
   const places = addresses.map((host) => ({ host, port: API_PORT }));
@@ -41,16 +48,16 @@ async function firstApi({ access }: Plan, addresses: readonly string[], authorit
   return places[answers.indexOf("api")];
 }
 
-/** What the user can do to reach the API. */
+/** Returns the actions that would let the user reach the Kubernetes API, for an error message. */
 function waysIn(plan: Plan, bastions: readonly string[], missing: readonly string[]): readonly string[] {
   const toBastion = bastions.length === 0 ? "start the bastion" : `install ${missing.join(" and ")}`;
   const ways = [...waysBesidesBastion(plan), ...(plan.access.bastion === undefined ? [] : [toBastion])];
   return ways.length === 0 ? ["run this from inside the VPC"] : ways;
 }
 
-/** Ways in besides the bastion, each phrased as a thing to do. */
+/** Returns the configured access methods other than the bastion, each phrased as an instruction for the user. */
 export function waysBesidesBastion({ access, facts }: Plan): readonly string[] {
-  // A pipeline can't sign in to a VPN.
+  // The Client VPN is not suggested in CI, because a pipeline can't sign in to a VPN.
   const hasPerson = (process.env["CI"] ?? "") === "";
   return [
     ...(access.clientVpn === undefined || !hasPerson ? [] : ["connect to the environment's Client VPN"]),
@@ -59,19 +66,26 @@ export function waysBesidesBastion({ access, facts }: Plan): readonly string[] {
   ];
 }
 
+/** Creates the connection that a relay forwards to, for a direct route or for a route through the bastion. */
 export function upstreamOf(route: Route, log: (text: string) => void): Upstream {
   if ("session" in route) return connectThroughBastion(route.session, log);
   return { place: async () => route.direct, lost: async () => {}, close: async () => {} };
 }
 
-/** The session that reaches a name or an address of the environment through its bastion. */
+/**
+ * Returns the parameters of a Session Manager tunnel through the bastion to a host name or address of the environment.
+ * Throws `ExpectedError` if the plan has no bastion.
+ */
 export function tunnelTo(plan: Plan, bastions: readonly string[], host: string, port: number): SessionTarget {
   const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === "tunnel");
   if (document === undefined) throw new ExpectedError("the environment has no bastion; set access.bastion");
   return { region: plan.account.region, bastions, document: document.name, host, port };
 }
 
-/** One session for all connections. It is opened for the first one, and again when it breaks. */
+/**
+ * Creates an upstream whose connections all share one Session Manager session. The session is opened for the first
+ * connection, and reopened when it breaks.
+ */
 function connectThroughBastion(target: SessionTarget, log: (text: string) => void): Upstream {
   let current: Promise<Session> | undefined;
   const open = async (): Promise<Session> => {
@@ -91,12 +105,12 @@ function connectThroughBastion(target: SessionTarget, log: (text: string) => voi
     async lost(place) {
       const former = current;
       const session = await former;
-      // Another connection may already have opened a new session.
+      // Nothing is closed if another connection has already opened a new session.
       if (session?.place !== place) return;
       if (current === former) current = undefined;
       await session.close();
     },
-    // A session that failed to open has already ended.
+    // A failure to open the session is ignored here, because that session's process has already ended.
     close: async () => (await current?.catch(() => undefined))?.close(),
   };
 }

@@ -1,4 +1,7 @@
-/** A tunnel through the bastion by `aws ssm start-session`, which needs the AWS CLI and its session-manager-plugin. */
+/**
+ * Opens a tunnel through the bastion with `aws ssm start-session`, which needs the AWS CLI and its
+ * session-manager-plugin.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -9,13 +12,14 @@ import { spellDocs } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { Place } from "./relay";
 
+/** The parameters of a Session Manager tunnel: the bastions to try, and the host and port to forward to. */
 export interface SessionTarget {
   readonly region: string;
-  /** Instance ids; at least one. */
+  /** The instance IDs of the bastions. There is at least one. */
   readonly bastions: readonly string[];
-  /** Name of the environment's tunnel document. */
+  /** The name of the environment's Session Manager document for tunnels. */
   readonly document: string;
-  /** Name or address, as seen from the bastion. */
+  /** The destination's host name or IP address, as seen from the bastion. */
   readonly host: string;
   readonly port: number;
 }
@@ -26,7 +30,7 @@ const TOOLS: Readonly<Record<string, string>> = {
     "the Session Manager plugin (https://docs.aws.amazon.com/systems-manager/latest/userguide/session-manager-working-with-install-plugin.html)",
 };
 
-/** The tools for a tunnel that are not on PATH, each with a link to its installation. */
+/** Returns the tools that a tunnel needs and that are not on PATH, each with a link to its installation guide. */
 export function missingTools(): readonly string[] {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   return Object.entries(TOOLS)
@@ -36,12 +40,13 @@ export function missingTools(): readonly string[] {
 
 const OPENED = /\bPort (\d+) opened for session/i;
 const OPENING_MILLISECONDS = 15_000;
-/** How long a bastion may take before the next one is tried too. */
+/** How long a session to one bastion may take to open before the next bastion is tried too. */
 const HEAD_START_MILLISECONDS = 3_000;
 const ENDING_MILLISECONDS = 3_000;
 
+/** A Session Manager port forwarding session through a bastion, which runs as a child process of the AWS CLI. */
 export class Session {
-  /** On this machine. */
+  /** The local end of the tunnel, on this machine. */
   readonly place: Place;
   readonly close: () => Promise<void>;
   private readonly child: ChildProcess;
@@ -58,8 +63,8 @@ export class Session {
   }
 
   /**
-   * Uses the first bastion that opens a port: a session to one in a lost zone may hang instead of failing. Rejects with
-   * ExpectedError, which quotes the AWS CLI.
+   * Opens a tunnel through the first bastion that opens a port. The attempts overlap, because a session to a bastion in
+   * a failed zone may hang instead of failing. Rejects with an `ExpectedError` that quotes the AWS CLI.
    */
   static async open(target: SessionTarget): Promise<Session> {
     const decided = new AbortController();
@@ -69,7 +74,7 @@ export class Session {
       attempts.push(Session.openThrough(bastion, target, decided));
       await Promise.race([Promise.allSettled(attempts), sleep(HEAD_START_MILLISECONDS, undefined, { ref: false })]);
     }
-    // Waits for the other attempts to end, so that no process is left behind.
+    // All attempts must have settled before returning, so that no AWS CLI process is left behind.
     await Promise.allSettled(attempts);
     return await Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
   }
@@ -82,7 +87,8 @@ export class Session {
         ...["ssm", "start-session", "--region", target.region, "--target", bastion],
         ...["--document-name", target.document, "--parameters", JSON.stringify(parameters)],
       ],
-      // In its own process group, so that the CLI and the plugin that it starts can be ended together. Jest replaces process.env, so it is passed on.
+      // The AWS CLI gets its own process group, so that it can be ended together with the plugin that it starts.
+      // `process.env` is passed explicitly, because Jest replaces it.
       { env: process.env, stdio: ["ignore", "pipe", "pipe"], detached: true },
     );
     const ended = once(child, "exit").catch(() => undefined);
@@ -98,7 +104,10 @@ export class Session {
   }
 }
 
-/** The port that the plugin opened. Later output is read and dropped, because a full pipe would block the plugin. */
+/**
+ * Waits until the Session Manager plugin prints its local port, and returns the port. Later output is read and dropped,
+ * because a full pipe would block the plugin.
+ */
 function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
     let printed = "";
@@ -130,17 +139,20 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
   });
 }
 
-/** Interrupts first, so that the plugin can close the session in AWS, and kills what still runs after that. */
+/**
+ * Ends the process group of a session. It sends SIGINT first, so that the plugin can close the session in AWS, and then
+ * kills what is still running.
+ */
 async function endGroup(child: ChildProcess, ended: Promise<unknown>): Promise<void> {
   signalGroup(child, "SIGINT");
   const timer = setTimeout(() => signalGroup(child, "SIGKILL"), ENDING_MILLISECONDS);
   await ended;
   clearTimeout(timer);
-  // The plugin may still run after the CLI has exited.
+  // The group is killed in any case, because the plugin may still run after the AWS CLI has exited.
   signalGroup(child, "SIGKILL");
 }
 
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
-  // The group may have no process left.
+  // Errors are ignored, because the process group may already be empty.
   if (pid !== undefined) attempt(() => process.kill(-pid, signal));
 }

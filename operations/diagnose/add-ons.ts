@@ -25,13 +25,14 @@ interface KubernetesEvent {
 interface PodProblem {
   readonly what: string;
   readonly next: string;
-  /** More than a slow start. */
+  /** Whether the pod is really failing, rather than just starting slowly. */
   readonly isBroken: boolean;
 }
 
 const EVENTS = 5;
 const LOG_LINES = 10;
 
+/** Reports the add-ons that aren't installed or aren't ready, and problems with the gateways' certificates. */
 export async function checkAddOns(subject: Subject, api: KubernetesApi): Promise<Findings> {
   const now = new Date();
   const [unready, absent, certificates] = await Promise.all([
@@ -52,7 +53,7 @@ export async function checkAddOns(subject: Subject, api: KubernetesApi): Promise
   return passIfEmpty(findings, "all pods are ready");
 }
 
-/** Planned add-ons that have none of their workloads. */
+/** Returns the planned add-ons that aren't installed, which it detects by looking for each add-on's first workload. */
 async function listAbsent({ plan }: Subject, api: KubernetesApi): Promise<readonly string[]> {
   const absent = await Promise.all(
     plan.addOns.parts.map(async ({ name: addOn }) => {
@@ -66,7 +67,10 @@ async function listAbsent({ plan }: Subject, api: KubernetesApi): Promise<readon
   return absent.flat();
 }
 
-/** `isIncomplete`: the pod may only wait for an add-on that isn't installed yet. */
+/**
+ * Explains why a workload isn't ready, with the events and the log of its worst pod. `isIncomplete` means that some
+ * add-on isn't installed yet, so a late pod may only be waiting for that add-on.
+ */
 async function explainWorkload(
   subject: Subject,
   api: KubernetesApi,
@@ -79,14 +83,16 @@ async function explainWorkload(
   const explained = pods.flatMap((pod) => {
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const containers = [...initContainerStatuses, ...containerStatuses];
-    // Without a readiness probe, a container is ready between two crashes.
+    // A container that has just restarted also counts, because without a readiness probe it is ready between two
+    // crashes.
     const container = containers.find(({ ready }) => !ready) ?? containers.find(hasJustRestarted);
     return container === undefined && containers.length > 0 ? [] : [{ pod, container, ...describePod(pod, container) }];
   });
   const worst = explained.find(({ isBroken }) => isBroken) ?? explained[0];
   if (worst === undefined) {
     const next = `Run kubectl -n ${namespace} describe ${kind.toLowerCase()} ${name}.`;
-    // A controller that may not create its pods reports that on itself, or on its ReplicaSet.
+    // No pod explains the problem, so the FailedCreate events are read. A controller that may not create its pods
+    // reports that on its own object, or on its ReplicaSet.
     const events = await readEvents(api, base, "reason=FailedCreate");
     const isRejected = pods.length < workload.desired && events.lines.length > 0;
     return { status: isRejected ? "fail" : "pending", summary: describeUnready(workload), evidence: [events], next };
@@ -129,7 +135,8 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
         ended.reason === "OOMKilled"
           ? `Raise its memory limit (${spellDocs("docs/guides/add-ons.md")}).`
           : "Fix what its log names.",
-      // A container may fail once or twice while what it needs is starting.
+      // Only a third restart counts as broken, because a container may fail once or twice while its dependencies are
+      // starting.
       isBroken: (container?.restartCount ?? 0) > 2,
     };
   }
@@ -137,6 +144,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
   return { what, next: "Fix what its events and its log name.", isBroken: reason.endsWith("Error") };
 }
 
+/** Returns the newest events that match a field selector. If any of them are warnings, it returns only warnings. */
 async function readEvents(api: KubernetesApi, base: string, selector: string): Promise<Evidence> {
   const timeOf = (event: KubernetesEvent): string => event.lastTimestamp ?? event.eventTime ?? "";
   try {
@@ -151,6 +159,7 @@ async function readEvents(api: KubernetesApi, base: string, selector: string): P
   }
 }
 
+/** Returns the last lines of a container's log, or of its previous run if that has terminated. */
 async function readLog(api: KubernetesApi, pod: string, { name, lastState }: ContainerStatus): Promise<Evidence> {
   const query = `container=${name}&tailLines=${LOG_LINES}&limitBytes=65536&previous=${lastState?.terminated !== undefined}`;
   const { status, text } = await ask(api, "GET", `${pod}/log?${query}`).catch((error: unknown) => ({

@@ -1,4 +1,7 @@
-/** Finds denials and limits in CloudTrail's event history: also those of a run elsewhere, and those that stopped nothing. */
+/**
+ * Finds denied calls and exceeded limits in CloudTrail's event history. This includes the errors of runs on other
+ * machines, and errors that didn't stop a run.
+ */
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
 import { autoscalingRoleArn, deployRoleArns, listEventRegions } from "../../model/arns";
 import { createClient } from "../aws-client";
@@ -8,7 +11,10 @@ import { explainErrors } from "./run-errors";
 import type { Subject } from "./subject";
 
 const HOURS = 3;
-/** Of 50 events each, newest first. CloudTrail answers two requests a second. */
+/**
+ * The maximum number of pages to read in one lookup. A page has 50 events, newest first, and CloudTrail allows two
+ * requests a second.
+ */
 const PAGES = 15;
 
 interface TrailEvent {
@@ -20,12 +26,20 @@ interface TrailEvent {
 }
 
 const WRITES: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue: "false" };
-/** Services use keys with the caller's permissions, in events that count as reads. */
+/**
+ * Selects KMS events. They need their own lookup, because AWS services use keys with the caller's permissions, in
+ * events that count as read-only.
+ */
 const KEY_USE: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
 
+/**
+ * Warns of the denials and known errors, such as exceeded limits, that the environment's roles got in the last three
+ * hours.
+ */
 export async function checkCloudTrail(subject: Subject): Promise<Findings> {
   const { config, plan } = subject;
-  // Control Tower's Region deny can forbid the region of the global events.
+  // A denial by a service control policy is ignored, because Control Tower's Region deny can forbid the region that has
+  // the global events.
   const ignoreScp = (error: unknown) =>
     isFailure(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
   const events = await Promise.all([
@@ -40,7 +54,8 @@ export async function checkCloudTrail(subject: Subject): Promise<Findings> {
     .map(({ eventSource = "", eventName, errorCode, errorMessage = "" }) => ({
       message: `operation error ${eventSource.split(".")[0]}: ${eventName}, ${errorCode}: ${errorMessage}`,
     }));
-  // An event stays after its cause is fixed, and the provider expects some errors.
+  // These findings are only warnings, because an event remains after its cause is fixed, and because the AWS provider
+  // expects some errors.
   const warnings = explainErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));
   return passIfEmpty(warnings, `no denial in the ${own.length} newest events; one takes up to 15 minutes to appear`);
 }

@@ -1,27 +1,33 @@
-/** Finds the lines of a Talos console that explain why the node doesn't join. */
+/** Finds the lines in a Talos node's EC2 console output that explain why the node doesn't join the cluster. */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { lastFingerprint } from "../talos/peer";
 import type { Evidence } from "./finding";
 
+/** A known cause of a node's failure that its console output reveals, with the advice to fix it. */
 export interface ConsoleCause {
   readonly summary: string;
   readonly next: string;
-  /** A node that has just started may have it for a moment. */
+  /** Whether a node that has just started may have this problem for a moment. */
   readonly isTransient?: true;
 }
 
+/** The result of analysing a node's console output. */
 export interface ConsoleReading {
   readonly cause: ConsoleCause | undefined;
   readonly evidence: readonly Evidence[];
-  /** Both are absent if the console could not be read. */
+  /**
+   * Whether the console shows the fingerprint of Talos' maintenance certificate. It is absent if the console could not
+   * be read.
+   */
   readonly hasFingerprint?: boolean;
+  /** Whether the console shows that the Talos API is running. It is absent if the console could not be read. */
   readonly isApiRunning?: boolean;
 }
 
 const PULL = /pull(?:ing)? image|resolve reference|resolve image|image verification|verify image/i;
 
-/** For lines about an image pull. The first match counts. */
+/** The known causes of a failed image pull, each with the pattern of its console line. The first match is used. */
 const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
   [
     /certificate signed by unknown authority/,
@@ -93,19 +99,27 @@ const OTHER_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
 ];
 
 const PROBLEM = /error|fail|panic|denied|invalid|timeout|unable|service\[\w+\]\(Waiting\)/i;
-/** Every boot has the first, for Palisade's own kernel parameters. The others only say that no API server runs yet. */
+/**
+ * Matches harmless console lines. Every boot logs "overriding KSPP" because of Palisade's own kernel parameters, and
+ * the other lines only mean that no API server runs yet.
+ */
 const NOISE = /overriding KSPP|"controller": "k8s\.|kubernetes endpoint watch error|Waiting for (?:volumes|service)/;
 
 const SHOWN_LINES = 6;
 const BUNDLE_LINES = 200;
 
+/**
+ * Analyses the console output of an instance's latest boot, and returns the likely cause of a failure with the lines
+ * that show it.
+ */
 export function readConsole(instance: string, text: string): ConsoleReading {
   const all = text.split(/\r*\n/).filter((line) => line.trim() !== "");
-  // What an earlier boot wrote says nothing about this one, unless a panic has ended it.
+  // Lines from earlier boots are dropped, because they say nothing about the latest boot. Kernel panics are kept,
+  // because a panic may have caused the reboot.
   const boot = all.findLastIndex((line) => /\] Linux version \d/.test(line));
   const lines = all.filter((line, index) => index >= boot || line.includes("Kernel panic"));
   const causes = lines.map(findCause);
-  // A failed pull is over when its service starts, and a crash when the service is healthy.
+  // A failed image pull is resolved once its service starts, and a crash is resolved once the service is healthy.
   const isOver = (line: string, index: number): boolean =>
     ["kubelet", "etcd"].some((name) => {
       const recovery = `service[${name}](Running)${PULL.test(line) ? "" : ": Health check successful"}`;
@@ -139,7 +153,7 @@ function findCause(line: string): ConsoleCause | undefined {
   return (PULL.test(line) ? PULL_CAUSES : OTHER_CAUSES).find(([pattern]) => pattern.test(line))?.[1];
 }
 
-/** Keeps the last of the lines that differ only in times and counters. */
+/** Removes repeated lines, and keeps the last of each set of lines that differ only in times and counters. */
 function dropRepeats(lines: readonly string[]): readonly string[] {
   const shapes = lines.map((line) => line.replaceAll(/[\d\s]+/g, ""));
   return lines.filter((_, index) => shapes.lastIndexOf(shapes[index] ?? "") === index);

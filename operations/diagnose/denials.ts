@@ -1,45 +1,54 @@
-/** Explains AWS' denials. The formats are in the IAM User Guide, "Troubleshoot access denied error messages". */
+/**
+ * Explains AWS access denied errors. Their formats are in the IAM User Guide, "Troubleshoot access denied error
+ * messages".
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { deployRoleArns } from "../../model/arns";
 import { arn } from "../../model/names";
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Finding } from "./finding";
 
+/** The parts of an AWS access denied message. */
 export interface Denial {
-  /** Name of the role or user, if AWS gave it. */
+  /** The name of the denied role or user, if the message has it. */
   readonly principal: string | undefined;
   readonly action: string;
   readonly resource: string;
-  /** Such as "because no identity-based policy allows ...". Empty if AWS gave none. */
+  /** The reason that AWS gave, such as "because no identity-based policy allows ...". It is empty if AWS gave none. */
   readonly reason: string;
 }
 
 const DENIED = /AccessDenied|UnauthorizedOperation|AuthorizationError|not authorized to perform/;
 const DETAILED =
   /(?:User: (\S+) )?is not authorized to perform:? ([A-Za-z0-9-]+:\w+)(?: on resource:? "?((?:[a-zA-Z ]{1,20} (?!because|with))?[^\s"]+)"?)?(?: ((?:because|with an explicit deny) [^\n]*))?/;
-/** GuardDuty reports a permission that it needs from the caller as a bad request. */
+/**
+ * Matches the message in which GuardDuty reports the caller's missing permission as a bad request instead of a denial.
+ */
 const REQUIRED = /do not have the required ([a-z0-9-]+:\w+) permission/;
 
 export function isDenied(message: string): boolean {
   return DENIED.test(message) || REQUIRED.test(message);
 }
 
-/** Undefined if the message names no action. */
+/** Parses an AWS access denied message. Returns undefined if the message names no IAM action. */
 export function parseDenial(config: StackConfig, message: string): Denial | undefined {
   const [, user, named = REQUIRED.exec(message)?.[1], resource = "*", reason = ""] = DETAILED.exec(message) ?? [];
   if (named === undefined) return undefined;
-  // SNS writes its prefix in upper case, which the stack file doesn't take.
+  // The service prefix is lowercased, because SNS writes it in upper case, which the stack file doesn't accept.
   const action = named.replace(/^[^:]+/, (service) => service.toLowerCase());
   const principal = /:assumed-role\/([^/]+)/.exec(user ?? "")?.[1] ?? user?.split("/").at(-1);
   return { principal, action, reason, resource: toArn(config, action, resource.replace(/[.,:]$/, "")) };
 }
 
-/** IAM and Secrets Manager name a resource that doesn't exist yet as the request did. */
+/**
+ * Converts the resource in a denial to an ARN pattern, or to "*" if that isn't possible. For a resource that doesn't
+ * exist yet, IAM and Secrets Manager give the name from the request instead of an ARN.
+ */
 function toArn(config: StackConfig, action: string, resource: string): string {
   const [, whole] = /(?:^| )(arn:(?:[a-z0-9*-]*:){4}[!-~]+)$/.exec(resource) ?? [];
   if (whole !== undefined) return whole;
   const [, kind, name] = /^(role|policy|instance profile) ([\w+=,.@-]+)$/.exec(resource) ?? [];
-  // The first wildcard is for a path.
+  // The wildcard before the name matches any IAM path.
   if (action.startsWith("iam:") && kind) return arn(config, "iam", `${kind.replace(" ", "-")}/*${name}`, "");
   if (action.startsWith("secretsmanager:") && /^[\w/+=.@-]+$/.test(resource)) {
     return arn(config, "secretsmanager", `secret:${resource}-??????`);
@@ -47,7 +56,10 @@ function toArn(config: StackConfig, action: string, resource: string): string {
   return "*";
 }
 
-/** `messages`: all for which `isDenied` is true. Those that the stack file can fix become one finding. */
+/**
+ * Returns findings that explain AWS access denied messages. The denials that an entry in `account.deployPermissions`
+ * would fix are merged into one finding.
+ */
 export function explainDenials(config: StackConfig, messages: readonly string[]): readonly Finding[] {
   const explained = messages.map((message) => {
     const denial = parseDenial(config, message);
@@ -77,19 +89,25 @@ function describe({ action, resource }: Denial): string {
   return `AWS denied ${action} on ${resource}`;
 }
 
-/** As the AWS SDK for Go words its errors. */
+/**
+ * Returns a phrase that names the failed API call, which it reads from an error in the format of the AWS SDK for Go.
+ */
 function nameOperation(message: string): string {
   const [, service, operation] = /operation error ([\w -]+): (\w+)/.exec(message) ?? [];
   return operation === undefined ? "a call" : `the call ${operation} of ${service}`;
 }
 
+/** Returns the advice for a denial whose message names no IAM action. */
 function adviseWithoutAction(message: string): string {
   return message.includes("Encoded authorization failure message")
     ? "As an administrator, pass the encoded message of Pulumi's error to aws sts decode-authorization-message, which names the action and the resource."
     : `AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (${spellDocs("docs/guides/iam.md")}).`;
 }
 
-/** What to do if an Allow statement of the deploy role would not help. */
+/**
+ * Returns the advice for a denial that a new Allow statement for the deploy role would not fix, or undefined if such a
+ * statement would fix it.
+ */
 function findObstacle(config: StackConfig, { principal, action, resource, reason }: Denial): string | undefined {
   const bootstrap = spellCommand("bootstrap", config.environment);
   const isDeployRole = principal === undefined || deployRoleArns(config).some((one) => one.endsWith(`/${principal}`));
@@ -127,6 +145,10 @@ function findObstacle(config: StackConfig, { principal, action, resource, reason
     : undefined;
 }
 
+/**
+ * Returns the `account.deployPermissions` entries that would allow the denied actions, with instructions for adding
+ * them.
+ */
 function adviseEntries({ environment }: StackConfig, denials: readonly Denial[]): Pick<Finding, "next" | "entry"> {
   const needsReview = denials.some(
     ({ action, resource }) => resource === "*" || /^(?:iam|sts):(?!Get|List)/.test(action),

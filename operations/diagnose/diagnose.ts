@@ -1,4 +1,7 @@
-/** Runs the checks of `diagnose` concurrently, and returns their results in the order of a deployment. Only reads. */
+/**
+ * Runs the checks of the `diagnose` command concurrently, and returns their results in the order of a deployment. The
+ * checks change nothing.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { spellCommand } from "../../policy/spelling";
 import { isFailure } from "../aws-error";
@@ -18,12 +21,14 @@ import { Tunnel } from "./tunnel";
 export const CHECK_SECONDS = 60;
 const PAUSE_MILLISECONDS = 5_000;
 
+/** The checks of a diagnosis, as a map from each check's name to the function that runs it. */
 export type Checks = Readonly<Record<string, () => Promise<Findings>>>;
 
 export interface DiagnosisOptions extends Pick<Subject, "config" | "plan"> {
   cleanUpOnSignal(cleanUp: () => Promise<void>): void;
 }
 
+/** Runs every check on an environment. `run` is the last failed `up`, whose errors are explained too. */
 export async function diagnoseEnvironment(
   options: DiagnosisOptions & { readonly state: StateSource },
   run?: FailedRun,
@@ -53,7 +58,10 @@ export async function diagnoseEnvironment(
   return guardNextStep(environment, promoteLimits(results));
 }
 
-/** While the provider retries, only CloudTrail has the reason why something is absent. */
+/**
+ * Moves warnings about account limits to the front and marks them as pending, if some resource is still pending. While
+ * the AWS provider retries a call, only CloudTrail shows the limit that keeps the resource from being created.
+ */
 function promoteLimits(results: readonly CheckResult[]): readonly CheckResult[] {
   if (!results.some(({ check, status }) => check !== "state" && status === "pending")) return results;
   const limits = results.filter(({ isLimit, status }) => isLimit && status === "warn");
@@ -61,7 +69,10 @@ function promoteLimits(results: readonly CheckResult[]): readonly CheckResult[] 
   return [...limits.map((one) => ({ ...one, status: "pending" as const })), ...others];
 }
 
-/** Most fixes end with `up`, which is safe only on a complete state. */
+/**
+ * Appends the recovery advice to the first problem's next step if the state check didn't pass. Most fixes end with
+ * `up`, which is safe only with a complete state.
+ */
 function guardNextStep(environment: string, results: readonly CheckResult[]): readonly CheckResult[] {
   const state = results.find(({ check, status }) => check === "state" && status !== "pass");
   const [first, recover] = [findFirstProblem(results), adviseRecovery(environment)];
@@ -70,7 +81,10 @@ function guardNextStep(environment: string, results: readonly CheckResult[]): re
   return results.map((one) => (one === first ? { ...one, next } : one));
 }
 
-/** Checks the add-ons until none is starting any more, or the time is over. */
+/**
+ * Repeats the add-on check until no add-on is still starting, one has failed, or `seconds` have passed, and returns the
+ * last results.
+ */
 export function awaitAddOns(options: DiagnosisOptions, seconds: number): Promise<readonly CheckResult[]> {
   const end = Date.now() + seconds * 1000;
   return withSubject(options, async (subject, tunnel) => {
@@ -84,7 +98,10 @@ export function awaitAddOns(options: DiagnosisOptions, seconds: number): Promise
   });
 }
 
-/** A check that rejects or exceeds its time is unknown, and hides no other. */
+/**
+ * Runs checks concurrently with a shared timeout. A check that rejects or times out gets the status "unknown", and
+ * doesn't affect the other checks.
+ */
 export async function runChecks(
   environment: string,
   checks: Checks,
@@ -116,6 +133,7 @@ export async function runChecks(
   return results.flat();
 }
 
+/** Runs `work` with a diagnosis context and an API tunnel, and closes the tunnel afterwards or on a signal. */
 async function withSubject<T>(
   options: DiagnosisOptions,
   work: (subject: Subject, tunnel: Tunnel) => Promise<T>,

@@ -1,21 +1,29 @@
-/** The results of `diagnose`. Their texts quote consoles, logs and AWS: the caller must sanitize them for output. */
+/**
+ * Defines the findings of the `diagnose` command. Their texts quote consoles, logs and AWS, so the caller must sanitize
+ * them before printing.
+ */
 import { spellCommand } from "../../policy/spelling";
 
 /**
- * - `fail`: wrong, and waiting won't change that
- * - `pending`: not created yet, or still starting
- * - `warn`: wrong, but doesn't stop a deployment
+ * The status of a diagnosis finding:
+ *
+ * - `pass`: the check found no problem
+ * - `fail`: something is wrong, and waiting won't fix it
+ * - `pending`: something isn't created yet, or is still starting
+ * - `warn`: something is wrong, but it doesn't stop a deployment
  * - `unknown`: the check could not run
  */
 export type Status = "pass" | "warn" | "pending" | "fail" | "unknown";
 
+/** Quoted lines that support a finding, such as a pod's events or a node's console output. */
 export interface Evidence {
   readonly title: string;
   readonly lines: readonly string[];
-  /** Too long for a terminal. */
+  /** Whether the lines are too long for a terminal, and so are left out there and kept for the bug report bundle. */
   readonly isForBundle?: true;
 }
 
+/** One observation of a diagnosis check, with its evidence and the advice on what to do next. */
 export interface Finding {
   readonly status: Status;
   readonly summary: string;
@@ -23,30 +31,39 @@ export interface Finding {
   readonly next?: string;
   /** Lines of YAML for the stack file, to which `next` refers. */
   readonly entry?: readonly string[];
-  /** Of the account, or of AWS' capacity. */
+  /** Whether the cause is a limit of the AWS account, or a lack of capacity in AWS. */
   readonly isLimit?: true;
 }
 
 export type Findings = readonly Finding[];
 
+/** A diagnosis finding together with the name of the check that produced it. */
 export interface CheckResult extends Finding {
   readonly check: string;
 }
 
+/** Returns the findings, or a single passing finding with `summary` if there are none. */
 export function passIfEmpty(findings: Findings, summary: string): Findings {
   return findings.length > 0 ? findings : [{ status: "pass", summary }];
 }
 
-/** What is absent or starting may only be so because of a failure, wherever that is in the order. */
+/**
+ * Returns the first failed result, or else the first pending one. Failures take precedence regardless of their
+ * position, because a failure may be the reason why something is absent or still starting.
+ */
 export function findFirstProblem(results: readonly CheckResult[]): CheckResult | undefined {
   return results.find(({ status }) => status === "fail") ?? results.find(({ status }) => status === "pending");
 }
 
-/** Without a refresh, `up` doesn't notice what was deleted outside the stack. */
+/**
+ * Returns the advice to create a missing resource with `up --refresh`. Without a refresh, `up` doesn't notice what was
+ * deleted outside Pulumi.
+ */
 export function adviseCreation({ environment }: { readonly environment: string }): string {
   return `Run ${spellCommand("up", environment, "--refresh")}.`;
 }
 
+/** Returns a pending finding that says that a resource doesn't exist, with the advice to create it. */
 export function reportAbsent(what: string, plan: { readonly environment: string }): Findings {
   return [{ status: "pending", summary: `${what} does not exist`, next: adviseCreation(plan) }];
 }

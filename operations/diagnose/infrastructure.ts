@@ -1,4 +1,6 @@
-/** Checks what AWS creates in the background, where a failure may come after Pulumi's call has succeeded. */
+/**
+ * Checks the resources that AWS creates asynchronously, and that can therefore fail after Pulumi's call has succeeded.
+ */
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
@@ -8,6 +10,9 @@ import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent 
 import { explainAwsError } from "./known-errors";
 import type { Subject } from "./subject";
 
+/**
+ * Checks that the VPC exists, and that its NAT gateways, VPC endpoints and transit gateway attachment are available.
+ */
 export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subject): Promise<Findings> {
   if (plan.network.vpcId !== undefined) {
     const next = `Run ${spellCommand("doctor", plan.environment)}, which evaluates its routes and network ACLs.`;
@@ -15,7 +20,7 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
   }
   const [{ Vpcs = [] }, { NatGateways = [] } = {}, { VpcEndpoints = [] }, attachments] = await Promise.all([
     ec2.describeVpcs({ Filters }),
-    // The deploy role may list them only if the plan has one.
+    // NAT gateways are listed only if the plan has one, because the deploy role lacks the permission otherwise.
     plan.network.natZoneKeys.length === 0 ? undefined : ec2.describeNatGateways({ Filter: Filters }),
     ec2.describeVpcEndpoints({ Filters }),
     config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
@@ -23,7 +28,8 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
   const next = adviseCreation(plan);
   if (Vpcs.length === 0) return reportAbsent("the VPC", plan);
   const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
-    // AWS lists failed and deleted ones for an hour, beside their replacements.
+    // Only the number of available resources matters, because AWS lists failed and deleted ones for an hour, beside
+    // their replacements.
     const others = found.filter(([state = ""]) => !/^available$/i.test(state));
     const available = found.length - others.length;
     if (available >= planned) return [];
@@ -60,6 +66,7 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
   );
 }
 
+/** Checks that each worker Auto Scaling group has its desired instances, and that no instance refresh has failed. */
 export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
   const client = createClient(AutoScaling, plan.account, { explain });
   const findings = await Promise.all(

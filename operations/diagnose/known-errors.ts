@@ -1,10 +1,14 @@
-/** Recognizes the limits of an account, and errors whose own text doesn't lead to the fix. */
+/** Recognizes errors that are caused by an account's limits, and errors whose own text doesn't lead to the fix. */
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Finding } from "./finding";
 
-/** By regular expression; the first match counts. The first sentence is the summary, and $1 the pattern's group. */
+/**
+ * A map from a regular expression to the explanation of the errors that it matches. The first match is used. An
+ * explanation's first sentence becomes the finding's summary, and $1 stands for the pattern's first group.
+ */
 type Explanations = Readonly<Record<string, string>>;
 
+/** Returns a finding that explains a known AWS error, such as an exceeded quota, or undefined for an unknown error. */
 export function explainAwsError(environment: string, message: string): Finding | undefined {
   const raise = `Run ${spellCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
   const limit = matchError(message, {
@@ -21,14 +25,14 @@ export function explainAwsError(environment: string, message: string): Finding |
     PendingVerification: "AWS is still verifying the account for this region. Wait for AWS' email, and run up again.",
     "InsufficientInstanceCapacity|do not have sufficient \\S+ capacity|no Spot capacity available":
       "EC2 has no capacity for the instance type in the zone. Try again later, or use another instance type.",
-    // RequestLimitExceeded is throttling.
+    // RequestLimitExceeded and TooManyRequests are excluded, because they mean throttling and not an exhausted quota.
     "\\b((?!RequestLimit)\\w*(?:Limit|Quota)Exceeded\\w*|TooMany(?!Requests)\\w+)":
       "a quota of the account is used up ($1). Request an increase in the Service Quotas console.",
   });
   if (limit !== undefined) return { ...limit, isLimit: true };
   return matchError(message, {
     "not authorized to use launch template": `Auto Scaling's trial launch was denied. The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${spellCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
-    // EC2 blames the key's state also when the key policy denies the call.
+    // EC2 reports an invalid key state (InvalidKMSKey) also when the key policy denies the call.
     "InvalidKMSKey|AWSServiceRoleForAutoScaling\\S+ is not authorized to perform: kms:(?!.*control policy)": `EC2 cannot use the KMS key of a volume or of the AMI. The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${spellCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
     "does not match the architecture '(\\w+)' of the specified AMI":
       "the AMI is for $1, but the instance type is not. Set talos.image, or the pool's or bastion's own image, to an AMI of the instance type's architecture.",
@@ -37,6 +41,7 @@ export function explainAwsError(environment: string, message: string): Finding |
   });
 }
 
+/** Returns a finding that explains a known Kubernetes or Helm error, or undefined for an unknown error. */
 export function explainClusterError(message: string): Finding | undefined {
   return matchError(message, {
     "database space exceeded": `etcd is full, and rejects writes. Follow ${spellDocs("docs/runbooks/full-etcd.md")}.`,

@@ -1,4 +1,7 @@
-/** Checks what fails silently after a successful deployment: the OIDC issuer, notifications, metrics and logs. */
+/**
+ * Checks the parts that can fail silently after a successful deployment: the OIDC issuer, notifications, metrics and
+ * logs.
+ */
 import { CloudWatch } from "@aws-sdk/client-cloudwatch";
 import { CloudWatchLogs, paginateFilterLogEvents } from "@aws-sdk/client-cloudwatch-logs";
 import { S3 } from "@aws-sdk/client-s3";
@@ -20,7 +23,10 @@ function warn(summary: string, next: string): Findings {
   return [{ status: "warn", summary, next }];
 }
 
-/** Without a signature, as STS reads it. */
+/**
+ * Checks that the OIDC discovery document is public and names the right issuer. It reads the document anonymously, as
+ * STS does.
+ */
 export async function checkIssuer({ config, plan }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("irsa")) return [];
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
@@ -39,6 +45,10 @@ export async function checkIssuer({ config, plan }: Subject): Promise<Findings> 
   }
 }
 
+/**
+ * Checks that the alarm topic has confirmed subscriptions, and warns if security group changes raised alarms or failed
+ * to reach the topic within the last day.
+ */
 export async function checkNotifications({ config, plan, now }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("alarm-topic")) return [];
   const cloudWatch = createClient(CloudWatch, config.account, { explain });
@@ -62,7 +72,8 @@ export async function checkNotifications({ config, plan, now }: Subject): Promis
   ]);
   if (topic === undefined) return reportAbsent("the SNS topic", plan);
   const { Subscriptions: all = [] } = topic;
-  // Not the endpoints: a webhook's URL is a secret.
+  // Only the protocols of unconfirmed subscriptions are shown, not their endpoints, because a webhook's URL is a
+  // secret.
   const open = all.filter(({ SubscriptionArn }) => !SubscriptionArn?.startsWith("arn:")).map((one) => one.Protocol);
   const warnOf = (count: number, summary: string, next: string) => (count > 0 ? warn(summary, next) : []);
   const ifOwn = "If only Palisade has changed them, this is a bug: please report it.";
@@ -79,6 +90,7 @@ export async function checkNotifications({ config, plan, now }: Subject): Promis
   return passIfEmpty(findings, `${all.length} of ${all.length} subscriptions are confirmed`);
 }
 
+/** Checks that the cluster's health alarms exist and are in the state OK. */
 export async function checkAlarms({ plan }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const names = HEALTH_ALARMS.map(({ key }) => `${plan.prefix}-${key}`);
@@ -96,13 +108,15 @@ export async function checkAlarms({ plan }: Subject): Promise<Findings> {
   );
 }
 
+/** Checks that the nodes' logs have reached CloudWatch within the last day. */
 export async function checkNodeLogs(subject: Subject): Promise<Findings> {
   const { config, plan, now } = subject;
   if (plan.disabledParts.includes("logs")) return [];
   const [newest] = await subject.listInstances("control-plane", "worker");
   if (newest === undefined) return reportAbsent("a node", plan);
   const startTime = now.getTime() - DAY_SECONDS * 1000;
-  // The kernel may be silent after its boot.
+  // Kernel lines are expected only if a node was launched within the last day, because the kernel may log nothing after
+  // its boot.
   const hasBooted = (newest.LaunchTime?.getTime() ?? 0) > startTime;
   const group = logGroupName(config, "nodes");
   const query = { logGroupName: group, startTime, limit: 1, ...(hasBooted ? { filterPattern: '"/kernel.log"' } : {}) };

@@ -1,4 +1,7 @@
-/** Checks that nodes join: control plane nodes as the reconcile function sees them, then all in Kubernetes. */
+/**
+ * Checks that nodes join the cluster: the control plane nodes as the reconcile Lambda function sees them, and all nodes
+ * as Kubernetes sees them.
+ */
 import type { Instance } from "@aws-sdk/client-ec2";
 import { logGroupName } from "../../model/arns";
 import { type ClusterStatus, type ControlPlaneStatus, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
@@ -12,15 +15,23 @@ import type { ConsoleReading } from "./console";
 import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
 import type { Subject } from "./subject";
 
-/** Nodes of one cluster mostly fail for one reason. */
+/**
+ * The maximum number of unready nodes whose console output is read. The nodes of one cluster usually fail for the same
+ * reason.
+ */
 const MOST_CONSOLES = 3;
 
+/** The step at which a joining node is stuck, with the symptom and the advice. */
 interface Obstacle {
   readonly step: string;
   readonly what: string;
   readonly next: string;
 }
 
+/**
+ * Checks that every control plane node is a voting etcd member, serves the API and is registered with the load
+ * balancer.
+ */
 export async function checkControlPlane(subject: Subject): Promise<Findings> {
   const { plan, config } = subject;
   const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
@@ -43,7 +54,9 @@ export async function checkControlPlane(subject: Subject): Promise<Findings> {
       }
       if (node.state === "voting" && node.apiDown !== true) return [];
       if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
-      // The function looks later, and so may already count a node as stuck. Its message lacks the console.
+      // A node that the Lambda function reports as stuck doesn't count as starting. The function runs a little after
+      // this check starts, and so may already count a node as stuck. The node is still explained here, because the
+      // function's message lacks the console output.
       const isStarting = subject.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
       const find = (reading: ConsoleReading): Obstacle => findObstacle(subject, node, instance, reading);
       return await explainNode(subject, name, instance, find, isStarting);
@@ -72,6 +85,7 @@ function describeProblem({ problem }: ClusterStatus): Findings {
   return [{ status: "fail", summary: `step ${problem.step}: ${problem.message}`, next }];
 }
 
+/** Returns the step at which a control plane node is stuck, based on its state and its console output. */
 function findObstacle(
   { plan: { environment } }: Subject,
   { identity, state }: ControlPlaneStatus,
@@ -123,6 +137,7 @@ function findObstacle(
   }
 }
 
+/** Returns the finding for a node that hasn't joined, with the cause that its console output shows. */
 async function explainNode(
   subject: Subject,
   name: string,
@@ -146,9 +161,10 @@ async function explainNode(
   };
 }
 
+/** Checks that every instance that isn't isolated has a Ready Node in Kubernetes. */
 export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<Findings> {
   const [nodes, all] = await Promise.all([allNodes(api), subject.listInstances("control-plane", "worker")]);
-  // The oldest first, because they have had the most time.
+  // The oldest instances come first, because they have had the most time to join.
   const instances = all.filter((one) => tagOf(one, ISOLATED_TAG) === undefined).reverse();
   const unready = instances.flatMap((instance) => {
     const node = nodes.find(({ status }) =>
@@ -159,7 +175,7 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
       ? []
       : [{ instance, isRegistered: node !== undefined, message: ready?.message ?? "" }];
   });
-  // Cilium is an add-on, and has its own check.
+  // Nodes that only wait for the network plugin don't count as broken, because the add-on check covers Cilium.
   const broken = unready.filter(({ message }) => !/NetworkPluginNotReady/.test(message));
   const findings = await Promise.all(
     broken.slice(0, MOST_CONSOLES).map(({ instance, isRegistered, message }) =>

@@ -1,4 +1,4 @@
-/** Explains the errors of a failed `up`. */
+/** Explains the errors of a failed `up` command. */
 
 import type { StackConfig } from "../../config/schema/schema";
 import { resourceName, typeOf } from "../../model/state";
@@ -8,28 +8,35 @@ import type { Finding, Findings } from "./finding";
 import { explainAwsError, explainClusterError } from "./known-errors";
 import { adviseRecovery } from "./state";
 
+/** An error that Pulumi reported during a run. */
 export interface RunError {
-  /** Absent for errors of the program and of the engine. */
+  /** The URN of the resource that failed. It is absent for errors of the program and of the engine. */
   readonly urn?: string;
   readonly message: string;
 }
 
+/** A Pulumi run that failed, with its errors. */
 export interface FailedRun {
-  /** ISO time of its end. */
+  /** The time at which the run ended, in ISO 8601 format. */
   readonly ended: string;
-  /** In the order in which Pulumi reported them. */
+  /** The run's errors, in the order in which Pulumi reported them. */
   readonly errors: readonly RunError[];
-  /** It was only a preview, so its errors say nothing about the environment as it is. */
+  /** Whether the run was only a preview, so that its errors say nothing about the deployed environment. */
   readonly isHarmless?: true;
 }
 
+/** The findings for a failed run's errors, split into likely root causes and likely symptoms. */
 export interface ExplainedErrors {
-  /** What AWS rejected. Everything that is missing afterwards may follow from it. */
+  /**
+   * The findings for calls that AWS rejected, and for a state that could not be saved. Any resource that is missing
+   * afterwards may be a consequence.
+   */
   readonly causes: Findings;
-  /** Such as a timeout of Helm, which the other checks may explain. */
+  /** The findings for the remaining errors, such as a Helm timeout, which the other checks may explain. */
   readonly symptoms: Findings;
 }
 
+/** Converts a failed run's errors to findings with advice, and separates the causes from the symptoms. */
 export function explainErrors(config: StackConfig, errors: readonly RunError[]): ExplainedErrors {
   const denied: string[] = [];
   const [unsaved, known, rejected, symptoms]: [Finding[], Finding[], Finding[], Finding[]] = [[], [], [], []];
@@ -46,12 +53,13 @@ export function explainErrors(config: StackConfig, errors: readonly RunError[]):
       const next = `Don't run up yet: resources may be missing from the state. Sign in to AWS again, check that you can write to the state bucket, and ${adviseRecovery(config.environment)}`;
       unsaved.push({ ...failure, summary: "Pulumi could not save the state", next });
     }
-    // A Kubernetes error may quote a pod's text, which must not become advice on IAM.
+    // Kubernetes errors are handled before AWS errors, because they may quote a pod's output, which must not turn into
+    // advice on IAM.
     else if (type.startsWith("kubernetes:")) symptoms.push(explainClusterError(message) ?? failure);
     else if (explained !== undefined) known.push(explained);
     else if (isDenied(message)) denied.push(message);
     else (type.startsWith("aws:") ? rejected : symptoms).push(failure);
   }
-  // Errors of one run are independent, so those with a known fix come first.
+  // The errors of one run are independent of each other, so those with a known fix come first.
   return { causes: [...unsaved, ...explainDenials(config, denied), ...known, ...rejected], symptoms };
 }

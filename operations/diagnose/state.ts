@@ -1,23 +1,30 @@
-/** Checks that another `up` is safe: after an interrupted run, it would create again what the state lacks. */
+/**
+ * Checks that the Pulumi state is safe for another `up`. After an interrupted run, `up` would create resources again
+ * that exist but are missing from the state.
+ */
 import { type ExportedState, resourceName, typeOf } from "../../model/state";
 import { spellCommand } from "../../policy/spelling";
 import type { Findings } from "./finding";
 
+/** Reads a stack's lock and its Pulumi state from the state bucket. */
 export interface StateSource {
   isLocked(): Promise<boolean>;
-  /** Undefined if the state bucket has no such stack. */
+  /** Returns the stack's state, or undefined if the state bucket has no such stack. */
   readState(): Promise<ExportedState["deployment"] | undefined>;
 }
 
+/** Returns the end of a sentence that advises the user to repair the state with the `recover` command. */
 export function adviseRecovery(environment: string): string {
   return `follow the steps that ${spellCommand("recover", environment)} prints in ${spellCommand("shell", environment)}.`;
 }
 
+/** Checks that the stack isn't locked, and that its state has no pending operations. */
 export async function checkState(environment: string, source: StateSource): Promise<Findings> {
   const [isLocked, state] = await Promise.all([source.isLocked(), source.readState()]);
   const recover = adviseRecovery(environment);
   if (isLocked) {
-    // A running update has pending operations too, and nothing in the bucket tells it from a killed one.
+    // A lock is only reported as pending, because a running update has pending operations too, and nothing in the
+    // bucket distinguishes it from a killed one.
     const next = `If Pulumi still runs, here or in a pipeline, wait for it. Otherwise run pulumi cancel, and ${recover}`;
     return [{ status: "pending", summary: "the stack is locked by a run that is active or was killed", next }];
   }

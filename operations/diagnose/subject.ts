@@ -1,4 +1,7 @@
-/** The environment that is diagnosed, and what several checks read of it. Each is read once. */
+/**
+ * Provides the context that the checks of the `diagnose` command share. The instances and the cluster's status are read
+ * once, however many checks need them.
+ */
 import { EC2, type Instance, paginateDescribeInstances } from "@aws-sdk/client-ec2";
 import { Lambda } from "@aws-sdk/client-lambda";
 import type { StackConfig } from "../../config/schema/schema";
@@ -11,24 +14,31 @@ import { callAws, explain, ignoreMissing } from "../aws-error";
 import { messageOf } from "../step-error";
 import { type ConsoleReading, readConsole } from "./console";
 
-/** A node answers within two minutes of its launch, and a pod's image is pulled in less. */
+/**
+ * How long an instance or a pod counts as still starting. A node answers within two minutes of its launch, and a pod's
+ * image is pulled in less.
+ */
 const STARTING_MINUTES = 5;
-/** The function waits for each node that doesn't answer. */
+/**
+ * The timeout for the reconcile Lambda function's status request. It is long because the function waits for each node
+ * that doesn't answer.
+ */
 const LOOK_SECONDS = 40;
 
-/** The function failed, or Lambda didn't start it. */
+/** The error output of the reconcile Lambda function, if the function failed or Lambda couldn't start it. */
 export interface LookFailure {
   readonly failure: string;
 }
 
+/** The environment that is being diagnosed, with the AWS lookups that several checks share. */
 export class Subject {
   readonly config: StackConfig;
   readonly plan: Plan;
   readonly ec2: EC2;
   readonly now = new Date();
-  /** Aborted when no check's result is awaited any more. */
+  /** A signal that is aborted when no check's result is awaited any more. */
   readonly signal: AbortSignal;
-  /** For EC2's resources. */
+  /** The EC2 filters that select the environment's resources by their tag. */
   readonly filters: { Name: string; Values: string[] }[];
   #instances: Promise<readonly Instance[]> | undefined;
   #status: Promise<ClusterStatus | LookFailure | undefined> | undefined;
@@ -41,23 +51,30 @@ export class Subject {
     this.filters = [{ Name: `tag:${ENVIRONMENT_TAG}`, Values: [plan.environment] }];
   }
 
+  /** Returns whether an instance or a pod that was created at `since` is new enough to be still starting. */
   isStarting(since: Date | undefined): boolean {
     return this.now.getTime() - (since?.getTime() ?? 0) < STARTING_MINUTES * 60_000;
   }
 
-  /** Newest first. */
+  /** Returns the environment's instances that have one of the given roles, with the newest first. */
   async listInstances(...roles: readonly string[]): Promise<readonly Instance[]> {
     this.#instances ??= this.#describeInstances();
     return (await this.#instances).filter((one) => roles.includes(tagOf(one, "palisade:role") ?? ""));
   }
 
-  /** What the reconcile function sees from inside the VPC. Undefined if the function doesn't exist. */
+  /**
+   * Returns the cluster's status as the reconcile Lambda function sees it from inside the VPC, or undefined if that
+   * function doesn't exist.
+   */
   look(): Promise<ClusterStatus | LookFailure | undefined> {
     this.#status ??= this.#invokeLook();
     return this.#status;
   }
 
-  /** Never rejects: a finding stands without its console. */
+  /**
+   * Reads and analyses an instance's console output. It never rejects, because a finding is still useful without the
+   * console output.
+   */
   async readConsole(InstanceId: string): Promise<ConsoleReading> {
     try {
       const { Output = "" } = await this.ec2.getConsoleOutput({ InstanceId, Latest: true });

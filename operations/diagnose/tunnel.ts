@@ -1,4 +1,4 @@
-/** Connects this machine to the Kubernetes API by the route that `up` takes, and says why if that fails. */
+/** Connects this machine to the Kubernetes API by the same route as `up`, and explains why if that fails. */
 import { joinTrusted } from "../../pki/bundle";
 import { AwsLookups } from "../access/aws-lookups";
 import { answerOf } from "../access/handshake";
@@ -15,12 +15,14 @@ import type { Subject } from "./subject";
 
 const HANDSHAKE_MILLISECONDS = 10_000;
 
+/** The result of an attempt to connect to the Kubernetes API. */
 export interface Connection {
   readonly findings: Findings;
-  /** Absent if it doesn't answer. */
+  /** The connection to the API. It is absent if the API could not be reached. */
   readonly api?: KubernetesApi;
 }
 
+/** The connection to the Kubernetes API that the diagnosis checks share. It is opened on first use. */
 export class Tunnel {
   readonly #subject: Subject;
   #connection: Promise<Connection> | undefined;
@@ -36,7 +38,8 @@ export class Tunnel {
   }
 
   async close(): Promise<void> {
-    // A session may still open after its check has timed out. Every step has a limit of its own.
+    // The connection attempt is awaited first, because a session may still open after its check has timed out. The wait
+    // is bounded, because every step of the attempt has its own timeout.
     await Promise.allSettled([this.#connection]);
     await this.#upstream?.close();
   }
@@ -76,7 +79,8 @@ export class Tunnel {
     if (message.startsWith("aws ssm start-session")) {
       return isDenied(message) ? explainDenials(subject.config, [message]) : [await this.#explainSession(message)];
     }
-    // Without an API server, a route that works looks like one that doesn't.
+    // The reconcile Lambda function is asked whether the API is ready, because without an API server a working route
+    // can't be distinguished from a broken one.
     const status = await subject.look().catch(() => undefined);
     const [summary = "", ...next] = message.split("; ");
     const isApiReady = status !== undefined && "apiReady" in status && status.apiReady;

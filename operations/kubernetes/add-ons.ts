@@ -1,25 +1,36 @@
-/** Finds add-ons that don't work: workloads whose pods aren't ready, and the gateway's certificate. Only reads. */
+/**
+ * Finds add-ons that don't work: workloads whose pods aren't ready, and problems with a gateway's certificate. Nothing
+ * here changes the cluster.
+ */
 import type { AddOnWorkload } from "../../model/add-ons/catalog";
-// Not the add-ons' modules: with their pins in the functions' bundle, a chart update would redeploy the functions.
+// The names come from a generated list instead of the add-ons' modules. Those modules would put the chart pins into the
+// Lambda bundle, so that a chart update would redeploy the Lambda functions.
 import { WORKLOAD_NAMES } from "../../model/add-ons/workload-names";
 import { type Condition, type Conditioned, find, type KubernetesApi, list } from "./api";
 
-/** Without a readiness probe a pod is Ready whenever it runs, also between two crashes. */
+/**
+ * How long a pod without a readiness probe must have been Ready before it counts as ready. Such a pod is Ready whenever
+ * it runs, even between two crashes.
+ */
 export const SETTLING_SECONDS = 60;
-/** cert-manager renews after two thirds of the lifetime: 30 days before the end of 90, and 15 before the end of 45. */
+/**
+ * A gateway's certificate is reported if it expires in fewer than this many days. cert-manager renews after two thirds
+ * of the lifetime, which is 30 days before a 90-day certificate expires, and 15 days before a 45-day one does.
+ */
 export const CERTIFICATE_DAYS = 14;
 const GATEWAYS = "/apis/gateway.networking.k8s.io/v1/namespaces/gateway/gateways";
 
 type WorkloadName = Pick<AddOnWorkload, "addOn" | "kind" | "namespace" | "name">;
 
+/** An add-on's workload with its numbers of ready and desired pods. */
 export interface UnreadyWorkload extends WorkloadName {
   readonly ready: number;
   readonly desired: number;
-  /** Label selector of its pods. */
+  /** The label selector of the workload's pods. */
   readonly selector: string;
 }
 
-/** A Deployment, a StatefulSet or a DaemonSet. */
+/** The fields that Palisade reads from a Deployment, a StatefulSet or a DaemonSet. */
 export interface Workload {
   readonly metadata: { readonly namespace: string; readonly name: string };
   readonly spec: {
@@ -34,7 +45,7 @@ export interface Workload {
   };
 }
 
-/** Returns the numbers of pods that the workload's controller reports. */
+/** Returns the numbers of desired and ready pods that the workload's controller reports. */
 export function readPodCounts({ spec, status }: Workload): Pick<UnreadyWorkload, "desired" | "ready"> {
   return {
     desired: spec.replicas ?? status?.desiredNumberScheduled ?? 0,
@@ -43,9 +54,11 @@ export function readPodCounts({ spec, status }: Workload): Pick<UnreadyWorkload,
 }
 
 /**
- * The installed add-on workloads with fewer ready pods than desired, the likely cause first. `ready: 0` is an outage;
- * more may be a rollout or a joining node. A pod without a readiness probe counts after SETTLING_SECONDS, so after a
- * deployment, call this until it returns nothing. Rejects if the API fails.
+ * Returns the installed add-on workloads that have fewer ready pods than desired, with the likely cause first. Rejects
+ * if the API fails.
+ *
+ * `ready: 0` is an outage, while a higher number may just be a rollout or a joining node. A pod without a readiness
+ * probe counts as ready only after `POD_SETTLING_SECONDS`, so after a deployment, call this until it returns nothing.
  */
 export async function listUnreadyAddOns(api: KubernetesApi, now: Date): Promise<readonly UnreadyWorkload[]> {
   const paths = [...new Set(WORKLOAD_NAMES.map(formatListPath))];
@@ -59,12 +72,12 @@ export async function listUnreadyAddOns(api: KubernetesApi, now: Date): Promise<
   return counted.flat().filter(({ ready, desired }) => ready < desired);
 }
 
-/** One sentence for each workload without any ready pod. */
+/** Returns one message for each add-on workload that has no ready pod at all. */
 export async function listAddOnOutages(api: KubernetesApi, now: Date): Promise<readonly string[]> {
   return (await listUnreadyAddOns(api, now)).filter(({ ready }) => ready === 0).map(describeUnready);
 }
 
-/** "kube-system/ebs-csi-controller has 0 of 1 pods ready" */
+/** Returns a message such as "kube-system/ebs-csi-controller has 0 of 1 pods ready". */
 export function describeUnready({ namespace, name, ready, desired }: UnreadyWorkload): string {
   return `${namespace}/${name} has ${ready} of ${desired} pods ready`;
 }
@@ -73,6 +86,7 @@ function formatListPath({ kind, namespace }: WorkloadName): string {
   return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s`;
 }
 
+/** Counts a workload's pods. If no container has a readiness probe, only the pods that have settled count as ready. */
 async function countPods(
   api: KubernetesApi,
   { addOn, kind, namespace, name }: WorkloadName,
@@ -93,22 +107,26 @@ async function countPods(
   return { ...workload, ready: settled.length };
 }
 
-/** Also the names of their Certificates and Secrets. The CRD is missing early in the first `up`. */
+/**
+ * Returns the names of the Gateways, which are also the names of their Certificates and Secrets. The list is empty
+ * while the Gateway CRD is missing, as it is early in the first `up`.
+ */
 export async function listGatewayNames(api: KubernetesApi): Promise<readonly string[]> {
   const found = await find<{ readonly items: readonly Pick<Workload, "metadata">[] }>(api, GATEWAYS);
   return found?.items.map(({ metadata }) => metadata.name) ?? [];
 }
 
 /**
- * What is wrong with a gateway's Certificate; undefined if nothing is, or if cert-manager doesn't manage it. Pulumi
- * doesn't wait for it, because a failed order at Let's Encrypt would then stop every `up`, also one that repairs a node.
+ * Returns a message if a gateway's Certificate isn't Ready or expires soon. Returns undefined if it is fine, or if
+ * cert-manager doesn't manage it. Pulumi doesn't wait for the Certificate, because a failed order at Let's Encrypt
+ * would then stop every `up`, even one that repairs a node.
  */
 export async function findCertificateProblem(api: KubernetesApi, name: string, now: Date): Promise<string | undefined> {
   const path = `/apis/cert-manager.io/v1/namespaces/gateway/certificates/${name}`;
   const certificate = await find<Conditioned & { readonly status?: { readonly notAfter?: string } }>(api, path);
   if (certificate === undefined) return undefined;
   const ready = findCondition(certificate, "Ready");
-  // A failed order is only in this condition: Ready describes the Secret.
+  // A failed order appears only in the Issuing condition, because the Ready condition describes the Secret.
   const issuing = findCondition(certificate, "Issuing")?.message;
   const describe = (state: string, reason: string | undefined): string =>
     `the Certificate gateway/${name} ${state}${reason === undefined ? "" : ` (${reason})`}`;

@@ -1,15 +1,24 @@
-/** Finds nodes on which the log forwarder or Falco doesn't run. */
+/**
+ * Summarizes the cluster's nodes: their versions, their readiness, and the nodes on which the log forwarder or Falco
+ * doesn't run.
+ */
 import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "../../model/add-ons/accounts";
 import { type Conditioned, isReady, type KubernetesApi, list, type Metadata } from "./api";
 
 const LABEL = "app.kubernetes.io/name";
 const AGENTS = ["falco", LOG_FORWARDER.name];
-/** On workers, it counts as log-forwarder. */
+/** The name of the log forwarder on worker nodes. Its pods are counted under the name log-forwarder. */
 const WORKER_FORWARDER = WORKER_LOG_FORWARDER.name;
 const NEW_NODE_MINUTES = 10;
-/** During a rolling update there is always some pod that is starting. */
+/**
+ * How long a new pod counts as running although it isn't ready, because during a rolling update some pod is always
+ * starting.
+ */
 const NEW_POD_MINUTES = 2;
-/** The first `pulumi up` installs the agents long after the control plane nodes have joined. */
+/**
+ * How long a cluster counts as new. The first `pulumi up` installs the agents long after the control plane nodes have
+ * joined.
+ */
 const NEW_CLUSTER_MINUTES = 60;
 
 interface Listed {
@@ -18,15 +27,20 @@ interface Listed {
   readonly spec?: { readonly providerID?: string; readonly nodeName?: string; readonly unschedulable?: boolean };
 }
 
+/** A summary of the cluster's nodes, for the health check. */
 export interface NodeSurvey {
   readonly count: number;
-  /** Number of nodes by "Talos v1.14.1, Kubernetes v1.36.2". */
+  /** The number of nodes for each combination of versions, with keys such as "Talos v1.14.1, Kubernetes v1.36.2". */
   readonly versions: Readonly<Record<string, number>>;
   readonly notReady: readonly string[];
   readonly missingAgents: readonly { readonly node: string; readonly agents: readonly string[] }[];
   readonly isNewCluster: boolean;
 }
 
+/**
+ * Counts the nodes by version, and lists those that aren't Ready or that lack a running Falco or log forwarder pod. New
+ * nodes and nodes that are leaving aren't expected to have these agents.
+ */
 export async function surveyNodes(
   api: KubernetesApi,
   now: Date,

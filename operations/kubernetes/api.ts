@@ -1,14 +1,17 @@
-/** The few requests that the function makes to the Kubernetes API, to one control plane at a time. */
+/**
+ * Implements the few Kubernetes API requests that the Lambda functions and the commands need, without a client library.
+ */
 import { request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { HostAndPort } from "../reach";
 
+/** The endpoint of a Kubernetes API server, and the TLS credentials for calling it. */
 export interface KubernetesApi {
   readonly server: HostAndPort;
-  /** The name in the API server's certificate. */
+  /** The server name that the API server's certificate must have. */
   readonly name: string;
-  /** Certificate of the cluster's CA. */
+  /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
   readonly client: CertificateAndKey;
 }
@@ -33,6 +36,7 @@ export interface Condition {
   readonly lastTransitionTime?: string;
 }
 
+/** A Kubernetes object whose status may have conditions. */
 export interface Conditioned {
   readonly status?: { readonly conditions?: readonly Condition[] };
 }
@@ -51,7 +55,7 @@ export interface KubernetesNode {
   };
 }
 
-/** The release of an API server, such as "v1.36.2"; undefined if the server isn't ready. */
+/** Returns the Kubernetes version of an API server, such as "v1.36.2", or undefined if the server isn't ready. */
 export async function readyRelease(api: KubernetesApi): Promise<string | undefined> {
   const [ready, version] = await Promise.all([ask(api, "GET", "/readyz"), ask(api, "GET", "/version")]);
   if (ready.status !== 200 || version.status !== 200) return undefined;
@@ -59,8 +63,8 @@ export async function readyRelease(api: KubernetesApi): Promise<string | undefin
 }
 
 /**
- * Deletes the nodes that had this address before its current instance was launched, and returns their names. Rejects if
- * the API refuses.
+ * Deletes the Node objects that had this address before its current instance was launched, and returns their names.
+ * Rejects if the API returns an error.
  */
 export async function deleteFormerNodes(
   api: KubernetesApi,
@@ -78,20 +82,23 @@ export function nodePath(name: string): string {
   return `/api/v1/nodes/${encodeURIComponent(name)}`;
 }
 
-/** Succeeds if the object is gone already. */
+/** Deletes the object at an API path. It succeeds if the object is already gone. */
 export async function remove(api: KubernetesApi, path: string): Promise<void> {
   const { status } = await ask(api, "DELETE", path);
   if (status >= 300 && status !== 404) throw new Error(`deleting ${path} failed with status ${status}`);
 }
 
-/** Rejects if the API refuses. */
+/** Returns the objects of the collection at an API path. Rejects if the API returns an error. */
 export async function list<T>(api: KubernetesApi, path: string): Promise<readonly T[]> {
   const { status, text } = await read(api, path);
   if (status !== 200) throw new Error(`listing ${path} failed with status ${status}`);
   return (JSON.parse(text) as { readonly items: readonly T[] }).items;
 }
 
-/** Lists in chunks to avoid timeouts. `query` may set `limit`, and `continue` to resume from a chunk's `next`. */
+/**
+ * Lists a core API resource in pages, to avoid timeouts. `query` may set `limit`, and may set `continue` to resume from
+ * a page's `next`.
+ */
 export async function* listPages<T>(
   api: KubernetesApi,
   resource: string,
@@ -115,7 +122,7 @@ export async function* listPages<T>(
   } while (next !== "");
 }
 
-/** Undefined if the object doesn't exist. Rejects if the API refuses. */
+/** Returns the object at an API path, or undefined if it doesn't exist. Rejects if the API returns another error. */
 export async function find<T>(api: KubernetesApi, path: string): Promise<T | undefined> {
   const { status, text } = await read(api, path);
   if (status === 404) return undefined;
@@ -124,8 +131,10 @@ export async function find<T>(api: KubernetesApi, path: string): Promise<T | und
 }
 
 /**
- * The first request for a custom resource starts its watch cache, and gets status 429 until that is filled. After a
- * restore every client lists everything again, so a ready API server can miss the time limit.
+ * Sends a GET request, and retries after status 429 or a timeout.
+ *
+ * The first request for a custom resource starts its watch cache, and gets status 429 until the cache is filled. A
+ * ready API server can also time out after a restore, when every client lists everything again.
  */
 export async function read(api: KubernetesApi, path: string, retries = BUSY_RETRIES): ReturnType<typeof ask> {
   const answer = await ask(api, "GET", path).catch((error: unknown) => {
@@ -141,6 +150,9 @@ export function allNodes(api: KubernetesApi): Promise<readonly KubernetesNode[]>
   return list(api, "/api/v1/nodes");
 }
 
+/**
+ * Returns the Node objects whose internal IP address is `address`. There can be several after an instance was replaced.
+ */
 export async function nodesAt(api: KubernetesApi, address: string): Promise<readonly KubernetesNode[]> {
   return (await allNodes(api)).filter((node) => addressOfNode(node) === address);
 }
@@ -153,6 +165,10 @@ export function isReady({ status }: Conditioned): boolean {
   return status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
 }
 
+/**
+ * Sends one request to the Kubernetes API, and returns the response's status and body, whatever the status is. Rejects
+ * if the connection fails or times out.
+ */
 export async function ask(
   { server, name, authority, client }: KubernetesApi,
   method: string,
@@ -170,7 +186,8 @@ export async function ask(
       key: client.key,
       servername: name,
       agent: false,
-      // Node sets no length for DELETE, and the API server would then ignore the body and its preconditions.
+      // The content length is set explicitly, because Node sets none for DELETE, and the API server would then ignore
+      // the body and its preconditions.
       ...(body === undefined ? {} : { headers: { "content-type": body.type, "content-length": payload?.length } }),
       signal: AbortSignal.timeout(SECONDS * 1000),
     };

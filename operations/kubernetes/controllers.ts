@@ -1,15 +1,21 @@
-/** Finds out from their leader Leases whether the controller manager and the scheduler work. Only reads. */
+/** Checks that the controller manager and the scheduler work, by reading their leader election Leases. */
 import { find, type KubernetesApi } from "./api";
 
 const CONTROLLERS = ["kube-controller-manager", "kube-scheduler"];
-/** By default the leader renews every 2 s, and another instance takes over after 15 s. */
+/**
+ * The age at which a Lease counts as stale. By default the leader renews its Lease every 2 s, and another instance
+ * takes over after 15 s.
+ */
 const STALE_SECONDS = 60;
 
 interface Lease {
   readonly spec?: { readonly renewTime?: string; readonly leaseDurationSeconds?: number };
 }
 
-/** One sentence for each of the two that has no leader. Rejects if the API fails. */
+/**
+ * Returns one message for each of kube-controller-manager and kube-scheduler that has no current leader. Rejects if the
+ * API fails.
+ */
 export async function listStaleControllers(api: KubernetesApi, now: Date): Promise<readonly string[]> {
   const problems = await Promise.all(
     CONTROLLERS.map(async (name) => {

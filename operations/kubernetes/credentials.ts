@@ -1,19 +1,23 @@
-/** The bootstrap tokens and RBAC bindings that decide which credentials Kubernetes accepts. */
+/** Manages the bootstrap tokens and RBAC bindings that determine which credentials Kubernetes accepts. */
 import { isDeepStrictEqual } from "node:util";
 import { CERTIFICATE_GROUPS } from "../../model/kubernetes/people";
 import { digestToken } from "../../pki/join-tokens";
 import { ask, type KubernetesApi, list } from "./api";
 
+/** The bootstrap tokens with which control plane nodes and workers join the cluster. */
 export interface BootstrapTokens {
   readonly controlPlane: string;
   readonly worker: string;
-  /** During a rotation, the other set. Its tokens stay enabled, and its groups bound. */
+  /**
+   * The second set of tokens that exists during a rotation. Its tokens stay enabled, and its groups stay bound to their
+   * roles.
+   */
   readonly accepted?: Omit<BootstrapTokens, "accepted">;
 }
 
-/** Talos' group. kube-controller-manager approves its CSRs for any node name. */
+/** Talos' group for bootstrap tokens. kube-controller-manager approves this group's CSRs for any node name. */
 export const AUTO_APPROVED_GROUP = "system:bootstrappers:nodes";
-/** May create CSRs, which only the reconcile function approves. */
+/** The group of the workers' bootstrap token. It may create CSRs, which only the reconcile Lambda function approves. */
 const WORKER_GROUP = "system:bootstrappers:palisade-workers";
 
 const TOKEN_TYPE = "bootstrap.kubernetes.io/token";
@@ -26,15 +30,19 @@ interface TokenSecret {
   readonly data?: Readonly<Record<string, string>>;
 }
 
+/** A Kubernetes object to write with server-side apply, and its API path. */
 interface Change {
   readonly path: string;
   readonly content: object;
 }
 
-/** Only reads. Empty unless the cluster is new, upgraded or restored, or the tokens were rotated. */
+/**
+ * Returns the changes that would bring the bootstrap tokens and RBAC bindings up to date, without applying them. The
+ * list is empty unless the cluster is new, upgraded or restored, or the tokens were rotated.
+ */
 export async function planCredentials(api: KubernetesApi, tokens: BootstrapTokens): Promise<readonly Change[]> {
   const sets = tokens.accepted === undefined ? [tokens] : [tokens, tokens.accepted];
-  // Sorted, so that no binding changes when the two sets swap.
+  // The digests are sorted, so that no binding changes when a rotation swaps the two sets of tokens.
   const digests = sets.map(({ controlPlane }) => digestToken(controlPlane)).sort();
   const changes = await Promise.all([
     planTokens(api, sets),
@@ -47,6 +55,7 @@ export async function planCredentials(api: KubernetesApi, tokens: BootstrapToken
   return changes.flat();
 }
 
+/** Writes an object with a forced server-side apply, as the field manager palisade-reconcile. */
 export async function applyChange(api: KubernetesApi, { path, content }: Change): Promise<void> {
   const body = { type: "application/apply-patch+yaml", content };
   const { status } = await ask(api, "PATCH", `${path}?fieldManager=palisade-reconcile&force=true`, body);
@@ -61,7 +70,8 @@ async function planTokens(api: KubernetesApi, sets: readonly BootstrapTokens[]):
   ]);
   const find = (secrets: readonly TokenSecret[], { metadata }: TokenSecret): TokenSecret | undefined =>
     secrets.find((one) => one.metadata.name === metadata.name);
-  // Disabled, not deleted: Talos may create a missing token again on a node whose configuration still has it.
+  // Old tokens are disabled instead of deleted, because Talos may recreate a missing token from a node whose
+  // configuration still has it.
   const disabled = existing
     .filter((secret) => find(current, secret) === undefined && canJoin(secret))
     .map(({ metadata: { name }, data }) => ({ metadata: { name }, data: { ...data, [USAGE]: btoa("false") } }));

@@ -1,23 +1,24 @@
-/** Moves the pods of a node elsewhere, as `kubectl drain` does. */
+/** Cordons a node and evicts its pods, as `kubectl drain` does. */
 import { ask, type KubernetesApi, nodePath, nodesAt, remove } from "./api";
 import type { Pod } from "./pods";
 
 const PAUSE_MILLISECONDS = 1_000;
-/** A disruption budget allows no eviction now. */
+/** The status with which the API rejects an eviction that a PodDisruptionBudget doesn't allow at the moment. */
 const TOO_MANY_REQUESTS = 429;
 
+/** The annotation that records on a Node when Palisade began to drain it. */
 export const DRAINING_SINCE = "palisade/draining-since";
 
-/** Times are in milliseconds since the epoch. */
+/** The drain status of a node that is leaving the cluster. Its times are in milliseconds since the epoch. */
 export interface LeavingNode {
   readonly name: string;
-  /** Those that have to move. */
+  /** The pods that still have to be evicted, as "namespace/name". */
   readonly pods: readonly string[];
   readonly drainingSince: number | undefined;
   readonly notReadySince: number | undefined;
 }
 
-/** Undefined if the node is unknown. */
+/** Cordons the node at an address and returns its drain status, or undefined if Kubernetes has no such node. */
 export async function cordonAndInspect(api: KubernetesApi, address: string): Promise<LeavingNode | undefined> {
   const node = await findNode(api, address);
   if (node === undefined) return undefined;
@@ -28,13 +29,14 @@ export async function cordonAndInspect(api: KubernetesApi, address: string): Pro
   };
 }
 
+/** Cordons a node, and records the start of its drain in an annotation. It evicts no pods. */
 export async function beginDrain(api: KubernetesApi, name: string): Promise<void> {
   await cordon(api, name, {}, { [DRAINING_SINCE]: new Date().toISOString() });
 }
 
 /**
- * Begins to drain the nodes at an address, so that `cancelDrain` can uncordon them. It skips those that are cordoned.
- * Returns whether the address has a Node.
+ * Begins to drain the nodes at an address in such a way that `cancelDrain` can uncordon them, and skips nodes that are
+ * already cordoned. Returns whether the address has a Node.
  */
 export async function beginCancelableDrain(api: KubernetesApi, address: string): Promise<boolean> {
   const nodes = await nodesAt(api, address);
@@ -42,7 +44,10 @@ export async function beginCancelableDrain(api: KubernetesApi, address: string):
   return nodes.length > 0;
 }
 
-/** Uncordons the nodes at an address whose drain has begun, also in an interrupted run. The user's own cordon stays. */
+/**
+ * Uncordons the nodes at an address that Palisade began to drain, even in an earlier, interrupted run. A node that the
+ * user cordoned stays cordoned.
+ */
 export async function cancelDrain(api: KubernetesApi, address: string): Promise<void> {
   for (const { metadata } of await nodesAt(api, address)) {
     if (metadata.annotations?.[DRAINING_SINCE] !== undefined)
@@ -51,7 +56,7 @@ export async function cancelDrain(api: KubernetesApi, address: string): Promise<
 }
 
 async function findNode(api: KubernetesApi, address: string): Promise<Omit<LeavingNode, "pods"> | undefined> {
-  // The Node of a former instance can have the same address.
+  // The newest Node is used, because the Node of a former instance can have the same address.
   const nodes = await nodesAt(api, address);
   const [node] = nodes.toSorted((one, other) =>
     other.metadata.creationTimestamp.localeCompare(one.metadata.creationTimestamp),
@@ -65,7 +70,11 @@ async function findNode(api: KubernetesApi, address: string): Promise<Omit<Leavi
   };
 }
 
-/** Returns the names of pods that are left when the time is over; none if the node is unknown. Rejects if the API refuses. */
+/**
+ * Cordons the node at an address, and evicts its selected pods until none is left or the time `end` is reached. Returns
+ * the names of the remaining pods, or an empty list if Kubernetes has no such node. Rejects if the API returns an
+ * error.
+ */
 export async function drain(
   api: KubernetesApi,
   address: string,
@@ -85,10 +94,13 @@ export async function drain(
   }
 }
 
-/** With this taint Kubernetes detaches volumes without waiting for the kubelet. */
+/** The taint that makes Kubernetes detach a node's volumes without waiting for its kubelet. */
 const OUT_OF_SERVICE = { key: "node.kubernetes.io/out-of-service", value: "isolated", effect: "NoExecute" };
 
-/** For a node that is cut off. Its kubelet would never confirm an eviction, so pods are deleted, whatever their budgets say. */
+/**
+ * Marks an isolated node as out of service, and force-deletes its pods regardless of their disruption budgets.
+ * Evictions would not work, because the kubelet of an isolated node never confirms them.
+ */
 export async function abandon(api: KubernetesApi, address: string): Promise<void> {
   for (const {
     metadata: { name },
@@ -102,6 +114,10 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
   }
 }
 
+/**
+ * Marks a node as unschedulable. Further fields for the Node's spec can override that, and `annotations` are merged
+ * into the Node's.
+ */
 async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {
   const { status } = await ask(api, "PATCH", nodePath(name), {
     type: "application/merge-patch+json",
@@ -110,7 +126,10 @@ async function cordon(api: KubernetesApi, name: string, more: object = {}, annot
   if (status !== 200) throw new Error(`cordoning ${name} failed with status ${status}`);
 }
 
-/** Those that have to move: not those of DaemonSets, which every node has, nor those that the node itself defines. */
+/**
+ * Returns the pods that a drain must remove from a node. It omits finished pods, the pods of DaemonSets, which every
+ * node has, and static pods, which the node itself defines.
+ */
 async function podsOf(
   api: KubernetesApi,
   node: string,
@@ -124,7 +143,8 @@ async function podsOf(
   if (status !== 200) throw new Error(`listing the pods of ${node} failed with status ${status}`);
   return (JSON.parse(text) as { readonly items: readonly Pod[] }).items.filter(
     ({ metadata, spec, status: { phase } }) =>
-      // A pod that tolerates the cordon would come back after each eviction.
+      // A pod that tolerates the cordon and was created after the drain began is skipped, because it would come back
+      // after each eviction.
       !(Date.parse(metadata.creationTimestamp) > drainingSince && spec.tolerations?.some(toleratesCordon)) &&
       !["Succeeded", "Failed"].includes(phase) &&
       metadata.annotations?.["kubernetes.io/config.mirror"] === undefined &&

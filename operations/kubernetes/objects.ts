@@ -1,4 +1,4 @@
-/** Finds and creates Kubernetes objects of any kind, for the commands that restore them. */
+/** Finds and creates Kubernetes objects of any kind, for the commands that restore objects from a backup. */
 import { spellCommand } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import type { OwnerReference } from "../etcd/stored-object";
@@ -6,6 +6,7 @@ import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
 import { ask, find, type KubernetesApi } from "./api";
 
+/** The fields that identify a Kubernetes object, together with its annotations and owners. */
 export interface ObjectName {
   readonly apiVersion: string;
   readonly kind: string;
@@ -21,13 +22,16 @@ interface LiveObject {
   readonly metadata: { readonly uid: string; readonly ownerReferences?: readonly OwnerReference[] };
 }
 
-/** The annotation of a restored object. Its value is "<environment>/<source>". */
+/** The annotation that marks a restored object. Its value is "<environment>/<source>". */
 export const RESTORED_FROM = "palisade/restored-from";
 
-/** A session's certificate is valid for 15 minutes, and most of them must remain for the step that gets it. */
+/**
+ * How long a connection is reused before a new client certificate is signed. A session's certificate is valid for 15
+ * minutes, and most of that time must remain for the step that gets the connection.
+ */
 const CONNECTION_MILLISECONDS = 60_000;
 
-/** An error response of the API server. */
+/** An error response of the Kubernetes API server, with its HTTP status. */
 export class KubernetesError extends ExpectedError {
   readonly status: number;
 
@@ -37,10 +41,13 @@ export class KubernetesError extends ExpectedError {
   }
 }
 
-/** The API of a deployed cluster. It renews its client certificate, because a restore can take hours. */
+/**
+ * A client for the Kubernetes API of a deployed cluster. It renews its client certificate, because a restore can take
+ * hours.
+ */
 export class Cluster {
   readonly #deployed: Pick<Deployed, "config" | "session">;
-  /** The resources that each API version serves. */
+  /** The cached discovery results: the resources that each API version serves. */
   readonly #resources = new Map<string, readonly { readonly name: string; readonly kind: string }[]>();
   #connection: { readonly api: KubernetesApi; readonly opened: number } | undefined;
 
@@ -48,6 +55,7 @@ export class Cluster {
     this.#deployed = deployed;
   }
 
+  /** Returns a connection to a ready API server, and opens a new one if the last is older than a minute. */
   async connect(): Promise<KubernetesApi> {
     if (this.#connection === undefined || Date.now() - this.#connection.opened > CONNECTION_MILLISECONDS) {
       const session = await this.#deployed.session();
@@ -58,17 +66,20 @@ export class Cluster {
     return this.#connection.api;
   }
 
-  /** Returns undefined if the object doesn't exist. */
+  /** Returns the object at an API path, or undefined if it doesn't exist. */
   async find<T>(path: string): Promise<T | undefined> {
     return await find<T>(await this.connect(), path);
   }
 
-  /** Returns nothing for a kind that the cluster doesn't serve. */
+  /** Returns the objects of the collection at an API path, or an empty list if the cluster doesn't serve their kind. */
   async list<T>(path: string): Promise<readonly T[]> {
     return (await this.find<{ readonly items: readonly T[] }>(path))?.items ?? [];
   }
 
-  /** Sends JSON, or content of the given type. Rejects with a KubernetesError if the API server does. */
+  /**
+   * Sends a write request with JSON or with content of the given type, and returns the parsed response. Rejects with a
+   * `KubernetesError` if the API server returns an error.
+   */
   async send<T>(
     method: "DELETE" | "PATCH" | "POST",
     path: string,
@@ -79,7 +90,8 @@ export class Cluster {
       type,
       content: Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content, keepInteger)),
     };
-    // A quota that is older than a CRD counts its objects only after the controller's resync, every five minutes.
+    // The request is retried while the quota's status is unknown. A ResourceQuota that is older than a CRD counts the
+    // CRD's objects only after the controller's resync, which happens every five minutes.
     const { status, text } = await waitFor("Kubernetes to compute the namespace's quota", 6, async () => {
       const response = await ask(await this.connect(), method, path, body);
       return !(response.status === 403 && response.text.includes("status unknown for quota")) && response;
@@ -91,7 +103,7 @@ export class Cluster {
     throw new KubernetesError(status, message);
   }
 
-  /** Succeeds if the object is gone already. */
+  /** Deletes the object at an API path. It succeeds if the object is already gone. */
   async delete(path: string, options: object = {}): Promise<void> {
     await this.send("DELETE", path, options).catch(ignoreStatus(404));
   }
@@ -101,7 +113,7 @@ export class Cluster {
     const root = apiVersion === "v1" ? "/api/v1" : `/apis/${apiVersion}`;
     const findResource = (): string | undefined =>
       this.#resources.get(root)?.find((one) => one.kind === kind && !one.name.includes("/"))?.name;
-    // A CRD can arrive at any time, so a missing kind is looked up again.
+    // A kind that isn't in the cache is looked up again, because its CRD can be installed at any time.
     if (findResource() === undefined) {
       const discovery = await this.find<{ readonly resources: readonly { name: string; kind: string }[] }>(root);
       this.#resources.set(root, discovery?.resources ?? []);
@@ -116,7 +128,7 @@ export class Cluster {
     throw new ExpectedError(`the cluster does not serve this kind in ${object.apiVersion}; install its CRD`);
   }
 
-  /** Returns the cluster's object of that kind and name. */
+  /** Returns the live object that has the same kind, namespace and name, or undefined if the cluster has none. */
   async findLive<T = LiveObject>(object: ObjectName): Promise<T | undefined> {
     const collection = await this.findCollection(object);
     return collection === undefined
@@ -125,8 +137,9 @@ export class Cluster {
   }
 
   /**
-   * Creates an object unless it exists. It keeps the owners that exist, and no field manager owns its fields: with
-   * server-side apply, Pulumi and Flux would otherwise get a conflict at their first change of a restored value.
+   * Creates an object from a backup, unless it already exists. The object keeps the references to owners that exist. No
+   * field manager owns its restored fields, because with server-side apply, Pulumi and Flux would otherwise get a
+   * conflict when they first change a restored value.
    */
   async restore(object: ObjectName, origin: string): Promise<void> {
     const collection = await this.requireCollection(object);
@@ -134,7 +147,8 @@ export class Cluster {
     const metadata = { ...object.metadata, annotations, ownerReferences: await this.#findOwners(object) };
     const created = await this.send("POST", collection, { ...object, metadata }).catch(ignoreStatus(409));
     if (created === undefined) return;
-    // The API server gives all fields of an object without any entry to a manager called before-first-apply.
+    // One managedFields entry is kept, because the API server assigns all fields of an object without any entry to a
+    // manager called before-first-apply.
     const entry = {
       manager: "palisade",
       operation: "Update",
@@ -147,7 +161,10 @@ export class Cluster {
     });
   }
 
-  /** Gives a restored object the owners that were created after it, unless a controller has adopted it. */
+  /**
+   * Adds the references to owners that were created after a restored object, unless the object already has an owner, as
+   * when a controller has adopted it.
+   */
   async linkOwners(object: ObjectName): Promise<void> {
     const ownerReferences = await this.#findOwners(object);
     if (ownerReferences.length === 0) return;
@@ -157,7 +174,10 @@ export class Cluster {
     await this.send("PATCH", path, { metadata: { ownerReferences } });
   }
 
-  /** Returns the owners that exist, with their current UIDs. The garbage collector deletes an object with an old one. */
+  /**
+   * Returns the object's references to owners that exist, with the owners' current UIDs. The garbage collector would
+   * delete an object whose reference has an old UID.
+   */
   async #findOwners({ metadata }: ObjectName): Promise<readonly OwnerReference[]> {
     const owners: OwnerReference[] = [];
     for (const owner of metadata.ownerReferences ?? []) {
@@ -168,7 +188,10 @@ export class Cluster {
   }
 }
 
-/** Returns a handler that turns this status of the API server into undefined. */
+/**
+ * Returns a `catch` handler that turns a `KubernetesError` with this status into undefined, and rethrows any other
+ * error.
+ */
 export function ignoreStatus(status: number): (error: unknown) => undefined {
   return (error) => {
     if (error instanceof KubernetesError && error.status === status) return undefined;
@@ -176,7 +199,10 @@ export function ignoreStatus(status: number): (error: unknown) => undefined {
   };
 }
 
-/** Custom resources from etcd keep their 64-bit integers as BigInt, which JSON.stringify rejects. */
+/**
+ * A `JSON.stringify` replacer that writes a BigInt as a JSON number. Custom resources from etcd keep their 64-bit
+ * integers as BigInt, which `JSON.stringify` otherwise rejects.
+ */
 function keepInteger(_: string, value: unknown): unknown {
   return typeof value === "bigint" ? (JSON as JSON & { rawJSON(text: string): object }).rawJSON(String(value)) : value;
 }

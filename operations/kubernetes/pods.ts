@@ -1,4 +1,4 @@
-/** The pods that have not ended. */
+/** Lists the cluster's pods, and declares the fields of a pod that Palisade reads. */
 import { type KubernetesApi, listPages, type Metadata } from "./api";
 
 export interface ContainerStatus {
@@ -44,12 +44,13 @@ export interface Pod {
 
 const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";
 
+/** Yields the pods of all namespaces that have neither succeeded nor failed. */
 export async function* listPods(api: KubernetesApi): AsyncIterable<Pod> {
   const fieldSelector = "status.phase!=Succeeded,status.phase!=Failed";
   for await (const { items } of listPages<Pod>(api, "pods", { fieldSelector })) yield* items;
 }
 
-/** The volume also has the cluster's CA. */
+/** Returns whether a pod mounts the service account token volume, which also contains the cluster's CA certificate. */
 export function mountsToken({ containers }: Pod["spec"]): boolean {
   return containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ mountPath }) => mountPath === TOKEN));
 }

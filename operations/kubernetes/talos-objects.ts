@@ -1,7 +1,11 @@
-/** Updates an object that Talos created from a bootstrap manifest, with server-side apply as Talos' manager. */
+/**
+ * Updates Kubernetes objects that Talos created from its bootstrap manifests. It uses server-side apply under the name
+ * of Talos' field manager.
+ */
 import { createHash } from "node:crypto";
 import { ask, find, type KubernetesApi } from "./api";
 
+/** A Kubernetes object from one of Talos' bootstrap manifests. */
 export interface ManifestObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -10,7 +14,7 @@ export interface ManifestObject {
     readonly namespace?: string;
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  /** Of a Secret. */
+  /** The type of the Secret, if the object is a Secret. */
   readonly type?: string;
 }
 
@@ -22,9 +26,9 @@ interface Failure {
   readonly details?: { readonly causes?: readonly { readonly field?: string }[] };
 }
 
-/** Talos sets it on the objects that it creates (controllers/k8s/manifest_apply.go). */
+/** The annotation that Talos sets on the objects that it creates (controllers/k8s/manifest_apply.go). */
 const INVENTORY = { key: "config.k8s.io/owning-inventory", value: "talos-bootstrap-manifests-inventory" } as const;
-/** The manifest that was last applied. */
+/** The annotation that records the digest of the manifest that Palisade last applied to an object. */
 export const DIGEST_ANNOTATION = "palisade/manifest-digest";
 
 export function digestObject(object: ManifestObject): string {
@@ -32,8 +36,9 @@ export function digestObject(object: ManifestObject): string {
 }
 
 /**
- * Returns the fields that another manager has set and that keep their values, or undefined if there was nothing to
- * do. An object that is missing, or that Talos did not create, is left alone.
+ * Applies a new manifest to an object that Talos created. Returns the fields that kept their values because another
+ * field manager owns them. Returns undefined without changing anything if the object is up to date, is missing, or was
+ * not created by Talos.
  */
 export async function updateTalosObject(
   api: KubernetesApi,
@@ -56,12 +61,12 @@ export async function updateTalosObject(
   const kept = first.status === 409 ? listFields(first.text) : [];
   const { status, text } = kept.length === 0 ? first : await apply(kept.reduce(omitField, whole));
   if (status < 300) return kept;
-  // The server's message may quote a Secret's values.
+  // The error names only the status and the fields, because the API server's message may quote a Secret's values.
   const fields = listFields(text);
   throw new Error(`status ${status}${fields.length === 0 ? "" : ` for ${fields.join(", ")}`}`);
 }
 
-/** Undefined if the API server doesn't serve the kind. */
+/** Returns the API path and the namespace of an object, or undefined if the API server doesn't serve its kind. */
 async function locate(
   api: KubernetesApi,
   { apiVersion, kind, metadata }: ManifestObject,
@@ -76,22 +81,27 @@ async function locate(
   return { path: `${group}${scope}/${resource.name}/${encodeURIComponent(metadata.name)}`, namespace };
 }
 
+/** Returns the field paths that an error response of the API server names as causes. */
 function listFields(status: string): readonly string[] {
   return (JSON.parse(status) as Failure).details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
 }
 
-/** `path`: as in a conflict of server-side apply, such as `.spec.containers[name="coredns"].image`. */
+/**
+ * Returns a copy of `value` without the field at `path`. The path has the format of a server-side apply conflict, such
+ * as `.spec.containers[name="coredns"].image`.
+ */
 export function omitField(value: unknown, path: string): unknown {
   if (Array.isArray(value)) {
     const [, keys = "", rest = ""] = /^\[(.*?)\](.*)$/s.exec(path) ?? [];
     const pairs = [...keys.matchAll(/(\w+)=("(?:\\.|[^"])*"|[^,]+)/g)];
-    // The server fills in defaults of keys, such as a port's protocol.
+    // A key that the item lacks counts as a match, because the API server fills in defaults for list keys, such as a
+    // port's protocol.
     const isItem = (item: Readonly<Record<string, unknown>>): boolean =>
       pairs.length > 0 && pairs.every(([, key = "", text]) => !(key in item) || JSON.stringify(item[key]) === text);
     return value.flatMap((item) => (!isItem(item) ? [item] : rest === "" ? [] : [omitField(item, rest)]));
   }
   if (typeof value !== "object" || value === null) return value;
-  // Keys may contain dots, so each key is compared with the path.
+  // Each key is compared with the start of the path, because keys may contain dots, so the path can't be split.
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]) => {
       if (path === `.${key}`) return [];

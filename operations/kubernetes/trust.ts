@@ -1,4 +1,7 @@
-/** The CAs that pods and extension API servers trust, which Kubernetes alone gets wrong in a rotation. */
+/**
+ * Publishes the CAs that pods and extension API servers trust. Kubernetes by itself publishes the wrong set during a CA
+ * rotation.
+ */
 import { find, type KubernetesApi, list } from "./api";
 import type { applyChange } from "./credentials";
 
@@ -21,19 +24,22 @@ interface Policy {
   readonly spec: { readonly mutations: readonly { readonly jsonPatch?: { readonly expression: string } }[] };
 }
 
+/** The changes to Kubernetes objects that make pods and extension API servers trust the current CAs. */
 export interface TrustPlan {
   readonly changes: readonly Change[];
-  /** Paths to delete. */
+  /** The API paths of the objects that are no longer needed, and are to be deleted. */
   readonly obsolete: readonly string[];
-  /** When pods began to get these CAs. */
+  /** The time at which the installed admission policy began to publish its CAs to pods, in ISO 8601 format. */
   readonly published?: string | undefined;
 }
 
 /**
- * Only reads. `isRotated`: the cluster no longer has only its first certificates.
+ * Returns the changes that would publish all trusted CAs in the cluster, without applying them. `isRotated` means that
+ * the cluster no longer has only its first certificates.
  *
- * kube-controller-manager publishes only the issuing CA, and Talos denies another `root-ca-file`. So an admission policy
- * puts all trusted CAs into what it writes, also in a new namespace. Before Kubernetes 1.36 there is no such policy.
+ * kube-controller-manager publishes only the issuing CA, and Talos doesn't allow another `root-ca-file`. So a
+ * MutatingAdmissionPolicy puts all trusted CAs into each ConfigMap that the controller writes, including those of new
+ * namespaces. Kubernetes before 1.36 has no such policy.
  */
 export async function planTrust(
   api: KubernetesApi,
@@ -48,7 +54,8 @@ export async function planTrust(
   const changes = [
     ...(isInstalled ? [] : describePolicy(expression)),
     ...(await planConfigMaps(api, `metadata.name=${ROOT_CA}`, { "ca.crt": kubernetes })),
-    // API servers only add to this one, and keep a dropped CA in it until that expires.
+    // This ConfigMap is overwritten directly, because API servers only add CAs to it, and keep a dropped CA until that
+    // CA expires.
     ...(await planConfigMaps(api, "metadata.name=extension-apiserver-authentication,metadata.namespace=kube-system", {
       "client-ca-file": kubernetes,
       "requestheader-client-ca-file": aggregator,
@@ -58,6 +65,7 @@ export async function planTrust(
   return { changes, obsolete, published: policy?.metadata.annotations?.[PUBLISHED] };
 }
 
+/** Returns a change for each selected ConfigMap whose PEM values differ from `data`, ignoring white space. */
 async function planConfigMaps(
   api: KubernetesApi,
   fieldSelector: string,
@@ -72,6 +80,9 @@ async function planConfigMaps(
     }));
 }
 
+/**
+ * Returns the MutatingAdmissionPolicy, and its binding, that apply a JSON patch to every kube-root-ca.crt ConfigMap.
+ */
 function describePolicy(expression: string): readonly Change[] {
   const metadata = { name: NAME, annotations: { [PUBLISHED]: new Date().toISOString() } };
   const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], resourceNames: [ROOT_CA] };

@@ -1,14 +1,18 @@
 /**
- * Finds kubelets that don't get their certificates. A kubelet asks for the next one after 70 to 90% of the lifetime,
- * and keeps asking, so this precedes every expiry by weeks. No function has a network path to the kubelets themselves.
+ * Finds kubelets whose certificate signing requests (CSRs) go unanswered. A kubelet requests its next certificate after
+ * 70 to 90% of the lifetime, and keeps requesting it, so this check fires weeks before a certificate expires. It reads
+ * CSRs because no Lambda function has a network path to the kubelets themselves.
  */
 import { CLIENT_SIGNER, type Csr, SERVING_SIGNER } from "../reconcile/csr-decision";
 import { allNodes, type KubernetesApi, list } from "./api";
 
 const MINUTE = 60_000;
-/** After this time a kubelet abandons its CSR and creates another (certificateWaitTimeout in client-go). */
+/** The time after which a kubelet abandons its CSR and creates another (certificateWaitTimeout in client-go). */
 const WAIT = 15 * MINUTE;
-/** A kubelet without a CSR for this long is gone or served. Abandoned CSRs stay for a day, issued ones an hour. */
+/**
+ * A kubelet that has created no CSR for this long is either gone or has its certificate. Abandoned CSRs remain for a
+ * day, and issued ones for an hour.
+ */
 const SILENCE = 2 * WAIT;
 const NODE = "system:node:";
 const KINDS: Readonly<Record<string, string>> = { [SERVING_SIGNER]: "serving", [CLIENT_SIGNER]: "client" };
@@ -19,14 +23,17 @@ export interface KubeletCsr {
   readonly status?: { readonly certificate?: string };
 }
 
-/** Rejects if the API fails. */
+/** Returns one message for each kubelet that has waited too long for a certificate. Rejects if the API fails. */
 export async function listWaitingKubelets(api: KubernetesApi, now: Date): Promise<readonly string[]> {
   const csrs = await list<KubeletCsr>(api, "/apis/certificates.k8s.io/v1/certificatesigningrequests");
   const nodes = csrs.length === 0 ? [] : await allNodes(api);
   return describeWaits(csrs, new Set(nodes.map(({ metadata }) => metadata.name)), now);
 }
 
-/** A CSR without a certificate counts, whether it is pending, denied, or approved and never signed. */
+/**
+ * Returns one message for each kubelet that has waited more than 15 minutes for a certificate. Any CSR without a
+ * certificate counts as waiting, whether it is pending, denied, or approved but never signed.
+ */
 export function describeWaits(csrs: readonly KubeletCsr[], nodes: ReadonlySet<string>, now: Date): readonly string[] {
   const readTime = ({ metadata }: KubeletCsr): number => Date.parse(metadata.creationTimestamp);
   const waits = new Map<string, { readonly first: number; readonly last: number; readonly spec: KubeletCsr["spec"] }>();
@@ -40,7 +47,8 @@ export function describeWaits(csrs: readonly KubeletCsr[], nodes: ReadonlySet<st
   }
   return [...waits.values()].flatMap(({ first, last, spec: { username, signerName } }) => {
     const node = username.startsWith(NODE) ? username.slice(NODE.length) : undefined;
-    // A joining worker has no Node yet, so only its next CSR shows that it wasn't terminated meanwhile.
+    // A joining worker has no Node yet, so only a repeated CSR shows that its instance wasn't terminated in the
+    // meantime.
     const isAlive = now.getTime() - last < SILENCE && (node === undefined ? last - first >= WAIT : nodes.has(node));
     const waited = now.getTime() - first;
     if (!isAlive || waited <= WAIT) return [];

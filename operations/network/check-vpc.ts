@@ -1,4 +1,4 @@
-/** Looks up the existing VPC of a stack file, and compares the two. */
+/** Reads the existing VPC that a stack file names, and checks that it matches the stack file. */
 import type { EC2 } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
@@ -7,12 +7,16 @@ import { AwsError } from "../aws-error";
 import { describeVpc, listInterfaces } from "./describe-vpc";
 import { checkInterfaces, findVpcProblems, listDedicatedSubnets } from "./vpc-problems";
 
+/** The result of checking an existing VPC: problems that prevent a deployment, and warnings that don't. */
 export interface VpcCheck {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
 }
 
-/** Rejects with AwsError if the VPC can't be read. */
+/**
+ * Checks that the existing VPC and its subnets match the stack file. It finds nothing if Palisade creates the VPC.
+ * Rejects with `AwsError` if the VPC can't be read.
+ */
 export async function checkVpc(client: EC2, config: StackConfig, plan: Plan): Promise<VpcCheck> {
   const { vpcId, subnets = [] } = config.network;
   if (vpcId === undefined) return { problems: [], warnings: [] };
@@ -21,7 +25,10 @@ export async function checkVpc(client: EC2, config: StackConfig, plan: Plan): Pr
   return { problems: [...findVpcProblems(config, described), ...problems], warnings };
 }
 
-/** Looks for foreign network interfaces in the dedicated subnets. A failed call is a warning. */
+/**
+ * Looks for network interfaces of other workloads in the control plane and provisioning subnets. If the AWS call fails,
+ * the result is a warning.
+ */
 export async function findInterfaceProblems(client: EC2, config: StackConfig, plan: Plan): Promise<VpcCheck> {
   try {
     return checkInterfaces(config, plan, await listInterfaces(client, listDedicatedSubnets(config).map(toId)));

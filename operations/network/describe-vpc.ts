@@ -1,9 +1,9 @@
 /**
- * Reads a VPC that Palisade doesn't own. It only calls EC2's Describe actions.
+ * Reads an existing VPC that Palisade doesn't own. It only calls EC2's Describe actions.
  *
  * In a VPC that is shared through RAM, a participant sees the VPC, the shared subnets, route tables and network ACLs,
  * but none of the owner's tags, and no other account's network interfaces (Amazon VPC User Guide, "Share your VPC with
- * other accounts"). Each account has its own zone names, so only zone ids mean the same to the owner.
+ * other accounts"). Each account has its own zone names, so only zone IDs mean the same to the owner.
  */
 import {
   type DhcpOptions,
@@ -23,32 +23,38 @@ import {
 import { collect } from "../aws-call";
 import { callAws, ignoreHidden } from "../aws-error";
 
+/** An existing VPC with its subnets, route tables, network ACLs and endpoints, as EC2 describes them. */
 export interface DescribedVpc {
   readonly vpc: Vpc;
-  /** Undefined if the caller may not read the attribute. */
+  /** The VPC's enableDnsSupport attribute, or undefined if the caller may not read it. */
   readonly dnsSupport: boolean | undefined;
   readonly dnsHostnames: boolean | undefined;
-  /** Undefined if the VPC has none, or if the caller may not read them. */
+  /** The VPC's DHCP options, or undefined if it has none or the caller may not read them. */
   readonly dhcpOptions?: DhcpOptions | undefined;
   readonly subnets: readonly Subnet[];
-  /** Those of the subnets asked for that are in another VPC. */
+  /** The subnets that the caller expected in this VPC, but that belong to another VPC. */
   readonly otherSubnets: readonly Subnet[];
   readonly routeTables: readonly RouteTable[];
   readonly networkAcls: readonly NetworkAcl[];
-  /** Undefined if the caller may not list them. In a shared VPC, the owner's may be missing from the list. */
+  /**
+   * The VPC's endpoints, or undefined if the caller may not list them. In a shared VPC, the owner's endpoints may be
+   * missing from the list.
+   */
   readonly endpoints: readonly VpcEndpoint[] | undefined;
 }
 
 /**
- * Undefined if the account has no such VPC in the client's region, and no subnet of it is shared with the account.
- * `subnetIds`: the subnets that the caller expects in it. Rejects with AwsError. Timeouts and retries are the client's.
+ * Reads a VPC with its subnets, route tables, network ACLs and endpoints. `subnetIds` are the subnets that the caller
+ * expects in it. Returns undefined if the account has no such VPC in the client's region, and no subnet of it is shared
+ * with the account. Rejects with `AwsError` if a call fails. The client's own timeouts and retries apply.
  */
 export async function describeVpc(
   client: EC2,
   vpcId: string,
   subnetIds: readonly string[] = [],
 ): Promise<DescribedVpc | undefined> {
-  // A filter finds nothing where a list of ids would fail the whole call.
+  // The VPC is selected by a filter, because an unknown ID in a list of IDs would fail the whole call instead of
+  // returning nothing.
   const Filters = [{ Name: "vpc-id", Values: [vpcId] }];
   const { Vpcs: [vpc] = [] } = await callAws("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
   if (vpc === undefined) return undefined;
@@ -83,7 +89,10 @@ export async function describeVpc(
   };
 }
 
-/** The network interfaces in the subnets that the caller can see. Rejects with AwsError. */
+/**
+ * Returns the network interfaces in the given subnets that are visible to the caller. Rejects with `AwsError` if the
+ * call fails.
+ */
 export async function listInterfaces(client: EC2, subnetIds: readonly string[]): Promise<readonly NetworkInterface[]> {
   if (subnetIds.length === 0) return [];
   const pages = paginateDescribeNetworkInterfaces(
@@ -93,7 +102,10 @@ export async function listInterfaces(client: EC2, subnetIds: readonly string[]):
   return await list("DescribeNetworkInterfaces", pages, (page) => page.NetworkInterfaces);
 }
 
-/** The subnet's own route table, or else the main one. Undefined if the caller sees neither. */
+/**
+ * Returns the route table that is associated with a subnet, or else the VPC's main route table. Returns undefined if
+ * the caller sees neither.
+ */
 export function findRouteTable({ routeTables }: DescribedVpc, subnetId: string | undefined): RouteTable | undefined {
   const find = (matches: (association: { readonly SubnetId?: string; readonly Main?: boolean }) => boolean) =>
     routeTables.find(({ Associations = [] }) =>
@@ -105,7 +117,10 @@ export function findRouteTable({ routeTables }: DescribedVpc, subnetId: string |
   return find(({ SubnetId }) => SubnetId === subnetId) ?? find(({ Main }) => Main === true);
 }
 
-/** The VPC's IPv4 blocks, the primary one included. EC2 lists removed blocks for a while. */
+/**
+ * Returns the VPC's IPv4 CIDR blocks, including the primary one. Removed blocks are filtered out, because EC2 keeps
+ * listing them for a while.
+ */
 export function listVpcBlocks({ vpc }: DescribedVpc): readonly string[] {
   const associated = (vpc.CidrBlockAssociationSet ?? []).filter(({ CidrBlockState }) =>
     /^associat/.test(CidrBlockState?.State ?? "associated"),

@@ -16,7 +16,10 @@ export interface VpcSettings {
     Partial<Pick<StackConfig["network"], "podCidr" | "serviceCidr">>;
 }
 
-/** Every difference that a deployment can't work with. `described`: undefined if the VPC was not found. */
+/**
+ * Returns the differences between the stack file and the existing VPC that would break a deployment. Pass undefined as
+ * `described` if the VPC was not found.
+ */
 export function findVpcProblems(
   { account, network }: VpcSettings,
   described: DescribedVpc | undefined,
@@ -41,7 +44,7 @@ export function findVpcProblems(
     const fix = `choose a range outside ${blocks.join(", ")}`;
     problems.push(report(key, `overlaps ${block}, a CIDR block of ${vpcId}`, range, fix));
   }
-  // A private hosted zone needs both attributes.
+  // A private hosted zone needs both enableDnsSupport and enableDnsHostnames on the VPC.
   const disabled = [
     ...(described.dnsSupport === false ? ["enableDnsSupport"] : []),
     ...(described.dnsHostnames === false && hostedZoneId === undefined ? ["enableDnsHostnames"] : []),
@@ -61,7 +64,10 @@ export function findVpcProblems(
   return [...problems, ...(network.subnets ?? []).flatMap((pinned, index) => checkSubnet(pinned, index, described))];
 }
 
-/** Talos takes its resolver from DHCP, and its name from the metadata key `hostname`, which has the DHCP domain. */
+/**
+ * Checks that the VPC's DHCP options use Amazon's resolver and the region's default domain. Talos takes its resolver
+ * from DHCP, and its node name from the instance metadata key `hostname`, which ends with the DHCP domain.
+ */
 function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): readonly Problem[] {
   if (dhcpOptions === undefined) return [];
   const read = (key: string): readonly string[] =>
@@ -85,16 +91,20 @@ function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): r
   return problems;
 }
 
+/** Returns whether the VPC belongs to another account, which shares it with this one. */
 export function isShared({ vpc }: DescribedVpc, accountId: string): boolean {
   return vpc.OwnerId !== undefined && vpc.OwnerId !== accountId;
 }
 
-/** The routes of a subnet whose targets exist. */
+/** Returns the routes that apply to a subnet, without blackhole routes, whose targets no longer exist. */
 export function listRoutes(described: DescribedVpc, subnetId: string | undefined): readonly Route[] {
   return (findRouteTable(described, subnetId)?.Routes ?? []).filter(({ State }) => State !== "blackhole");
 }
 
-/** What makes a subnet public, as the end of a sentence. Empty for a private one. */
+/**
+ * Returns the reasons why a subnet is public, each phrased as the end of a sentence. The list is empty for a private
+ * subnet.
+ */
 export function listPublicSigns(described: DescribedVpc, subnet: Subnet): readonly string[] {
   const table = findRouteTable(described, subnet.SubnetId)?.RouteTableId;
   const route = listRoutes(described, subnet.SubnetId).find(({ GatewayId }) => GatewayId?.startsWith("igw-"));
@@ -104,6 +114,7 @@ export function listPublicSigns(described: DescribedVpc, subnet: Subnet): readon
   ];
 }
 
+/** Compares one entry of `network.subnets` with the subnet that EC2 describes. */
 function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, described: DescribedVpc): Problem[] {
   const key = `subnets[${index}]`;
   const { VpcId } = described.vpc;
@@ -138,7 +149,8 @@ function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, de
     const message = `must be private for the ${tier} tier, but ${signs.join(" and ")}`;
     problems.push(report(`${key}.id`, message, id, "use a private subnet, or have the VPC's owner change this one"));
   }
-  // A firewall's endpoint may stand between the subnet and the internet gateway.
+  // A default route to a VPC endpoint also counts, because a firewall's endpoint may be between the subnet and the
+  // internet gateway.
   const leadsOut = ({ DestinationCidrBlock, GatewayId = "" }: Route) =>
     DestinationCidrBlock === ANY_CIDR && /^(?:igw|vpce)-/.test(GatewayId);
   const table = findRouteTable(described, id);
@@ -149,18 +161,25 @@ function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, de
   return problems;
 }
 
-/** The host firewall trusts these tiers by address, so nothing else should be in their subnets. */
+/**
+ * Returns the existing subnets of the control plane and provisioning tiers. Nothing else should run in these subnets,
+ * because Talos' host firewall trusts their addresses.
+ */
 export function listDedicatedSubnets({ network }: Pick<StackConfig, "network">): readonly ExistingSubnet[] {
   return (network.subnets ?? []).filter(({ tier }) => tier === "control-plane" || tier === "provisioning");
 }
 
-/** `interfaces`: those in the dedicated subnets. In a shared VPC, those of other accounts are not visible. */
+/**
+ * Checks the network interfaces in the dedicated subnets. An interface of another workload is a warning, and also a
+ * problem if it has a control plane node's address. In a shared VPC, the interfaces of other accounts are not visible.
+ */
 export function checkInterfaces(
   config: StackConfig,
   plan: Plan,
   interfaces: readonly NetworkInterface[],
 ): { readonly problems: readonly Problem[]; readonly warnings: readonly Problem[] } {
-  // Lambda doesn't tag its interfaces.
+  // The environment's interfaces are recognized by their security groups as well as by their tag, because Lambda
+  // doesn't tag its interfaces.
   const isOwn = ({ TagSet = [], Groups = [] }: NetworkInterface) =>
     TagSet.some(({ Key, Value }) => Key === "palisade:environment" && Value === plan.environment) ||
     Groups.some(({ GroupName }) => plan.securityGroups.some(({ name }) => name === GroupName));

@@ -1,4 +1,7 @@
-/** The checks of `verify`. Each tries what must not work. One that can't be made throws. */
+/**
+ * Implements the checks of the `verify` command, which test security controls on a live cluster, mostly by trying
+ * something that must not work. A check throws if it can't be carried out.
+ */
 
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,18 +23,22 @@ import { ask, type KubernetesApi, list } from "../kubernetes/api";
 import { KUBERNETES_PORT, used } from "../reconcile/session";
 import { TALOS_PORT, TalosClient } from "../talos/client";
 
+/** The cluster that the `verify` checks test, and the settings that they share. */
 export interface Subject {
   readonly config: StackConfig;
   readonly controlPlanes: readonly { readonly address: string }[];
-  /** With a role that may take an etcd snapshot. */
+  /** The access to the Talos API. Its client certificate has a role that may take an etcd snapshot. */
   readonly talos: Pick<Inspection, "authorities" | "client" | "reach">;
   readonly api: KubernetesApi;
-  /** New, and with a name that nothing else has. */
+  /** The temporary namespace in which the checks create their objects. It is new and has a unique name. */
   readonly namespace: string;
+  /** The container image of the probe pods. */
   readonly image: string;
+  /** How long a check waits for a pod to finish or for a log line to arrive, in seconds. */
   readonly seconds: number;
 }
 
+/** The result of a `verify` check: whether it passed, and a description of what it observed. */
 export type Outcome = readonly [holds: boolean, seen: string];
 
 interface Listed {
@@ -40,7 +47,10 @@ interface Listed {
   readonly status: { readonly phase?: string; readonly hostIP?: string };
 }
 
-/** Talos' default would answer the second. */
+/**
+ * Checks that the Kubernetes API rejects anonymous requests. It also tries `/readyz`, which Talos' default
+ * configuration would answer.
+ */
 export async function anonymous({ api }: Subject): Promise<Outcome> {
   const answers = await Promise.all(
     ["/api", "/readyz"].map((path) => ask({ ...api, client: { crt: "", key: "" } }, "GET", path)),
@@ -48,6 +58,7 @@ export async function anonymous({ api }: Subject): Promise<Outcome> {
   return [answers.every(({ status }) => status === 401), `status ${answers.map(({ status }) => status).join(" and ")}`];
 }
 
+/** Checks that the Kubernetes API rejects a TLS 1.2 handshake. */
 export function oldTls({ api: { server, name, authority } }: Subject): Promise<Outcome> {
   return new Promise((resolve, reject) => {
     const socket = connect(
@@ -66,7 +77,10 @@ export function oldTls({ api: { server, name, authority } }: Subject): Promise<O
   });
 }
 
-/** The ConfigMap is written second, so a snapshot with its word has the secret too. */
+/**
+ * Checks that a new Secret's value doesn't appear in plain text in an etcd snapshot. A ConfigMap is written after the
+ * Secret, so a snapshot that contains the ConfigMap's value is known to contain the Secret too.
+ */
 export async function encryptedSecrets({ api, namespace, controlPlanes, talos }: Subject): Promise<Outcome> {
   const [hidden, plain] = [randomBytes(16).toString("hex"), randomBytes(16).toString("hex")];
   const metadata = { name: "probe" };
@@ -86,6 +100,7 @@ export async function encryptedSecrets({ api, namespace, controlPlanes, talos }:
   throw new Error("no control plane node returned a current snapshot");
 }
 
+/** Returns those of the words that occur in a stream, even across the boundary of two chunks. */
 async function wordsIn(stream: Bytes, words: readonly string[]): Promise<ReadonlySet<string>> {
   const found = new Set<string>();
   let last = Buffer.alloc(0);
@@ -96,6 +111,7 @@ async function wordsIn(stream: Bytes, words: readonly string[]): Promise<Readonl
   return found;
 }
 
+/** Checks with a dry run that Pod Security admission rejects a privileged pod in a namespace without labels. */
 export async function privilegedPods({ api, namespace, image }: Subject): Promise<Outcome> {
   const path = `/api/v1/namespaces/${namespace}`;
   await create(api, `${path}/serviceaccounts`, { metadata: { name: "privileged" } });
@@ -112,7 +128,10 @@ export async function privilegedPods({ api, namespace, image }: Subject): Promis
   }
 }
 
-/** Every namespace with pods has such a policy, and the network obeys one. */
+/**
+ * Checks that every namespace with pods has a default-deny network policy, and that such a policy really blocks a pod's
+ * connections.
+ */
 export async function defaultDeny(subject: Subject): Promise<Outcome> {
   const { api, namespace, controlPlanes } = subject;
   const open = await openNamespaces(api);
@@ -124,7 +143,7 @@ export async function defaultDeny(subject: Subject): Promise<Outcome> {
     metadata: { name: "default-deny" },
     spec: { podSelector: {}, policyTypes: ["Ingress", "Egress"] },
   });
-  // A new policy takes a moment to reach the node.
+  // The pod tries up to five times, because a new network policy takes a moment to reach the node.
   const isBlocked = await succeeds(
     subject,
     "closed",
@@ -133,7 +152,10 @@ export async function defaultDeny(subject: Subject): Promise<Outcome> {
   return [isBlocked, isBlocked ? "a pod connects only without it" : "a pod connects in spite of it"];
 }
 
-/** kube-system has the parts of nodes, and no such policy. */
+/**
+ * Returns the namespaces that have pods but no network policy that selects all pods, for both ingress and egress.
+ * kube-system is exempt, because it runs the nodes' own components and has no such policy.
+ */
 async function openNamespaces(api: KubernetesApi): Promise<readonly string[]> {
   const policies = (await list<Listed>(api, "/apis/networking.k8s.io/v1/networkpolicies")).filter(
     ({ spec }) => Object.keys(spec.podSelector ?? {}).length === 0,
@@ -151,6 +173,10 @@ async function openNamespaces(api: KubernetesApi): Promise<readonly string[]> {
   return open;
 }
 
+/**
+ * Runs a shell script in a restricted pod, and returns whether the pod succeeded. Throws if the pod doesn't finish in
+ * time.
+ */
 async function succeeds({ api, namespace, image, seconds }: Subject, name: string, script: string): Promise<boolean> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const containers = [{ name, image, command: ["/bin/sh", "-c", script], securityContext: RESTRICTED_CONTAINER }];
@@ -172,7 +198,10 @@ async function succeeds({ api, namespace, image, seconds }: Subject, name: strin
   throw new Error(`the pod did not run within ${seconds} s; check that nodes can pull its image, or use --image`);
 }
 
-/** Looks for the line about its own namespace. A SIEM can't be asked, so there the forwarders' counters must rise. */
+/**
+ * Checks that the audit event about the temporary namespace reaches CloudWatch. If a SIEM is configured, it also checks
+ * that the log forwarders' counters of sent records rise, because the SIEM itself can't be queried.
+ */
 export async function auditLines(subject: Subject): Promise<Outcome> {
   const { config, namespace, seconds } = subject;
   const group = logGroupName(config, "kubernetes-audit");
@@ -186,7 +215,10 @@ export async function auditLines(subject: Subject): Promise<Outcome> {
   return [isSent, `in CloudWatch, ${isSent ? "and" : "but not"} sent to the SIEM`];
 }
 
-/** The load balancers' health checks are requests too, so even an idle gateway writes its access log. */
+/**
+ * Checks that the gateways have healthy targets, and that their access logs reach CloudWatch. Even an idle gateway
+ * writes its access log, because the load balancers' health checks are requests too.
+ */
 export async function verifyGateways(subject: Subject): Promise<Outcome> {
   const { config, seconds } = subject;
   const gateways = planGateways(config);
@@ -200,6 +232,10 @@ export async function verifyGateways(subject: Subject): Promise<Outcome> {
   return [true, detail];
 }
 
+/**
+ * Waits for a matching line in a CloudWatch log group, searching from five minutes ago, and returns whether one
+ * arrived.
+ */
 function awaitLine({ config, seconds }: Subject, group: string, filterPattern: string): Promise<boolean> {
   const client = createClient(CloudWatchLogsClient, config.account, PATIENT);
   const query = { logGroupName: group, filterPattern, startTime: Date.now() - 5 * 60_000 };
@@ -212,7 +248,7 @@ function awaitLine({ config, seconds }: Subject, group: string, filterPattern: s
   );
 }
 
-/** For each control plane. */
+/** Returns the number of records that the log forwarder of each control plane node has sent to the SIEM. */
 async function sentToSiem({ api, controlPlanes }: Subject): Promise<readonly number[]> {
   const path = `/api/v1/namespaces/${LOG_FORWARDER.namespace}/pods`;
   const pods = await list<Listed>(api, `${path}?labelSelector=app.kubernetes.io/name=${LOG_FORWARDER.name}`);
@@ -229,11 +265,13 @@ async function sentToSiem({ api, controlPlanes }: Subject): Promise<readonly num
   );
 }
 
+/** Creates a Kubernetes object in the collection at an API path. Throws the API server's message if that fails. */
 export async function create(api: KubernetesApi, path: string, content: object): Promise<void> {
   const { status, text } = await ask(api, "POST", path, { type: "application/json", content });
   if (status !== 201) throw new Error((JSON.parse(text) as { readonly message: string }).message);
 }
 
+/** Polls a condition every second, and returns whether it became true within `seconds`. */
 async function within(seconds: number, isSo: () => Promise<boolean>): Promise<boolean> {
   const end = Date.now() + seconds * 1000;
   while (!(await isSo())) {

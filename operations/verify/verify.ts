@@ -1,4 +1,4 @@
-/** Runs the checks of a live cluster in a temporary namespace. */
+/** Runs the checks of the `verify` command on a live cluster, in a temporary namespace. */
 import { randomBytes } from "node:crypto";
 import { KUBE_BENCH } from "../../model/add-ons/kube-bench";
 import { planGateways } from "../../model/applications";
@@ -27,8 +27,9 @@ import {
   verifyGateways,
 } from "./checks";
 
+/** The result of one `verify` check, as a row of the command's table. */
 export interface Row {
-  /** Of the checklist. */
+  /** The ID of the checklist item that the check belongs to, such as "K8S-01". */
   readonly id: string;
   readonly check: string;
   readonly result: "pass" | "FAIL" | "unknown";
@@ -42,11 +43,15 @@ export interface VerifyArgs {
   cleanUpOnSignal(cleanUp: () => Promise<void>): void;
 }
 
-/** `api` is undefined if no server is ready. */
+/** The access to a cluster that `verify` needs. `api` is undefined if no API server is ready. */
 export type VerifyAccess = Pick<Subject, "config" | "controlPlanes" | "talos"> & {
   readonly api: KubernetesApi | undefined;
 };
 
+/**
+ * Runs every `verify` check, and returns one row for each. The temporary namespace is deleted afterwards or on a
+ * signal.
+ */
 export async function verifyCluster(
   { config, controlPlanes, talos, api }: VerifyAccess,
   { image = chooseImageName(config, KUBE_BENCH.image), seconds, tell, cleanUpOnSignal }: VerifyArgs,
@@ -62,7 +67,7 @@ export async function verifyCluster(
     );
   cleanUpOnSignal(cleanUp);
   try {
-    // Without labels, so that the cluster's own defaults are tried.
+    // The namespace gets no labels, so that the checks test the cluster's own defaults.
     await create(api, "/api/v1/namespaces", { metadata: { name: namespace } });
     const findings = inspect({
       ...talos,
@@ -120,7 +125,10 @@ function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row>
   );
 }
 
-/** For the deploy role, which needs no function to sign. */
+/**
+ * Returns the access for `verify`, with a Talos client certificate that is signed locally with the secrets bundle. The
+ * deploy role uses this, because it may read the bundle and so needs no Lambda function to sign.
+ */
 export async function signWithBundle({
   config,
   target,
