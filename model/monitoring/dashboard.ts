@@ -1,6 +1,7 @@
 /**
- * The environment's CloudWatch dashboard, in the format of "Dashboard Body Structure and Syntax" in the CloudWatch API
- * Reference. It finds alarms by name and resources by tag, so it has no ID and stays the same when nodes are replaced.
+ * Plans the environment's CloudWatch dashboard, in the format of "Dashboard Body Structure and Syntax" in the
+ * CloudWatch API Reference. The dashboard refers to alarms by name and to resources by tag, so it contains no resource
+ * ID, and stays the same when nodes are replaced.
  */
 
 import { arnPartition } from "../../config/schema/regions";
@@ -24,7 +25,7 @@ export interface DashboardPlan {
 interface ResourceGraphs {
   readonly title: string;
   readonly resourceType: string;
-  /** The statistic of each metric. */
+  /** The statistic to show for each metric, by the metric's name. */
   readonly metrics: Readonly<Record<string, "Average" | "Maximum" | "Sum">>;
   readonly exists?: (plan: Plan) => boolean;
 }
@@ -32,7 +33,7 @@ interface ResourceGraphs {
 const GRID_COLUMNS = 24;
 const GRAPH = { width: 6, height: 6 } as const;
 
-/** AWS publishes these metrics without any setting. */
+/** The graphs for each type of resource. AWS publishes these metrics without any setting. */
 const RESOURCES: readonly ResourceGraphs[] = [
   {
     title: "Instances",
@@ -70,10 +71,10 @@ export function planDashboard(plan: Plan): DashboardPlan {
     type: "alarm",
     width: GRID_COLUMNS,
     height: GRAPH.height,
-    // This order shows the alarms that fire first.
+    // This sort order puts the alarms that are firing at the top.
     properties: { title: "Alarms", alarms: names.map(locate), sortBy: "stateUpdatedTimestamp" },
   };
-  // With an alarm as its annotation, a graph shows that alarm's metric and threshold.
+  // Each alarm gets a graph. A graph that has an alarm as its annotation shows that alarm's metric and threshold.
   const graphs = names.map((name): Widget => {
     const key = name.slice(plan.prefix.length + 1);
     const metric = HEALTH_ALARMS.find((alarm) => alarm.key === key)?.metric;
@@ -85,6 +86,7 @@ export function planDashboard(plan: Plan): DashboardPlan {
   return { name: plan.prefix, body: { start: "-PT12H", widgets: [states, ...resources, ...graphs] } };
 }
 
+/** Plans a metrics explorer widget, which shows the resources of one type that have the environment's tag. */
 function planExplorer({ environment }: Plan, { title, resourceType, metrics }: ResourceGraphs): Widget {
   return {
     type: "explorer",
