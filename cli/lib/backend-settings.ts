@@ -21,7 +21,9 @@ export function describeOtherBackend(config: StackConfig): string | undefined {
     [`backend.url in ${PROJECT_FILE}`, readProjectFile(PROJECT_FOLDER).backendUrl],
     ["PULUMI_BACKEND_URL", process.env["PULUMI_BACKEND_URL"]],
   ].flatMap(([name, url]) => {
-    if (!url || url.replace(/[?&](?:region|awssdk|profile)=[^&]*/g, "").replace(/\/$/, "") === own) return [];
+    if (!url) return [];
+    const withoutClientOptions = url.replace(/[?&](?:region|awssdk|profile)=[^&]*/g, "").replace(/\/$/, "");
+    if (withoutClientOptions === own) return [];
     // Credentials and the query are removed from the URL, because the URL of a database backend may contain a password.
     const shown = url.replace(/\/\/.*@/s, "//").replace(/\?.*/s, "?...");
     return `${name} selects ${/^https?:/.test(url) ? "Pulumi Cloud" : "another backend"} (${shown})`;

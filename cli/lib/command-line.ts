@@ -40,7 +40,9 @@ export class CommandLine extends Command {
         this.#reject(`the environment is given twice, got ${first} and --stack ${stack}; keep one`);
       }
       operands.unshift(this.#unqualify(stack));
-    } else if (first !== "" && operands.length >= required && state === undefined) operands[0] = this.#unqualify(first);
+    } else if (first !== "" && operands.length >= required && state === undefined) {
+      operands[0] = this.#unqualify(first);
+    }
     return parsed;
   }
 

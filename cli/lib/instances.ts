@@ -22,14 +22,16 @@ export const BASTION = "access.bastion";
 export function listInstances({ account, controlPlane, workers, access }: Plan): readonly PlannedInstances[] {
   const one = { size: 1, max: 1, spotPercent: 0 };
   const { bastion } = access;
-  return [
-    ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...one, key: "controlPlane", zone })),
-    ...workers.map((group) => ({ ...group, key: `workers[${group.pool}]` })),
-    ...(bastion === undefined
+  const bastions =
+    bastion === undefined
       ? []
       : [bastion.zoneKey, bastion.standbyZoneKey ?? []]
           .flat()
-          .map((zoneKey) => ({ ...bastion, ...one, key: BASTION, zone: account.region + zoneKey }))),
+          .map((zoneKey) => ({ ...bastion, ...one, key: BASTION, zone: account.region + zoneKey }));
+  return [
+    ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...one, key: "controlPlane", zone })),
+    ...workers.map((group) => ({ ...group, key: `workers[${group.pool}]` })),
+    ...bastions,
   ];
 }
 
@@ -38,15 +40,20 @@ export function listInstances({ account, controlPlane, workers, access }: Plan):
  * instance types. Returns undefined if a name doesn't reveal the number, as for bare metal.
  */
 export function countVcpus(plan: Plan): number | undefined {
-  const total = listInstances(plan).reduce((sum, { instanceType, size }) => sum + size * readVcpus(instanceType), 0);
-  return Number.isNaN(total) ? undefined : total;
+  let total = 0;
+  for (const { instanceType, size } of listInstances(plan)) {
+    const vcpus = readVcpus(instanceType);
+    if (vcpus === undefined) return undefined;
+    total += size * vcpus;
+  }
+  return total;
 }
 
-/** Derives the number of vCPUs from the name of an instance type. Returns NaN for bare metal and HPC types. */
-function readVcpus(instanceType: string): number {
+/** Derives the number of vCPUs from the name of an instance type. Returns undefined for bare metal and HPC types. */
+function readVcpus(instanceType: string): number | undefined {
   const size = sizeOf(instanceType);
   // HPC families have no hyperthreads, so their sizes don't follow the usual vCPU counts.
-  if (size.startsWith("metal") || instanceType.startsWith("hpc")) return Number.NaN;
+  if (size.startsWith("metal") || instanceType.startsWith("hpc")) return undefined;
   if (size.endsWith("xlarge")) return 4 * (Number.parseInt(size, 10) || 1);
   return size === "large" || isBurstable(instanceType) ? 2 : 1;
 }

@@ -82,14 +82,17 @@ export function writeOutputFile(option: string, file: string, text: string): voi
   let fresh: string | undefined;
   try {
     const former = statSync(named, { throwIfNoEntry: false });
-    if (former?.isFile() ?? !isLink(named)) {
+    const canReplaceByRename = former === undefined ? !isLink(named) : former.isFile();
+    if (canReplaceByRename) {
       const target = former === undefined ? named : realpathSync(named);
       makeFolders(dirname(target));
       fresh = `${target}.${process.pid}.new`;
       writeFileSync(fresh, text);
       if (former !== undefined) ignoring(["EPERM", "ENOTSUP"], () => chmodSync(`${fresh}`, former.mode));
       renameSync(fresh, target);
-    } else writeInto(named, text, former?.isFIFO() === true);
+    } else {
+      writeInto(named, text, former?.isFIFO() === true);
+    }
   } catch (error) {
     if (fresh !== undefined) discard(fresh);
     throw refused(`${option}: ${visible(file)}`, error, "name a file in a folder that you can write to");

@@ -47,5 +47,7 @@ export async function nameCommit(folder: string): Promise<string | undefined> {
     ".",
   ]).catch(() => "");
   const [, id] = /^# branch\.oid ([0-9a-f]{7})/m.exec(status) ?? [];
-  return id && `commit ${id}${/^[^#]/m.test(status) ? " with uncommitted changes" : ""}`;
+  if (id === undefined) return undefined;
+  const hasChanges = /^[^#]/m.test(status);
+  return `commit ${id}${hasChanges ? " with uncommitted changes" : ""}`;
 }

@@ -42,8 +42,10 @@ function nameSubject(urn: string, part: string): string {
   if (/^(?:node-secrets-machine-config-.: secretString|machine-configs: control-plane-.)$/.test(name)) {
     return "control plane nodes";
   }
-  const [, pool, other = pool] = /^(?:workers-(.+)-[^-]+: userData|machine-configs: worker-(.+))$/.exec(name) ?? [];
-  return other === undefined ? name : `pool ${other}`;
+  const [, templatePool, configPool] =
+    /^(?:workers-(.+)-[^-]+: userData|machine-configs: worker-(.+))$/.exec(name) ?? [];
+  const pool = configPool ?? templatePool;
+  return pool === undefined ? name : `pool ${pool}`;
 }
 
 /**

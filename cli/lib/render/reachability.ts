@@ -16,16 +16,18 @@ export function renderProof({ network, matrix, differences, pairs }: Proof): str
   const asked = `${pairs.length} pairs checked, using only the resources`;
   if (matrix === undefined)
     return `${heading("Reachability")}\nnot compared with a port matrix, because the stack has none`;
-  const verdict =
-    differences.length === 0
-      ? listAssumptions(network.stack).length === 0
-        ? paint.green("exactly as in the port matrix")
-        : paint.yellow("assumed to match the port matrix")
-      : paint.red(`${differences.length} differences from the port matrix`);
+  let summary: string;
+  if (differences.length > 0) {
+    summary = paint.red(`${differences.length} differences from the port matrix`);
+  } else if (listAssumptions(network.stack).length > 0) {
+    summary = paint.yellow("assumed to match the port matrix");
+  } else {
+    summary = paint.green("exactly as in the port matrix");
+  }
   const lines = differences.flatMap(({ kind, certain, from, to, traffic }) =>
     wrapped(`${certain ? kind : `perhaps ${kind}`}: ${from} to ${to}, ${trafficText(traffic)}`, WIDTH - 2),
   );
-  return [heading("Reachability"), `${verdict} (${asked})`, ...lines.map((line) => `  ${line}`)].join("\n");
+  return [heading("Reachability"), `${summary} (${asked})`, ...lines.map((line) => `  ${line}`)].join("\n");
 }
 
 /** Formats the possible connections as a table that is grouped by destination, with a row for each port and path. */

@@ -65,7 +65,8 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
 
 function describeResult(rule: RuleResult): string {
   if (rule.deferred !== undefined) return `from ${rule.deferred}`;
-  return rule.lowered === true ? "lowered" : isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome];
+  if (rule.lowered === true) return "lowered";
+  return isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome];
 }
 
 function renderBlock(title: string, texts: readonly string[], wrap = (text: string) => indented(text.split(" "))) {
@@ -129,8 +130,10 @@ function renderOpen(findings: readonly Finding[]): readonly string[] {
   return [...byReason.values()].map((same) => {
     const { reason = "", owner = "", expires } = same[0]?.suppression ?? {};
     const ids = [...new Set(same.map(({ id }) => id))].join(", ");
+    const duration = expires === undefined ? "permanently" : `until ${expires}`;
+    const noun = same.length === 1 ? "finding" : "findings";
     return [
-      `${paint.yellow("suppressed")} ${expires === undefined ? "permanently" : `until ${expires}`} by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
+      `${paint.yellow("suppressed")} ${duration} by ${owner}: ${same.length} ${noun}`,
       ...indented(`${ids}:`.split(" ")).map((line) => paint.bold(line)),
       ...indented(reason.split(/\s+/)).map((line) => paint.dim(line)),
     ].join("\n");
@@ -139,9 +142,8 @@ function renderOpen(findings: readonly Finding[]): readonly string[] {
 
 /** Returns the last line of the output, which says whether the stack passed, and how many policies had each result. */
 export function verdictLine(environment: string, { passed, counts }: Verdict, disposable: boolean): string {
-  const counted = [...tallyText(tallyOf({ counts })), ...(disposable ? ["disposable: nothing is protected"] : [])].join(
-    ", ",
-  );
+  const notes = disposable ? ["disposable: nothing is protected"] : [];
+  const counted = [...tallyText(tallyOf({ counts })), ...notes].join(", ");
   const line = `${passed ? "PASSED" : "FAILED"} ${environment}: ${counted}`;
   // Colours are added after wrapping, because their escape sequences would be counted as width.
   const [first = "", ...more] = indented(line.split(" ")).map((text, index) => (index === 0 ? text.trim() : text));
