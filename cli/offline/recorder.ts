@@ -211,7 +211,8 @@ class RecordingMonitor {
     // program runs.
     if (transforms.length > 0 && request.getParent()) await transformResource(request, transforms).catch(fail);
     const { answer, later } = this.register(urn, request);
-    callback(null, answer((later && (await this.turns.take(later).catch(fail))) ?? {}));
+    const laterOutputs = later && (await this.turns.take(later).catch(fail));
+    callback(null, answer(laterOutputs ?? {}));
   }
 
   registerResourceOutputs(request: resourceProto.RegisterResourceOutputsRequest, callback: Callback<object>): void {
@@ -243,19 +244,19 @@ class RecordingMonitor {
    * that the response lacks as unknown.
    */
   readResource(request: resourceProto.ReadResourceRequest, callback: Callback<object>): void {
-    const [type, id] = [request.getType(), request.getId()];
+    const type = request.getType();
+    const id = request.getId();
     const urn = this.urnOf(request.getParent(), type, request.getName());
     const isStack = type === "pulumi:pulumi:StackReference";
     if (isStack) {
       // A stack reference is recorded, because a policy checks which stack it names.
-      const [inputs, links] = [
-        { name: id },
-        { parent: request.getParent(), dependencies: [], propertyDependencies: {} },
-      ];
+      const inputs = { name: id };
+      const links = { parent: request.getParent(), dependencies: [], propertyDependencies: {} };
       this.resources.push({ urn, type, id, custom: true, external: true, inputs, outputs: inputs, ...links });
     }
+    const stackReadName = id === UNKNOWN ? type : id;
     const outputs = isStack
-      ? { name: id, outputs: this.reads.find(id === UNKNOWN ? type : id) ?? UNKNOWN }
+      ? { name: id, outputs: this.reads.find(stackReadName) ?? UNKNOWN }
       : marked(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
     this.external.set(urn, { id, outputs });
     callback(null, { getUrn: () => urn, getProperties: () => ({ toJavaScript: () => outputs }) });
@@ -330,11 +331,11 @@ class RecordingMonitor {
     const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
     const listManaged = (urns: readonly string[]) => urns.filter((one) => !this.external.has(one)).sort();
     const custom = request.getCustom();
-    const known = this.options.ids !== "unknown";
-    const computed =
-      custom && known
-        ? computedOutputs(type, urn, inputs, this.placeOf(request.getProvider()))
-        : { id: "", outputs: isOpaque ? this.reads.find(type, inputs) : {} };
+    const hasMockOutputs = custom && this.options.ids !== "unknown";
+    const findComponentOutputs = (): PropertyMap | undefined => (isOpaque ? this.reads.find(type, inputs) : {});
+    const computed = hasMockOutputs
+      ? computedOutputs(type, urn, inputs, this.placeOf(request.getProvider()))
+      : { id: "", outputs: findComponentOutputs() };
     const resource: Mutable<DeploymentResource> = {
       urn,
       custom,
@@ -379,7 +380,7 @@ class RecordingMonitor {
         getUnknown: () => false,
       };
     };
-    const later = custom && known ? keyOutputs(type, urn, inClear(inputs) as PropertyMap, this.keys) : undefined;
+    const later = hasMockOutputs ? keyOutputs(type, urn, inClear(inputs) as PropertyMap, this.keys) : undefined;
     return { answer, later };
   }
 

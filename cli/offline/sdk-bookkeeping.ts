@@ -70,9 +70,14 @@ function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
   const { prototype } = pulumi.Output as unknown as { prototype: pulumi.Output<unknown> };
   const { apply } = prototype;
   return replace(prototype, "apply", function (this: Internals, callback: unknown, runsWithUnknowns?: boolean) {
-    if (!runsWithUnknowns && !/@pulumi[\\/]pulumi/.test(listCallSites(3)[2]?.getFileName() ?? "")) {
-      const note = async () =>
-        (await this.isKnown) || onSkip([...(await this.allResources())].map((one) => one.__pulumiType));
+    const caller = runsWithUnknowns ? undefined : listCallSites(3)[2];
+    const isCalledBySdk = /@pulumi[\\/]pulumi/.test(caller?.getFileName() ?? "");
+    if (!runsWithUnknowns && !isCalledBySdk) {
+      const note = async (): Promise<void> => {
+        if (await this.isKnown) return;
+        const resources = [...(await this.allResources())];
+        onSkip(resources.map((resource) => resource.__pulumiType));
+      };
       // An error can be ignored here, because the result of `apply` is rejected with the same error.
       note().catch(() => undefined);
     }

@@ -50,16 +50,7 @@ export async function transformResource(
   transforms: readonly Callback[],
 ): Promise<void> {
   const hasOwn = request.getTransformsList().length > 0;
-  // Transforms get secret values, unknown values and values with dependencies as outputs. Before Pulumi 3.278, a
-  // resource without transforms of its own had those as plain values.
-  const inputs = JSON.parse(JSON.stringify(readStruct(request.getObject())), (_, value) => {
-    if (value?.[SIGNATURE_KEY] === SECRET_SIGNATURE) return { ...value, ...OUTPUT, secret: true };
-    return value === UNKNOWN ? OUTPUT : value;
-  });
-  for (const [key, urns] of request.getPropertydependenciesMap().entries()) {
-    if (urns.getUrnsList().length > 0) inputs[key] = { ...OUTPUT, value: inputs[key] };
-  }
-  let properties = createStruct(request.getObject(), inputs);
+  let properties = createStruct(request.getObject(), wrapInputsAsOutputs(request));
   let options = new proto.TransformResourceOptions()
     .setAdditionalSecretOutputsList(request.getAdditionalsecretoutputsList())
     .setAliasesList(request.getAliasesList())
@@ -87,11 +78,7 @@ export async function transformResource(
     properties = response.getProperties() ?? properties;
     options = response.getOptions() ?? options;
   }
-  const plain = JSON.parse(JSON.stringify(readStruct(properties)), (_, output) => {
-    if (output?.[SIGNATURE_KEY] !== OUTPUT[SIGNATURE_KEY]) return output;
-    const { value = UNKNOWN, secret } = output;
-    return secret ? { [SIGNATURE_KEY]: SECRET_SIGNATURE, value } : value;
-  });
+  const plain = unwrapOutputs(properties);
   request
     .setObject(createStruct(properties, plain))
     .setAdditionalsecretoutputsList(options.getAdditionalSecretOutputsList())
@@ -107,6 +94,30 @@ export async function transformResource(
     .setReplaceonchangesList(options.getReplaceOnChangesList())
     .setReplaceWithList(options.getReplaceWithList())
     .setRetainondelete(options.getRetainOnDelete() === true);
+}
+
+/**
+ * Returns a request's inputs as transforms get them, with secret values, unknown values and values with dependencies as
+ * outputs. Before Pulumi 3.278, a resource without transforms of its own had those as plain values.
+ */
+function wrapInputsAsOutputs(request: proto.RegisterResourceRequest): PropertyMap {
+  const inputs = JSON.parse(JSON.stringify(readStruct(request.getObject())), (_, value) => {
+    if (value?.[SIGNATURE_KEY] === SECRET_SIGNATURE) return { ...value, ...OUTPUT, secret: true };
+    return value === UNKNOWN ? OUTPUT : value;
+  });
+  for (const [key, urns] of request.getPropertydependenciesMap().entries()) {
+    if (urns.getUrnsList().length > 0) inputs[key] = { ...OUTPUT, value: inputs[key] };
+  }
+  return inputs;
+}
+
+/** Converts the outputs in a transform's result back to plain, secret and unknown values of the wire format. */
+function unwrapOutputs(properties: Struct): PropertyMap {
+  return JSON.parse(JSON.stringify(readStruct(properties)), (_, output) => {
+    if (output?.[SIGNATURE_KEY] !== OUTPUT[SIGNATURE_KEY]) return output;
+    const { value = UNKNOWN, secret } = output;
+    return secret ? { [SIGNATURE_KEY]: SECRET_SIGNATURE, value } : value;
+  });
 }
 
 /** Runs `transforms` on a call of a provider function, and changes the request's arguments and provider in place. */
