@@ -70,7 +70,7 @@ export async function signOperator(
     });
   const client = await sign(OPERATORS_PREFIX + digestToken(deriveControlPlaneToken(bundle)));
   const answer = await ask({ ...api, client }, "GET", OWNERSHIP_POLICY).catch(() => undefined);
-  const lacksGroup =
-    answer?.status === 200 ? !answer.text.includes(`'${OPERATORS_PREFIX}'`) : [403, 404].includes(answer?.status ?? 0);
-  return lacksGroup ? await sign("system:masters") : client;
+  const isForbiddenOrMissing = answer?.status === 403 || answer?.status === 404;
+  const policyLacksGroup = answer?.status === 200 && !answer.text.includes(`'${OPERATORS_PREFIX}'`);
+  return isForbiddenOrMissing || policyLacksGroup ? await sign("system:masters") : client;
 }

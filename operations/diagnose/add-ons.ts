@@ -112,7 +112,9 @@ async function explainWorkload(
 }
 
 function hasJustRestarted({ restartCount, state }: ContainerStatus): boolean {
-  return restartCount > 0 && Date.now() - Date.parse(state?.running?.startedAt ?? "") < SETTLING_SECONDS * 1000;
+  const startedAt = state?.running?.startedAt;
+  if (startedAt === undefined) return false;
+  return restartCount > 0 && Date.now() - Date.parse(startedAt) < SETTLING_SECONDS * 1000;
 }
 
 function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {

@@ -126,7 +126,9 @@ export function readConsole(instance: string, text: string): ConsoleReading {
       return line.includes(name) && lines.slice(index).some((later) => later.includes(recovery));
     });
   const open = lines.flatMap((line, index) => (causes[index] && !isOver(line, index) ? [{ line, index }] : []));
-  const cause = causes[(open.findLast(({ index }) => !causes[index]?.isTransient) ?? open.at(-1))?.index ?? -1];
+  const lastPermanent = open.findLast(({ index }) => !causes[index]?.isTransient);
+  const decisive = lastPermanent ?? open.at(-1);
+  const cause = decisive === undefined ? undefined : causes[decisive.index];
   const hasFingerprint = lastFingerprint(lines.join("\n")) !== undefined;
   const api = lines.findLast((line) => line.includes("service[apid]("));
   const problems =

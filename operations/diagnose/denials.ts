@@ -32,7 +32,8 @@ export function isDenied(message: string): boolean {
 
 /** Parses an AWS access denied message. Returns undefined if the message names no IAM action. */
 export function parseDenial(config: StackConfig, message: string): Denial | undefined {
-  const [, user, named = REQUIRED.exec(message)?.[1], resource = "*", reason = ""] = DETAILED.exec(message) ?? [];
+  const [, user, deniedAction, resource = "*", reason = ""] = DETAILED.exec(message) ?? [];
+  const named = deniedAction ?? REQUIRED.exec(message)?.[1];
   if (named === undefined) return undefined;
   // The service prefix is lowercased, because SNS writes it in upper case, which the stack file doesn't accept.
   const action = named.replace(/^[^:]+/, (service) => service.toLowerCase());

@@ -75,7 +75,8 @@ function promoteLimits(results: readonly CheckResult[]): readonly CheckResult[] 
  */
 function guardNextStep(environment: string, results: readonly CheckResult[]): readonly CheckResult[] {
   const state = results.find(({ check, status }) => check === "state" && status !== "pass");
-  const [first, recover] = [findFirstProblem(results), adviseRecovery(environment)];
+  const first = findFirstProblem(results);
+  const recover = adviseRecovery(environment);
   if (state === undefined || first === undefined || first.next?.includes(recover)) return results;
   const next = `${first.next ?? ""} Before any up, make sure that no run is active, and ${recover}`.trim();
   return results.map((one) => (one === first ? { ...one, next } : one));
@@ -114,15 +115,7 @@ export async function runChecks(
       seconds * 1000,
     );
   });
-  const explain = (error: unknown): Findings => {
-    const [summary = "", ...advice] = messageOf(error).split("; ");
-    const ofDenial = (isScp: boolean): string =>
-      isScp
-        ? "A service control policy denies the call. Only the organization's administrators can allow it."
-        : `Run diagnose as the deploy role. If you did, an administrator updates the role with ${spellCommand("bootstrap", environment)}.`;
-    const next = isFailure(error, "denied") ? ofDenial(error.isDeniedByScp) : advice.join("; ");
-    return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
-  };
+  const explain = (error: unknown): Findings => explainCheckError(environment, error);
   const results = await Promise.all(
     Object.entries(checks).map(async ([check, run]) => {
       const findings = await Promise.race([run().catch(explain), late]);
@@ -131,6 +124,19 @@ export async function runChecks(
   );
   clearTimeout(timer);
   return results.flat();
+}
+
+/** Converts the error of a check that could not run to a finding with the status "unknown". */
+function explainCheckError(environment: string, error: unknown): Findings {
+  const [summary = "", ...advice] = messageOf(error).split("; ");
+  const next = isFailure(error, "denied") ? adviseDeniedCheck(environment, error.isDeniedByScp) : advice.join("; ");
+  return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
+}
+
+function adviseDeniedCheck(environment: string, isDeniedByScp: boolean): string {
+  return isDeniedByScp
+    ? "A service control policy denies the call. Only the organization's administrators can allow it."
+    : `Run diagnose as the deploy role. If you did, an administrator updates the role with ${spellCommand("bootstrap", environment)}.`;
 }
 
 /** Runs `work` with a diagnosis context and an API tunnel, and closes the tunnel afterwards or on a signal. */

@@ -35,9 +35,10 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
     if (available >= planned) return [];
     const lines = others.map((parts) => parts.join(" ").trim());
     const isUnaccepted = lines.some((line) => /^pendingAcceptance/i.test(line));
+    const hasFailed = lines.some((line) => /^(?:fail|reject)/i.test(line));
     return [
       {
-        status: isUnaccepted || lines.some((line) => /^(?:fail|reject)/i.test(line)) ? "fail" : "pending",
+        status: isUnaccepted || hasFailed ? "fail" : "pending",
         summary: `${available} of ${planned} ${kind} are available`,
         evidence: [{ title: "States", lines }],
         next: isUnaccepted ? "Have the owner of the transit gateway accept the attachment, and run up again." : next,
@@ -75,7 +76,8 @@ export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
         AutoScalingGroupNames: [name],
       });
       if (group === undefined) return reportAbsent(key, plan);
-      const [count, desired] = [group.Instances?.length ?? 0, group.DesiredCapacity ?? 0];
+      const count = group.Instances?.length ?? 0;
+      const desired = group.DesiredCapacity ?? 0;
       if (count >= desired) return [];
       const { Activities = [] } = await client.describeScalingActivities({
         AutoScalingGroupName: name,

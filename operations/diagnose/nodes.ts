@@ -178,21 +178,13 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
   // Nodes that only wait for the network plugin don't count as broken, because the add-on check covers Cilium.
   const broken = unready.filter(({ message }) => !/NetworkPluginNotReady/.test(message));
   const findings = await Promise.all(
-    broken.slice(0, MOST_CONSOLES).map(({ instance, isRegistered, message }) =>
-      explainNode(subject, `${tagOf(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
-        isRegistered
-          ? {
-              step: "ready",
-              what: `its node is not Ready (${message})`,
-              next: `See ${spellDocs("docs/runbooks/lost-node.md")}.`,
-            }
-          : {
-              step: "register",
-              what: "its kubelet has not registered",
-              next: "If kubectl get csr shows a Pending request of the node, read the reconcile function's log. Otherwise check that the node reaches the control plane on ports 6443 and 50001.",
-            },
+    broken
+      .slice(0, MOST_CONSOLES)
+      .map(({ instance, isRegistered, message }) =>
+        explainNode(subject, `${tagOf(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
+          findUnreadyNodeObstacle(isRegistered, message),
+        ),
       ),
-    ),
   );
   const count = (number: number, what: string): Findings =>
     number > 0 ? [{ status: "pending", summary: `${number} of ${instances.length} nodes ${what}` }] : [];
@@ -204,4 +196,20 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
     ],
     `${instances.length} of ${instances.length} are Ready`,
   );
+}
+
+/** Returns the step at which an instance without a Ready Node is stuck. `message` is from the Ready condition. */
+function findUnreadyNodeObstacle(isRegistered: boolean, message: string): Obstacle {
+  if (isRegistered) {
+    return {
+      step: "ready",
+      what: `its node is not Ready (${message})`,
+      next: `See ${spellDocs("docs/runbooks/lost-node.md")}.`,
+    };
+  }
+  return {
+    step: "register",
+    what: "its kubelet has not registered",
+    next: "If kubectl get csr shows a Pending request of the node, read the reconcile function's log. Otherwise check that the node reaches the control plane on ports 6443 and 50001.",
+  };
 }

@@ -39,9 +39,13 @@ export interface ExplainedErrors {
 /** Converts a failed run's errors to findings with advice, and separates the causes from the symptoms. */
 export function explainErrors(config: StackConfig, errors: readonly RunError[]): ExplainedErrors {
   const denied: string[] = [];
-  const [unsaved, known, rejected, symptoms]: [Finding[], Finding[], Finding[], Finding[]] = [[], [], [], []];
+  const unsaved: Finding[] = [];
+  const known: Finding[] = [];
+  const rejected: Finding[] = [];
+  const symptoms: Finding[] = [];
   for (const { urn = "", message } of errors) {
-    const [type, name] = [typeOf(urn), resourceName(urn)];
+    const type = typeOf(urn);
+    const name = resourceName(urn);
     const failure: Finding = {
       status: "fail",
       summary: name === "" || type === "pulumi:pulumi:Stack" ? "the program failed" : `${type} ${name} failed`,
@@ -58,7 +62,8 @@ export function explainErrors(config: StackConfig, errors: readonly RunError[]):
     else if (type.startsWith("kubernetes:")) symptoms.push(explainClusterError(message) ?? failure);
     else if (explained !== undefined) known.push(explained);
     else if (isDenied(message)) denied.push(message);
-    else (type.startsWith("aws:") ? rejected : symptoms).push(failure);
+    else if (type.startsWith("aws:")) rejected.push(failure);
+    else symptoms.push(failure);
   }
   // The errors of one run are independent of each other, so those with a known fix come first.
   return { causes: [...unsaved, ...explainDenials(config, denied), ...known, ...rejected], symptoms };

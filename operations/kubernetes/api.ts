@@ -111,8 +111,8 @@ export async function* listPages<T>(
       `/api/v1/${resource}?${new URLSearchParams({ limit: "100", ...query, continue: next })}`,
     );
     // If the continue token has expired, the 410 response includes a new one that resumes at the latest resourceVersion.
-    if (status !== 200 && !(status === 410 && text.includes('"continue"')))
-      throw new Error(`listing ${resource} failed with status ${status}`);
+    const canResume = status === 410 && text.includes('"continue"');
+    if (status !== 200 && !canResume) throw new Error(`listing ${resource} failed with status ${status}`);
     const page = JSON.parse(text) as {
       readonly items?: readonly T[];
       readonly metadata: { readonly continue?: string };

@@ -65,9 +65,14 @@ async function findNode(api: KubernetesApi, address: string): Promise<Omit<Leavi
   const unready = node.status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
   return {
     name: node.metadata.name,
-    drainingSince: Date.parse(node.metadata.annotations?.[DRAINING_SINCE] ?? "") || undefined,
-    notReadySince: Date.parse(unready?.lastTransitionTime ?? "") || undefined,
+    drainingSince: parseOptionalTime(node.metadata.annotations?.[DRAINING_SINCE]),
+    notReadySince: parseOptionalTime(unready?.lastTransitionTime),
   };
+}
+
+/** Converts a timestamp to milliseconds since the epoch. Returns undefined if it is missing or invalid. */
+function parseOptionalTime(timestamp: string | undefined): number | undefined {
+  return Date.parse(timestamp ?? "") || undefined;
 }
 
 /**
@@ -102,11 +107,9 @@ const OUT_OF_SERVICE = { key: "node.kubernetes.io/out-of-service", value: "isola
  * Evictions would not work, because the kubelet of an isolated node never confirms them.
  */
 export async function abandon(api: KubernetesApi, address: string): Promise<void> {
-  for (const {
-    metadata: { name },
-    spec,
-  } of await nodesAt(api, address)) {
-    const others = (spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE.key);
+  for (const node of await nodesAt(api, address)) {
+    const { name } = node.metadata;
+    const others = (node.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE.key);
     await cordon(api, name, { taints: [...others, OUT_OF_SERVICE] });
     for (const { metadata } of await podsOf(api, name)) {
       await remove(api, `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}?gracePeriodSeconds=0`);
@@ -141,15 +144,17 @@ async function podsOf(
     `/api/v1/pods?fieldSelector=${encodeURIComponent(`spec.nodeName=${node}`)}`,
   );
   if (status !== 200) throw new Error(`listing the pods of ${node} failed with status ${status}`);
-  return (JSON.parse(text) as { readonly items: readonly Pod[] }).items.filter(
-    ({ metadata, spec, status: { phase } }) =>
-      // A pod that tolerates the cordon and was created after the drain began is skipped, because it would come back
-      // after each eviction.
-      !(Date.parse(metadata.creationTimestamp) > drainingSince && spec.tolerations?.some(toleratesCordon)) &&
-      !["Succeeded", "Failed"].includes(phase) &&
-      metadata.annotations?.["kubernetes.io/config.mirror"] === undefined &&
-      !metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet"),
-  );
+  const { items } = JSON.parse(text) as { readonly items: readonly Pod[] };
+  return items.filter(({ metadata, spec, status: { phase } }) => {
+    // A pod that tolerates the cordon and was created after the drain began is skipped, because it would come back
+    // after each eviction.
+    const wouldComeBack =
+      Date.parse(metadata.creationTimestamp) > drainingSince && spec.tolerations?.some(toleratesCordon);
+    const hasFinished = ["Succeeded", "Failed"].includes(phase);
+    const isStatic = metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined;
+    const belongsToDaemonSet = metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet");
+    return !wouldComeBack && !hasFinished && !isStatic && !belongsToDaemonSet;
+  });
 }
 
 function toleratesCordon({ key }: { readonly key?: string }): boolean {

@@ -94,7 +94,8 @@ export class Cluster {
     // CRD's objects only after the controller's resync, which happens every five minutes.
     const { status, text } = await waitFor("Kubernetes to compute the namespace's quota", 6, async () => {
       const response = await ask(await this.connect(), method, path, body);
-      return !(response.status === 403 && response.text.includes("status unknown for quota")) && response;
+      const isQuotaUnknown = response.status === 403 && response.text.includes("status unknown for quota");
+      return !isQuotaUnknown && response;
     });
     if (status < 300) return JSON.parse(text) as T;
     const message = text.startsWith("{")

@@ -98,7 +98,10 @@ export function omitField(value: unknown, path: string): unknown {
     // port's protocol.
     const isItem = (item: Readonly<Record<string, unknown>>): boolean =>
       pairs.length > 0 && pairs.every(([, key = "", text]) => !(key in item) || JSON.stringify(item[key]) === text);
-    return value.flatMap((item) => (!isItem(item) ? [item] : rest === "" ? [] : [omitField(item, rest)]));
+    return value.flatMap((item) => {
+      if (!isItem(item)) return [item];
+      return rest === "" ? [] : [omitField(item, rest)];
+    });
   }
   if (typeof value !== "object" || value === null) return value;
   // Each key is compared with the start of the path, because keys may contain dots, so the path can't be split.

@@ -47,8 +47,12 @@ export async function planTrust(
   isRotated: boolean,
 ): Promise<TrustPlan> {
   const policy = await find<Policy>(api, POLICY);
-  if (policy === undefined && !(isRotated && (await find(api, `/apis/${GROUP}/mutatingadmissionpolicies?limit=1`))))
-    return { changes: [], obsolete: [] };
+  if (policy === undefined) {
+    if (!isRotated) return { changes: [], obsolete: [] };
+    const policyList = await find(api, `/apis/${GROUP}/mutatingadmissionpolicies?limit=1`);
+    // The list is missing if this Kubernetes version doesn't serve MutatingAdmissionPolicies.
+    if (!policyList) return { changes: [], obsolete: [] };
+  }
   const expression = `[JSONPatch{op: "add", path: "/data", value: {"ca.crt": ${JSON.stringify(kubernetes)}}}]`;
   const isInstalled = policy?.spec.mutations[0]?.jsonPatch?.expression === expression && (await find(api, BINDING));
   const changes = [

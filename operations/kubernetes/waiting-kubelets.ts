@@ -40,16 +40,19 @@ export function describeWaits(csrs: readonly KubeletCsr[], nodes: ReadonlySet<st
   for (const csr of csrs.toSorted((a, b) => readTime(a) - readTime(b))) {
     const { spec, status } = csr;
     if (KINDS[spec.signerName] === undefined) continue;
-    const [key, last] = [`${spec.signerName} ${spec.username}`, readTime(csr)];
+    const key = `${spec.signerName} ${spec.username}`;
+    const last = readTime(csr);
     const earlier = waits.get(key);
+    const first = earlier !== undefined && last - earlier.last < SILENCE ? earlier.first : last;
     if (status?.certificate !== undefined) waits.delete(key);
-    else waits.set(key, { spec, last, first: earlier && last - earlier.last < SILENCE ? earlier.first : last });
+    else waits.set(key, { spec, last, first });
   }
   return [...waits.values()].flatMap(({ first, last, spec: { username, signerName } }) => {
     const node = username.startsWith(NODE) ? username.slice(NODE.length) : undefined;
     // A joining worker has no Node yet, so only a repeated CSR shows that its instance wasn't terminated in the
     // meantime.
-    const isAlive = now.getTime() - last < SILENCE && (node === undefined ? last - first >= WAIT : nodes.has(node));
+    const exists = node === undefined ? last - first >= WAIT : nodes.has(node);
+    const isAlive = now.getTime() - last < SILENCE && exists;
     const waited = now.getTime() - first;
     if (!isAlive || waited <= WAIT) return [];
     return `${node ?? "a joining node"} has waited ${Math.floor(waited / MINUTE)} min for a ${KINDS[signerName]} certificate`;

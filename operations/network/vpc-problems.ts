@@ -76,7 +76,8 @@ function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): r
     report("vpcId", `has the DHCP options ${dhcpOptions.DhcpOptionsId} with ${message}`, vpc.VpcId ?? "", fix);
   const resolvers = ["AmazonProvidedDNS", "169.254.169.253", ...(vpc.CidrBlock ? [addressAt(vpc.CidrBlock, 2)] : [])];
   const foreign = read("domain-name-servers").filter((server) => !resolvers.includes(server));
-  const [domain, wanted] = [read("domain-name").join(" "), getNodeDomain(region)];
+  const domain = read("domain-name").join(" ");
+  const wanted = getNodeDomain(region);
   const problems: Problem[] = [];
   if (foreign.length > 0) {
     const fix = "have the VPC's owner set AmazonProvidedDNS, and forward the company's domains with Resolver rules";

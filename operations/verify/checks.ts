@@ -82,7 +82,8 @@ export function oldTls({ api: { server, name, authority } }: Subject): Promise<O
  * Secret, so a snapshot that contains the ConfigMap's value is known to contain the Secret too.
  */
 export async function encryptedSecrets({ api, namespace, controlPlanes, talos }: Subject): Promise<Outcome> {
-  const [hidden, plain] = [randomBytes(16).toString("hex"), randomBytes(16).toString("hex")];
+  const hidden = randomBytes(16).toString("hex");
+  const plain = randomBytes(16).toString("hex");
   const metadata = { name: "probe" };
   await create(api, `/api/v1/namespaces/${namespace}/secrets`, { metadata, stringData: { word: hidden } });
   await create(api, `/api/v1/namespaces/${namespace}/configmaps`, { metadata, data: { word: plain } });
@@ -161,9 +162,8 @@ async function openNamespaces(api: KubernetesApi): Promise<readonly string[]> {
     ({ spec }) => Object.keys(spec.podSelector ?? {}).length === 0,
   );
   const open: string[] = [];
-  for (const {
-    metadata: { name },
-  } of await list<Listed>(api, "/api/v1/namespaces")) {
+  for (const namespace of await list<Listed>(api, "/api/v1/namespaces")) {
+    const { name } = namespace.metadata;
     const directions = new Set(
       policies.flatMap(({ metadata, spec }) => (metadata.namespace === name && spec.policyTypes) || []),
     );
@@ -257,10 +257,8 @@ async function sentToSiem({ api, controlPlanes }: Subject): Promise<readonly num
       const name = pods.find(({ status }) => status.hostIP === address)?.metadata.name;
       const { status, text } = await ask(api, "GET", `${path}/${name}:${FORWARDER_PORT}/proxy/api/v1/metrics`);
       if (status !== 200) return 0;
-      return (
-        (JSON.parse(text) as { readonly output: { readonly siem?: { readonly proc_records: number } } }).output.siem
-          ?.proc_records ?? 0
-      );
+      const metrics = JSON.parse(text) as { readonly output: { readonly siem?: { readonly proc_records: number } } };
+      return metrics.output.siem?.proc_records ?? 0;
     }),
   );
 }
