@@ -84,7 +84,8 @@ type ImagesByMinor = Readonly<Record<number, string>>;
  */
 export function selectImage(images: ImagesByMinor, kubernetesVersion: string): string {
   const minor = Number(kubernetesVersion.split(".")[1]);
-  const image = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1] ?? Object.values(images)[0];
+  const newestUsable = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1];
+  const image = newestUsable ?? Object.values(images)[0];
   if (image === undefined) throw new Error(`no add-on image is pinned for Kubernetes ${kubernetesVersion}`);
   return image;
 }

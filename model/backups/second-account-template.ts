@@ -12,7 +12,8 @@ import { bucketArn, rootArn } from "../names";
 import { backupsBucket } from "../storage";
 import { nameCopyBucket } from "./second-account";
 
-const [ACCOUNT, REGION] = [`\${AWS::AccountId}`, `\${AWS::Region}`];
+const ACCOUNT = `\${AWS::AccountId}`;
+const REGION = `\${AWS::Region}`;
 const RETAINED = { DeletionPolicy: "Retain", UpdateReplacePolicy: "Retain" };
 
 /**

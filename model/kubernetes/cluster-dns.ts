@@ -104,7 +104,9 @@ function limitMemory(mebibytes: number): object {
  */
 function computeReplicas(config: StackConfig): number | undefined {
   // One node stays free of CoreDNS, so that there is room for the pod that a drain evicts.
-  const replicas = Math.min(Math.ceil(countMostNodes(config) / NODES_PER_REPLICA), countPermanentNodes(config) - 1);
+  const mostReplicas = countPermanentNodes(config) - 1;
+  const wantedReplicas = Math.ceil(countMostNodes(config) / NODES_PER_REPLICA);
+  const replicas = Math.min(wantedReplicas, mostReplicas);
   return replicas > TALOS_REPLICAS && isEnforced("0.4.0", config.requirements.version) ? replicas : undefined;
 }
 
@@ -123,7 +125,8 @@ function countPermanentNodes({ controlPlane, workers }: StackConfig): number {
  * on.
  */
 export function warnOfDnsReplicas(config: StackConfig): readonly Problem[] {
-  const [{ dnsReplicas = 0 }, nodes] = [config.kubernetes, countPermanentNodes(config)];
+  const { dnsReplicas = 0 } = config.kubernetes;
+  const nodes = countPermanentNodes(config);
   if (dnsReplicas <= Math.max(nodes, TALOS_REPLICAS)) return [];
   const message = `exceeds the nodes that CoreDNS can always run on (${nodes}), so pods may stay Pending and block drains`;
   const fix = "lower it, or raise the min of a pool without taints";

@@ -4,6 +4,7 @@
  */
 import type { Allowed } from "../../config/schema/allow";
 import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
+import type { DestinationPlan } from "../network/destinations";
 import { ciliumPorts, POD_NAMESPACE, type Surroundings } from "./allowed-traffic";
 import { type KubernetesObject, OURS } from "./object";
 
@@ -62,28 +63,37 @@ function buildDenial(
  * Returns the `egressDeny` rules for all destinations, without the addresses and ports that `allow` opens. The rules
  * subtract addresses instead of names, because destinations may overlap each other and the VPC's endpoints.
  */
-function listDenied(allow: readonly Allowed[], { destinations = [], awsEndpoints = [] }: Surroundings): object[] {
-  return destinations.flatMap(({ cidrs, ports, protocol }) =>
-    ports.flatMap((port) => {
-      const opened = allow.flatMap((entry): readonly string[] => {
-        const { to } = entry;
-        if (to === "aws" || to === "internet") {
-          const isOpened = (cidr: string): boolean => to === "internet" && !isPrivateCidr(cidr);
-          return protocol === "tcp" && port === HTTPS ? [...[awsEndpoints].flat(), ...cidrs.filter(isOpened)] : [];
-        }
-        const named = destinations.find(
-          ({ name }) => typeof to === "object" && "destination" in to && to["destination"] === name,
-        );
-        const openedPorts = ("ports" in entry ? entry.ports : undefined) ?? named?.ports ?? [];
-        return named?.protocol === protocol && openedPorts.includes(port) ? named.cidrs : [];
-      });
-      const toCIDRSet = cidrs.flatMap((cidr) => {
-        if (opened.some((one) => cidrContains(one, cidr))) return [];
-        const except = mergeCidrs(opened.filter((one) => cidrContains(cidr, one)));
+function listDenied(allow: readonly Allowed[], surroundings: Surroundings): object[] {
+  const { destinations = [] } = surroundings;
+  return destinations.flatMap((destination) =>
+    destination.ports.flatMap((port) => {
+      const opened = allow.flatMap((entry) => listOpenedCidrs(entry, destination, port, surroundings));
+      const toCIDRSet = destination.cidrs.flatMap((cidr) => {
+        if (opened.some((openedCidr) => cidrContains(openedCidr, cidr))) return [];
+        const except = mergeCidrs(opened.filter((openedCidr) => cidrContains(cidr, openedCidr)));
         return { cidr, ...(except.length > 0 && { except }) };
       });
-      const toPorts = ciliumPorts([port], protocol === "udp" ? "UDP" : "TCP");
+      const toPorts = ciliumPorts([port], destination.protocol === "udp" ? "UDP" : "TCP");
       return toCIDRSet.length === 0 ? [] : { toCIDRSet, toPorts };
     }),
   );
+}
+
+/** Returns the CIDR blocks that an `allow` entry opens on one port of a destination, with the destination's protocol. */
+function listOpenedCidrs(
+  entry: Allowed,
+  { cidrs, protocol }: DestinationPlan,
+  port: number,
+  { destinations = [], awsEndpoints = [] }: Surroundings,
+): readonly string[] {
+  const { to } = entry;
+  if (to === "aws" || to === "internet") {
+    const isOpened = (cidr: string): boolean => to === "internet" && !isPrivateCidr(cidr);
+    return protocol === "tcp" && port === HTTPS ? [...[awsEndpoints].flat(), ...cidrs.filter(isOpened)] : [];
+  }
+  const named = destinations.find(
+    ({ name }) => typeof to === "object" && "destination" in to && to["destination"] === name,
+  );
+  const openedPorts = ("ports" in entry ? entry.ports : undefined) ?? named?.ports ?? [];
+  return named?.protocol === protocol && openedPorts.includes(port) ? named.cidrs : [];
 }

@@ -42,13 +42,13 @@ export function gateway(config: StackConfig): readonly ObjectGroup[] {
   const namespace = namespaceObjects({ name: GATEWAY, quota: { pods: "0" }, nodePorts }, {});
   const certificates = gateways.filter(({ hostedZoneId }) => hostedZoneId !== undefined).map(planCertificate);
   const gatewayClass = planGatewayClass();
-  return [
+  const groups: readonly ObjectGroup[] = [
     gatewayClass,
     { name: GATEWAY, after: [gatewayClass.name], objects: [...namespace, ...gateways.flatMap(planGateway)] },
-    ...(certificates.length === 0
-      ? []
-      : [{ name: "certificate", after: ["cert-manager", GATEWAY], objects: [planIssuer(config), ...certificates] }]),
   ];
+  if (certificates.length === 0) return groups;
+  const objects = [planIssuer(config), ...certificates];
+  return [...groups, { name: "certificate", after: ["cert-manager", GATEWAY], objects }];
 }
 
 /** Plans one Gateway, with its routes for the health check and for the redirect from HTTP to HTTPS. */

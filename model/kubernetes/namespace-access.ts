@@ -33,12 +33,14 @@ function describeAllowed(allowed: Allowed): string {
   const ports = "ports" in allowed ? allowed.ports : undefined;
   const isDestination = typeof to === "object" && Object.keys(to).join() === "destination";
   const target = isDestination ? `the destination ${Object.values(to).join()}` : describeSide(to);
-  return `${describeSide(from)} may call ${target}${ports === undefined ? "" : ` on ${ports.join(" ") || "every port"}`}`;
+  const onPorts = ports === undefined ? "" : ` on ${ports.join(" ") || "every port"}`;
+  return `${describeSide(from)} may call ${target}${onPorts}`;
 }
 
 function describeSide(side: Pods | keyof typeof PEERS | undefined): string {
   if (typeof side === "string") return PEERS[side];
   const { namespace, labels } = readPods(side ?? {});
   const selector = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
-  return `${selector.join(",") || "every pod"}${namespace === undefined ? "" : ` in ${namespace}`}`;
+  const pods = selector.join(",") || "every pod";
+  return namespace === undefined ? pods : `${pods} in ${namespace}`;
 }

@@ -42,17 +42,19 @@ export function podIsolation(config: StackConfig): ObjectGroup {
       denial("pods-reach-no-node-service", [], [selectNodePorts(ports), { toCIDR: [METADATA_SERVICE] }]),
       denial("pods-reach-no-kubelet", [[POD_NAMESPACE, "NotIn", "kube-system"]], kubelets, scraper),
       denial("system-pods-reach-no-kubelet", systemPods, kubelets, scraper),
-      ...(scraper === undefined
-        ? []
-        : [
-            denial("pods-reach-no-node-exporter", [], [selectNodePorts([NODE_EXPORTER_PORT])], scraper),
-            ...(scraped.length === 0
-              ? []
-              : [denial("pods-reach-no-component", [], [selectNodePorts(scraped)], scraper)]),
-            ...allowScraper(scraper, scraped),
-          ]),
+      ...(scraper === undefined ? [] : planScraperAccess(scraper, scraped)),
     ],
   };
+}
+
+/** Plans the objects that let the scraper, and no other pod, reach the node exporter and the scraped components. */
+function planScraperAccess(scraper: Scraper, componentPorts: readonly number[]): readonly KubernetesObject[] {
+  const hasComponents = componentPorts.length > 0;
+  return [
+    denial("pods-reach-no-node-exporter", [], [selectNodePorts([NODE_EXPORTER_PORT])], scraper),
+    ...(hasComponents ? [denial("pods-reach-no-component", [], [selectNodePorts(componentPorts)], scraper)] : []),
+    ...allowScraper(scraper, componentPorts),
+  ];
 }
 
 /**

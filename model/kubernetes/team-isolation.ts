@@ -65,7 +65,7 @@ function restrictPlacement(
   const namespaces = ADD_ON_WORKLOADS.flatMap(({ addOn, namespace }) => (addOns.includes(addOn) ? namespace : []));
   const agents = nodeAgents.map(({ namespace, serviceAccount }) => `${namespace}/${serviceAccount}`);
   const isAddOn = `request.namespace in ${JSON.stringify([...new Set(namespaces)])}`;
-  const require = (expression: string, message: string): object => ({
+  const requireUnlessAgent = (expression: string, message: string): object => ({
     expression: `variables.isAgent || ${expression}`,
     message: `${message}, or have its service account added to applications.nodeAgents of the stack file`,
   });
@@ -85,10 +85,19 @@ function restrictPlacement(
         },
       ],
       validations: [
-        require(`!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`, "the pod must not tolerate the taint of control plane nodes; name another key in each toleration"),
+        requireUnlessAgent(
+          `!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`,
+          "the pod must not tolerate the taint of control plane nodes; name another key in each toleration",
+        ),
         // An update of a Pod is exempt, because a scheduled pod has a `nodeName`, and an update can't set one.
-        require("(object.kind == 'Pod' && oldObject != null) || variables.pod.?nodeName.orValue('') == ''", "the pod must not set nodeName; use a nodeSelector"),
-        require("!variables.pod.?priorityClassName.orValue('').startsWith('system-')", "the pod must not have a system priority class; remove priorityClassName"),
+        requireUnlessAgent(
+          "(object.kind == 'Pod' && oldObject != null) || variables.pod.?nodeName.orValue('') == ''",
+          "the pod must not set nodeName; use a nodeSelector",
+        ),
+        requireUnlessAgent(
+          "!variables.pod.?priorityClassName.orValue('').startsWith('system-')",
+          "the pod must not have a system priority class; remove priorityClassName",
+        ),
       ],
     },
     actions,

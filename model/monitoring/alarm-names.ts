@@ -16,7 +16,14 @@ export function listAlarmNames(plan: Plan): readonly string[] {
           ...planOverdueAlarms("", plan.environment, backups.volumes),
         ];
   const health = [...HEALTH_ALARMS, ...plan.gateways.flatMap(({ kind }) => planGatewayAlarms(kind))];
-  return [...health, ...planAcmAlarms(plan.access), ...jobs, ...volumes, ...planBackupAlarms(plan), ...logAlarms]
-    .map(({ key }) => `${prefix}-${key}`)
-    .concat(plan.access.clientVpn?.revocationAlarmName ?? []);
+  const alarms = [
+    ...health,
+    ...planAcmAlarms(plan.access),
+    ...jobs,
+    ...volumes,
+    ...planBackupAlarms(plan),
+    ...logAlarms,
+  ];
+  const names = alarms.map(({ key }) => `${prefix}-${key}`);
+  return names.concat(plan.access.clientVpn?.revocationAlarmName ?? []);
 }
