@@ -79,7 +79,7 @@ function listDenied(allow: readonly Allowed[], surroundings: Surroundings): obje
   );
 }
 
-/** Returns the CIDR blocks that an `allow` entry opens on one port of a destination, with the destination's protocol. */
+/** Returns the CIDR blocks that an `allow` entry opens for a destination's protocol and one of its ports. */
 function listOpenedCidrs(
   entry: Allowed,
   { cidrs, protocol }: DestinationPlan,
