@@ -1,32 +1,32 @@
 import * as pulumi from "@pulumi/pulumi";
-import { defined } from "../model/defined";
+import { omitUndefined } from "../model/optional-properties";
 import type { Plan } from "../model/plan";
-import { authoritiesOf, fingerprintsOf } from "../pki/issuer";
+import { extractCaPublicData, getCaFingerprints } from "../pki/issuer";
 import { createBastion } from "./access/bastion";
 import { createClientVpn } from "./access/client-vpn";
-import { createRoles } from "./access/roles";
+import { createIamRoles } from "./access/roles";
 import { TalosAccess } from "./access/talos-access";
 import { Component } from "./component";
 import { createAddOns } from "./kubernetes/add-ons";
-import type { ApplicationHome } from "./kubernetes/application-home";
+import type { ApplicationClusterContext } from "./kubernetes/application-home";
 import { createKubernetesProvider, type KubernetesProviderArgs } from "./kubernetes/kubernetes-provider";
-import { makeAudit } from "./monitoring/audit";
-import { createClusterChecks } from "./monitoring/cluster-checks";
+import { createAuditResources } from "./monitoring/audit";
+import { createClusterAlarmsAndVolumeGuard } from "./monitoring/cluster-checks";
 import { createLogGroups, type LogGroups } from "./monitoring/log-groups";
 import { createApiLoadBalancers } from "./network/api-load-balancer";
-import { createEndpoints } from "./network/interface-endpoints";
+import { createInterfaceEndpoints } from "./network/interface-endpoints";
 import { createNetwork, type Network } from "./network/network";
 import { createNetworkAcls } from "./network/network-acls";
 import { createSecurityGroups, type SecurityGroups } from "./network/security-groups";
-import { createWebLoadBalancers, type GatewayOutputs } from "./network/web-load-balancer";
-import { createMachines, type Machines, type MachinesArgs } from "./nodes/machines";
-import { createNodes } from "./nodes/nodes";
+import { createWebLoadBalancers, type GatewayLoadBalancerOutputs } from "./network/web-load-balancer";
+import { createMachineConfigsAndSecrets, type Machines, type MachinesArgs } from "./nodes/machines";
+import { createNodesAfterClusterCheck } from "./nodes/nodes";
 import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
 import type { ClusterWatch } from "./run/cluster-watch";
-import { completeArgs } from "./run/preparation";
+import { addDefaultEnvironmentArgs } from "./run/preparation";
 import { Backups } from "./storage/backups";
-import { createKeys } from "./storage/keys";
+import { createKmsKeys } from "./storage/keys";
 import { reportWarnings } from "./warnings";
 import { whenResolved } from "./when-resolved";
 
@@ -90,7 +90,7 @@ export class Environment extends Component {
   /** DNS names of the Kubernetes API's load balancers: `internal`, and `public` if there is an allowlist. */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
   /** The load balancers of the gateways `internal` and `public`, each with `dnsName`, `zoneId` and `arn`. */
-  readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayOutputs>>>;
+  readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayLoadBalancerOutputs>>>;
   /** IDs of the access methods that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
   /** The Talos machine configurations without their secrets, by name. */
@@ -112,14 +112,14 @@ export class Environment extends Component {
     readonly securityGroupIds: Readonly<Record<"controlPlane" | "worker", pulumi.Output<string>>>;
   };
   /** The resource options for every Kubernetes resource that is created in the cluster. */
-  readonly kubernetesOptions: ApplicationHome["kubernetes"];
+  readonly kubernetesOptions: ApplicationClusterContext["kubernetes"];
   /** The component with the CloudWatch log groups. */
   readonly logGroups: LogGroups;
   private readonly lastChildren: unknown;
   private readonly backups: Backups | undefined;
 
-  constructor(name: string, given: EnvironmentArgs, opts?: pulumi.ComponentResourceOptions) {
-    const args = completeArgs(given, () => ({ parent: this }));
+  constructor(name: string, givenArgs: EnvironmentArgs, opts?: pulumi.ComponentResourceOptions) {
+    const args = addDefaultEnvironmentArgs(givenArgs, () => ({ parent: this }));
     // The environment depends on the cluster check, and children wait for their parent. So a rejected upgrade changes
     // none of the environment's resources.
     const dependsOn = whenResolved(args.watch, (): pulumi.Resource[] => []);
@@ -127,50 +127,52 @@ export class Environment extends Component {
     const { plan, functionCode, watch } = args;
     const child = { parent: this };
 
-    const roles = createRoles(plan, child);
-    const keyArns = createKeys(plan, roles, child).arns;
+    const roles = createIamRoles(plan, child);
+    const keyArns = createKmsKeys(plan, roles, child).arns;
     const logGroups = createLogGroups(plan, keyArns.logs, child);
     const network = createNetwork(plan, roles, logGroups, child);
     const networkAcls = createNetworkAcls(plan, network, child);
     const securityGroups = createSecurityGroups(plan, network, child);
     const base = { plan, functionCode, roles, keyArns, logGroups, network, networkAcls, securityGroups };
 
-    const { alarmTopicArn, metricTopicArn, storage } = makeAudit(
-      { ...base, ...defined({ webhook: args.alarmWebhook }) },
+    const { alarmTopicArn, metricTopicArn, storage } = createAuditResources(
+      { ...base, ...omitUndefined({ webhook: args.alarmWebhook }) },
       child,
     );
-    const waysToAws = createEndpoints(base, child);
+    const awsApiPaths = createInterfaceEndpoints(base, child);
     const apiLoadBalancers = createApiLoadBalancers(base, child);
     const web = createWebLoadBalancers(base, child);
-    const machines = createMachines(base, args, child);
+    const machines = createMachineConfigsAndSecrets(base, args, child);
     if (!plan.disabledParts.includes("irsa")) createTokenIssuer(plan, storage, machines, child);
     // `this.backups` is read later, because it is set further down: the backup schedule waits for the nodes.
     const backupFunction = Promise.resolve().then(() => this.backups?.function);
-    const nodes = createNodes(base, { machines, web, watch, backupFunction }, child);
+    const nodes = createNodesAfterClusterCheck(base, { machines, web, watch, backupFunction }, child);
     const clusterReady = Promise.resolve(nodes).then(async ({ ready }) => void (await ready));
 
-    const bastion = createBastion(base, waysToAws, child);
+    const bastion = createBastion(base, awsApiPaths, child);
     const clientVpn = createClientVpn(base, metricTopicArn, child);
     const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, clusterReady }, child);
-    const ofJobs = { ...base, alarmTopicArn: metricTopicArn, kubernetes };
-    if (!plan.disabledParts.includes("talos-access")) new TalosAccess("talos-access", ofJobs, machines, child);
-    this.backups = plan.backups && new Backups("backups", { ...ofJobs, backups: plan.backups, machines }, child);
+    const jobContext = { ...base, alarmTopicArn: metricTopicArn, kubernetes };
+    if (!plan.disabledParts.includes("talos-access")) new TalosAccess("talos-access", jobContext, machines, child);
+    this.backups = plan.backups && new Backups("backups", { ...jobContext, backups: plan.backups, machines }, child);
     const cluster = createAddOns(nodes, kubernetes, child);
     this.lastChildren = whenResolved(cluster, (ready) =>
-      createClusterChecks(plan, ready, { topicArn: metricTopicArn, web }, child),
+      createClusterAlarmsAndVolumeGuard(plan, ready, { topicArn: metricTopicArn, web }, child),
     );
 
     this.vpcId = network.vpcId;
     this.alarmTopicArn = alarmTopicArn;
     this.apiLoadBalancers = apiLoadBalancers;
     this.gateways = Object.fromEntries(web.map(({ kind, outputs }) => [kind, outputs]));
-    this.waysIn = defined({
+    this.waysIn = omitUndefined({
       bastionInstanceId: bastion?.instanceId,
       standbyBastionInstanceId: bastion?.standbyInstanceId,
       clientVpnEndpointId: clientVpn?.endpointId,
     });
     this.machineConfigs = machines.redacted;
-    this.caFingerprints = pulumi.unsecret(machines.bundle.apply((bundle) => fingerprintsOf(authoritiesOf(bundle))));
+    this.caFingerprints = pulumi.unsecret(
+      machines.bundle.apply((bundle) => getCaFingerprints(extractCaPublicData(bundle))),
+    );
     this.kubeconfig = kubernetes.kubeconfig;
     this.clusterReady = clusterReady;
     this.networkIds = {

@@ -10,7 +10,7 @@ import type { Keys } from "./storage/keys";
  * The plan and the resources that an environment creates first, such as IAM roles, KMS keys and the network. Its other
  * components build on them.
  */
-export interface Foundation {
+export interface BaseInfrastructure {
   readonly plan: Plan;
   /** The bundled JavaScript code of Palisade's Lambda functions. */
   readonly functionCode: pulumi.asset.Asset;

@@ -1,15 +1,15 @@
-import { grouped } from "../model/grouped";
-import { allMachines } from "../model/machine/plan";
+import { groupByKey } from "../model/grouping";
+import { listAllMachinePlans } from "../model/machine/plan";
 import { hasCentralEgress } from "../model/network/central-egress";
-import { toPeer } from "../model/network/destinations";
+import { toPortMatrixPeer } from "../model/network/destinations";
 import type { Plan } from "../model/plan";
-import type { PolicyFacts } from "../policy/stack/environment";
+import type { EnvironmentPolicyFacts } from "../policy/stack/environment";
 
 /**
  * Returns the values from the plan that the CrossGuard policies need. `Environment` registers them as outputs, because
  * a stack policy sees a component's outputs but never its arguments.
  */
-export function policyFacts(plan: Plan): PolicyFacts {
+export function policyFacts(plan: Plan): EnvironmentPolicyFacts {
   const { disabledParts, networks, pins, scraper, segments, ...unchanged } = plan.facts;
   return {
     ...unchanged,
@@ -29,52 +29,62 @@ export function policyFacts(plan: Plan): PolicyFacts {
     componentScraper: describeComponentScraper(plan),
     backupCopy: plan.storage.secondAccount,
     trail: plan.audit.trail.mode,
-    machineConfigNames: allMachines(plan.machines).map(({ name }) => name),
+    machineConfigNames: listAllMachinePlans(plan.machines).map(({ name }) => name),
   };
 }
 
-function describeExistingVpc({ network: { vpcId, segments, provisioning } }: Plan): PolicyFacts["existingVpc"] {
+function describeExistingVpc({
+  network: { vpcId, segments, provisioning },
+}: Plan): EnvironmentPolicyFacts["existingVpc"] {
   if (vpcId === undefined) return undefined;
   const entries = [
     ...segments.flatMap(({ name, subnets }) => subnets.map((subnet) => ({ ...subnet, tier: name }))),
     ...provisioning.subnets.map((subnet) => ({ ...subnet, tier: "provisioning" })),
   ];
   // Several tiers may share a subnet, which is then listed once with all its tiers.
-  const entriesBySubnetId = grouped(entries, ({ id = "" }) => id);
-  const subnets = [...entriesBySubnetId].flatMap(([id, same]) =>
-    same.slice(0, 1).map(({ cidr, zone }) => ({ id, cidr, zone, tiers: same.map(({ tier }) => tier) })),
+  const entriesBySubnetId = groupByKey(entries, ({ id = "" }) => id);
+  const subnets = [...entriesBySubnetId].flatMap(([id, subnetEntries]) =>
+    subnetEntries
+      .slice(0, 1)
+      .map(({ cidr, zone }) => ({ id, cidr, zone, tiers: subnetEntries.map(({ tier }) => tier) })),
   );
   return { id: vpcId, subnets, provisioningCidrs: provisioning.cidrs };
 }
 
-function describePins({ images = [], charts = [] }: NonNullable<Plan["facts"]["pins"]>): PolicyFacts["pins"] {
+function describePins({
+  images = [],
+  charts = [],
+}: NonNullable<Plan["facts"]["pins"]>): EnvironmentPolicyFacts["pins"] {
   return Object.fromEntries([
     ...images.map((image, index) => [`pins.images[${index}]`, image]),
     ...charts.filter(({ name }) => name === "etcd").map(({ digest }) => ["pins.charts[etcd]", digest]),
   ]);
 }
 
-function describeComponentScraper({ facts: { scraper } }: Plan): PolicyFacts["componentScraper"] {
+function describeComponentScraper({ facts: { scraper } }: Plan): EnvironmentPolicyFacts["componentScraper"] {
   const components = scraper?.components ?? [];
   return scraper === undefined || components.length === 0 ? undefined : { ...scraper, components };
 }
 
 /** Returns the port matrix in a compact form, because every saved state of the stack contains it. */
-function describePortMatrix({ flows, facts }: Plan): PolicyFacts["portMatrix"] {
+function describePortMatrix({ flows, facts }: Plan): EnvironmentPolicyFacts["portMatrix"] {
   const destinations = [...new Set(flows.flatMap(({ destination }) => destination ?? []))];
   const networks = destinations.filter(({ segment, cidrs }) => segment === undefined && cidrs.length > 0);
-  const segments = destinations.flatMap((one) =>
-    one.segment === undefined ? [] : [[toPeer(one), one.segment] as const],
+  const segments = destinations.flatMap((entry) =>
+    entry.segment === undefined ? [] : [[toPortMatrixPeer(entry), entry.segment] as const],
   );
-  const declared = destinations.map((one) => ({
-    name: one.name,
-    peer: toPeer(one),
-    protocol: one.protocol,
-    ports: one.ports,
+  const declared = destinations.map((entry) => ({
+    name: entry.name,
+    peer: toPortMatrixPeer(entry),
+    protocol: entry.protocol,
+    ports: entry.ports,
   }));
   return {
     flows: flows.map(({ from, to, protocol, fromPort, toPort }) => [from, to, protocol, fromPort, toPort]),
-    networks: { ...facts.networks, ...Object.fromEntries(networks.map((one) => [toPeer(one), one.cidrs])) },
+    networks: {
+      ...facts.networks,
+      ...Object.fromEntries(networks.map((entry) => [toPortMatrixPeer(entry), entry.cidrs])),
+    },
     segments: { ...facts.segments, ...Object.fromEntries(segments) },
     ...(declared.length === 0 ? {} : { destinations: declared }),
   };

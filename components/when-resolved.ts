@@ -12,12 +12,12 @@ export function whenResolved<T, R>(value: T | Promise<T>, next: (value: T) => R 
  * Returns an output that a preview can always read. It has the value of `output`, or `fallback` if `output` or
  * `prerequisite` is unknown because it depends on a resource that doesn't exist yet.
  */
-export function alwaysKnown(
+export function withFallbackIfUnknown(
   output: pulumi.Output<string>,
   fallback: pulumi.Input<string>,
   prerequisite = output,
 ): pulumi.Output<string> {
   // Outputs of the Pulumi SDK have the property `isKnown`, but the SDK's types don't declare it.
   const { isKnown } = pulumi.all([output, prerequisite]) as unknown as { readonly isKnown: Promise<boolean> };
-  return pulumi.output(isKnown.then((is) => (is ? output : pulumi.output(fallback))));
+  return pulumi.output(isKnown.then((isValueKnown) => (isValueKnown ? output : pulumi.output(fallback))));
 }

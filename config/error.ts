@@ -2,7 +2,7 @@
  * Defines the error for an invalid configuration. The error lists all problems together, each with its path, its value
  * (unless the value is secret) and a fix.
  */
-import { visible } from "./read/visible-text";
+import { escapeControlCharacters } from "./read/visible-text";
 
 /** One mistake in the configuration, with its location and the advice for fixing it. */
 export interface Problem {
@@ -22,14 +22,14 @@ export interface Problem {
 /** Formats a problem as one line: "PATH: MESSAGE, got VALUE; FIX". */
 export function formatProblem(problem: Problem): string {
   const got = problem.got === undefined ? "" : `, got ${problem.got}`;
-  return visible(`${problem.path}: ${problem.message}${got}; ${problem.fix}`);
+  return escapeControlCharacters(`${problem.path}: ${problem.message}${got}; ${problem.fix}`);
 }
 
 /**
  * The most problems that the error message lists. Nobody reads more before starting to fix them, and the rest appears
  * after those fixes.
  */
-const MOST_SHOWN = 50;
+const MAX_PROBLEMS_SHOWN = 50;
 
 /**
  * The error for an invalid configuration. The message lists the problems, each with its path, its value and a fix.
@@ -46,9 +46,9 @@ export class ConfigError extends Error {
 
   constructor(subject: string, problems: readonly Problem[]) {
     const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    const lines = problems.slice(0, MOST_SHOWN).map((problem) => `  ${formatProblem(problem)}`);
-    const more = problems.length > MOST_SHOWN ? [`  and ${problems.length - MOST_SHOWN} more`] : [];
-    super([`${visible(subject)} has ${count}:`, ...lines, ...more].join("\n"));
+    const lines = problems.slice(0, MAX_PROBLEMS_SHOWN).map((problem) => `  ${formatProblem(problem)}`);
+    const more = problems.length > MAX_PROBLEMS_SHOWN ? [`  and ${problems.length - MAX_PROBLEMS_SHOWN} more`] : [];
+    super([`${escapeControlCharacters(subject)} has ${count}:`, ...lines, ...more].join("\n"));
     this.subject = subject;
     this.problems = problems;
     // The stack trace is replaced by the message, because the mistake is in a stack file and not in this program. If

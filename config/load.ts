@@ -1,14 +1,14 @@
 /** Loads the configuration of the running Pulumi program. No other file in config/ uses Pulumi. */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type ConfigValues, checkConfig, NAMESPACE, type PlanCheck } from "./read/check";
-import type { SecretKey, StackConfig } from "./schema/schema";
+import { CONFIG_NAMESPACE, type ConfigValues, checkConfig, type PlanCheck } from "./read/check";
+import type { SecretConfigKey, StackConfig } from "./schema/schema";
 
 /**
  * The stack's secret values. They stay Pulumi outputs, separate from the configuration and the plan. A secret that
  * isn't set has no property.
  */
-export type StackSecrets = { readonly [K in SecretKey]?: pulumi.Output<string> };
+export type StackSecrets = { readonly [K in SecretConfigKey]?: pulumi.Output<string> };
 
 /** The raw configuration of a stack, with access to its secret values. */
 export interface ConfigSource extends ConfigValues {
@@ -26,7 +26,7 @@ export function loadConfig(
   planProblems: PlanCheck,
 ): { readonly config: StackConfig; readonly secrets: StackSecrets } {
   const { config, secretKeys } = checkConfig(source, planProblems);
-  const secrets = Object.fromEntries(secretKeys.map((name) => [name, source.secret(`${NAMESPACE}:${name}`)]));
+  const secrets = Object.fromEntries(secretKeys.map((name) => [name, source.secret(`${CONFIG_NAMESPACE}:${name}`)]));
   return { config, secrets };
 }
 
@@ -36,8 +36,8 @@ export function loadConfig(
  */
 function isConfigSecret(key: string): boolean {
   const runtime: object = pulumi.runtime;
-  const ask: unknown = "isConfigSecret" in runtime ? runtime.isConfigSecret : undefined;
-  return typeof ask === "function" && ask(key) === true;
+  const sdkFunction: unknown = "isConfigSecret" in runtime ? runtime.isConfigSecret : undefined;
+  return typeof sdkFunction === "function" && sdkFunction(key) === true;
 }
 
 /** Returns the configuration of the stack that `pulumi` or an offline preview runs, as the input for `loadConfig`. */
@@ -51,6 +51,6 @@ export function pulumiConfigSource(): ConfigSource {
     // If the language host doesn't name the root, the SDK returns the text "rootDirectory" instead of an absolute path.
     ...(isAbsolute(root) ? { directory: root } : {}),
     isSecret: isConfigSecret,
-    secret: (key) => new pulumi.Config(NAMESPACE).requireSecret(key.slice(NAMESPACE.length + 1)),
+    secret: (key) => new pulumi.Config(CONFIG_NAMESPACE).requireSecret(key.slice(CONFIG_NAMESPACE.length + 1)),
   };
 }

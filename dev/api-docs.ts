@@ -5,9 +5,16 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { ROOT } from "../cli/lib/root";
-import { type Declaration, hasModifier, listExports, listReferences, parseFile, readDocComment } from "./api-source";
-import { renderTable, toAnchor } from "./markdown";
+import { PALISADE_ROOT } from "../cli/lib/root";
+import {
+  type ApiDeclaration,
+  hasModifier,
+  listExportedDeclarations,
+  listReferencedDeclarations,
+  parseTypeScriptFile,
+  readDocComment,
+} from "./api-source";
+import { renderMarkdownTable, toHeadingAnchor } from "./markdown";
 
 const INTRODUCTION = `# TypeScript API
 
@@ -23,7 +30,7 @@ export function renderApiReference(): string {
   const modules = listEntryPoints().map(([name, file]) => ({ name, file, items: listItems(file) }));
   const described = new Set(modules.flatMap(({ items }) => items));
   const contents = modules.map(
-    ({ name, items }) => `- [\`${name}\`](#${toAnchor(name)}): ${items.map(link).join(", ")}`,
+    ({ name, items }) => `- [\`${name}\`](#${toHeadingAnchor(name)}): ${items.map(renderLink).join(", ")}`,
   );
   const sections = modules.flatMap(({ name, file, items }) => [
     `## ${name}`,
@@ -35,14 +42,14 @@ export function renderApiReference(): string {
 
 /** Returns the import name and the parsed source file of each module that package.json exports with types. */
 function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
-  const { name, exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
+  const { name, exports } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
     readonly name: string;
     readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
   };
   return Object.entries(exports).flatMap(([path, target]) => {
     if (typeof target === "string") return [];
     const sourcePath = target.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, "$1.ts");
-    return [[name + path.slice(1), parseFile(join(ROOT, sourcePath))] as const];
+    return [[name + path.slice(1), parseTypeScriptFile(join(PALISADE_ROOT, sourcePath))] as const];
   });
 }
 
@@ -50,15 +57,17 @@ function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
  * Lists the declarations that the page describes for a module. Functions come first, and each declaration is followed
  * by the public types that it names. An `...Args` interface is left out, because it is shown with its class.
  */
-function listItems(file: ts.SourceFile): readonly Declaration[] {
-  const exported = listExports(file);
-  const args = exported.map(findArgs);
-  const items = new Set<Declaration>();
-  const add = (item: Declaration): void => {
-    if (items.has(item) || args.some((one) => one === item)) return;
+function listItems(file: ts.SourceFile): readonly ApiDeclaration[] {
+  const exported = listExportedDeclarations(file);
+  const args = exported.map(findArgsInterface);
+  const items = new Set<ApiDeclaration>();
+  const add = (item: ApiDeclaration): void => {
+    if (items.has(item) || args.some((argsType) => argsType === item)) return;
     items.add(item);
-    const types = [findArgs(item), ...(ts.isClassDeclaration(item) ? listMembers(item) : [item])]
-      .flatMap((node) => (node === undefined || readDocComment(node).tags.has("opaque") ? [] : listReferences(node)))
+    const types = [findArgsInterface(item), ...(ts.isClassDeclaration(item) ? listMembers(item) : [item])]
+      .flatMap((node) =>
+        node === undefined || readDocComment(node).tags.has("opaque") ? [] : listReferencedDeclarations(node),
+      )
       .filter(
         (type) =>
           readDocComment(type).tags.has("public") || (ts.isInterfaceDeclaration(type) && exported.includes(type)),
@@ -70,10 +79,10 @@ function listItems(file: ts.SourceFile): readonly Declaration[] {
 }
 
 /** Returns the `...Args` interface that a class's constructor takes, or undefined if there is none. */
-function findArgs(item: Declaration): ts.InterfaceDeclaration | undefined {
+function findArgsInterface(item: ApiDeclaration): ts.InterfaceDeclaration | undefined {
   if (!ts.isClassDeclaration(item)) return undefined;
   return listParameters(item)
-    .flatMap(listReferences)
+    .flatMap(listReferencedDeclarations)
     .filter(ts.isInterfaceDeclaration)
     .find(({ name }) => name.text === `${item.name?.text}Args`);
 }
@@ -94,7 +103,7 @@ function listMembers(node: ts.ClassDeclaration | ts.InterfaceDeclaration | ts.Ty
     .filter((member) => !ts.isPrivateIdentifier(member.name) && !hasModifier(member, ts.SyntaxKind.PrivateKeyword));
 }
 
-function renderItem(item: Declaration, described: ReadonlySet<Declaration>): readonly string[] {
+function renderItem(item: ApiDeclaration, described: ReadonlySet<ApiDeclaration>): readonly string[] {
   const { text, tags } = readDocComment(item);
   const example = tags.get("example");
   return [
@@ -105,16 +114,16 @@ function renderItem(item: Declaration, described: ReadonlySet<Declaration>): rea
   ];
 }
 
-function renderDefinition(item: Declaration, described: ReadonlySet<Declaration>): readonly string[] {
+function renderDefinition(item: ApiDeclaration, described: ReadonlySet<ApiDeclaration>): readonly string[] {
   if (ts.isInterfaceDeclaration(item)) return renderMembers("Property", listMembers(item), described);
   if (ts.isTypeAliasDeclaration(item)) {
     const forms = ts.isUnionTypeNode(item.type) ? item.type.types : [item.type];
     const rows = forms.map((form) => [renderType(form, described), readDocComment(form).text]);
     return rows.every(([, text]) => text === "")
       ? [renderType(item.type, described)]
-      : renderTable(["Form", "Description"], rows);
+      : renderMarkdownTable(["Form", "Description"], rows);
   }
-  const args = findArgs(item);
+  const args = findArgsInterface(item);
   const parameters = listParameters(item).map((parameter) => {
     // A constructor may destructure its arguments.
     const name = ts.isIdentifier(parameter.name) ? parameter.name.text : "args";
@@ -126,7 +135,7 @@ function renderDefinition(item: Declaration, described: ReadonlySet<Declaration>
     renderType(parameter.type, described),
     readDocComment(item).tags.get(`param ${name}`) ?? "",
   ]);
-  const table = renderTable(["Parameter", "Type", "Description"], rows);
+  const table = renderMarkdownTable(["Parameter", "Type", "Description"], rows);
   if (ts.isFunctionDeclaration(item)) return [`\`${call}\` returns ${renderType(item.type, described)}.`, ...table];
   const creation = hasModifier(item, ts.SyntaxKind.AbstractKeyword) ? call.replace(/^\w+/, "super") : `new ${call}`;
   return args === undefined
@@ -142,7 +151,7 @@ function renderDefinition(item: Declaration, described: ReadonlySet<Declaration>
 function renderMembers(
   title: string,
   members: readonly Member[],
-  described: ReadonlySet<Declaration>,
+  described: ReadonlySet<ApiDeclaration>,
 ): readonly string[] {
   const listNested = ({ type }: Member): readonly Member[] => {
     const nested = type !== undefined && ts.isTypeLiteralNode(type) ? listMembers(type) : [];
@@ -152,7 +161,9 @@ function renderMembers(
     const { text, tags } = readDocComment(member);
     const requiredNote = title === "Argument" ? "required" : undefined;
     const note = member.questionToken === undefined ? requiredNote : "optional";
-    const call = ts.isMethodDeclaration(member) ? `(${member.parameters.map((one) => shorten(one)).join(", ")})` : "";
+    const call = ts.isMethodDeclaration(member)
+      ? `(${member.parameters.map((parameter) => formatOnOneLine(parameter)).join(", ")})`
+      : "";
     return [
       `\`${member.name.getText()}${call.replace(/ = [^,)]*/g, "")}\`${note === undefined ? "" : ` (${note})`}`,
       listNested(member).length > 0 ? "see below" : renderType(member.type, described),
@@ -160,31 +171,31 @@ function renderMembers(
     ];
   });
   return [
-    ...renderTable([title, "Type", "Description"], rows),
+    ...renderMarkdownTable([title, "Type", "Description"], rows),
     ...members.flatMap((member) => renderMembers(`In \`${member.name.getText()}\``, listNested(member), described)),
   ];
 }
 
 /** Renders a type as code, with a link to the first type in it that the page describes. */
-function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<Declaration>): string {
+function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<ApiDeclaration>): string {
   // A member without a type annotation is a constant, because all other members have one.
   if (type === undefined) return "constant";
-  const target = listReferences(type).find((one) => described.has(one));
+  const target = listReferencedDeclarations(type).find((reference) => described.has(reference));
   return target === undefined
-    ? `\`${shorten(type)}\``
-    : `[\`${shorten(type)}\`](#${toAnchor(target.name?.text ?? "")})`;
+    ? `\`${formatOnOneLine(type)}\``
+    : `[\`${formatOnOneLine(type)}\`](#${toHeadingAnchor(target.name?.text ?? "")})`;
 }
 
 /** Returns a node's source text on one line, without doc comments, `readonly`, `Readonly<>` and `pulumi.`. */
-function shorten(node: ts.Node): string {
+function formatOnOneLine(node: ts.Node): string {
   const wrapped =
     ts.isTypeReferenceNode(node) && node.typeName.getText() === "Readonly" ? node.typeArguments?.[0] : undefined;
-  if (wrapped !== undefined) return shorten(wrapped);
+  if (wrapped !== undefined) return formatOnOneLine(wrapped);
   const { text } = node.getSourceFile();
   let result = "";
   let position = node.getStart();
   node.forEachChild((child) => {
-    result += text.slice(position, child.getStart()) + shorten(child);
+    result += text.slice(position, child.getStart()) + formatOnOneLine(child);
     position = child.end;
   });
   return (result + text.slice(position, node.end))
@@ -194,6 +205,6 @@ function shorten(node: ts.Node): string {
     .replace(/^\| /, "");
 }
 
-function link({ name }: Declaration): string {
-  return `[${name?.text}](#${toAnchor(name?.text ?? "")})`;
+function renderLink({ name }: ApiDeclaration): string {
+  return `[${name?.text}](#${toHeadingAnchor(name?.text ?? "")})`;
 }

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import ts from "typescript";
 
-export type Declaration =
+export type ApiDeclaration =
   | ts.ClassDeclaration
   | ts.FunctionDeclaration
   | ts.InterfaceDeclaration
@@ -22,7 +22,7 @@ export interface DocComment {
 const files = new Map<string, ts.SourceFile>();
 
 /** Parses a TypeScript file, or returns the cached result. */
-export function parseFile(path: string): ts.SourceFile {
+export function parseTypeScriptFile(path: string): ts.SourceFile {
   const file = files.get(path) ?? ts.createSourceFile(path, readFileSync(path, "utf8"), ts.ScriptTarget.Latest, true);
   files.set(path, file);
   return file;
@@ -32,7 +32,7 @@ export function parseFile(path: string): ts.SourceFile {
  * Lists the functions, classes and types that a file exports or re-exports. Throws for any other export, so that no
  * export is silently left out of the API page.
  */
-export function listExports(file: ts.SourceFile): readonly Declaration[] {
+export function listExportedDeclarations(file: ts.SourceFile): readonly ApiDeclaration[] {
   return file.statements.flatMap((statement) => {
     const isExported = ts.canHaveModifiers(statement) && hasModifier(statement, ts.SyntaxKind.ExportKeyword);
     if (!isExported && !ts.isExportDeclaration(statement)) return [];
@@ -46,24 +46,24 @@ export function listExports(file: ts.SourceFile): readonly Declaration[] {
 }
 
 /** Returns the declaration of a name that a file uses, following imports and re-exports within the repository. */
-export function findDeclaration(file: ts.SourceFile, name: string): Declaration | undefined {
+export function findDeclaration(file: ts.SourceFile, name: string): ApiDeclaration | undefined {
   for (const statement of file.statements) {
     if (isDeclaration(statement) && statement.name?.text === name) return statement;
-    const binding = listBindings(statement).find((one) => one.name.text === name);
+    const binding = listBindings(statement).find((specifier) => specifier.name.text === name);
     if (binding === undefined) continue;
     const from = (statement as ts.ImportDeclaration | ts.ExportDeclaration).moduleSpecifier;
     if (from === undefined || !ts.isStringLiteral(from) || !from.text.startsWith(".")) continue;
-    const source = parseFile(join(dirname(file.fileName), `${from.text}.ts`));
+    const source = parseTypeScriptFile(join(dirname(file.fileName), `${from.text}.ts`));
     return findDeclaration(source, (binding.propertyName ?? binding.name).text);
   }
   return undefined;
 }
 
 /** Lists the repository's declarations that the type references in a syntax node refer to. */
-export function listReferences(node: ts.Node): readonly Declaration[] {
+export function listReferencedDeclarations(node: ts.Node): readonly ApiDeclaration[] {
   const own = ts.isTypeReferenceNode(node) ? findDeclaration(node.getSourceFile(), node.typeName.getText()) : undefined;
   const found = own === undefined ? [] : [own];
-  node.forEachChild((child) => void found.push(...listReferences(child)));
+  node.forEachChild((child) => void found.push(...listReferencedDeclarations(child)));
   return found;
 }
 
@@ -92,7 +92,7 @@ export function readDocComment(node: ts.Node): DocComment {
   };
 }
 
-function isDeclaration(node: ts.Node): node is Declaration {
+function isDeclaration(node: ts.Node): node is ApiDeclaration {
   return (
     ts.isClassDeclaration(node) ||
     ts.isFunctionDeclaration(node) ||

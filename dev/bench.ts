@@ -7,28 +7,28 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { ExitCode, ExpectedError } from "../cli/lib/exit";
-import { ROOT } from "../cli/lib/root";
-import { heading, progress, progressDone, table } from "../cli/lib/terminal";
-import { measureAmi } from "./bench/ami";
-import { measureApplications } from "./bench/applications";
-import { backupsReport } from "./bench/backups";
-import { engineReport, engineTimes } from "./bench/engine";
-import { measureGate } from "./bench/gate";
-import { measureLargeInputs } from "./bench/large-inputs";
-import { largeStackFile } from "./bench/large-stack";
-import { type MachineConfigTimes, machineConfigTimes } from "./bench/machine-configs";
+import { PALISADE_ROOT } from "../cli/lib/root";
+import { clearProgressLine, formatHeading, renderTerminalTable, showProgressLine } from "../cli/lib/terminal";
+import { benchmarkAmiUpload } from "./bench/ami";
+import { benchmarkApplicationPreviews } from "./bench/applications";
+import { benchmarkBackups } from "./bench/backups";
+import { measureEngineTimes, renderEngineBenchmarkReport } from "./bench/engine";
+import { benchmarkGate } from "./bench/gate";
+import { benchmarkLargeInputs } from "./bench/large-inputs";
+import { buildLargeStackFile } from "./bench/large-stack";
+import { type MachineConfigTimes, measureMachineConfigTimes } from "./bench/machine-configs";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
-import { policiesReport } from "./bench/policies";
-import { processRun, type Run, spreadOf } from "./bench/process-run";
-import { reachabilityReport } from "./bench/reachability";
-import { reportStateTraffic } from "./bench/state-traffic";
+import { benchmarkPolicies } from "./bench/policies";
+import { computeMinMedianMax, type TimedProcessResult, timeNodeProcess } from "./bench/process-run";
+import { benchmarkReachability } from "./bench/reachability";
+import { benchmarkStateUploads } from "./bench/state-traffic";
 
 /** The approximate number of resources of the large stack, for which the goal of 1 ms a resource is set. */
-const LARGE = 5000;
+const LARGE_STACK_RESOURCES = 5000;
 /** The minimum number of runs for timing a machine configuration, which takes only a few milliseconds. */
 const MACHINE_CONFIG_RUNS = 15;
 /** The number of resources in the sample `staging`, besides its worker pools. */
-const BESIDE_POOLS = 290;
+const RESOURCES_BESIDE_POOLS = 290;
 
 interface PreviewOutput {
   readonly resources: number;
@@ -36,71 +36,71 @@ interface PreviewOutput {
   readonly timings: Readonly<Record<string, number>>;
 }
 
-interface Subject {
+interface TimedCommand {
   readonly title: string;
   readonly args: readonly string[];
 }
 
 /** Runs all benchmarks, or the part that `--only` names, and prints their reports. Returns the exit code. */
-export async function bench(options: { readonly runs: string; readonly only?: BenchPart }): Promise<number> {
-  const runs = runsOf(options.runs);
+export async function runBenchmarks(options: { readonly runs: string; readonly only?: BenchPart }): Promise<number> {
+  const runs = parseRunCount(options.runs);
   const parts: Readonly<Record<BenchPart, () => Promise<string>>> = {
-    previews: () => previewsReport(runs),
-    applications: () => measureApplications(runs),
+    previews: () => benchmarkPreviews(runs),
+    applications: () => benchmarkApplicationPreviews(runs),
     "machine-configs": async () => {
-      progress("machine configurations ...");
-      return machineConfigReport(await machineConfigTimes(Math.max(runs, MACHINE_CONFIG_RUNS)));
+      showProgressLine("machine configurations ...");
+      return renderMachineConfigReport(await measureMachineConfigTimes(Math.max(runs, MACHINE_CONFIG_RUNS)));
     },
-    inputs: async () => measureLargeInputs(runs),
-    policies: () => policiesReport(runs),
-    gate: () => measureGate(runs),
-    reachability: async () => reachabilityReport(runs),
-    backups: backupsReport,
-    engine: async () => engineReport(await engineTimes(runs)),
-    state: reportStateTraffic,
-    ami: measureAmi,
+    inputs: async () => benchmarkLargeInputs(runs),
+    policies: () => benchmarkPolicies(runs),
+    gate: () => benchmarkGate(runs),
+    reachability: async () => benchmarkReachability(runs),
+    backups: benchmarkBackups,
+    engine: async () => renderEngineBenchmarkReport(await measureEngineTimes(runs)),
+    state: benchmarkStateUploads,
+    ami: benchmarkAmiUpload,
   };
   for (const part of options.only === undefined ? BENCH_PARTS : [options.only]) {
-    const text = await parts[part]().finally(progressDone);
+    const text = await parts[part]().finally(clearProgressLine);
     process.stdout.write(text);
   }
   return ExitCode.passed;
 }
 
-async function previewsReport(runs: number): Promise<string> {
+async function benchmarkPreviews(runs: number): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-bench-"));
   try {
     const large = join(folder, "Pulumi.bench.yaml");
-    const staging = readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8");
-    writeFileSync(large, largeStackFile(staging, LARGE - BESIDE_POOLS));
-    const subjects = subjectsOf(large);
-    const measured = new Map(subjects.map((subject) => [subject, [] as Run[]]));
+    const staging = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8");
+    writeFileSync(large, buildLargeStackFile(staging, LARGE_STACK_RESOURCES - RESOURCES_BESIDE_POOLS));
+    const commands = listTimedCommands(large);
+    const measured = new Map(commands.map((command) => [command, [] as TimedProcessResult[]]));
     // The commands take turns, so that the machine's load affects all of them alike. The first round fills the compile
     // caches, and isn't counted.
     for (let round = 0; round <= runs; round++) {
-      for (const [subject, results] of measured) {
-        progress(`round ${round} of ${runs}: ${subject.title} ...`);
-        const run = await processRun(subject.args);
+      for (const [command, results] of measured) {
+        showProgressLine(`round ${round} of ${runs}: ${command.title} ...`);
+        const run = await timeNodeProcess(command.args);
         if (round > 0) results.push(run);
       }
     }
-    return report(runs, [...measured]);
+    return renderPreviewReport(runs, [...measured]);
   } finally {
     rmSync(folder, { recursive: true, force: true });
-    rmSync(join(ROOT, ".palisade", "bench"), { recursive: true, force: true });
+    rmSync(join(PALISADE_ROOT, ".palisade", "bench"), { recursive: true, force: true });
   }
 }
 
-function runsOf(text: string): number {
+function parseRunCount(text: string): number {
   if (/^[1-9]\d?$/.test(text)) return Number(text);
   throw new ExpectedError(
     `--runs: must be a whole number from 1 to 99, got ${JSON.stringify(text)}; write for example 5`,
   );
 }
 
-function subjectsOf(large: string): readonly Subject[] {
+function listTimedCommands(large: string): readonly TimedCommand[] {
   const preview = (environment: string, ...rest: readonly string[]) => [
-    join(ROOT, "cli", "start.mjs"),
+    join(PALISADE_ROOT, "cli", "start.mjs"),
     "preview",
     environment,
     "--json",
@@ -108,8 +108,8 @@ function subjectsOf(large: string): readonly Subject[] {
   ];
   const mocks = (...rest: readonly string[]) => [
     "--require",
-    join(ROOT, "cli", "loader.cjs"),
-    join(ROOT, "dev", "bench", "mocked-program.ts"),
+    join(PALISADE_ROOT, "cli", "loader.cjs"),
+    join(PALISADE_ROOT, "dev", "bench", "mocked-program.ts"),
     ...rest,
   ];
   return [
@@ -122,21 +122,24 @@ function subjectsOf(large: string): readonly Subject[] {
   ];
 }
 
-function report(runs: number, measured: readonly (readonly [Subject, readonly Run[]])[]): string {
+function renderPreviewReport(
+  runs: number,
+  measured: readonly (readonly [TimedCommand, readonly TimedProcessResult[]])[],
+): string {
   const rows = measured.map(([{ title }, results]) => {
-    const { min, median, max } = spreadOf(results.map(({ milliseconds }) => milliseconds));
+    const { min, median, max } = computeMinMedianMax(results.map(({ milliseconds }) => milliseconds));
     const outputs = results.map(({ output }) => output as PreviewOutput);
     const resources = outputs[0]?.resources ?? 0;
-    const peak = spreadOf(outputs.map(({ peakMemoryMiB }) => peakMemoryMiB)).max;
+    const peak = computeMinMedianMax(outputs.map(({ peakMemoryMiB }) => peakMemoryMiB)).max;
     return [title, resources, ...[min, median, max].map(Math.round), (median / resources).toFixed(2), peak].map(String);
   });
   const phases = measured
     .filter(([{ title }]) => title.startsWith("preview"))
-    .map(([{ title }, results]) => [title, ...phasesOf(results)]);
+    .map(([{ title }, results]) => [title, ...listPhaseMedians(results)]);
   return `${[
     `${runs} runs of each in turn, whole processes; ${cpus()[0]?.model.trim() ?? "unknown processor"}, ${availableParallelism()} cores, Node ${process.versions.node}`,
-    heading("Start to exit (ms), and the peak of memory (MiB)"),
-    table(
+    formatHeading("Start to exit (ms), and the peak of memory (MiB)"),
+    renderTerminalTable(
       [
         { title: "COMMAND", width: 33 },
         { title: "COUNT", width: 8 },
@@ -148,8 +151,8 @@ function report(runs: number, measured: readonly (readonly [Subject, readonly Ru
       ],
       rows,
     ),
-    heading("Where the time goes (ms, median)"),
-    table(
+    formatHeading("Where the time goes (ms, median)"),
+    renderTerminalTable(
       [
         { title: "COMMAND", width: 33 },
         ...PHASES.map((phase) => ({ title: phase.toUpperCase(), width: 9 })),
@@ -161,16 +164,19 @@ function report(runs: number, measured: readonly (readonly [Subject, readonly Ru
   ].join("\n")}\n`;
 }
 
-function machineConfigReport(times: MachineConfigTimes | undefined): string {
+function renderMachineConfigReport(times: MachineConfigTimes | undefined): string {
   if (times === undefined) return "\nMachine configurations: talosctl is not built; npm run test:talos builds it.\n";
   const rows = Object.entries(times).map(([who, values]) => {
-    const { min, median, max } = spreadOf(values);
-    return [who === "ours" ? "one configuration" : "one talosctl gen config process", ...[min, median, max].map(short)];
+    const { min, median, max } = computeMinMedianMax(values);
+    return [
+      who === "ours" ? "one configuration" : "one talosctl gen config process",
+      ...[min, median, max].map(formatMilliseconds),
+    ];
   });
-  const ratio = spreadOf(times.talosctl).median / spreadOf(times.ours).median;
+  const ratio = computeMinMedianMax(times.talosctl).median / computeMinMedianMax(times.ours).median;
   return `${[
-    heading("Machine configurations (ms)"),
-    table(
+    formatHeading("Machine configurations (ms)"),
+    renderTerminalTable(
       [
         { title: "WHAT", width: 33 },
         { title: "MIN", width: 8 },
@@ -183,18 +189,18 @@ function machineConfigReport(times: MachineConfigTimes | undefined): string {
   ].join("\n")}\n`;
 }
 
-function short(milliseconds: number): string {
+function formatMilliseconds(milliseconds: number): string {
   return milliseconds.toFixed(2);
 }
 
 const PHASES = ["start", "plan", "record", "judge"] as const;
 
 /** Returns the median milliseconds of each phase of a preview, followed by the rest of the process's time. */
-function phasesOf(results: readonly Run[]): readonly string[] {
+function listPhaseMedians(results: readonly TimedProcessResult[]): readonly string[] {
   const median = (phase: (typeof PHASES)[number]) =>
-    spreadOf(results.map(({ output }) => (output as PreviewOutput).timings[phase] ?? 0)).median;
+    computeMinMedianMax(results.map(({ output }) => (output as PreviewOutput).timings[phase] ?? 0)).median;
   const parts = PHASES.map(median);
-  const whole = spreadOf(results.map(({ milliseconds }) => milliseconds)).median;
-  const rest = whole - parts.reduce((sum, part) => sum + part, 0);
+  const total = computeMinMedianMax(results.map(({ milliseconds }) => milliseconds)).median;
+  const rest = total - parts.reduce((sum, part) => sum + part, 0);
   return [...parts, rest].map((part) => String(Math.round(part)));
 }

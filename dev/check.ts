@@ -5,26 +5,28 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ExitCode } from "../cli/lib/exit";
-import { ROOT } from "../cli/lib/root";
+import { PALISADE_ROOT } from "../cli/lib/root";
 import { generateDocs } from "./docs";
 
-export function check(): number {
-  const gates: readonly (readonly [string, () => boolean])[] = [
-    ["types (tsc)", () => run("typescript/bin/tsc", ["--noEmit"])],
-    ["lint and format (biome)", () => run("@biomejs/biome/bin/biome", ["check", "--error-on-warnings", "."])],
+export function runStaticChecks(): number {
+  const checks: readonly (readonly [string, () => boolean])[] = [
+    ["types (tsc)", () => runNodeScript("typescript/bin/tsc", ["--noEmit"])],
+    ["lint and format (biome)", () => runNodeScript("@biomejs/biome/bin/biome", ["check", "--error-on-warnings", "."])],
     ["generated docs", () => generateDocs({ check: true }) === ExitCode.passed],
   ];
-  const failed = gates.filter(([name, gate]) => {
-    const passed = gate();
+  const failed = checks.filter(([name, runCheck]) => {
+    const passed = runCheck();
     process.stdout.write(`${passed ? "ok    " : "FAILED"}  ${name}\n`);
     return !passed;
   });
   return failed.length === 0 ? ExitCode.passed : ExitCode.failed;
 }
 
-function run(script: string, args: readonly string[]): boolean {
+function runNodeScript(script: string, args: readonly string[]): boolean {
   return (
-    spawnSync(process.execPath, [join(ROOT, "node_modules", script), ...args], { cwd: ROOT, stdio: "inherit" })
-      .status === 0
+    spawnSync(process.execPath, [join(PALISADE_ROOT, "node_modules", script), ...args], {
+      cwd: PALISADE_ROOT,
+      stdio: "inherit",
+    }).status === 0
   );
 }

@@ -3,20 +3,25 @@
  * expected results.
  */
 import {
-  type ExpectedResult,
-  KUBE_BENCH,
-  KUBE_BENCH_BENCHMARKS,
-  KUBE_BENCH_KINDS,
+  EXPECTED_KUBE_BENCH_RESULTS,
+  EXPECTED_RESULT_HEADINGS,
+  type ExpectedKubeBenchResult,
+  KUBE_BENCH_BENCHMARK_VERSIONS,
 } from "../model/add-ons/kube-bench-results";
-import { HARDENING, type HardeningRow, placeText } from "../model/machine/hardening";
-import { RULES } from "../policy/catalogue";
-import { CHECKLIST, CHECKLIST_ITEMS, type ChecklistItem, UNSUPPORTED } from "../policy/checklist/checklist";
-import { EVIDENCE } from "../policy/checklist/evidence";
-import { DEFAULT_PIN } from "../policy/requirements";
-import type { Rule } from "../policy/rule";
-import { NO_SUPPRESSIONS, suppressionRule } from "../policy/suppressions";
+import { formatFieldLocation, HARDENING_MEASURES, type HardeningMeasure } from "../model/machine/hardening";
+import { POLICIES } from "../policy/catalogue";
+import {
+  CHECKLIST,
+  CHECKLIST_ITEMS,
+  type ChecklistItem,
+  UNSUPPORTED_CHECKLIST_ITEMS,
+} from "../policy/checklist/checklist";
+import { EVIDENCE_REQUIREMENTS } from "../policy/checklist/evidence";
+import type { PolicyDefinition } from "../policy/definition";
+import { DEFAULT_REQUIREMENTS_PIN } from "../policy/requirements";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../policy/suppressions";
 
-const POLICIES: readonly Rule[] = [...RULES, suppressionRule(NO_SUPPRESSIONS)];
+const DOCUMENTED_POLICIES: readonly PolicyDefinition[] = [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)];
 
 const INTRODUCTION = `# Security checklist
 
@@ -27,8 +32,8 @@ The checklist is Palisade's own, not an industry standard. This page lists [its 
 
 ## Checklist items
 
-${POLICIES.length} [policies](../guides/policies.md) evaluate ${new Set(POLICIES.map(({ id }) => id)).size} of the
-${CHECKLIST_ITEMS.length} items. Of the others, ${Object.keys(UNSUPPORTED).length} are not supported, and ${EVIDENCE.length} need evidence that isn't in a stack, which
+${DOCUMENTED_POLICIES.length} [policies](../guides/policies.md) evaluate ${new Set(DOCUMENTED_POLICIES.map(({ id }) => id)).size} of the
+${CHECKLIST_ITEMS.length} items. Of the others, ${Object.keys(UNSUPPORTED_CHECKLIST_ITEMS).length} are not supported, and ${EVIDENCE_REQUIREMENTS.length} need evidence that isn't in a stack, which
 \`npx palisade report\` describes. Policies are mandatory unless they are marked as advisory. One
 with a version only warns under an older [pin](../guides/policies.md#pin-the-requirements).
 `;
@@ -46,7 +51,7 @@ const KUBE_BENCH_RESULTS = `## kube-bench
 
 kube-bench checks a cluster against the CIS Kubernetes Benchmark. It has no profile for Talos: it looks for files that
 kubeadm writes, and for arguments that Talos sets in files. So it reports failures for correct nodes. These are the
-results to expect with benchmarks ${KUBE_BENCH_BENCHMARKS.join(", ")}. **Every failure that is not listed here is
+results to expect with benchmarks ${KUBE_BENCH_BENCHMARK_VERSIONS.join(", ")}. **Every failure that is not listed here is
 real.**
 
 Two CronJobs in \`kube-system\` run benchmark 1.12 daily, on one control plane node and on one worker. Any other result
@@ -57,26 +62,26 @@ The results for benchmark 1.12 with contract 1.14 are confirmed on real nodes. T
 a run in Talos' documentation. The others are derived from the text of the checks.
 `;
 
-export function renderChecklist(): string {
+export function renderChecklistPage(): string {
   return [
     INTRODUCTION,
     ...CHECKLIST.map(({ title, items }) =>
       renderTable(title, ["Item", "Requirement", "Policies"], items.map(describeItem)),
     ),
     NODE_HARDENING,
-    ...[...new Set(HARDENING.map(({ section }) => section))].map((section) =>
+    ...[...new Set(HARDENING_MEASURES.map(({ section }) => section))].map((section) =>
       renderTable(
         section,
         ["Measure", "Nodes", "Contract 1.13", "Contract 1.14", "Items"],
-        HARDENING.filter((row) => row.section === section).map(describeMeasure),
+        HARDENING_MEASURES.filter((row) => row.section === section).map(describeMeasure),
       ),
     ),
     KUBE_BENCH_RESULTS,
-    ...Object.entries(KUBE_BENCH_KINDS).map(([kind, title]) =>
+    ...Object.entries(EXPECTED_RESULT_HEADINGS).map(([kind, title]) =>
       renderTable(
         title,
         ["Controls", "Result", "Benchmarks", "Contract", "Why"],
-        KUBE_BENCH.filter((expected) => expected.kind === kind).map(describeResult),
+        EXPECTED_KUBE_BENCH_RESULTS.filter((expected) => expected.kind === kind).map(describeResult),
       ),
     ),
   ].join("\n");
@@ -88,25 +93,25 @@ function renderTable(title: string, head: readonly string[], rows: readonly (rea
 }
 
 function describeItem({ id, statement }: ChecklistItem): readonly string[] {
-  if (id in UNSUPPORTED) return [id, statement, `not supported: ${UNSUPPORTED[id]}`];
-  const policies = POLICIES.filter((policy) => policy.id === id).map(
+  if (id in UNSUPPORTED_CHECKLIST_ITEMS) return [id, statement, `not supported: ${UNSUPPORTED_CHECKLIST_ITEMS[id]}`];
+  const policies = DOCUMENTED_POLICIES.filter((policy) => policy.id === id).map(
     ({ name, level, since }) =>
-      `\`${name}\`${level === "advisory" ? " (advisory)" : ""}${since === DEFAULT_PIN ? "" : ` (since ${since})`}`,
+      `\`${name}\`${level === "advisory" ? " (advisory)" : ""}${since === DEFAULT_REQUIREMENTS_PIN ? "" : ` (since ${since})`}`,
   );
   return [id, statement, policies.join(", ") || "none: needs evidence"];
 }
 
-function describeMeasure({ measure, role, items, at, setting }: HardeningRow): readonly string[] {
+function describeMeasure({ measure, role, items, at, setting }: HardeningMeasure): readonly string[] {
   return [
     setting === undefined ? measure : `${measure} (\`${setting}\`)`,
     role === "node" ? "all" : "control plane",
-    ...[at["1.13"], at["1.14"]].map((place) =>
-      "own" in place ? `No setting: ${place.own}` : `\`${placeText(place)}\``,
+    ...[at["1.13"], at["1.14"]].map((location) =>
+      "own" in location ? `No setting: ${location.own}` : `\`${formatFieldLocation(location)}\``,
     ),
     items.join(", ") || "none",
   ];
 }
 
-function describeResult({ ids, result, benchmarks, contract, reason }: ExpectedResult): readonly string[] {
+function describeResult({ ids, result, benchmarks, contract, reason }: ExpectedKubeBenchResult): readonly string[] {
   return [ids.join(", "), result, benchmarks?.join(", ") ?? "all", contract ?? "all", reason];
 }

@@ -1,27 +1,27 @@
 /** Declares the commands of a checkout: those for users, and those for developers of Palisade. */
 
 import { Argument, type Command, Option } from "commander";
-import { commands } from "../cli/commands/index";
+import { createCommandLine } from "../cli/commands/index";
 import { drillCommand } from "../test/rigs/drills/commands";
 import { labCommands } from "../test/rigs/lab/commands";
-import { rehearseCommand } from "../test/rigs/lifecycle/commands";
+import { addLifecycleTestCommand } from "../test/rigs/lifecycle/commands";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
-import { TABLES, type Table } from "./refresh/tables";
-import type { ReleaseOptions } from "./release/release-check";
-import { testCommands } from "./test-commands";
+import { REFRESHABLE_TABLE_FILES, type RefreshableTableName } from "./refresh/tables";
+import type { ReleaseCheckOptions } from "./release/release-check";
+import { addTestCommands } from "./test-commands";
 
-export function allCommands(): Command {
-  const program = commands({
+export function createCheckoutCommandLine(): Command {
+  const program = createCommandLine({
     engine: (selection) => {
       const { enginePreview } = require("../test/rigs/engine/preview") as typeof import("../test/rigs/engine/preview");
       return enginePreview(selection);
     },
   });
   program.commandsGroup("Develop Palisade:");
-  rehearseCommand(program);
+  addLifecycleTestCommand(program);
   labCommands(program);
   drillCommand(program);
-  testCommands(program);
+  addTestCommands(program);
 
   program
     .command("docs")
@@ -38,18 +38,18 @@ export function allCommands(): Command {
     .description("check types, lint, format and generated pages")
     .addHelpText("after", "\nExample:\n  npm run check")
     .action(async () => {
-      const { check } = require("./check") as typeof import("./check");
-      process.exitCode = check();
+      const { runStaticChecks } = require("./check") as typeof import("./check");
+      process.exitCode = runStaticChecks();
     });
 
   program
     .command("refresh")
     .description("update a table of AWS or Kubernetes data from its source")
-    .addArgument(new Argument("<table>", "what to update").choices(Object.keys(TABLES)))
+    .addArgument(new Argument("<table>", "what to update").choices(Object.keys(REFRESHABLE_TABLE_FILES)))
     .addHelpText("after", "\nExamples:\n  npm run refresh -- families\n  npm run refresh -- prices")
-    .action(async (table: Table) => {
-      const { refresh } = require("./refresh/refresh") as typeof import("./refresh/refresh");
-      process.exitCode = await refresh(table);
+    .action(async (table: RefreshableTableName) => {
+      const { refreshDataTable } = require("./refresh/refresh") as typeof import("./refresh/refresh");
+      process.exitCode = await refreshDataTable(table);
     });
 
   program
@@ -58,7 +58,7 @@ export function allCommands(): Command {
     .option("--suites", "also run .ci/run and .ci/long, which take hours")
     .option("--tag <name>", "the tag of the release, which must be that of the version")
     .addHelpText("after", "\nExamples:\n  npm run release-check\n  npm run release-check -- --suites")
-    .action(async (options: ReleaseOptions) => {
+    .action(async (options: ReleaseCheckOptions) => {
       const { checkRelease } = require("./release/release-check") as typeof import("./release/release-check");
       process.exitCode = checkRelease(options);
     });
@@ -70,8 +70,8 @@ export function allCommands(): Command {
     .addOption(new Option("--only <part>", "time only this part").choices(BENCH_PARTS))
     .addHelpText("after", "\nExamples:\n  npm run bench\n  npm run bench -- --runs 9\n  npm run bench -- --only engine")
     .action(async (options: { runs: string; only?: BenchPart }) => {
-      const { bench } = require("./bench") as typeof import("./bench");
-      process.exitCode = await bench(options);
+      const { runBenchmarks } = require("./bench") as typeof import("./bench");
+      process.exitCode = await runBenchmarks(options);
     });
 
   return program;

@@ -2,27 +2,28 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { isObject, listChildren, optionsOf, shapeOf, unwrapped } from "../config/read/schema-walk";
-import { SHARED_ENTRIES } from "../config/schema/access-schema";
-import { type KeyDoc, keyDoc } from "../config/schema/key";
-import { configSchema, SECRET_KEYS, SECRETS } from "../config/schema/schema";
-import { hasKeysBelow, summarizeKey } from "../model/change/key-effects";
-import { LAYOUT, type SectionLayout } from "./config-examples";
-import { toAnchor } from "./markdown";
+import { getObjectShape, isObject, listChildSchemas, listUnionOptions, unwrapSchema } from "../config/read/schema-walk";
+import { SHARED_ACL_LIMIT_TEXT } from "../config/schema/access-schema";
+import { getKeyDocumentation, type KeyDocumentation } from "../config/schema/key-declaration";
+import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS, stackConfigSchema } from "../config/schema/schema";
+import { hasChildKeysWithEffects, summarizeKeyEffects } from "../model/change/key-effects";
+import { CONFIG_PAGE_LAYOUT, type ConfigSectionLayout } from "./config-examples";
+import { toHeadingAnchor } from "./markdown";
 
 /** A key of the stack file, as the configuration reference describes it. */
-export interface KeyRow {
+export interface DocumentedConfigKey {
   /** The key's path, such as "network.vpcCidr" or "workers[].taints[].key". */
   readonly path: string;
   readonly type: string;
   /** The key's default as YAML, or "required", or "optional", or a description of what happens without the key. */
   readonly fallback: string;
-  readonly doc: KeyDoc | undefined;
+  readonly doc: KeyDocumentation | undefined;
 }
 
-function typeOf(schema: z.ZodType): string {
-  const inner = unwrapped(schema);
-  if (inner instanceof z.ZodArray) return `list of ${typeOf(inner.element as z.ZodType)}s`.replace(" of anys", "");
+function describeType(schema: z.ZodType): string {
+  const inner = unwrapSchema(schema);
+  if (inner instanceof z.ZodArray)
+    return `list of ${describeType(inner.element as z.ZodType)}s`.replace(" of anys", "");
   if (inner instanceof z.ZodRecord) return inner.valueType instanceof z.ZodString ? "map of strings" : "map";
   if (inner instanceof z.ZodObject || inner instanceof z.ZodUnion) return "map";
   if (inner instanceof z.ZodEnum || inner instanceof z.ZodString || inner instanceof z.ZodStringFormat) return "string";
@@ -31,37 +32,37 @@ function typeOf(schema: z.ZodType): string {
   return inner instanceof z.ZodBoolean ? "boolean" : inner.type;
 }
 
-function fallbackOf(schema: z.ZodType, doc: KeyDoc | undefined): string {
+function describeDefault(schema: z.ZodType, doc: KeyDocumentation | undefined): string {
   if (schema instanceof z.ZodDefault) {
-    const inner = unwrapped(schema);
+    const inner = unwrapSchema(schema);
     // A map with only optional keys shows no default value, because each of its keys shows its own default.
     const hasOnlyOptionalKeys = inner instanceof z.ZodObject && inner.safeParse({}).success;
-    return hasOnlyOptionalKeys ? (doc?.absent ?? "optional") : code(schema.def.defaultValue);
+    return hasOnlyOptionalKeys ? (doc?.absent ?? "optional") : renderYamlCode(schema.def.defaultValue);
   }
   if (schema instanceof z.ZodOptional) return doc?.absent ?? "optional";
   return "required";
 }
 
-function code(value: unknown): string {
+function renderYamlCode(value: unknown): string {
   return `\`${stringify(value, { collectionStyle: "flow", lineWidth: 0 })
     .trim()
     .replace(/^\[ (.*) \]$/, "[$1]")}\``;
 }
 
 /** Lists every key below a schema, with each section before its keys. The alternatives of a union share a row. */
-export function keyRows(schema: z.ZodType, path = ""): readonly KeyRow[] {
-  const inner = unwrapped(schema);
-  if (inner instanceof z.ZodArray) return keyRows(inner.element as z.ZodType, `${path}[]`);
-  const forms = inner instanceof z.ZodUnion ? optionsOf(inner) : [];
-  const isInEveryForm = (name: string): boolean => forms.every((form) => shapeOf(form).has(name));
-  return [...listChildren(inner)].flatMap(([name, child]) => {
+export function listDocumentedKeys(schema: z.ZodType, path = ""): readonly DocumentedConfigKey[] {
+  const inner = unwrapSchema(schema);
+  if (inner instanceof z.ZodArray) return listDocumentedKeys(inner.element as z.ZodType, `${path}[]`);
+  const forms = inner instanceof z.ZodUnion ? listUnionOptions(inner) : [];
+  const isInEveryForm = (name: string): boolean => forms.every((form) => getObjectShape(form).has(name));
+  return [...listChildSchemas(inner)].flatMap(([name, child]) => {
     const childPath = path === "" ? name : `${path}.${name}`;
-    const doc = keyDoc(child);
-    const fallback = fallbackOf(child, doc);
+    const doc = getKeyDocumentation(child);
+    const fallback = describeDefault(child, doc);
     const isAlternative = fallback === "required" && !isInEveryForm(name);
     return [
-      { path: childPath, type: typeOf(child), fallback: isAlternative ? "required in its form" : fallback, doc },
-      ...keyRows(child, childPath),
+      { path: childPath, type: describeType(child), fallback: isAlternative ? "required in its form" : fallback, doc },
+      ...listDocumentedKeys(child, childPath),
     ];
   });
 }
@@ -73,7 +74,7 @@ const INTRODUCTION = `# Configuration
 Each environment is a Pulumi stack with the stack file \`Pulumi.<environment>.yaml\`. Write the sections below under its
 \`config:\`. Each example shows a part of a section: merge it with what your file already has.`;
 
-const RULES = `## How to read this page
+const READING_GUIDE = `## How to read this page
 
 - **Change** says what a new value does to a running environment. A key without that line has the effect of the key
   that contains it. \`npx palisade preview ENVIRONMENT --against main\` explains the effects of your own change.
@@ -92,7 +93,7 @@ const RULES = `## How to read this page
 - Write account IDs and versions in quotes.
 - The CIDR blocks of \`network.vpcCidr\`, \`network.podCidr\`, \`network.serviceCidr\`, \`access.adminCidrs\` and
   \`access.clientVpn.clientCidr\` must not overlap. No block may have bits set beyond its prefix.
-- Lists of CIDR blocks have a shared limit: ${SHARED_ENTRIES}.
+- Lists of CIDR blocks have a shared limit: ${SHARED_ACL_LIMIT_TEXT}.
 - Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is rejected, also in
   other namespaces and in comments. A plain password in a comment is not found.
 - So is the value of a key whose name ends with \`password\`, \`secret\`, \`token\`, \`api-key\`, \`access-key\` or similar,
@@ -108,30 +109,30 @@ pulumi config set --secret --path 'palisade:registryPasswords["docker.io"]'
 \`\`\``;
 
 /** The most characters of a default that is shown in its key's line. A longer default gets a line of its own. */
-const LONGEST_INLINE_DEFAULT = 30;
+const MAX_INLINE_DEFAULT_LENGTH = 30;
 
 /** A part of the page with its own heading: a section of the stack file, or one of that section's topics. */
-interface Part {
+interface PagePart {
   readonly title: string;
   readonly example: string;
-  readonly rows: readonly KeyRow[];
+  readonly rows: readonly DocumentedConfigKey[];
 }
 
-export function generate(): string {
-  const all = keyRows(configSchema);
-  const sections = Object.entries(LAYOUT).map(([name, layout]) => splitSection(name, layout, all));
+export function renderConfigurationReference(): string {
+  const all = listDocumentedKeys(stackConfigSchema);
+  const sections = Object.entries(CONFIG_PAGE_LAYOUT).map(([name, layout]) => splitSection(name, layout, all));
   const contents = sections.map((parts) => {
-    const [main, ...topics] = parts.map(({ title }) => `[${title}](#${toAnchor(title)})`);
+    const [main, ...topics] = parts.map(({ title }) => `[${title}](#${toHeadingAnchor(title)})`);
     return `- ${main}${topics.length === 0 ? "" : `: ${topics.join(", ")}`}`;
   });
-  const secrets = SECRET_KEYS.flatMap((name) => [
-    `- **\`palisade:${name}\`**: ${SECRETS[name].meaning}`,
-    `  - Change: ${summarizeKey(name)}.`,
+  const secrets = SECRET_CONFIG_KEYS.flatMap((name) => [
+    `- **\`palisade:${name}\`**: ${SECRET_KEY_DECLARATIONS[name].meaning}`,
+    `  - Change: ${summarizeKeyEffects(name)}.`,
   ]);
   return `${[
     INTRODUCTION,
     [...contents, "- [Secrets](#secrets)"].join("\n"),
-    RULES,
+    READING_GUIDE,
     ...sections.flat().flatMap((part) => renderPart(part, all)),
     SECRETS_SECTION,
     secrets.join("\n"),
@@ -139,7 +140,11 @@ export function generate(): string {
 }
 
 /** Splits a section's keys into the main part and one part for each topic. */
-function splitSection(name: string, { example, topics = [] }: SectionLayout, all: readonly KeyRow[]): readonly Part[] {
+function splitSection(
+  name: string,
+  { example, topics = [] }: ConfigSectionLayout,
+  all: readonly DocumentedConfigKey[],
+): readonly PagePart[] {
   const own = all.filter(({ path }) => isAtOrBelow(path, name));
   const parts = topics.map((topic) => ({
     title: topic.title,
@@ -150,10 +155,10 @@ function splitSection(name: string, { example, topics = [] }: SectionLayout, all
   return [{ title: `palisade:${name}`, example: `palisade:${name}:${example}`, rows }, ...parts];
 }
 
-function renderPart({ title, example, rows }: Part, all: readonly KeyRow[]): readonly string[] {
+function renderPart({ title, example, rows }: PagePart, all: readonly DocumentedConfigKey[]): readonly string[] {
   const section = rows.find(({ path }) => !path.includes("."));
   const shown = listPaths(parse(example.replace("palisade:", "")));
-  const repeating = rows.filter((row) => findTwin(row, all) !== undefined);
+  const repeating = rows.filter((row) => findKeyWithSameChildren(row, all) !== undefined);
   const keys = rows
     .filter((row) => row !== section && !repeating.some(({ path }) => row.path !== path && isAtOrBelow(row.path, path)))
     .map((row) => renderKey(row, all, shown.includes(row.path)));
@@ -165,7 +170,7 @@ function renderPart({ title, example, rows }: Part, all: readonly KeyRow[]): rea
   ];
 }
 
-function describeSection(row: KeyRow): string {
+function describeSection(row: DocumentedConfigKey): string {
   const { fallback, doc } = row;
   return [
     `This section is ${fallback === "required" ? "required" : "optional"}.`,
@@ -174,42 +179,42 @@ function describeSection(row: KeyRow): string {
   ].join(" ");
 }
 
-function renderKey(row: KeyRow, all: readonly KeyRow[], isInExample: boolean): string {
+function renderKey(row: DocumentedConfigKey, all: readonly DocumentedConfigKey[], isInExample: boolean): string {
   const { path, type, fallback, doc } = row;
   const hasDefault = !/^(?:required|optional)/.test(fallback);
-  const isLong = hasDefault && fallback.length > LONGEST_INLINE_DEFAULT;
+  const isLong = hasDefault && fallback.length > MAX_INLINE_DEFAULT_LENGTH;
   const label = hasDefault ? "default: " : "";
   const presence = isLong ? "" : `, ${label}${fallback}`;
-  const twin = findTwin(row, all);
+  const twin = findKeyWithSameChildren(row, all);
   const details = [
     ...(isLong ? [`Default: ${fallback}.`] : []),
     ...(twin === undefined ? [] : [`Keys: as in \`${twin.path}\`.`]),
     ...listDetails(row),
     ...(twin === undefined ? [] : listOwnChanges(row, twin, all)),
-    ...(isInExample || !needsExample(row) ? [] : [`Example: ${code(doc?.example)}`]),
+    ...(isInExample || !needsExample(row) ? [] : [`Example: ${renderYamlCode(doc?.example)}`]),
   ];
   return [`- **\`${path}\`** (${type}${presence}): ${doc?.meaning}`, ...details.map((line) => `  - ${line}`)].join(
     "\n",
   );
 }
 
-function listDetails({ path, type, doc }: KeyRow): readonly string[] {
-  const change = summarizeKey(path);
+function listDetails({ path, type, doc }: DocumentedConfigKey): readonly string[] {
+  const change = summarizeKeyEffects(path);
   const added = type.startsWith("list") ? "an entry" : "it";
   // If the keys below a key have their own effects, the gate compares only whether the key itself is present.
-  const when = hasKeysBelow(path) ? `Adding or removing ${added}` : "Change";
+  const when = hasChildKeysWithEffects(path) ? `Adding or removing ${added}` : "Change";
   // The rules about prefix bits and the shared limit are shortened here, because the page states them once. The schema
   // repeats them at each key for error messages.
   const limits = doc?.limits
     ?.replace(", no bits beyond the prefix", "")
-    .replace(SHARED_ENTRIES, "the [shared limit](#rules-for-the-whole-file)");
+    .replace(SHARED_ACL_LIMIT_TEXT, "the [shared limit](#rules-for-the-whole-file)");
   return [...(limits === undefined ? [] : [`Limits: ${limits}.`]), ...(change ? [`${when}: ${change}.`] : [])];
 }
 
 /**
  * Returns whether a key's example is shown. The limits describe the form of strings and numbers, but not that of a map.
  */
-function needsExample({ type, doc }: KeyRow): boolean {
+function needsExample({ type, doc }: DocumentedConfigKey): boolean {
   if (doc?.example === undefined) return false;
   if (type.startsWith("map")) return true;
   return type !== "boolean" && type !== "integer" && doc.limits === undefined;
@@ -218,7 +223,10 @@ function needsExample({ type, doc }: KeyRow): boolean {
 /**
  * Returns an earlier key that has the same keys below it, so that the page can refer to it instead of repeating them.
  */
-function findTwin(row: KeyRow, all: readonly KeyRow[]): KeyRow | undefined {
+function findKeyWithSameChildren(
+  row: DocumentedConfigKey,
+  all: readonly DocumentedConfigKey[],
+): DocumentedConfigKey | undefined {
   const own = listBelow(row, all);
   if (own.length === 0) return undefined;
   const first = all.find((other) => other.type === row.type && isDeepStrictEqual(listBelow(other, all), own));
@@ -226,14 +234,18 @@ function findTwin(row: KeyRow, all: readonly KeyRow[]): KeyRow | undefined {
 }
 
 /** Lists the keys below `row` whose change has another effect than that of the same key below `twin`. */
-function listOwnChanges(row: KeyRow, twin: KeyRow, all: readonly KeyRow[]): readonly string[] {
+function listOwnChanges(
+  row: DocumentedConfigKey,
+  twin: DocumentedConfigKey,
+  all: readonly DocumentedConfigKey[],
+): readonly string[] {
   return listBelow(row, all)
-    .filter(({ path }) => summarizeKey(row.path + path) !== summarizeKey(twin.path + path))
-    .map(({ path }) => `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeKey(row.path + path)}.`);
+    .filter(({ path }) => summarizeKeyEffects(row.path + path) !== summarizeKeyEffects(twin.path + path))
+    .map(({ path }) => `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeKeyEffects(row.path + path)}.`);
 }
 
 /** Lists the keys below a key, with paths relative to it, such as ".id" or "[].name". */
-function listBelow({ path }: KeyRow, all: readonly KeyRow[]): readonly KeyRow[] {
+function listBelow({ path }: DocumentedConfigKey, all: readonly DocumentedConfigKey[]): readonly DocumentedConfigKey[] {
   return all
     .filter((row) => row.path !== path && isAtOrBelow(row.path, path))
     .map((row) => ({ ...row, path: row.path.slice(path.length) }));

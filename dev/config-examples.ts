@@ -2,7 +2,7 @@
 import type { ConfigSections } from "../config/schema/schema";
 
 /** A group of a section's keys that has its own heading and example on the page. */
-export interface Topic {
+export interface ConfigPageTopic {
   readonly title: string;
   /** The topic's keys, relative to the section or to a list's entries. Each includes the keys below it. */
   readonly keys: readonly string[];
@@ -10,13 +10,13 @@ export interface Topic {
   readonly example: string;
 }
 
-export interface SectionLayout {
+export interface ConfigSectionLayout {
   /** The YAML example for the section's keys that belong to no topic. */
   readonly example: string;
-  readonly topics?: readonly Topic[];
+  readonly topics?: readonly ConfigPageTopic[];
 }
 
-export const LAYOUT: Readonly<Record<keyof ConfigSections, SectionLayout>> = {
+export const CONFIG_PAGE_LAYOUT: Readonly<Record<keyof ConfigSections, ConfigSectionLayout>> = {
   account: {
     example: `
   id: "111122223333"

@@ -4,28 +4,28 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../cli/lib/exit";
-import { ROOT } from "../cli/lib/root";
+import { PALISADE_ROOT } from "../cli/lib/root";
 import { renderApiReference } from "./api-docs";
-import { renderChecklist } from "./checklist-docs";
-import { renderCommands } from "./command-docs";
-import { generate as configurationDocument } from "./config-docs";
-import { portMatrixDocument } from "./port-docs";
-import { wrapProse } from "./wrap-prose";
+import { renderChecklistPage } from "./checklist-docs";
+import { generateCommandReference } from "./command-docs";
+import { renderConfigurationReference } from "./config-docs";
+import { renderPortMatrixPage } from "./port-docs";
+import { wrapMarkdownProse } from "./wrap-prose";
 
 const PAGES: readonly (readonly [string, () => string])[] = [
   ["docs/reference/api.md", renderApiReference],
-  ["docs/reference/configuration.md", configurationDocument],
-  ["docs/reference/commands.md", renderCommands],
-  ["docs/reference/checklist.md", renderChecklist],
-  ["docs/reference/port-matrix.md", portMatrixDocument],
+  ["docs/reference/configuration.md", renderConfigurationReference],
+  ["docs/reference/commands.md", generateCommandReference],
+  ["docs/reference/checklist.md", renderChecklistPage],
+  ["docs/reference/port-matrix.md", renderPortMatrixPage],
 ];
 
 /** Writes the generated pages, and returns the exit code. With `check`, it only lists the pages that are outdated. */
 export function generateDocs(options: { readonly check: boolean }): number {
   const stale = PAGES.filter(([page, render]) => {
-    const file = join(ROOT, page);
+    const file = join(PALISADE_ROOT, page);
     const current = existsSync(file) ? readFileSync(file, "utf8") : undefined;
-    const text = wrapProse(render());
+    const text = wrapMarkdownProse(render());
     if (current === text) return false;
     if (!options.check) writeFileSync(file, text);
     return true;

@@ -2,28 +2,28 @@
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../cli/lib/root";
+import { PALISADE_ROOT } from "../cli/lib/root";
 
 /**
  * Node's arguments that stand for `npx palisade` in an example project. The checkout's own start script isn't used,
  * because it would run the command in the checkout's folder.
  */
-export const PALISADE: readonly string[] = [
-  ...["cli/guard.cjs", "cli/loader.cjs"].flatMap((file) => ["--require", join(ROOT, file)]),
-  join(ROOT, "cli", "main.ts"),
+export const PALISADE_NODE_ARGS: readonly string[] = [
+  ...["cli/guard.cjs", "cli/loader.cjs"].flatMap((file) => ["--require", join(PALISADE_ROOT, file)]),
+  join(PALISADE_ROOT, "cli", "main.ts"),
 ];
 
 /** Copies an example to a temporary project, and returns its folder. The caller removes the folder. */
-export function copyExample(name: string): string {
+export function copyExampleProject(name: string): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), `palisade-${name}-`)));
-  cpSync(join(ROOT, "examples", name), folder, { recursive: true });
+  cpSync(join(PALISADE_ROOT, "examples", name), folder, { recursive: true });
   const modules = join(folder, "node_modules");
   mkdirSync(modules);
-  symlinkSync(join(ROOT, "node_modules", "@pulumi"), join(modules, "@pulumi"));
-  const entry = JSON.stringify(join(ROOT, "program", "deploy.ts"));
+  symlinkSync(join(PALISADE_ROOT, "node_modules", "@pulumi"), join(modules, "@pulumi"));
+  const entry = JSON.stringify(join(PALISADE_ROOT, "program", "deploy.ts"));
   writeFileSync(join(modules, "palisade.js"), `module.exports = require(${entry});\n`);
   // The mock package needs type declarations too, because the gate checks the program's types.
   writeFileSync(join(modules, "palisade.d.ts"), `export * from ${entry.replace(/\.ts"$/, '"')};\n`);
-  symlinkSync(join(ROOT, "node_modules", "@types"), join(modules, "@types"));
+  symlinkSync(join(PALISADE_ROOT, "node_modules", "@types"), join(modules, "@types"));
   return folder;
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type Field, MapField, parse } from "protobufjs";
 import { moduleSources } from "../test/rigs/lab/programs";
 
-export const FIELDS_FILE = "operations/etcd/fields.ts";
+export const PROTOBUF_FIELDS_FILE = "operations/etcd/fields.ts";
 
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   "core.v1": [
@@ -29,7 +29,7 @@ const SCALARS = /\b(Quantity|IntOrString|Time|FieldsV1)$/;
 /**
  * Returns the source of operations/etcd/fields.ts: the protobuf fields of the Kubernetes kinds that Palisade decodes.
  */
-export function renderFields(): string {
+export function generateProtobufFieldsSource(): string {
   const roots = Object.fromEntries(
     ["api", "apimachinery"].map((name) => [name, moduleSources("lab", `k8s.io/${name}`)]),
   );
@@ -50,7 +50,7 @@ export function renderFields(): string {
     const rows = proto.root.lookupType(message).fieldsArray.map((field) => {
       const { json, isKept } = readTag(struct, field);
       const type =
-        json === "status" || isUnread(name, json)
+        json === "status" || isSkippedVolumeSource(name, json)
           ? "skipped"
           : (SCALARS.exec(field.type)?.[1] ?? qualify(field.type, proto.package));
       if (type.includes(".")) wanted.add(type);
@@ -71,7 +71,7 @@ export const FIELDS: string = \`${messages.toSorted().join("\n\n")}\`;
  * Returns whether the decoder skips a field of a PersistentVolume's source. A PersistentVolume is never exported, and
  * `restore-namespace` reads only its EBS sources.
  */
-function isUnread(message: string | undefined, field: string): boolean {
+function isSkippedVolumeSource(message: string | undefined, field: string): boolean {
   return message === "PersistentVolumeSource" && !["csi", "awsElasticBlockStore"].includes(field);
 }
 
@@ -94,7 +94,9 @@ function readPackage(folder: string): readonly [ReturnType<typeof parse>, string
 
 /** Returns a field's JSON name from its Go struct tag, and whether JSON keeps the field's zero value. */
 function readTag(struct: string, field: Field): { readonly json: string; readonly isKept: boolean } {
-  const line = struct.split("\n").find((one) => new RegExp(`^\\t[^/].*protobuf:"\\w+,${field.id}[,"]`).test(one));
+  const line = struct
+    .split("\n")
+    .find((candidate) => new RegExp(`^\\t[^/].*protobuf:"\\w+,${field.id}[,"]`).test(candidate));
   if (line === undefined) throw new Error(`${field.fullName} has no field in its Go struct`);
   const [json = "", ...options] = /json:"([^"]*)"/.exec(line)?.[1]?.split(",") ?? [];
   return { json, isKept: /^\t\w+\s+\*/.test(line) || !options.includes("omitempty") };

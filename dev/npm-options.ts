@@ -11,10 +11,10 @@ import { ExpectedError } from "../cli/lib/exit";
  * The options that are checked for every command, because a user who types them expects that nothing changes, even if
  * the command only passes them on or lacks them.
  */
-const HARMLESS_RUN = ["--dry-run", "--preview-only"];
+const DRY_RUN_OPTIONS = ["--dry-run", "--preview-only"];
 
 /** Throws ExpectedError if npm kept an option of the command for itself, because the user left out `--`. */
-export function refuseKeptOptions(program: Command, args: readonly string[], env: NodeJS.ProcessEnv): void {
+export function rejectOptionsKeptByNpm(program: Command, args: readonly string[], env: NodeJS.ProcessEnv): void {
   const [script] = args;
   // npm's variables count only if npm runs this very script, because they may be inherited from another `npm run`.
   if (script === undefined || env["npm_lifecycle_event"] !== script) return;
@@ -24,15 +24,15 @@ export function refuseKeptOptions(program: Command, args: readonly string[], env
   );
   const names = new Set([
     ...command.options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()),
-    ...HARMLESS_RUN,
+    ...DRY_RUN_OPTIONS,
   ]);
-  const set = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKept(name, env));
+  const set = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKeptByNpm(name, env));
   if (set.length === 0) return;
   const exported = readNpmVariables();
   const kept = set.filter((name) => exported?.includes(toVariable(name)) !== true);
   if (kept.length === 0) return;
   const message = `npm kept ${kept.join(" and ")} for itself; put -- before the options: npm run ${script} -- ...`;
-  if (exported !== undefined || kept.some((name) => HARMLESS_RUN.includes(name))) throw new ExpectedError(message);
+  if (exported !== undefined || kept.some((name) => DRY_RUN_OPTIONS.includes(name))) throw new ExpectedError(message);
   process.stderr.write(`note: unless you have set ${kept.map(toVariable).join(" and ")}: ${message}\n`);
 }
 
@@ -59,7 +59,7 @@ function readNpmVariables(pid = process.ppid): readonly string[] | undefined {
  * Returns whether npm has set the variable for an option. A setting in an .npmrc sets the variable too, but doesn't
  * count, because it is no mistake.
  */
-function isKept(option: string, env: NodeJS.ProcessEnv): boolean {
+function isKeptByNpm(option: string, env: NodeJS.ProcessEnv): boolean {
   const key = option.replace(/^--?/, "");
   const { [toVariable(option)]: value, ...others } = env;
   if (!value) return false;

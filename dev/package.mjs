@@ -53,7 +53,7 @@ async function makePackage() {
   writeDeclarations();
   for (const path of COPIED) cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
   require("../cli/loader.cjs");
-  const bundle = require("../operations/bundle.ts").functionsBundle(DEFINED);
+  const bundle = require("../operations/bundle.ts").buildLambdaBundle(DEFINED);
   write(join(DIST, "operations", "functions.bundle.js"), bundle);
   const schema = require("./stack-schema.ts").generateStackSchema();
   write(join(DIST, "stack.schema.json"), JSON.stringify(schema, null, 2));

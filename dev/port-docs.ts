@@ -1,21 +1,27 @@
 /** Generates docs/reference/port-matrix.md from the port matrix. */
-import { conditionsOf, MATRIX, type MatrixRow, POD_ROWS, PORT_CONDITIONS } from "../model/network/ports";
+import {
+  listRowConditions,
+  POD_TO_OWN_NODE_ROWS,
+  PORT_CONDITIONS,
+  PORT_MATRIX,
+  type PortMatrixRow,
+} from "../model/network/ports";
 
 /** Returns the text of docs/reference/port-matrix.md. */
-export function portMatrixDocument(): string {
-  const rows = MATRIX.map((row) => [
+export function renderPortMatrixPage(): string {
+  const rows = PORT_MATRIX.map((row) => [
     row.from,
     row.to,
     row.service,
-    portText(row.ports, row.protocol),
-    whenText(row),
+    describePorts(row.ports, row.protocol),
+    describeConditions(row),
     row.reason,
   ]);
-  const podRows = POD_ROWS.map(({ to, service, ports, protocol, reason, when }) => [
+  const podRows = POD_TO_OWN_NODE_ROWS.map(({ to, service, ports, protocol, reason, when }) => [
     "pod on the same node",
     to,
     service,
-    portText(ports, protocol),
+    describePorts(ports, protocol),
     when ?? "always",
     reason,
   ]);
@@ -89,11 +95,11 @@ const NOTES: readonly string[] = [
   ].join("\n"),
 ];
 
-function whenText(row: MatrixRow): string {
-  return conditionsOf(row).join(" and ") || "always";
+function describeConditions(row: PortMatrixRow): string {
+  return listRowConditions(row).join(" and ") || "always";
 }
 
-function portText(ports: MatrixRow["ports"], protocol: string): string {
+function describePorts(ports: PortMatrixRow["ports"], protocol: string): string {
   if (ports === "siem") return `${protocol} port of \`logs.siem.endpoint\``;
   if (ports === "registry-mirrors") return `${protocol} port of each \`registryMirrors[].endpoint\``;
   const [from, to] = ports;

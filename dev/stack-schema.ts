@@ -3,9 +3,9 @@
  * every valid file. Formats and rules across keys are left to the preview.
  */
 import { z } from "zod";
-import { NAMESPACE } from "../config/read/namespace";
-import type { KeyDoc } from "../config/schema/key";
-import { configSchema, SECRET_KEYS, SECRETS } from "../config/schema/schema";
+import { CONFIG_NAMESPACE } from "../config/read/namespace";
+import type { KeyDocumentation } from "../config/schema/key-declaration";
+import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS, stackConfigSchema } from "../config/schema/schema";
 
 type Schema = Record<string, unknown>;
 
@@ -17,14 +17,14 @@ const SECURE = {
 };
 
 export function generateStackSchema(): Schema {
-  const { properties = {} } = z.toJSONSchema(configSchema, {
+  const { properties = {} } = z.toJSONSchema(stackConfigSchema, {
     target: "draft-7",
     io: "input",
     unrepresentable: "any",
-    override: ({ zodSchema, jsonSchema }) => adapt(jsonSchema, zodSchema._zod.def),
+    override: ({ zodSchema, jsonSchema }) => adaptForEditors(jsonSchema, zodSchema._zod.def),
   });
   const sections = Object.entries(properties as Readonly<Record<string, Schema>>).map(([name, section]) => [
-    `${NAMESPACE}:${name}`,
+    `${CONFIG_NAMESPACE}:${name}`,
     // A section may also be a string, because `pulumi config set` without --path writes JSON in a string.
     {
       ...section,
@@ -33,10 +33,10 @@ export function generateStackSchema(): Schema {
       patternErrorMessage: `Expected ${section["type"]}.`,
     },
   ]);
-  const secrets = SECRET_KEYS.map((name) => [
-    `${NAMESPACE}:${name}`,
+  const secrets = SECRET_CONFIG_KEYS.map((name) => [
+    `${CONFIG_NAMESPACE}:${name}`,
     {
-      ...describe(SECRETS[name]),
+      ...describe(SECRET_KEY_DECLARATIONS[name]),
       ...(name === "registryPasswords"
         ? { anyOf: [{ type: "object", additionalProperties: SECURE }, SECURE] }
         : SECURE),
@@ -51,7 +51,7 @@ export function generateStackSchema(): Schema {
         type: "object",
         properties: Object.fromEntries([...sections, ...secrets]),
         // Any value is allowed for keys of other namespaces, and for Pulumi's other forms of a key.
-        patternProperties: { [`^(?!${NAMESPACE}:[^:]*$)`]: {} },
+        patternProperties: { [`^(?!${CONFIG_NAMESPACE}:[^:]*$)`]: {} },
         additionalProperties: false,
       },
     },
@@ -62,8 +62,8 @@ export function generateStackSchema(): Schema {
 }
 
 /** Adapts the JSON Schema that zod generated for one key, in place, for use in editors. */
-function adapt(schema: Schema, definition: object): void {
-  const doc = schema["key"] as KeyDoc | undefined;
+function adaptForEditors(schema: Schema, definition: object): void {
+  const doc = schema["key"] as KeyDocumentation | undefined;
   // The default appears only in the description, because an editor's completion would insert the defaults of all keys
   // below a section, and so pin them.
   const fallback = schema["default"];
@@ -76,7 +76,7 @@ function adapt(schema: Schema, definition: object): void {
   for (const name of ["key", "onChange", "required", "oneOf", "default"]) delete schema[name];
 }
 
-function describe({ meaning, limits, absent, example }: KeyDoc): Schema {
+function describe({ meaning, limits, absent, example }: KeyDocumentation): Schema {
   const parts = [
     meaning,
     limits && `Limits: ${limits}.`,

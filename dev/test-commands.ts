@@ -13,7 +13,7 @@ Exit codes:
   1  one failed, or no suite matches the pattern
   2  could not run (a damaged installation)`;
 
-export function testCommands(program: Command): void {
+export function addTestCommands(program: Command): void {
   program
     .command("test")
     .description("run the tests, or those whose path matches a pattern")

@@ -1,6 +1,6 @@
 /** Wraps the paragraphs and list items of a Markdown page. Code blocks, tables, headings and HTML stay as they are. */
 
-export const PAGE_WIDTH = 120;
+export const MARKDOWN_LINE_WIDTH = 120;
 
 const FENCE = /^\s*```/;
 const NOT_PROSE = /^\s*(?:$|[#|<]|\[[^\]]+\]: )/;
@@ -11,7 +11,7 @@ const LIST_MARKER = /^\s*(?:-|\d+\.) /;
  */
 const WORD = /(?:`[^`]*`|\[[^\]]*\]|\S)+/g;
 
-export function wrapProse(page: string): string {
+export function wrapMarkdownProse(page: string): string {
   const blocks: { text: string; readonly isProse: boolean }[] = [];
   let isCode = false;
   for (const line of page.split("\n")) {
@@ -30,7 +30,7 @@ function wrapParagraph(text: string): string {
   const lines: string[] = [];
   let line = start + first;
   for (const word of words) {
-    if (line.length + 1 + word.length <= PAGE_WIDTH) line += ` ${word}`;
+    if (line.length + 1 + word.length <= MARKDOWN_LINE_WIDTH) line += ` ${word}`;
     else {
       lines.push(line);
       line = " ".repeat(start.length) + word;

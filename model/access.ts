@@ -3,11 +3,11 @@
  * both. Also plans how clients reach the Kubernetes API through them.
  */
 import { createHash } from "node:crypto";
-import type { Image, StackConfig } from "../config/schema/schema";
-import { defined } from "./defined";
-import { physicalName } from "./names";
+import type { AmiSelector, StackConfig } from "../config/schema/schema";
+import { getPhysicalName } from "./names";
 import { planDns } from "./network/dns";
-import { type NetworkPlan, segmentOf } from "./network/network";
+import { getTierPlan, type NetworkPlan } from "./network/network";
+import { omitUndefined } from "./optional-properties";
 import { planSessionDocuments, type SessionDocumentPlan } from "./session-documents";
 
 export interface BastionPlan {
@@ -19,7 +19,7 @@ export interface BastionPlan {
   /** The key of the bastion zone, first or second, that `account.unavailableZone` names, if it names either. */
   readonly unavailableZoneKey?: string;
   readonly instanceType: string;
-  readonly image: Image;
+  readonly image: AmiSelector;
   readonly sessionDocuments: readonly SessionDocumentPlan[];
 }
 
@@ -35,7 +35,7 @@ export interface ClientVpnAuthorizationPlan {
 }
 
 /** The number of days before a Client VPN revocation list expires at which the alarm and the commands start to warn. */
-export const REVOCATION_WARNING_DAYS = 30;
+export const REVOCATION_LIST_WARNING_DAYS = 30;
 
 export interface ClientVpnPlan {
   readonly name: string;
@@ -77,8 +77,8 @@ export function planAccess(config: StackConfig, network: NetworkPlan): AccessPla
   const bastion = planBastion(config, network);
   const clientVpn = planClientVpn(config, network);
   return {
-    kubernetes: { serverName: planDns(config).apiName, localPort: localPort(config) },
-    ...defined({ bastion, clientVpn }),
+    kubernetes: { serverName: planDns(config).apiName, localPort: deriveLocalPort(config) },
+    ...omitUndefined({ bastion, clientVpn }),
   };
 }
 
@@ -92,21 +92,21 @@ const LOCAL_PORTS = { first: 20_000, count: 10_000 } as const;
  * Derives the local port of the Kubernetes API from the environment's name, so that two environments can be used at the
  * same time.
  */
-function localPort(config: StackConfig): number {
-  const digest = createHash("sha256").update(physicalName(config)).digest();
+function deriveLocalPort(config: StackConfig): number {
+  const digest = createHash("sha256").update(getPhysicalName(config)).digest();
   return LOCAL_PORTS.first + (digest.readUInt32BE(0) % LOCAL_PORTS.count);
 }
 
 function planBastion(config: StackConfig, network: NetworkPlan): BastionPlan | undefined {
   const { bastion } = config.access;
   if (bastion === undefined) return undefined;
-  const [subnet, standby] = segmentOf(network, "management").subnets;
+  const [subnet, standby] = getTierPlan(network, "management").subnets;
   if (subnet === undefined) throw new Error("account.zones is empty");
-  const unavailable = [subnet, standby].find((one) => one?.zone === config.account.unavailableZone);
+  const unavailable = [subnet, standby].find((candidate) => candidate?.zone === config.account.unavailableZone);
   return {
-    name: physicalName(config, "bastion"),
+    name: getPhysicalName(config, "bastion"),
     zoneKey: subnet.zoneKey,
-    ...defined({ standbyZoneKey: standby?.zoneKey, unavailableZoneKey: unavailable?.zoneKey }),
+    ...omitUndefined({ standbyZoneKey: standby?.zoneKey, unavailableZoneKey: unavailable?.zoneKey }),
     instanceType: bastion.instanceType,
     image: bastion.image,
     sessionDocuments: planSessionDocuments(config, network),
@@ -117,15 +117,15 @@ function planClientVpn(config: StackConfig, network: NetworkPlan): ClientVpnPlan
   const { clientVpn } = config.access;
   if (clientVpn === undefined) return undefined;
   return {
-    name: physicalName(config, "client-vpn"),
+    name: getPhysicalName(config, "client-vpn"),
     clientCidr: clientVpn.clientCidr,
     serverCertificateArn: clientVpn.serverCertificateArn,
     clientCaCertificateArn: clientVpn.clientCaCertificateArn,
-    ...defined({ samlProviderArn: clientVpn.samlProviderArn }),
-    ...(clientVpn.revocationList && { revocationAlarmName: physicalName(config, "alert-vpn-revocation-list") }),
+    ...omitUndefined({ samlProviderArn: clientVpn.samlProviderArn }),
+    ...(clientVpn.revocationList && { revocationAlarmName: getPhysicalName(config, "alert-vpn-revocation-list") }),
     dnsServer: network.resolver,
     sessionHours: clientVpn.sessionHours,
-    zoneKeys: segmentOf(network, "management").subnets.map(({ zoneKey }) => zoneKey),
+    zoneKeys: getTierPlan(network, "management").subnets.map(({ zoneKey }) => zoneKey),
     authorizations: planAuthorizations(network, clientVpn.accessGroupId),
   };
 }
@@ -138,17 +138,17 @@ function planAuthorizations(
   network: NetworkPlan,
   accessGroupId: string | undefined,
 ): readonly ClientVpnAuthorizationPlan[] {
-  const cidrOf = (name: "endpoints" | "control-plane" | "worker") => segmentOf(network, name).cidr;
-  const group = defined({ accessGroupId });
+  const getTierCidr = (name: "endpoints" | "control-plane" | "worker") => getTierPlan(network, name).cidr;
+  const group = omitUndefined({ accessGroupId });
   return [
     {
       key: "endpoints",
-      cidr: cidrOf("endpoints"),
+      cidr: getTierCidr("endpoints"),
       description: "Kubernetes API at the internal load balancer",
       ...group,
     },
-    { key: "control-plane", cidr: cidrOf("control-plane"), description: "Talos API of control planes", ...group },
-    { key: "worker", cidr: cidrOf("worker"), description: "Talos API of workers", ...group },
+    { key: "control-plane", cidr: getTierCidr("control-plane"), description: "Talos API of control planes", ...group },
+    { key: "worker", cidr: getTierCidr("worker"), description: "Talos API of workers", ...group },
     { key: "resolver", cidr: `${network.resolver}/32`, description: "VPC resolver: name of the API", ...group },
   ];
 }

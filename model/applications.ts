@@ -3,21 +3,21 @@
  * worker pool.
  */
 
-import { type Gateway, listGateways } from "../config/schema/gateways";
+import { type ConfiguredGateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig, WorkerPool } from "../config/schema/schema";
-import { getStage } from "../config/schema/standby-schema";
-import { GATEWAY_BALANCERS } from "./control-plane/cluster-target";
-import { physicalName } from "./names";
-import { findPort, ROLE_SEGMENTS, type Role } from "./network/ports";
-import type { SegmentName } from "./network/segments";
+import { getStandbyStage } from "../config/schema/standby-schema";
+import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "./control-plane/cluster-target";
+import { getPhysicalName } from "./names";
+import { getServicePort, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./network/ports";
+import type { SubnetTier } from "./network/subnet-tiers";
 
-export interface GatewayPlan extends Gateway {
+export interface GatewayPlan extends ConfiguredGateway {
   readonly loadBalancer: {
     /** The name of the load balancer and of its target group. Elastic Load Balancing allows at most 32 characters. */
     readonly name: string;
-    readonly role: Role;
+    readonly role: SecurityGroupRole;
     readonly internal: boolean;
-    readonly segment: SegmentName;
+    readonly segment: SubnetTier;
     readonly port: 443;
     readonly deletionProtection: boolean;
   };
@@ -35,14 +35,14 @@ export interface GatewayPlan extends Gateway {
  * The path that the load balancer's health check requests. Envoy answers 404 unless it has also accepted the teams'
  * routes.
  */
-export const HEALTH_PATH = "/palisade-health";
+export const GATEWAY_HEALTH_CHECK_PATH = "/palisade-health";
 
 /** The settings of the gateways' target groups. Times are in seconds. */
-export const GATEWAY_TARGETS = {
+export const GATEWAY_TARGET_GROUP_SETTINGS = {
   deregistrationDelay: 120,
   healthCheck: {
     protocol: "HTTPS",
-    path: HEALTH_PATH,
+    path: GATEWAY_HEALTH_CHECK_PATH,
     matcher: "302",
     interval: 10,
     timeout: 5,
@@ -52,11 +52,11 @@ export const GATEWAY_TARGETS = {
 } as const;
 
 /** The label of the nodes that receive requests from the gateways' load balancers. */
-export const GATEWAY_NODES = { "palisade/gateway": "true" } as const;
+export const GATEWAY_NODE_LABELS = { "palisade/gateway": "true" } as const;
 
 /** Returns the labels of a pool's nodes: the pool's own labels, and the gateway label if the pool runs the gateways. */
-export function labelsOf(config: StackConfig, { name, labels }: WorkerPool): Readonly<Record<string, string>> {
-  return planGateways(config)[0]?.pool === name ? { ...labels, ...GATEWAY_NODES } : labels;
+export function getPoolNodeLabels(config: StackConfig, { name, labels }: WorkerPool): Readonly<Record<string, string>> {
+  return planGateways(config)[0]?.pool === name ? { ...labels, ...GATEWAY_NODE_LABELS } : labels;
 }
 
 /**
@@ -70,19 +70,19 @@ export function planGateways(config: StackConfig): readonly GatewayPlan[] {
     const role = gateway.kind === "internal" ? "web-load-balancer" : "web-public-load-balancer";
     return {
       ...gateway,
-      ...(getStage(config) !== "active" && { dnsRecord: "none" as const }),
+      ...(getStandbyStage(config) !== "active" && { dnsRecord: "none" as const }),
       ...(config.standby !== undefined && { overwritesRecords: true as const }),
       loadBalancer: {
-        name: physicalName(config, GATEWAY_BALANCERS[gateway.kind][gateway.isFirst ? 0 : 1]),
+        name: getPhysicalName(config, GATEWAY_LOAD_BALANCER_SUFFIXES[gateway.kind][gateway.isFirst ? 0 : 1]),
         role,
         internal: gateway.kind === "internal",
-        segment: ROLE_SEGMENTS[role],
+        segment: SUBNET_TIER_BY_ROLE[role],
         port: 443,
         deletionProtection: protection.deletionProtection,
       },
       pool,
-      gatewayPort: findPort(gateway.isFirst ? "gateway" : "second-gateway"),
-      recordSetId: `${physicalName(config)}-${account.region}-${account.id}`,
+      gatewayPort: getServicePort(gateway.isFirst ? "gateway" : "second-gateway"),
+      recordSetId: `${getPhysicalName(config)}-${account.region}-${account.id}`,
     };
   });
 }

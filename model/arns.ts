@@ -3,17 +3,17 @@
  * names a log group. They are computed here so that no policy document has to wait for a resource.
  */
 
-import { arnPartition } from "../config/schema/regions";
+import { getArnPartition } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
-import { arn, bucketName, pathName, physicalName, roleArn } from "./names";
+import { buildArn, buildRoleArn, getBucketName, getEnvironmentPathName, getPhysicalName } from "./names";
 import type { TalosRole } from "./talos-roles";
 
 /**
  * The purpose of a KMS key. `secrets` encrypts the cluster's secrets bundle. `machine-configs` encrypts the machine
  * configurations of control plane nodes, which a different role reads.
  */
-export type KeyPurpose = (typeof KEY_PURPOSES)[number];
-export const KEY_PURPOSES = [
+export type KmsKeyPurpose = (typeof KMS_KEY_PURPOSES)[number];
+export const KMS_KEY_PURPOSES = [
   "volumes",
   "secrets",
   "machine-configs",
@@ -31,21 +31,21 @@ export type LogGroupKey =
   | "nodes"
   | "gateway"
   | "kubernetes-audit"
-  | Alert
-  | FunctionKey;
+  | AlertLogGroupKey
+  | LambdaFunctionKey;
 
 /** The log groups in which every line raises the alarm of the same name. */
-export const ALERTS = ["alert-talos-api", "alert-kernel", "alert-falco", "alert-kube-bench"] as const;
-export type Alert = (typeof ALERTS)[number];
+export const ALERT_LOG_GROUP_KEYS = ["alert-talos-api", "alert-kernel", "alert-falco", "alert-kube-bench"] as const;
+export type AlertLogGroupKey = (typeof ALERT_LOG_GROUP_KEYS)[number];
 
 /** The Lambda functions that run on a schedule. */
-export const JOBS = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
-export type JobKey = (typeof JOBS)[number];
+export const SCHEDULED_LAMBDA_KEYS = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
+export type ScheduledLambdaKey = (typeof SCHEDULED_LAMBDA_KEYS)[number];
 
-export const FUNCTIONS = ["reconcile", "talosconfig", ...JOBS] as const;
-export type FunctionKey = (typeof FUNCTIONS)[number];
+export const LAMBDA_FUNCTION_KEYS = ["reconcile", "talosconfig", ...SCHEDULED_LAMBDA_KEYS] as const;
+export type LambdaFunctionKey = (typeof LAMBDA_FUNCTION_KEYS)[number];
 
-export type RoleKey =
+export type IamRoleKey =
   | "control-plane"
   | "worker"
   | "bastion"
@@ -54,7 +54,7 @@ export type RoleKey =
   | "backup-replication"
   | "event-forwarding"
   | "provisioning"
-  | JobKey
+  | ScheduledLambdaKey
   | "volume-snapshots"
   | "talosconfig"
   | `talos-${TalosRole}`
@@ -65,41 +65,46 @@ export type RoleKey =
   | "pod-volumes";
 
 /** The key of one of the environment's EventBridge rules. The audit plan describes the alarm that each rule raises. */
-export type EventRuleKey = (typeof HOME_RULES)[number] | "account-sign-in-forwarding" | "key-change-forwarding";
+export type EventRuleKey =
+  | (typeof HOME_REGION_EVENT_RULE_KEYS)[number]
+  | "account-sign-in-forwarding"
+  | "key-change-forwarding";
 
 /** The prefix of the objects in the backups bucket that record, once for each cluster, that its etcd was started. */
-export const CLUSTER_MARKERS = "cluster/";
+export const CLUSTER_MARKERS_S3_PREFIX = "cluster/";
 /**
  * The prefix of the etcd backups in the backups bucket. Each generation has a folder below it, with a lifecycle rule.
  */
-export const BACKUPS = "etcd/";
-export const GENERATIONS = ["recent", "monthly"] as const;
-export type Generation = (typeof GENERATIONS)[number];
+export const BACKUPS_S3_PREFIX = "etcd/";
+export const BACKUP_GENERATIONS = ["recent", "monthly"] as const;
+export type BackupGeneration = (typeof BACKUP_GENERATIONS)[number];
 /** The prefix of the S3 objects that the incident commands write as records. */
-export const INCIDENTS = "incidents/";
+export const INCIDENTS_S3_PREFIX = "incidents/";
 
 /** The encryption context of the file keys that KMS wraps for the restore test. */
-export const RESTORE_TEST_CONTEXT = { purpose: "restore-test" } as const;
-export const RESTORE_TEST_CONDITION = { "kms:EncryptionContext:purpose": RESTORE_TEST_CONTEXT.purpose } as const;
+export const RESTORE_TEST_ENCRYPTION_CONTEXT = { purpose: "restore-test" } as const;
+export const RESTORE_TEST_KMS_CONDITION = {
+  "kms:EncryptionContext:purpose": RESTORE_TEST_ENCRYPTION_CONTEXT.purpose,
+} as const;
 
 /** Lists the scheduled Lambda functions that the configuration has. */
-export function jobsOf(config: StackConfig): readonly JobKey[] {
-  return config.backups === undefined ? ["certificate-monitor"] : JOBS;
+export function listScheduledLambdas(config: StackConfig): readonly ScheduledLambdaKey[] {
+  return config.backups === undefined ? ["certificate-monitor"] : SCHEDULED_LAMBDA_KEYS;
 }
 
 /**
  * Returns the name of the bucket for incident records: the audit bucket, or the backups bucket if the environment has
  * no trail of its own and so no audit bucket.
  */
-export function incidentsBucket(config: StackConfig): string {
-  return bucketName(config, hasOwnTrail(config) ? "audit" : "backups");
+export function getIncidentsBucketName(config: StackConfig): string {
+  return getBucketName(config, hasOwnTrail(config) ? "audit" : "backups");
 }
 
 /**
  * Returns a value for the `kms:ViaService` condition, such as "s3.eu-central-1.amazonaws.com". With it, only that
  * service may call KMS on the caller's behalf.
  */
-export function viaService(config: StackConfig, service: string, region = config.account.region): string {
+export function getKmsViaService(config: StackConfig, service: string, region = config.account.region): string {
   return `${service}.${region}.amazonaws.com`;
 }
 
@@ -107,98 +112,98 @@ export function viaService(config: StackConfig, service: string, region = config
  * Returns the alias of a KMS key: "alias/palisade-<environment>-<purpose>". Aliases are regional, so replicas use the
  * same name.
  */
-export function keyAlias(config: StackConfig, purpose: KeyPurpose): string {
-  return `alias/${physicalName(config, purpose)}`;
+export function getKmsKeyAlias(config: StackConfig, purpose: KmsKeyPurpose): string {
+  return `alias/${getPhysicalName(config, purpose)}`;
 }
 
 /**
  * Returns the name of one of the environment's IAM roles. It stays within IAM's limit of 64 characters for environment
  * names of up to 36 characters.
  */
-export function roleNameOf(config: StackConfig, key: RoleKey): string {
-  return physicalName(config, key);
+export function getRoleName(config: StackConfig, key: IamRoleKey): string {
+  return getPhysicalName(config, key);
 }
 
-export function roleArnOf(config: StackConfig, key: RoleKey): string {
-  return roleArn(config, roleNameOf(config, key));
+export function getRoleArn(config: StackConfig, key: IamRoleKey): string {
+  return buildRoleArn(config, getRoleName(config, key));
 }
 
 /**
  * Lists the ARNs of the deploy roles, which run Pulumi. They read back what they write, so they can read every secret.
  */
-export function deployRoleArns(config: StackConfig): readonly string[] {
-  return config.account.deployRoleArns ?? [roleArn(config, physicalName(config, "deploy"))];
+export function listDeployRoleArns(config: StackConfig): readonly string[] {
+  return config.account.deployRoleArns ?? [buildRoleArn(config, getPhysicalName(config, "deploy"))];
 }
 
 /**
  * Returns the ARN pattern of the secrets whose names start with `name`. A pattern is needed because Secrets Manager
  * adds its own suffix to every ARN.
  */
-export function secretArnPattern(config: StackConfig, name: string): string {
-  return arn(config, "secretsmanager", `secret:${pathName(config, name)}*`);
+export function getSecretArnPattern(config: StackConfig, name: string): string {
+  return buildArn(config, "secretsmanager", `secret:${getEnvironmentPathName(config, name)}*`);
 }
 
 /**
  * Returns the suffix of the environment's own Auto Scaling service-linked role, which keeps two environments in one
  * account from sharing the role.
  */
-export function autoscalingRoleSuffix(config: StackConfig): string {
-  return physicalName(config);
+export function getAutoScalingRoleSuffix(config: StackConfig): string {
+  return getPhysicalName(config);
 }
 
 /**
  * Returns the ARN of the environment's Auto Scaling service-linked role. AWS fixes the path and everything before the
  * suffix. A role's name has at most 64 characters, which leaves 26 for the environment's name.
  */
-export function autoscalingRoleArn(config: StackConfig): string {
-  const name = `AWSServiceRoleForAutoScaling_${autoscalingRoleSuffix(config)}`;
-  return roleArn(config, `aws-service-role/autoscaling.amazonaws.com/${name}`);
+export function getAutoScalingRoleArn(config: StackConfig): string {
+  const name = `AWSServiceRoleForAutoScaling_${getAutoScalingRoleSuffix(config)}`;
+  return buildRoleArn(config, `aws-service-role/autoscaling.amazonaws.com/${name}`);
 }
 
-export function logGroupName(config: StackConfig, key: LogGroupKey): string {
-  return pathName(config, key);
+export function getLogGroupName(config: StackConfig, key: LogGroupKey): string {
+  return getEnvironmentPathName(config, key);
 }
 
 /** Returns the ARN of a log group itself, without the ":*" that matches its streams. */
-export function logGroupArn(config: StackConfig, key: LogGroupKey): string {
-  return arn(config, "logs", `log-group:${logGroupName(config, key)}`);
+export function getLogGroupArn(config: StackConfig, key: LogGroupKey): string {
+  return buildArn(config, "logs", `log-group:${getLogGroupName(config, key)}`);
 }
 
-export function trailName(config: StackConfig): string {
-  return physicalName(config, "trail");
+export function getTrailName(config: StackConfig): string {
+  return getPhysicalName(config, "trail");
 }
 
 /**
  * Returns the ARN of the environment's own trail. The ARN is meaningless if the configuration refers to an existing
  * trail.
  */
-export function trailArn(config: StackConfig): string {
-  return arn(config, "cloudtrail", `trail/${trailName(config)}`);
+export function getTrailArn(config: StackConfig): string {
+  return buildArn(config, "cloudtrail", `trail/${getTrailName(config)}`);
 }
 
-export function topicName(config: StackConfig): string {
-  return physicalName(config, "alarms");
+export function getAlarmTopicName(config: StackConfig): string {
+  return getPhysicalName(config, "alarms");
 }
 
-export function topicArn(config: StackConfig): string {
-  return arn(config, "sns", topicName(config));
+export function getAlarmTopicArn(config: StackConfig): string {
+  return buildArn(config, "sns", getAlarmTopicName(config));
 }
 
 /**
  * Returns the name of an EventBridge rule. It stays within EventBridge's limit of 64 characters for environment names
  * of up to 27 characters.
  */
-export function eventRuleName(config: StackConfig, key: EventRuleKey): string {
-  return physicalName(config, key);
+export function getEventRuleName(config: StackConfig, key: EventRuleKey): string {
+  return getPhysicalName(config, key);
 }
 
 /** Returns the name of one of the environment's Lambda functions. Lambda allows at most 64 characters. */
-export function functionName(config: StackConfig, key: FunctionKey): string {
-  return physicalName(config, key);
+export function getLambdaFunctionName(config: StackConfig, key: LambdaFunctionKey): string {
+  return getPhysicalName(config, key);
 }
 
-export function functionArn(config: StackConfig, key: FunctionKey): string {
-  return arn(config, "lambda", `function:${functionName(config, key)}`);
+export function getLambdaFunctionArn(config: StackConfig, key: LambdaFunctionKey): string {
+  return buildArn(config, "lambda", `function:${getLambdaFunctionName(config, key)}`);
 }
 
 /** The region in which AWS delivers the events of root user sign-ins and of calls to global services. */
@@ -209,11 +214,11 @@ export const GLOBAL_EVENTS_REGION = "us-east-1" as const;
  * no us-east-1 to forward from.
  */
 export function forwardsGlobalEvents(config: StackConfig): boolean {
-  return arnPartition(config.account.region) === "aws" && config.account.region !== GLOBAL_EVENTS_REGION;
+  return getArnPartition(config.account.region) === "aws" && config.account.region !== GLOBAL_EVENTS_REGION;
 }
 
 /** Lists the regions whose CloudTrail event history has the environment's calls. Calls to IAM are global events. */
-export function listEventRegions(config: StackConfig): readonly string[] {
+export function listCloudTrailEventRegions(config: StackConfig): readonly string[] {
   return [config.account.region, ...(forwardsGlobalEvents(config) ? [GLOBAL_EVENTS_REGION] : [])];
 }
 
@@ -222,7 +227,7 @@ export function hasOwnTrail(config: StackConfig): boolean {
 }
 
 /** Returns whether backups are replicated to another region or to a second account. */
-export function hasReplicas(config: StackConfig): boolean {
+export function hasBackupReplicas(config: StackConfig): boolean {
   return config.account.backupRegions.length > 0 || config.backups?.secondAccount !== undefined;
 }
 
@@ -230,7 +235,7 @@ export function hasReplicas(config: StackConfig): boolean {
  * The keys of the EventBridge rules in the home region. Rules that forward events are in the regions that the events
  * come from.
  */
-export const HOME_RULES = [
+export const HOME_REGION_EVENT_RULE_KEYS = [
   "root-use",
   "console-sign-in-without-mfa",
   "key-change",

@@ -1,15 +1,20 @@
 /** Selects the `aws:` settings of a stack file that Palisade's AWS provider uses, and warns of the others. */
 
 import type { Problem } from "../config/error";
-import type { IgnoreTags } from "../config/read/aws-settings";
-import { render, renderName } from "../config/read/secret-text";
+import type { AwsIgnoreTags } from "../config/read/aws-settings";
+import { formatRedactedName, formatRedactedValue } from "../config/read/redacted-text";
 import type { StackConfig } from "../config/schema/schema";
-import { spellCommand } from "../policy/spelling";
+import { formatCliCommand } from "../policy/spelling";
 
 /**
  * The prefixes of the tags by which Palisade's IAM policies, the cloud controller and the autoscaler find resources.
  */
-const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];
+const PALISADE_TAG_PREFIXES = [
+  "palisade:",
+  "kubernetes.io/cluster/",
+  "kubernetes.io/role/",
+  "k8s.io/cluster-autoscaler/",
+];
 
 const CREDENTIAL_KEYS = [
   "profile",
@@ -44,14 +49,17 @@ const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
  * Returns `aws:ignoreTags` without the entries that match Palisade's own tags, because the provider no longer maintains
  * a tag that it ignores. Returns undefined if no entry remains.
  */
-export function planIgnoredTags(config: StackConfig): IgnoreTags | undefined {
+export function planIgnoredTags(config: StackConfig): AwsIgnoreTags | undefined {
   const { keys = [], keyPrefixes = [] } = config.aws?.ignoreTags ?? {};
   const names = ["Name", ...Object.keys(config.tags)];
-  const isBelowOwn = (text: string): boolean => OWN_PREFIXES.some((own) => text.startsWith(own));
+  const hasPalisadePrefix = (text: string): boolean =>
+    PALISADE_TAG_PREFIXES.some((palisadeTag) => text.startsWith(palisadeTag));
   const kept = {
-    keys: keys.filter((key) => !isBelowOwn(key) && !names.includes(key)),
+    keys: keys.filter((key) => !hasPalisadePrefix(key) && !names.includes(key)),
     keyPrefixes: keyPrefixes.filter(
-      (prefix) => !isBelowOwn(prefix) && ![...names, ...OWN_PREFIXES].some((own) => own.startsWith(prefix)),
+      (prefix) =>
+        !hasPalisadePrefix(prefix) &&
+        ![...names, ...PALISADE_TAG_PREFIXES].some((palisadeTag) => palisadeTag.startsWith(prefix)),
     ),
   };
   return kept.keys.length + kept.keyPrefixes.length === 0 ? undefined : kept;
@@ -61,7 +69,7 @@ export function planIgnoredTags(config: StackConfig): IgnoreTags | undefined {
  * Warns of `aws:` settings that Palisade's provider doesn't use. They aren't errors, because earlier releases accepted
  * these keys, and a team's own resources may rely on them.
  */
-export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
+export function warnOfUnusedAwsSettings(config: StackConfig): readonly Problem[] {
   const { ignoreTags, unused = [] } = config.aws ?? {};
   const kept = planIgnoredTags(config);
   const dropped = (["keys", "keyPrefixes"] as const).flatMap((list) =>
@@ -70,7 +78,7 @@ export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
       .map((entry) => ({
         path: `aws:ignoreTags.${list}`,
         message: "has an entry that is left out, because it matches tags that Palisade sets",
-        got: render(entry),
+        got: formatRedactedValue(entry),
         fix: "list only tags that others add",
       })),
   );
@@ -80,12 +88,12 @@ export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
       path: `aws:${name}`,
       message:
         "does NOT choose the credentials of the cluster or of cluster.aws, only those of Pulumi's default provider",
-      fix: `remove it, sign in with AWS_PROFILE, and deploy with ${spellCommand("up", config.environment)}, which assumes the role in palisade:account.deployRoleArns`,
+      fix: `remove it, sign in with AWS_PROFILE, and deploy with ${formatCliCommand("up", config.environment)}, which assumes the role in palisade:account.deployRoleArns`,
     }));
   const others = unused
     .filter((name) => !CREDENTIAL_KEYS.includes(name))
     .map((name) => ({
-      path: `aws:${renderName(name)}`,
+      path: `aws:${formatRedactedName(name)}`,
       message: "has no effect on the cluster or on cluster.aws",
       fix: ALTERNATIVES.get(name) ?? "remove it, or set it on an aws.Provider for your own resources",
     }));

@@ -3,16 +3,16 @@
  * them.
  */
 
-import { findSchematic } from "../config/schema/image-contents";
-import type { Image, StackConfig } from "../config/schema/schema";
-import { KUBE_BENCH } from "./add-ons/kube-bench";
-import { FLUENT_BIT } from "./add-ons/log-forwarder";
-import { type AddOnsPlan, releasesOf } from "./add-ons/plan";
-import { chartFile } from "./add-ons/release";
-import { componentImage } from "./machine/api-server";
-import { kubeletImage } from "./machine/kubelet";
-import { DISCOVERY_SERVICE } from "./machine/network";
-import { discoveryOf } from "./machine/plan";
+import { getTalosSchematicId } from "../config/schema/image-contents";
+import type { AmiSelector, StackConfig } from "../config/schema/schema";
+import { KUBE_BENCH_ADD_ON } from "./add-ons/kube-bench";
+import { LOG_FORWARDER_ADD_ON } from "./add-ons/log-forwarder";
+import { type AddOnsPlan, listHelmReleases } from "./add-ons/plan";
+import { getLocalChartPath } from "./add-ons/release";
+import { getKubernetesComponentImage } from "./machine/api-server";
+import { getKubeletImage } from "./machine/kubelet";
+import { DISCOVERY_SERVICE_URL } from "./machine/network";
+import { getDiscoveryMode } from "./machine/plan";
 import { planEndpoints } from "./network/endpoints";
 import { chooseImageName } from "./registries";
 
@@ -30,77 +30,77 @@ export interface ImageReference {
  * Lists the environment's machine images, container images, charts and endpoints, in that order and without duplicates.
  */
 export function planImages(config: StackConfig, addOns: AddOnsPlan): readonly ImageReference[] {
-  const containers = containerImages(config, addOns);
-  return [...machineImages(config), ...containers, ...charts(addOns), ...endpoints(config, containers)];
+  const containers = listContainerImages(config, addOns);
+  return [...listMachineImages(config), ...containers, ...listCharts(addOns), ...listEndpoints(config, containers)];
 }
 
-function machineImages(config: StackConfig): readonly ImageReference[] {
+function listMachineImages(config: StackConfig): readonly ImageReference[] {
   const { bastion } = config.access;
   return [
-    machineImage(config, config.talos.image, "control planes and workers"),
+    describeMachineImage(config, config.talos.image, "control planes and workers"),
     ...listPoolImages(config),
-    ...(bastion === undefined ? [] : [machineImage(config, bastion.image, "bastion")]),
+    ...(bastion === undefined ? [] : [describeMachineImage(config, bastion.image, "bastion")]),
   ];
 }
 
 /** Lists the machine images of worker pools that differ from the default Talos image, each once. */
 function listPoolImages(config: StackConfig): readonly ImageReference[] {
   const images = config.workers.flatMap(({ name, image }) =>
-    image ? machineImage(config, image, `pool ${name}`) : [],
+    image ? describeMachineImage(config, image, `pool ${name}`) : [],
   );
-  const all = [machineImage(config, config.talos.image, ""), ...images].map(({ reference }) => reference);
+  const all = [describeMachineImage(config, config.talos.image, ""), ...images].map(({ reference }) => reference);
   return images.filter(({ reference }, index) => all.indexOf(reference) > index);
 }
 
-function machineImage(config: StackConfig, image: Image, usedBy: string): ImageReference {
+function describeMachineImage(config: StackConfig, image: AmiSelector, usedBy: string): ImageReference {
   const reference = "id" in image ? image.id : `${image.owner}/${image.name}`;
   return { kind: "machine-image", reference, usedBy, source: `EC2 images of ${config.account.region}` };
 }
 
-function containerImages(config: StackConfig, addOns: AddOnsPlan): readonly ImageReference[] {
+function listContainerImages(config: StackConfig, addOns: AddOnsPlan): readonly ImageReference[] {
   const { version } = config.talos;
-  const schematic = findSchematic(config);
+  const schematic = getTalosSchematicId(config);
   const release = { kubernetes: config.kubernetes.version };
-  const pins = pinsOf(version);
+  const pins = getTalosImageTags(version);
   const images: readonly (readonly [reference: string, usedBy: string])[] = [
-    [componentImage("kube-apiserver", release), "control planes"],
-    [componentImage("kube-controller-manager", release), "control planes"],
-    [componentImage("kube-scheduler", release), "control planes"],
+    [getKubernetesComponentImage("kube-apiserver", release), "control planes"],
+    [getKubernetesComponentImage("kube-controller-manager", release), "control planes"],
+    [getKubernetesComponentImage("kube-scheduler", release), "control planes"],
     [`registry.k8s.io/etcd:${pins.etcd}`, "control planes"],
-    [kubeletImage(release), "every node"],
+    [getKubeletImage(release), "every node"],
     [`registry.k8s.io/pause:${pins.pause}`, "every pod"],
     [`registry.k8s.io/coredns/coredns:${pins.coreDns}`, "cluster DNS"],
     [`factory.talos.dev/aws-installer/${schematic}:${version}`, "Talos upgrades in place"],
-    ...addOnImages(config, addOns),
+    ...listAddOnImages(config, addOns),
   ];
   return images.map(([reference, usedBy]) => ({
     kind: "container-image",
     reference,
     usedBy,
-    source: mirrored(config, reference),
+    source: getMirroredReference(config, reference),
   }));
 }
 
-function addOnImages(
+function listAddOnImages(
   config: StackConfig,
   addOns: AddOnsPlan,
 ): readonly (readonly [reference: string, usedBy: string])[] {
   const { image, purpose } = addOns.certificateApprover;
   return [
     [image, purpose],
-    [chooseImageName(config, FLUENT_BIT.image), "logs of nodes"],
-    [chooseImageName(config, KUBE_BENCH.image), "CIS benchmark, and the command verify"],
-    ...releasesOf(addOns).flatMap((release) => release.images.map((name) => [name, release.purpose] as const)),
+    [chooseImageName(config, LOG_FORWARDER_ADD_ON.image), "logs of nodes"],
+    [chooseImageName(config, KUBE_BENCH_ADD_ON.image), "CIS benchmark, and the command verify"],
+    ...listHelmReleases(addOns).flatMap((release) => release.images.map((name) => [name, release.purpose] as const)),
   ];
 }
 
 /** Lists the add-ons' Helm charts. Only the machine that runs Pulumi needs them, and nodes don't. */
-function charts(addOns: AddOnsPlan): readonly ImageReference[] {
-  return releasesOf(addOns).map(({ chart, purpose }) => ({
+function listCharts(addOns: AddOnsPlan): readonly ImageReference[] {
+  return listHelmReleases(addOns).map(({ chart, purpose }) => ({
     kind: "chart",
     reference: chart.url,
     usedBy: purpose,
-    source: chartFile(chart),
+    source: getLocalChartPath(chart),
   }));
 }
 
@@ -108,8 +108,8 @@ function charts(addOns: AddOnsPlan): readonly ImageReference[] {
  * Returns an image's location in its registry's mirror, or the reference itself if the registry has no mirror. If a
  * mirror serves several registries at one address, the client names the registry (`ns`).
  */
-function mirrored(config: StackConfig, reference: string): string {
-  const [registry, path] = split(reference);
+function getMirroredReference(config: StackConfig, reference: string): string {
+  const [registry, path] = splitRegistry(reference);
   const mirror = config.registryMirrors.find((candidate) => candidate.registry === registry);
   if (mirror === undefined) return reference;
   const shared = config.registryMirrors.some((other) => other !== mirror && other.endpoint === mirror.endpoint);
@@ -118,34 +118,34 @@ function mirrored(config: StackConfig, reference: string): string {
   return `${mirrorAddress}/${path}${namespaceNote}`;
 }
 
-function split(reference: string): readonly [registry: string, path: string] {
+function splitRegistry(reference: string): readonly [registry: string, path: string] {
   const slash = reference.indexOf("/");
   return [reference.slice(0, slash), reference.slice(slash + 1)];
 }
 
-function endpoints(config: StackConfig, containers: readonly ImageReference[]): readonly ImageReference[] {
+function listEndpoints(config: StackConfig, containers: readonly ImageReference[]): readonly ImageReference[] {
   const { interfaces, s3 } = planEndpoints(config);
   const { siem } = config.logs;
   return [
-    ...interfaces.map(({ serviceName, reason }) => endpoint(serviceName, reason, "interface endpoint")),
-    endpoint(s3.serviceName, "image layers and backups", "gateway endpoint"),
-    ...mirrorEndpoints(config),
-    ...(siem === undefined ? [] : [endpoint(siem.endpoint, "log collector", siem.cidrs.join(", "))]),
-    ...(config.network.mode === "public-egress" ? registryEndpoints(containers) : []),
-    ...(discoveryOf(config) === "service"
-      ? [endpoint(DISCOVERY_SERVICE, "Talos cluster discovery (encrypted by the nodes)", "internet")]
+    ...interfaces.map(({ serviceName, reason }) => describeEndpoint(serviceName, reason, "interface endpoint")),
+    describeEndpoint(s3.serviceName, "image layers and backups", "gateway endpoint"),
+    ...listMirrorEndpoints(config),
+    ...(siem === undefined ? [] : [describeEndpoint(siem.endpoint, "log collector", siem.cidrs.join(", "))]),
+    ...(config.network.mode === "public-egress" ? listRegistryEndpoints(containers) : []),
+    ...(getDiscoveryMode(config) === "service"
+      ? [describeEndpoint(DISCOVERY_SERVICE_URL, "Talos cluster discovery (encrypted by the nodes)", "internet")]
       : []),
   ];
 }
 
 /** Lists one endpoint for each registry mirror address, with the networks that are opened for it. */
-function mirrorEndpoints(config: StackConfig): readonly ImageReference[] {
+function listMirrorEndpoints(config: StackConfig): readonly ImageReference[] {
   const addresses = [...new Set(config.registryMirrors.map((mirror) => mirror.endpoint))];
   return addresses.map((address) => {
     const mirrors = config.registryMirrors.filter((mirror) => mirror.endpoint === address);
     const networks = [...new Set(mirrors.flatMap(({ cidrs }) => cidrs))].join(", ");
     const registries = mirrors.map(({ registry }) => registry).join(", ");
-    return endpoint(address, `registry mirror of ${registries}`, networks === "" ? "internet" : networks);
+    return describeEndpoint(address, `registry mirror of ${registries}`, networks === "" ? "internet" : networks);
   });
 }
 
@@ -153,13 +153,13 @@ function mirrorEndpoints(config: StackConfig): readonly ImageReference[] {
  * Lists the registries without a mirror, which nodes reach through NAT. Registries redirect downloads to other hosts,
  * which aren't listed because they change without notice.
  */
-function registryEndpoints(containers: readonly ImageReference[]): readonly ImageReference[] {
+function listRegistryEndpoints(containers: readonly ImageReference[]): readonly ImageReference[] {
   const unmirrored = containers.filter(({ reference, source }) => reference === source);
-  const registries = [...new Set(unmirrored.map(({ reference }) => split(reference)[0]))];
-  return registries.map((registry) => endpoint(`https://${registry}`, "nodes pull images", "internet"));
+  const registries = [...new Set(unmirrored.map(({ reference }) => splitRegistry(reference)[0]))];
+  return registries.map((registry) => describeEndpoint(`https://${registry}`, "nodes pull images", "internet"));
 }
 
-function endpoint(reference: string, usedBy: string, source: string): ImageReference {
+function describeEndpoint(reference: string, usedBy: string, source: string): ImageReference {
   return { kind: "endpoint", reference, usedBy, source };
 }
 
@@ -168,7 +168,7 @@ function endpoint(reference: string, usedBy: string, source: string): ImageRefer
  * module, and from pkg/images for `pause`, at the release in `read`. Other patch releases may use other tags, and
  * `talosctl image default` of that release is authoritative.
  */
-export interface ImagePins {
+export interface TalosImageTags {
   /** The Talos release from whose source the tags were read. */
   readonly read: string;
   readonly etcd: string;
@@ -177,7 +177,7 @@ export interface ImagePins {
   readonly pause: string;
 }
 
-export const IMAGE_PINS: Readonly<Record<string, ImagePins>> = {
+export const TALOS_IMAGE_TAGS: Readonly<Record<string, TalosImageTags>> = {
   "1.13": { read: "v1.13.9", etcd: "v3.6.12", coreDns: "v1.14.6", pause: "3.10.1" },
   // Since Talos 1.14, the etcd tag in Talos' constants has no "v".
   "1.14": { read: "v1.14.1", etcd: "3.7.1", coreDns: "v1.14.7", pause: "3.10.2" },
@@ -186,11 +186,11 @@ export const IMAGE_PINS: Readonly<Record<string, ImagePins>> = {
 /**
  * Returns the image tags that a Talos release such as "v1.14.1" uses. Throws for a minor release that the table lacks.
  */
-export function pinsOf(talosVersion: string): ImagePins {
+export function getTalosImageTags(talosVersion: string): TalosImageTags {
   const contract = /^v?(\d+\.\d+)\./.exec(talosVersion)?.[1] ?? talosVersion;
-  const pins = IMAGE_PINS[contract];
+  const pins = TALOS_IMAGE_TAGS[contract];
   if (pins === undefined) {
-    const known = Object.keys(IMAGE_PINS).join(" and ");
+    const known = Object.keys(TALOS_IMAGE_TAGS).join(" and ");
     throw new Error(`talos.version: has no image pins, got ${talosVersion}; add them beside those of ${known}`);
   }
   return pins;

@@ -2,23 +2,28 @@
  * Plans the customer-managed KMS keys: one for each purpose, with a key policy that allows only what its services need.
  */
 import type { StackConfig } from "../config/schema/schema";
-import { type KeyPurpose, keyAlias } from "./arns";
+import { getKmsKeyAlias, type KmsKeyPurpose } from "./arns";
 import type { PolicyDocument } from "./iam/iam-document";
 import {
-  alarmsKeyPolicy,
-  backupsKeyPolicy,
+  buildAlarmsKeyPolicy,
+  buildBackupsKeyPolicy,
+  buildLogsKeyPolicy,
+  buildMachineConfigsKeyPolicy,
+  buildReplicaKeyPolicy,
+  buildSecretsKeyPolicy,
   buildSnapshotKeyPolicy,
-  logsKeyPolicy,
-  machineConfigsKeyPolicy,
-  replicaKeyPolicy,
-  secretsKeyPolicy,
-  volumesKeyPolicy,
+  buildVolumesKeyPolicy,
 } from "./iam/key-policies";
-import { bucketName } from "./names";
-import { BUNDLE_SECRET, bundleReaders, MACHINE_CONFIG_SECRET, machineConfigReaders } from "./secrets";
+import { getBucketName } from "./names";
+import {
+  BUNDLE_SECRET_PREFIX,
+  listBundleReaderArns,
+  listMachineConfigReaderArns,
+  MACHINE_CONFIG_SECRET_PREFIX,
+} from "./secrets";
 
-export interface KeyPlan {
-  readonly purpose: KeyPurpose;
+export interface KmsKeyPlan {
+  readonly purpose: KmsKeyPurpose;
   /** The key's alias: "alias/palisade-<environment>-<purpose>". */
   readonly alias: string;
   readonly description: string;
@@ -29,7 +34,7 @@ export interface KeyPlan {
 
 const DELETION_WINDOW_DAYS = 30;
 
-const DESCRIPTIONS: Readonly<Record<KeyPurpose, string>> = {
+const DESCRIPTIONS: Readonly<Record<KmsKeyPurpose, string>> = {
   volumes: "EBS volumes of control planes, workers and the bastion",
   secrets: "the cluster's secrets bundle in Secrets Manager",
   "machine-configs": "configurations of control planes in Secrets Manager",
@@ -39,38 +44,43 @@ const DESCRIPTIONS: Readonly<Record<KeyPurpose, string>> = {
   forensics: "Disk snapshots of isolated nodes",
 };
 
-function plan(config: StackConfig, purpose: KeyPurpose, policy: PolicyDocument, place = ""): KeyPlan {
+function planKey(
+  config: StackConfig,
+  purpose: KmsKeyPurpose,
+  policy: PolicyDocument,
+  descriptionSuffix = "",
+): KmsKeyPlan {
   return {
     purpose,
-    alias: keyAlias(config, purpose),
-    description: `palisade ${config.environment}: ${DESCRIPTIONS[purpose]}${place}`,
+    alias: getKmsKeyAlias(config, purpose),
+    description: `palisade ${config.environment}: ${DESCRIPTIONS[purpose]}${descriptionSuffix}`,
     policy,
     deletionWindowDays: DELETION_WINDOW_DAYS,
   };
 }
 
 /** Plans the KMS key for the copies of volume snapshots in a backup region. */
-export function planVolumeCopyKey(config: StackConfig, region: string): KeyPlan {
+export function planVolumeCopyKey(config: StackConfig, region: string): KmsKeyPlan {
   const description = `palisade ${config.environment}: Copies of volume snapshots in ${region}`;
   // The key policy lets IAM decide who restores the copies, so that a restore needs none of the old environment's
   // roles.
-  return { ...plan(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
+  return { ...planKey(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
 }
 
 /** Plans the KMS keys of the home region. */
-export function planKeys(config: StackConfig): readonly KeyPlan[] {
+export function planKmsKeys(config: StackConfig): readonly KmsKeyPlan[] {
   return [
-    plan(config, "volumes", volumesKeyPolicy(config)),
-    plan(config, "secrets", secretsKeyPolicy(config, BUNDLE_SECRET, bundleReaders(config))),
-    plan(
+    planKey(config, "volumes", buildVolumesKeyPolicy(config)),
+    planKey(config, "secrets", buildSecretsKeyPolicy(config, BUNDLE_SECRET_PREFIX, listBundleReaderArns(config))),
+    planKey(
       config,
       "machine-configs",
-      machineConfigsKeyPolicy(config, MACHINE_CONFIG_SECRET, machineConfigReaders(config)),
+      buildMachineConfigsKeyPolicy(config, MACHINE_CONFIG_SECRET_PREFIX, listMachineConfigReaderArns(config)),
     ),
-    plan(config, "logs", logsKeyPolicy(config)),
-    plan(config, "backups", backupsKeyPolicy(config, bucketName(config, "backups"))),
-    plan(config, "alarms", alarmsKeyPolicy(config)),
-    plan(config, "forensics", buildSnapshotKeyPolicy(config)),
+    planKey(config, "logs", buildLogsKeyPolicy(config)),
+    planKey(config, "backups", buildBackupsKeyPolicy(config, getBucketName(config, "backups"))),
+    planKey(config, "alarms", buildAlarmsKeyPolicy(config)),
+    planKey(config, "forensics", buildSnapshotKeyPolicy(config)),
   ];
 }
 
@@ -78,7 +88,7 @@ export function planKeys(config: StackConfig): readonly KeyPlan[] {
  * Plans the KMS key of the backup replica in another region. The replica never uses the home region's key, so that
  * losing one region's key loses only one copy.
  */
-export function planReplicaKey(config: StackConfig, region: string): KeyPlan {
-  const bucket = bucketName(config, "backups", region);
-  return plan(config, "backups", replicaKeyPolicy(config, bucket, region), `, replica in ${region}`);
+export function planReplicaKey(config: StackConfig, region: string): KmsKeyPlan {
+  const bucket = getBucketName(config, "backups", region);
+  return planKey(config, "backups", buildReplicaKeyPolicy(config, bucket, region), `, replica in ${region}`);
 }

@@ -16,7 +16,7 @@ export interface KubeconfigArgs {
   readonly cluster: string;
   readonly access: KubernetesAccessPlan;
   /** The certificate of the cluster's CA, in PEM format. */
-  readonly authority: string;
+  readonly caCertificate: string;
   readonly credential: CredentialCommand;
 }
 
@@ -27,19 +27,19 @@ const USER = "palisade-operator";
  * project's folder. `refresh` and `destroy` run what the last `up` wrote, so these arguments must keep working even if
  * everything else about the command changes.
  */
-export function credentialCommand(environment: string, commands = "cli/start.mjs"): CredentialCommand {
-  return { command: "node", args: [commands, "cluster-access", "credential", environment] };
+export function buildCredentialCommand(environment: string, cliEntryPoint = "cli/start.mjs"): CredentialCommand {
+  return { command: "node", args: [cliEntryPoint, "cluster-access", "credential", environment] };
 }
 
 /**
  * Renders a kubeconfig that gets its credentials from the credential plugin. The result is JSON, which is valid YAML,
  * so every client can read it.
  */
-export function kubeconfig({ cluster, access, authority, credential }: KubeconfigArgs): string {
+export function renderExecKubeconfig({ cluster, access, caCertificate, credential }: KubeconfigArgs): string {
   const server = {
     server: `https://127.0.0.1:${access.localPort}`,
     "tls-server-name": access.serverName,
-    "certificate-authority-data": Buffer.from(authority, "utf8").toString("base64"),
+    "certificate-authority-data": Buffer.from(caCertificate, "utf8").toString("base64"),
   };
   const exec = {
     apiVersion: "client.authentication.k8s.io/v1",
@@ -59,7 +59,7 @@ const CLOSED_PORT = 1;
  * unknown kubeconfig, the properties of all Kubernetes objects would be missing from the preview and from the policies'
  * input.
  */
-export function unreachableKubeconfig(cluster: string): string {
+export function renderUnreachableKubeconfig(cluster: string): string {
   return renderKubeconfig(cluster, { server: `https://127.0.0.1:${CLOSED_PORT}` }, USER, {});
 }
 

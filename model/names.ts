@@ -3,45 +3,50 @@
  * are complete in a preview.
  */
 
-import { arnPartition } from "../config/schema/regions";
+import { getArnPartition } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
 
-export const PROJECT = "palisade";
+export const PROJECT_NAME = "palisade";
 
 /** Returns the physical name of a resource in AWS: "palisade-<environment>-<parts>". */
-export function physicalName(config: Pick<StackConfig, "environment">, ...parts: readonly string[]): string {
-  return [PROJECT, config.environment, ...parts].join("-");
+export function getPhysicalName(config: Pick<StackConfig, "environment">, ...parts: readonly string[]): string {
+  return [PROJECT_NAME, config.environment, ...parts].join("-");
 }
 
 /** Returns the name of a CloudWatch log group or a Secrets Manager secret: "/palisade/<environment>/<name>". */
-export function pathName(config: StackConfig, name: string): string {
-  return `/${PROJECT}/${config.environment}/${name}`;
+export function getEnvironmentPathName(config: StackConfig, name: string): string {
+  return `/${PROJECT_NAME}/${config.environment}/${name}`;
 }
 
 /** Returns the name of an S3 bucket. The name includes the account and the region, so that it is globally unique. */
-export function bucketName(config: StackConfig, purpose: string, region = config.account.region): string {
-  return `${physicalName(config, purpose)}-${config.account.id}-${region}`;
+export function getBucketName(config: StackConfig, purpose: string, region = config.account.region): string {
+  return `${getPhysicalName(config, purpose)}-${config.account.id}-${region}`;
 }
 
 /** Builds an ARN in the environment's account. Pass an empty `region` for a global service. */
-export function arn(config: StackConfig, service: string, resource: string, region = config.account.region): string {
-  return `arn:${arnPartition(config.account.region)}:${service}:${region}:${config.account.id}:${resource}`;
+export function buildArn(
+  config: StackConfig,
+  service: string,
+  resource: string,
+  region = config.account.region,
+): string {
+  return `arn:${getArnPartition(config.account.region)}:${service}:${region}:${config.account.id}:${resource}`;
 }
 
-export function roleArn(config: StackConfig, name: string): string {
-  return arn(config, "iam", `role/${name}`, "");
+export function buildRoleArn(config: StackConfig, name: string): string {
+  return buildArn(config, "iam", `role/${name}`, "");
 }
 
-export function bucketArn(config: StackConfig, name: string): string {
-  return `arn:${arnPartition(config.account.region)}:s3:::${name}`;
+export function buildBucketArn(config: StackConfig, name: string): string {
+  return `arn:${getArnPartition(config.account.region)}:s3:::${name}`;
 }
 
 /**
  * Returns the ARN of the account root. As a policy's principal it delegates to IAM, so that, for example, the account's
  * IAM administrators can administer keys.
  */
-export function rootArn(config: StackConfig): string {
-  return arn(config, "iam", "root", "");
+export function getAccountRootArn(config: StackConfig): string {
+  return buildArn(config, "iam", "root", "");
 }
 
 /**
@@ -49,16 +54,16 @@ export function rootArn(config: StackConfig): string {
  * instance lacks the tag, and doesn't count an untagged node as part of the cluster. The tag's key contains the
  * cluster's name.
  */
-export function clusterTags(config: Pick<StackConfig, "environment">): Readonly<Record<string, string>> {
-  return { [`kubernetes.io/cluster/${physicalName(config)}`]: "owned" };
+export function getClusterTags(config: Pick<StackConfig, "environment">): Readonly<Record<string, string>> {
+  return { [`kubernetes.io/cluster/${getPhysicalName(config)}`]: "owned" };
 }
 
 /** Returns the tags for every taggable resource. The `Name` tag is added for each resource and may change freely. */
-export function baseTags(config: StackConfig): Readonly<Record<string, string>> {
+export function getBaseTags(config: StackConfig): Readonly<Record<string, string>> {
   return {
     ...config.tags,
     "palisade:environment": config.environment,
-    "palisade:managed-by": PROJECT,
+    "palisade:managed-by": PROJECT_NAME,
   };
 }
 
@@ -68,6 +73,6 @@ export function getNodeDomain(region: string): string {
 }
 
 /** Returns the name of the S3 bucket that holds Pulumi's state. */
-export function nameStateBucket({ account, environment }: Pick<StackConfig, "account" | "environment">): string {
+export function getStateBucketName({ account, environment }: Pick<StackConfig, "account" | "environment">): string {
   return account.stateBucket ?? `palisade-state-${environment}-${account.id}`;
 }

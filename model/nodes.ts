@@ -3,15 +3,15 @@
  * zone.
  */
 
-import { isEnabled } from "../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
 import { DEFAULT_ETCD_QUOTA_GIB } from "../config/schema/node-schema";
-import type { Image, StackConfig, Volume, WorkerPool } from "../config/schema/schema";
-import { labelsOf } from "./applications";
-import { defined } from "./defined";
-import { physicalName } from "./names";
-import { addressAt } from "./network/cidr";
-import { type NetworkPlan, segmentOf, zoneKeyOf } from "./network/network";
-import type { SubnetPlan } from "./network/segments";
+import type { AmiSelector, NodeVolumeConfig, StackConfig, WorkerPool } from "../config/schema/schema";
+import { getPoolNodeLabels } from "./applications";
+import { getPhysicalName } from "./names";
+import { getAddressAtOffset } from "./network/cidr";
+import { getTierPlan, getZoneLetter, type NetworkPlan } from "./network/network";
+import type { SubnetPlan } from "./network/subnet-tiers";
+import { omitUndefined } from "./optional-properties";
 
 export interface ControlPlaneNodePlan {
   /** The letter that identifies the node ("a", "b", "c" and so on). It never changes. */
@@ -29,9 +29,9 @@ export interface ControlPlanePlan {
   /** The control plane nodes in the order of their identities, which is also the order in which they are changed. */
   readonly nodes: readonly ControlPlaneNodePlan[];
   readonly instanceType: string;
-  readonly image: Image;
+  readonly image: AmiSelector;
   readonly architecture: "amd64" | "arm64";
-  readonly volume: Volume;
+  readonly volume: NodeVolumeConfig;
   readonly terminationProtection: boolean;
   /**
    * Whether the provider may lift termination protection to replace an instance. This is true only where the destroy
@@ -48,9 +48,9 @@ export interface WorkerGroupPlan {
   readonly zone: string;
   readonly zoneKey: string;
   readonly instanceType: string;
-  readonly image: Image;
+  readonly image: AmiSelector;
   readonly architecture: "amd64" | "arm64";
-  readonly volume: Volume;
+  readonly volume: NodeVolumeConfig;
   /** The instance types that the group may launch besides `instanceType`. */
   readonly additionalInstanceTypes?: readonly string[];
   /** The percentage of the group's instances that are Spot Instances. */
@@ -63,29 +63,29 @@ export interface WorkerGroupPlan {
   readonly taints: readonly { readonly key: string; readonly value: string; readonly effect: string }[];
 }
 
-const IDENTITIES = ["a", "b", "c", "d", "e"] as const;
+const NODE_IDENTITIES = ["a", "b", "c", "d", "e"] as const;
 /**
  * The offset of the first control plane address in a subnet. AWS reserves the offsets 0 to 3. The other lower addresses
  * stay free for what users add manually in an incident.
  */
-const FIRST_ADDRESS = 10;
+const FIRST_ADDRESS_OFFSET = 10;
 
 /**
  * Plans one control plane node for each identity. `controlPlane.placement` chooses the zones. Without it, the zones are
  * assigned in turn.
  */
 export function planControlPlaneNodes(config: StackConfig, network: NetworkPlan): readonly ControlPlaneNodePlan[] {
-  const subnets = segmentOf(network, "control-plane").subnets;
-  return IDENTITIES.slice(0, config.controlPlane.count).map((identity, index): ControlPlaneNodePlan => {
-    const { zone, zoneKey, cidr } = subnetOf(subnets, zoneOf(config, index));
+  const subnets = getTierPlan(network, "control-plane").subnets;
+  return NODE_IDENTITIES.slice(0, config.controlPlane.count).map((identity, index): ControlPlaneNodePlan => {
+    const { zone, zoneKey, cidr } = findZoneSubnet(subnets, chooseZone(config, index));
     return {
       identity,
-      name: physicalName(config, "control-plane", identity),
+      name: getPhysicalName(config, "control-plane", identity),
       zone,
       zoneKey,
       // The address depends on the node's identity, not on its position in the subnet, so that a node that moves to
       // another zone never finds its address in use.
-      address: addressAt(cidr, FIRST_ADDRESS + index),
+      address: getAddressAtOffset(cidr, FIRST_ADDRESS_OFFSET + index),
       ...(zone === config.account.unavailableZone ? { isUnavailable: true } : {}),
     };
   });
@@ -104,14 +104,14 @@ export function planControlPlane(config: StackConfig, network: NetworkPlan): Con
   };
 }
 
-function zoneOf(config: StackConfig, index: number): string {
+function chooseZone(config: StackConfig, index: number): string {
   const { zones } = config.account;
   const zone = config.controlPlane.placement?.[index] ?? zones[index % zones.length];
   if (zone === undefined) throw new Error("account.zones is empty");
   return zone;
 }
 
-function subnetOf(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
+function findZoneSubnet(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
   const subnet = subnets.find((candidate) => candidate.zone === zone);
   if (subnet === undefined) throw new Error(`zone ${zone} has no control-plane subnet`);
   return subnet;
@@ -121,38 +121,38 @@ function subnetOf(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
  * Plans one worker group for each pool and zone, instead of one group over all zones. A replaced node then stays in its
  * zone, and so do its volumes. Empty groups are planned too, so that growing a pool only changes a number.
  */
-export function planWorkers(config: StackConfig, network: NetworkPlan): readonly WorkerGroupPlan[] {
-  const zones = segmentOf(network, "worker").subnets.map(({ zone }) => zone);
+export function planWorkerGroups(config: StackConfig, network: NetworkPlan): readonly WorkerGroupPlan[] {
+  const zones = getTierPlan(network, "worker").subnets.map(({ zone }) => zone);
   const available = zones.filter((zone) => zone !== config.account.unavailableZone);
   return config.workers.flatMap((pool) =>
-    zones.map((zone) => groupOf(config, pool, zone, available.indexOf(zone), available.length)),
+    zones.map((zone) => planWorkerGroup(config, pool, zone, available.indexOf(zone), available.length)),
   );
 }
 
-function groupOf(
+function planWorkerGroup(
   config: StackConfig,
   pool: WorkerPool,
   zone: string,
   index: number,
   zoneCount: number,
 ): WorkerGroupPlan {
-  const zoneKey = zoneKeyOf(zone);
+  const zoneKey = getZoneLetter(zone);
   return {
     key: `${pool.name}-${zoneKey}`,
     pool: pool.name,
-    name: physicalName(config, "worker", pool.name, zoneKey),
+    name: getPhysicalName(config, "worker", pool.name, zoneKey),
     zone,
     zoneKey,
     instanceType: pool.instanceType,
-    ...defined({ additionalInstanceTypes: pool.additionalInstanceTypes }),
+    ...omitUndefined({ additionalInstanceTypes: pool.additionalInstanceTypes }),
     image: pool.image ?? config.talos.image,
     architecture: pool.architecture ?? config.talos.architecture,
     spotPercent: pool.spot,
     volume: pool.volume,
-    min: share(pool.min, zoneCount, index),
-    size: share(pool.size, zoneCount, index),
-    max: share(pool.max, zoneCount, index),
-    labels: labelsOf(config, pool),
+    min: computeZoneShare(pool.min, zoneCount, index),
+    size: computeZoneShare(pool.size, zoneCount, index),
+    max: computeZoneShare(pool.max, zoneCount, index),
+    labels: getPoolNodeLabels(config, pool),
     taints: pool.taints,
   };
 }
@@ -162,14 +162,14 @@ function groupOf(
  * total never makes a share smaller, so min ≤ size ≤ max is true in each zone. An unavailable zone has the index -1,
  * and gets 0.
  */
-function share(total: number, parts: number, index: number): number {
+function computeZoneShare(total: number, parts: number, index: number): number {
   if (index < 0) return 0;
   return Math.floor(total / parts) + (index < total % parts ? 1 : 0);
 }
 
 /** Returns whether the cluster autoscaler is enabled and may resize at least one worker pool. */
-export function scales(config: StackConfig): boolean {
-  return isEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
+export function hasAutoscaledPool(config: StackConfig): boolean {
+  return isAddOnOrPartEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
 }
 
 export function getEtcdQuotaGiB({ controlPlane }: StackConfig): number {

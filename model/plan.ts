@@ -3,62 +3,68 @@
  */
 
 import type { Problem } from "../config/error";
-import { isEnabled } from "../config/schema/add-ons-schema";
-import { findSchematic } from "../config/schema/image-contents";
-import { parseRotation } from "../config/schema/keys-schema";
-import { OPTIONAL_PARTS, PART_NAMES, type PartName } from "../config/schema/optional-parts";
+import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
+import { getTalosSchematicId } from "../config/schema/image-contents";
+import { parseKeyRotation } from "../config/schema/keys-schema";
+import { OPTIONAL_PART_NAMES, OPTIONAL_PARTS, type OptionalPartName } from "../config/schema/optional-parts";
 import type { RequirementsVersion } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
 import { type AccessPlan, planAccess } from "./access";
 import { type AddOnsPlan, findAddOnProblems, planAddOns } from "./add-ons/plan";
 import { type GatewayPlan, planGateways } from "./applications";
-import { autoscalingRoleSuffix } from "./arns";
+import { getAutoScalingRoleSuffix } from "./arns";
 import { type BackupsPlan, planBackups } from "./backups/backups";
-import { minorOf } from "./control-plane/cluster-target";
-import { planReconcile, type ReconcilePlan } from "./control-plane/reconcile";
-import { defined } from "./defined";
+import { getMinorVersion } from "./control-plane/cluster-target";
+import { planReconcileLambda, type ReconcileLambdaPlan } from "./control-plane/reconcile";
 import { describeDeployRole } from "./deploy-role/team-permissions";
-import { findPinProblems } from "./downloads";
+import { findPinOverrideProblems } from "./downloads";
 import { findIamProblems } from "./iam/iam-problems";
 import { planRoles, type RolePlan } from "./iam/roles";
 import { type ImageReference, planImages } from "./images";
-import { type KeyPlan, planKeys } from "./keys";
-import { SIGN_ON_PREFIX } from "./kubernetes/people";
-import type { Scraper } from "./kubernetes/scraper";
-import { machineDocuments } from "./machine/documents";
-import { describeNodeImages, type NodeImages } from "./machine/node-images";
-import { checkPatchNeeds } from "./machine/patch-needs";
+import { type KmsKeyPlan, planKmsKeys } from "./keys";
+import type { MetricsScraperConfig } from "./kubernetes/scraper";
+import { SSO_NAME_PREFIX } from "./kubernetes/user-permissions";
+import { buildMachineConfigDocuments } from "./machine/documents";
+import { type NodeAmiSummary, summarizeNodeAmis } from "./machine/node-images";
+import { checkPatchPrerequisites } from "./machine/patch-prerequisites";
 import { findPatchProblems } from "./machine/patch-problems";
-import { configurationKey, type MachinePlan, nameCluster, planMachines } from "./machine/plan";
-import { NAMED_SECRETS } from "./machine/redaction";
+import { getClusterNameAndEndpoint, getMachineConfigCacheKey, type MachinePlan, planMachines } from "./machine/plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "./machine/redaction";
 import { type AuditPlan, planAudit } from "./monitoring/audit";
 import { type LogAlarmPlan, planLogAlarms } from "./monitoring/log-alarms";
-import { baseTags, clusterTags, PROJECT, physicalName } from "./names";
+import { getBaseTags, getClusterTags, getPhysicalName, PROJECT_NAME } from "./names";
 import { type ApiLoadBalancerPlan, planApiLoadBalancers } from "./network/api-load-balancer";
 import { type DnsPlan, planDns } from "./network/dns";
 import { type EndpointsPlan, planEndpoints } from "./network/endpoints";
 import { type HostFirewallDocument, planBootFirewall } from "./network/host-firewall";
-import { findProvisioningProblems, type NetworkPlan, planNetwork } from "./network/network";
+import { findProvisioningCidrProblems, type NetworkPlan, planNetwork } from "./network/network";
 import { type NetworkAclPlan, planNetworkAcls } from "./network/network-acl";
-import { activeRoles, externalCidrs } from "./network/peers";
-import { type Flow, NAMED_NETWORKS, planFlows, ROLE_SEGMENTS, type Role } from "./network/ports";
-import { findQuotaProblems } from "./network/quotas";
+import { listActiveSecurityGroupRoles, listExternalPeerCidrs } from "./network/peers";
+import {
+  CONFIGURED_EXTERNAL_PEERS,
+  type NetworkFlow,
+  planNetworkFlows,
+  type SecurityGroupRole,
+  SUBNET_TIER_BY_ROLE,
+} from "./network/ports";
+import { findNetworkQuotaProblems } from "./network/quotas";
 import { planSecurityGroups, type SecurityGroupPlan } from "./network/security-groups";
-import type { SegmentName } from "./network/segments";
+import type { SubnetTier } from "./network/subnet-tiers";
 import {
   type ControlPlanePlan,
   planControlPlane,
   planControlPlaneNodes,
-  planWorkers,
+  planWorkerGroups,
   type WorkerGroupPlan,
 } from "./nodes";
+import { omitUndefined } from "./optional-properties";
 import { checkPodFit } from "./pod-fit";
 import { planSecrets, type SecretsPlan } from "./secrets";
 import { planStorage, type StoragePlan } from "./storage";
 import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
-import { listUnknownTypes, type UnknownType } from "./unknown-names";
-import { checkHosts } from "./unreachable-hosts";
-import { SECRETS_RESERVE, userDataProblems } from "./user-data";
+import { listUnknownInstanceTypes, type UnknownInstanceType } from "./unknown-names";
+import { checkHostReachability } from "./unreachable-hosts";
+import { findUserDataProblems, SECRETS_RESERVE_BYTES } from "./user-data";
 import { findStackFileWarnings } from "./warnings";
 
 /**
@@ -83,7 +89,7 @@ export interface Plan {
   readonly clusterTags: Readonly<Record<string, string>>;
   readonly network: NetworkPlan;
   readonly dns: DnsPlan;
-  readonly flows: readonly Flow[];
+  readonly flows: readonly NetworkFlow[];
   readonly securityGroups: readonly SecurityGroupPlan[];
   readonly networkAcls: readonly NetworkAclPlan[];
   /** The host firewall of a control plane node that has no machine configuration yet. It is the node's user data. */
@@ -92,12 +98,12 @@ export interface Plan {
   readonly machines: MachinePlan;
   readonly secrets: SecretsPlan;
   readonly endpoints: EndpointsPlan;
-  readonly keys: readonly KeyPlan[];
+  readonly keys: readonly KmsKeyPlan[];
   readonly roles: readonly RolePlan[];
   readonly storage: StoragePlan;
   readonly audit: AuditPlan;
   readonly controlPlane: ControlPlanePlan;
-  readonly reconcile: ReconcilePlan;
+  readonly reconcile: ReconcileLambdaPlan;
   /** The plan of the backups, or undefined if backups are turned off. */
   readonly backups?: BackupsPlan;
   /**
@@ -121,11 +127,11 @@ export interface Plan {
    */
   readonly addOnsBeforeUpgrade: AddOnsPlan;
   /** The optional parts that are turned off, or that need a part that is turned off. */
-  readonly disabledParts: readonly PartName[];
+  readonly disabledParts: readonly OptionalPartName[];
   readonly images: readonly ImageReference[];
   readonly warnings: readonly string[];
   /** The instance types whose family this release doesn't know, so that only AWS can check them. */
-  readonly unknownTypes: readonly UnknownType[];
+  readonly unknownTypes: readonly UnknownInstanceType[];
   /**
    * The settings that the policies need from the configuration. They are registered as outputs of the root component.
    */
@@ -133,7 +139,7 @@ export interface Plan {
     readonly adminCidrs: readonly string[];
     readonly apiAllowListCidrs: readonly string[];
     /** The disabled optional parts whose missing resources no other policy would report. */
-    readonly disabledParts: readonly PartName[];
+    readonly disabledParts: readonly OptionalPartName[];
     readonly disposable: boolean;
     readonly imageSources: readonly string[];
     /**
@@ -142,13 +148,13 @@ export interface Plan {
      */
     readonly networks: Readonly<Record<string, readonly string[]>>;
     /** The subnet tier of each role's network interfaces. */
-    readonly segments: Readonly<Partial<Record<Role, SegmentName>>>;
+    readonly segments: Readonly<Partial<Record<SecurityGroupRole, SubnetTier>>>;
     readonly deletionProtection: boolean;
     readonly administratorGroups: readonly string[];
     /** The deploy role's settings. `policy` is `account.deployPermissions` as an IAM policy document. */
     readonly deployRole: { readonly hasBoundary: boolean; readonly policy?: string };
-    readonly nodeImages: NodeImages;
-    readonly scraper?: Scraper;
+    readonly nodeImages: NodeAmiSummary;
+    readonly scraper?: MetricsScraperConfig;
     readonly pins?: StackConfig["pins"];
     readonly nodeAgents?: StackConfig["applications"]["nodeAgents"];
     readonly requirements: RequirementsVersion;
@@ -162,31 +168,31 @@ export interface Plan {
  */
 export function planProblems(config: StackConfig): readonly Problem[] {
   const network = planNetwork(config);
-  const flows = planFlows(config);
-  const quotas = findQuotaProblems(config, network, flows);
+  const flows = planNetworkFlows(config);
+  const quotas = findNetworkQuotaProblems(config, network, flows);
   const machines = planMachines(config, network, flows);
   const patchProblems = findPatchProblems(machines);
   // The workers' user data isn't measured if a patch has a problem, because there is then no configuration to measure.
   const workers = patchProblems.length > 0 ? [] : machines.workers;
-  const configurationKeys = workers.map(configurationKey);
+  const configurationKeys = workers.map(getMachineConfigCacheKey);
   return [
     ...quotas,
-    ...findProvisioningProblems(config, network),
+    ...findProvisioningCidrProblems(config, network),
     ...findIamProblems(config),
     ...findAddOnProblems(config, network),
-    ...findPinProblems(config),
-    ...checkHosts(config).problems,
+    ...findPinOverrideProblems(config),
+    ...checkHostReachability(config).problems,
     ...checkPodFit(config).problems,
-    ...(patchProblems.length > 0 ? patchProblems : checkPatchNeeds(config, machines).problems),
-    ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
+    ...(patchProblems.length > 0 ? patchProblems : checkPatchPrerequisites(config, machines).problems),
+    ...findUserDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // Of several pools with the same machine configuration, only the first is measured.
     ...workers.flatMap((node, index) => {
-      const isDuplicate = configurationKeys.indexOf(configurationKey(node)) < index;
+      const isDuplicate = configurationKeys.indexOf(getMachineConfigCacheKey(node)) < index;
       if (isDuplicate) return [];
-      const documents = machineDocuments(machines.cluster, node, NAMED_SECRETS);
-      const isRotatingKeys = parseRotation(config.keys?.rotation).accepted !== undefined;
-      const reservedBytes = SECRETS_RESERVE * (isRotatingKeys ? 2 : 1);
-      return userDataProblems(`palisade:workers[${index}]`, documents, reservedBytes);
+      const documents = buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
+      const isRotatingKeys = parseKeyRotation(config.keys?.rotation).accepted !== undefined;
+      const reservedBytes = SECRETS_RESERVE_BYTES * (isRotatingKeys ? 2 : 1);
+      return findUserDataProblems(`palisade:workers[${index}]`, documents, reservedBytes);
     }),
   ];
 }
@@ -196,38 +202,38 @@ export function planProblems(config: StackConfig): readonly Problem[] {
  * @param config The `config` that `loadConfig` returned.
  */
 export function buildPlan(config: StackConfig): Plan {
-  return freeze(defined(planOnDemand(config)) as Plan);
+  return freezeDeeply(omitUndefined(planOnDemand(config)) as Plan);
 }
 
 /** Returns a plan that computes each part when the part is first read, so that only that part's keys must be valid. */
 export function planOnDemand(config: StackConfig): Plan {
   const plan = {} as Plan;
-  const findPrevious = (): string => `1.${minorOf(config.kubernetes.version) - 1}.0`;
+  const getPreviousVersion = (): string => `1.${getMinorVersion(config.kubernetes.version) - 1}.0`;
   const isKept = ({ key }: { readonly key: string }): boolean =>
     !plan.disabledParts.some((name) => OPTIONAL_PARTS[name].keys?.test(key));
   const parts: { readonly [K in keyof Required<Plan>]: () => Plan[K] } = {
-    project: () => PROJECT,
+    project: () => PROJECT_NAME,
     environment: () => config.environment,
-    prefix: () => physicalName(config),
-    autoscalingRoleSuffix: () => autoscalingRoleSuffix(config),
+    prefix: () => getPhysicalName(config),
+    autoscalingRoleSuffix: () => getAutoScalingRoleSuffix(config),
     account: () => ({ id: config.account.id, region: config.account.region, zones: config.account.zones }),
     versions: () => ({
       talos: config.talos.version,
       kubernetes: config.kubernetes.version,
-      schematic: findSchematic(config),
+      schematic: getTalosSchematicId(config),
     }),
-    tags: () => baseTags(config),
-    clusterTags: () => clusterTags(config),
+    tags: () => getBaseTags(config),
+    clusterTags: () => getClusterTags(config),
     network: () => planNetwork(config),
     dns: () => planDns(config),
-    flows: () => planFlows(config),
+    flows: () => planNetworkFlows(config),
     securityGroups: () => planSecurityGroups(config, plan.flows),
     networkAcls: () => planNetworkAcls(config, plan.network, plan.flows),
     bootFirewall: () => planBootFirewall(config, plan.network, plan.flows),
     machines: () => planMachines(config, plan.network, plan.flows),
     secrets: () => planSecrets(config),
     endpoints: () => planEndpoints(config),
-    keys: () => planKeys(config),
+    keys: () => planKmsKeys(config),
     roles: () => planRoles(config).filter(isKept),
     storage: () => planStorage(config),
     audit: () => {
@@ -235,23 +241,24 @@ export function planOnDemand(config: StackConfig): Plan {
       return { ...audit, logGroups: audit.logGroups.filter(isKept) };
     },
     controlPlane: () => planControlPlane(config, plan.network),
-    reconcile: () => planReconcile(config, nameCluster(config), planControlPlaneNodes(config, plan.network)),
+    reconcile: () =>
+      planReconcileLambda(config, getClusterNameAndEndpoint(config), planControlPlaneNodes(config, plan.network)),
     backups: () => planBackups(config, planControlPlaneNodes(config, plan.network)),
     standby: () => config.standby,
     talosAccess: () => planTalosAccess(config),
     logAlarms: () => planLogAlarms(config),
-    workers: () => planWorkers(config, plan.network),
+    workers: () => planWorkerGroups(config, plan.network),
     apiLoadBalancers: () => planApiLoadBalancers(config),
     gateways: () => planGateways(config),
     applications: () => plan.gateways[0],
     access: () => planAccess(config, plan.network),
     addOns: () => planAddOns(config, plan.network),
     addOnsBeforeUpgrade: () =>
-      planAddOns({ ...config, kubernetes: { ...config.kubernetes, version: findPrevious() } }, plan.network),
-    disabledParts: () => PART_NAMES.filter((name) => !isEnabled(config, name)),
+      planAddOns({ ...config, kubernetes: { ...config.kubernetes, version: getPreviousVersion() } }, plan.network),
+    disabledParts: () => OPTIONAL_PART_NAMES.filter((name) => !isAddOnOrPartEnabled(config, name)),
     images: () => planImages(config, plan.addOns),
     warnings: () => findStackFileWarnings(config, plan.machines),
-    unknownTypes: () => listUnknownTypes(config),
+    unknownTypes: () => listUnknownInstanceTypes(config),
     facts: () => planPolicyInputs(config, plan.disabledParts),
   };
   for (const [name, compute] of Object.entries(parts)) {
@@ -262,8 +269,8 @@ export function planOnDemand(config: StackConfig): Plan {
 }
 
 /** Collects the settings that the policies need from the configuration. */
-function planPolicyInputs(config: StackConfig, disabledParts: readonly PartName[]): Plan["facts"] {
-  const peerCidrs = NAMED_NETWORKS.map((peer) => [peer, externalCidrs(config, peer)] as const);
+function planPolicyInputs(config: StackConfig, disabledParts: readonly OptionalPartName[]): Plan["facts"] {
+  const peerCidrs = CONFIGURED_EXTERNAL_PEERS.map((peer) => [peer, listExternalPeerCidrs(config, peer)] as const);
   const administrators = config.access.singleSignOn?.groups.administrators ?? [];
   return {
     adminCidrs: config.access.adminCidrs,
@@ -272,21 +279,21 @@ function planPolicyInputs(config: StackConfig, disabledParts: readonly PartName[
     disposable: config.protection.disposable,
     imageSources: config.applications.images,
     networks: Object.fromEntries(peerCidrs.filter(([, cidrs]) => cidrs.length > 0)),
-    segments: Object.fromEntries(activeRoles(config).map((role) => [role, ROLE_SEGMENTS[role]])),
+    segments: Object.fromEntries(listActiveSecurityGroupRoles(config).map((role) => [role, SUBNET_TIER_BY_ROLE[role]])),
     deletionProtection: config.protection.deletionProtection,
-    administratorGroups: administrators.map((name) => `${SIGN_ON_PREFIX}${name}`),
+    administratorGroups: administrators.map((name) => `${SSO_NAME_PREFIX}${name}`),
     deployRole: describeDeployRole(config),
-    nodeImages: describeNodeImages(config),
+    nodeImages: summarizeNodeAmis(config),
     requirements: config.requirements.version,
-    ...defined({ pins: config.pins }),
-    ...defined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
+    ...omitUndefined({ pins: config.pins }),
+    ...omitUndefined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
   };
 }
 
-function freeze<T>(value: T): T {
+function freezeDeeply<T>(value: T): T {
   if (typeof value === "object" && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value);
-    for (const child of Object.values(value)) freeze(child);
+    for (const child of Object.values(value)) freezeDeeply(child);
   }
   return value;
 }

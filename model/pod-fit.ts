@@ -1,36 +1,46 @@
 /** Checks that the pods of Talos and of the add-ons fit on the nodes, by their resource requests. */
 import type { Problem } from "../config/error";
-import { render, renderPath } from "../config/read/secret-text";
-import { architectureOf, estimateSize, familyOf, isBurstable } from "../config/schema/instance-type";
+import { formatConfigPath, formatRedactedValue } from "../config/read/redacted-text";
+import {
+  estimateCpuAndMemory,
+  getInstanceArchitecture,
+  getInstanceFamily,
+  isBurstableInstanceType,
+} from "../config/schema/instance-type";
 import type { StackConfig } from "../config/schema/schema";
 import { planAddOns } from "./add-ons/plan";
-import { type Amounts, addUp, listPlannedPods, type PlannedPods } from "./add-ons/requests";
+import {
+  type CpuAndMemory,
+  listPlannedWorkloadRequests,
+  type PlannedWorkloadRequests,
+  sumCpuAndMemory,
+} from "./add-ons/requests";
 import { planNetwork } from "./network/network";
 
 /**
  * The CPU (millicores) and memory (MiB) that pods can't use on a node: Talos' `systemReserved` (KubeletSystemReserved*
  * in its constants), and the kubelet's eviction threshold of 100 MiB.
  */
-export const RESERVED = {
+export const RESERVED_NODE_RESOURCES = {
   controlPlane: { cpu: 50, memory: 512 + 100 },
   worker: { cpu: 50, memory: 384 + 100 },
 } as const;
 /** The summed requests of the API server, the controller manager and the scheduler (from Talos' k8stemplates). */
-export const STATIC_PODS: Amounts = { cpu: 200 + 50 + 10, memory: 512 + 256 + 64 };
+export const STATIC_POD_REQUESTS: CpuAndMemory = { cpu: 200 + 50 + 10, memory: 512 + 256 + 64 };
 /**
  * The share of an instance's memory that the kernel doesn't report, as Karpenter estimates it. It affects only warnings
  * and the suggested instance type.
  */
 const MEMORY_OVERHEAD = 0.075;
 /** The share of a node's allocatable resources above which the extra pod of a rollout may evict other pods. */
-const TIGHT = 0.9;
+const TIGHT_FIT_SHARE = 0.9;
 
 /**
  * The patterns of Helm values that may move pods, and of Talos patches that may change what Talos requests and
  * reserves.
  */
-const MOVES_PODS = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
-const CHANGES_TALOS = /resources|system-?reserved|eviction-?hard/i;
+const POD_MOVING_VALUES = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
+const RESOURCE_CHANGING_PATCH = /resources|system-?reserved|eviction-?hard/i;
 
 const RESOURCES = [
   { resource: "memory", unit: " MiB of memory" },
@@ -40,15 +50,15 @@ const RESOURCES = [
 interface NodeGroup {
   readonly path: readonly PropertyKey[];
   readonly instanceType: string;
-  readonly reserved: Amounts;
+  readonly reserved: CpuAndMemory;
   /** A lower bound for the requests on the fullest node, if each add-on runs one pod. */
-  readonly least: Amounts;
+  readonly least: CpuAndMemory;
   /** A lower bound for the requests on the fullest node, if each add-on runs all its replicas. */
-  readonly planned: Amounts;
+  readonly planned: CpuAndMemory;
   readonly isPatched: boolean;
 }
 
-export interface PodFit {
+export interface PodFitResult {
   /** The instance types on which an add-on could never get a pod. */
   readonly problems: readonly Problem[];
   /** The instance types on which the pods barely fit, or whose fit depends on something that isn't known. */
@@ -56,24 +66,28 @@ export interface PodFit {
 }
 
 /** Checks that Palisade's own pods fit on the instance types of the control plane and of each worker pool. */
-export function checkPodFit(config: StackConfig): PodFit {
+export function checkPodFit(config: StackConfig): PodFitResult {
   const mayMovePods = Object.values(config.addOns ?? {}).some(
-    (addOn) => addOn !== undefined && "values" in addOn && MOVES_PODS.test(JSON.stringify(addOn.values ?? {})),
+    (addOn) => addOn !== undefined && "values" in addOn && POD_MOVING_VALUES.test(JSON.stringify(addOn.values ?? {})),
   );
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   for (const group of listNodeGroups(config)) {
     const { path, instanceType, reserved, least, planned, isPatched } = group;
-    const { isExact } = estimateSize(instanceType);
-    const place = { path: renderPath(path), got: render(instanceType), fix: suggestType(group) };
-    const most = computeAllocatable(instanceType, reserved, 0);
-    const likely = computeAllocatable(instanceType, reserved, MEMORY_OVERHEAD);
-    const excess = describeExcess(least, most, 1, "at most");
-    const tight = describeExcess(planned, likely, TIGHT, isExact ? "about" : "at least");
+    const { isExact } = estimateCpuAndMemory(instanceType);
+    const location = {
+      path: formatConfigPath(path),
+      got: formatRedactedValue(instanceType),
+      fix: suggestFittingType(group),
+    };
+    const maxAllocatable = computeAllocatable(instanceType, reserved, 0);
+    const likelyAllocatable = computeAllocatable(instanceType, reserved, MEMORY_OVERHEAD);
+    const excess = describeExcess(least, maxAllocatable, 1, "at most");
+    const tight = describeExcess(planned, likelyAllocatable, TIGHT_FIT_SHARE, isExact ? "about" : "at least");
     if (excess !== "" && isExact && !isPatched && !mayMovePods) {
-      problems.push({ ...place, message: `is too small: Palisade's own pods request ${excess}` });
+      problems.push({ ...location, message: `is too small: Palisade's own pods request ${excess}` });
     } else if (tight !== "") {
-      warnings.push({ ...place, message: `may be too small: Palisade's own pods request ${tight}` });
+      warnings.push({ ...location, message: `may be too small: Palisade's own pods request ${tight}` });
     }
   }
   return { problems, warnings };
@@ -81,23 +95,25 @@ export function checkPodFit(config: StackConfig): PodFit {
 
 function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
   const { controlPlane, workers, patches } = config;
-  const pods = listPlannedPods(planAddOns(config, planNetwork(config)));
+  const pods = listPlannedWorkloadRequests(planAddOns(config, planNetwork(config)));
   const daemons = pods.filter(({ kind }) => kind === "DaemonSet");
-  const onWorkers = addUp(daemons.filter(({ nodes }) => nodes !== "control-plane").map(({ requests }) => requests));
+  const onWorkers = sumCpuAndMemory(
+    daemons.filter(({ nodes }) => nodes !== "control-plane").map(({ requests }) => requests),
+  );
   // Only Deployments that are bound to control plane nodes count. CoreDNS doesn't, because it can run on any node.
   const controllers = pods.filter(({ kind, nodes }) => kind === "Deployment" && nodes === "control-plane");
-  const onControlPlane = (mostReplicas: number): Amounts =>
-    addUp([
-      STATIC_PODS,
+  const onControlPlane = (maxReplicas: number): CpuAndMemory =>
+    sumCpuAndMemory([
+      STATIC_POD_REQUESTS,
       ...daemons.filter(({ nodes }) => nodes !== "workers").map(({ requests }) => requests),
-      spread(controllers, mostReplicas, controlPlane.count),
+      estimateFullestNode(controllers, maxReplicas, controlPlane.count),
     ]);
-  const isPatched = (steps: unknown = []): boolean => CHANGES_TALOS.test(JSON.stringify(steps));
+  const isPatched = (steps: unknown = []): boolean => RESOURCE_CHANGING_PATCH.test(JSON.stringify(steps));
   return [
     {
       path: ["controlPlane", "instanceType"],
       instanceType: controlPlane.instanceType,
-      reserved: RESERVED.controlPlane,
+      reserved: RESERVED_NODE_RESOURCES.controlPlane,
       least: onControlPlane(1),
       planned: onControlPlane(Number.POSITIVE_INFINITY),
       isPatched: isPatched(patches?.controlPlane),
@@ -106,7 +122,7 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
     ...workers.map(({ instanceType }, index) => ({
       path: ["workers", index, "instanceType"],
       instanceType,
-      reserved: RESERVED.worker,
+      reserved: RESERVED_NODE_RESOURCES.worker,
       least: onWorkers,
       planned: onWorkers,
       isPatched: isPatched(patches?.pools[index]),
@@ -118,22 +134,26 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
  * Returns a lower bound for the pods' requests on the fullest node. However the pods are scheduled, some node gets at
  * least the average, and some node gets the largest pod.
  */
-function spread(pods: readonly PlannedPods[], mostReplicas: number, nodes: number): Amounts {
-  const compute = (resource: keyof Amounts): number => {
+function estimateFullestNode(
+  pods: readonly PlannedWorkloadRequests[],
+  maxReplicas: number,
+  nodes: number,
+): CpuAndMemory {
+  const compute = (resource: keyof CpuAndMemory): number => {
     const running = pods.filter(({ replicas }) => replicas > 0);
-    const total = running.reduce((sum, pod) => sum + pod.requests[resource] * Math.min(pod.replicas, mostReplicas), 0);
+    const total = running.reduce((sum, pod) => sum + pod.requests[resource] * Math.min(pod.replicas, maxReplicas), 0);
     return Math.max(Math.ceil(total / nodes), ...running.map(({ requests }) => requests[resource]));
   };
   return { cpu: compute("cpu"), memory: compute("memory") };
 }
 
-function computeAllocatable(instanceType: string, reserved: Amounts, overhead: number): Amounts {
-  const { vCpus, memoryMiB } = estimateSize(instanceType);
+function computeAllocatable(instanceType: string, reserved: CpuAndMemory, overhead: number): CpuAndMemory {
+  const { vCpus, memoryMiB } = estimateCpuAndMemory(instanceType);
   return { cpu: vCpus * 1000 - reserved.cpu, memory: Math.floor(memoryMiB * (1 - overhead)) - reserved.memory };
 }
 
 /** Describes the requests that exceed `share` of the allocatable resources. Returns an empty string if none does. */
-function describeExcess(requests: Amounts, allocatable: Amounts, share: number, bound: string): string {
+function describeExcess(requests: CpuAndMemory, allocatable: CpuAndMemory, share: number, bound: string): string {
   return RESOURCES.filter(({ resource }) => requests[resource] > share * allocatable[resource])
     .map(
       ({ resource, unit }) => `${requests[resource]}${unit} on a node (${bound} ${allocatable[resource]} allocatable)`,
@@ -145,17 +165,17 @@ function describeExcess(requests: Amounts, allocatable: Amounts, share: number, 
  * Suggests the smallest instance size that gets no warning: in the same family if its sizes are known, or else in a
  * general-purpose family.
  */
-function suggestType({ instanceType, reserved, planned }: NodeGroup): string {
-  const sizes = [...(isBurstable(instanceType) ? ["medium"] : []), "large", "xlarge", "2xlarge"];
-  const general = architectureOf(instanceType) === "arm64" ? "m7g" : "m7i";
+function suggestFittingType({ instanceType, reserved, planned }: NodeGroup): string {
+  const sizes = [...(isBurstableInstanceType(instanceType) ? ["medium"] : []), "large", "xlarge", "2xlarge"];
+  const general = getInstanceArchitecture(instanceType) === "arm64" ? "m7g" : "m7i";
   const candidates = [
-    ...sizes.map((size) => `${familyOf(instanceType)}.${size}`),
+    ...sizes.map((size) => `${getInstanceFamily(instanceType)}.${size}`),
     ...["large", "xlarge", "2xlarge", "4xlarge", "8xlarge"].map((size) => `${general}.${size}`),
   ];
   const fitting = candidates.find((type) => {
-    if (!estimateSize(type).isExact) return false;
+    if (!estimateCpuAndMemory(type).isExact) return false;
     const allocatable = computeAllocatable(type, reserved, MEMORY_OVERHEAD);
-    return describeExcess(planned, allocatable, TIGHT, "") === "";
+    return describeExcess(planned, allocatable, TIGHT_FIT_SHARE, "") === "";
   });
   return fitting === undefined ? "lower the requests in palisade:addOns" : `use for example ${fitting}`;
 }

@@ -3,13 +3,13 @@
  */
 
 import type { Problem } from "../config/error";
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/schema/contracts";
-import { listEcrSources } from "../config/schema/ecr";
-import { readContents } from "../config/schema/image-contents";
-import { arnPartition } from "../config/schema/regions";
+import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../config/schema/contracts";
+import { listEcrImageSources } from "../config/schema/ecr";
+import { getCustomAmiContents } from "../config/schema/image-contents";
+import { getArnPartition } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
-import { spellDocs } from "../policy/spelling";
-import { partsOf, tagOf } from "./add-ons/release";
+import { formatDocsPath } from "../policy/spelling";
+import { getImageTagAndDigest, splitImageReference } from "./add-ons/release";
 
 /**
  * The IAM actions for pulling from an ECR repository. They follow AWS' managed policy
@@ -23,8 +23,8 @@ export const ECR_PULL_ACTIONS = ["ecr:BatchGetImage", "ecr:GetDownloadUrlForLaye
  */
 export function listEcrRepositories({ applications, registryMirrors }: StackConfig): readonly string[] {
   if (applications.ecrCredentialProvider === false) return [];
-  const arns = listEcrSources(applications.images, registryMirrors).map(
-    ({ account, region, prefix }) => `arn:${arnPartition(region)}:ecr:${region}:${account}:repository/${prefix}*`,
+  const arns = listEcrImageSources(applications.images, registryMirrors).map(
+    ({ account, region, prefix }) => `arn:${getArnPartition(region)}:ecr:${region}:${account}:repository/${prefix}*`,
   );
   return [...new Set(arns)].sort();
 }
@@ -36,12 +36,14 @@ export function listEcrRepositories({ applications, registryMirrors }: StackConf
 export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
   const { applications, talos, workers } = config;
   if (applications.ecrCredentialProvider !== undefined) return [];
-  const pools = workers.filter(({ image: own }) => {
-    const image = own ?? talos.image;
-    const isOfficial = "owner" in image && image.owner === TALOS_IMAGE_OWNER;
-    if (readContents(image)?.extensions !== undefined) return false;
+  const pools = workers.filter(({ image: poolImage }) => {
+    const image = poolImage ?? talos.image;
+    const isOfficial = "owner" in image && image.owner === TALOS_AMI_OWNER_ACCOUNT_ID;
+    if (getCustomAmiContents(image)?.extensions !== undefined) return false;
     const mayBeCustom =
-      own !== undefined || readContents(image) !== undefined || talos.schematic !== TALOS_IMAGE_SCHEMATIC;
+      poolImage !== undefined ||
+      getCustomAmiContents(image) !== undefined ||
+      talos.schematic !== OFFICIAL_TALOS_SCHEMATIC_ID;
     return !isOfficial && mayBeCustom;
   });
   if (pools.length === 0 || listEcrRepositories(config).length === 0) return [];
@@ -49,7 +51,7 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
     {
       path: "palisade:applications.images",
       message: `names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start`,
-      fix: `set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (${spellDocs("docs/guides/images.md")})`,
+      fix: `set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (${formatDocsPath("docs/guides/images.md")})`,
     },
   ];
 }
@@ -58,7 +60,7 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
  * The Docker Hub names of images that Palisade pins in another registry, because Docker Hub limits anonymous pulls by
  * IP address. Each publisher's release workflow pushes the same manifests to both registries.
  */
-const ON_DOCKER_HUB: Readonly<Record<string, string>> = {
+const DOCKER_HUB_NAMES: Readonly<Record<string, string>> = {
   // Fluent Bit is pushed to both by .github/workflows/staging-release.yaml of fluent/fluent-bit.
   "ghcr.io/fluent/fluent-bit": "docker.io/fluent/fluent-bit",
   // kube-bench is pushed to both by .github/workflows/publish.yml of aquasecurity/kube-bench.
@@ -74,29 +76,31 @@ const ON_DOCKER_HUB: Readonly<Record<string, string>> = {
  */
 export function chooseImageName(config: StackConfig, pinned: string): string {
   const { registryMirrors, talos } = config;
-  const image = overrideImage(config, pinned);
+  const image = applyImagePin(config, pinned);
   const isMirrored = registryMirrors.some(({ registry }) => registry === "docker.io");
   if (!isMirrored && !talos.imageVerification.some((rule) => rule.image.startsWith("docker.io"))) return image;
-  return image.replace(/^[^:@]+/, (repository) => ON_DOCKER_HUB[repository] ?? repository);
+  return image.replace(/^[^:@]+/, (repository) => DOCKER_HUB_NAMES[repository] ?? repository);
 }
 
 /** Returns an image's repository in a form that is the same for both names of an image that is also on Docker Hub. */
-export function identifyImage(image: string): string {
-  const { repository } = partsOf(image);
-  return ON_DOCKER_HUB[repository] ?? repository;
+export function getCanonicalRepository(image: string): string {
+  const { repository } = splitImageReference(image);
+  return DOCKER_HUB_NAMES[repository] ?? repository;
 }
 
 /**
  * Replaces an image's tag and digest with those of its entry in `pins.images`, if it has one. The repository stays, so
  * that mirrors and signature rules still apply.
  */
-export function overrideImage({ pins }: StackConfig, image: string): string {
-  const override = pins?.images?.find((one) => identifyImage(one) === identifyImage(image));
-  return override === undefined ? image : `${partsOf(image).repository}:${tagOf(override)}`;
+export function applyImagePin({ pins }: StackConfig, image: string): string {
+  const override = pins?.images?.find(
+    (pinnedImage) => getCanonicalRepository(pinnedImage) === getCanonicalRepository(image),
+  );
+  return override === undefined ? image : `${splitImageReference(image).repository}:${getImageTagAndDigest(override)}`;
 }
 
 /** Applies `pins.images` to each image of a record. */
-export function overrideImages<K extends string>(config: StackConfig, images: Record<K, string>): Record<K, string> {
-  const entries = Object.entries<string>(images).map(([part, image]) => [part, overrideImage(config, image)]);
+export function applyImagePins<K extends string>(config: StackConfig, images: Record<K, string>): Record<K, string> {
+  const entries = Object.entries<string>(images).map(([part, image]) => [part, applyImagePin(config, image)]);
   return Object.fromEntries(entries);
 }

@@ -3,9 +3,9 @@
  * and the roles that may read them.
  */
 import type { StackConfig } from "../config/schema/schema";
-import { deployRoleArns, type KeyPurpose, roleArnOf } from "./arns";
-import { deny, type PolicyDocument, policy } from "./iam/iam-document";
-import { pathName } from "./names";
+import { getRoleArn, type KmsKeyPurpose, listDeployRoleArns } from "./arns";
+import { buildPolicyDocument, denyAllPrincipals, type PolicyDocument } from "./iam/iam-document";
+import { getEnvironmentPathName } from "./names";
 import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
 
@@ -13,8 +13,8 @@ import { planControlPlane } from "./nodes";
  * The name prefix of the secrets bundle's secret, below "/palisade/<environment>/". Neither this prefix nor that of the
  * machine configurations may begin with the other.
  */
-export const BUNDLE_SECRET = "talos-secrets";
-export const MACHINE_CONFIG_SECRET = "machine-config";
+export const BUNDLE_SECRET_PREFIX = "talos-secrets";
+export const MACHINE_CONFIG_SECRET_PREFIX = "machine-config";
 
 export interface SecretPlan {
   /**
@@ -23,7 +23,7 @@ export interface SecretPlan {
    */
   readonly namePrefix: string;
   readonly description: string;
-  readonly keyPurpose: Extract<KeyPurpose, "secrets" | "machine-configs">;
+  readonly keyPurpose: Extract<KmsKeyPurpose, "secrets" | "machine-configs">;
   /**
    * The secret's resource policy. Only the named roles can read the secret, even if other principals may administer it.
    */
@@ -47,32 +47,38 @@ export interface SecretsPlan {
  * Lists the ARNs of the roles that may read the secrets bundle. The deploy roles read it back, the backup Lambda
  * function saves it, and the talosconfig Lambda function signs kubectl certificates with it.
  */
-export function bundleReaders(config: StackConfig): readonly string[] {
+export function listBundleReaderArns(config: StackConfig): readonly string[] {
   return [
-    ...deployRoleArns(config),
-    ...(config.backups === undefined ? [] : [roleArnOf(config, "etcd-backup")]),
-    roleArnOf(config, "talosconfig"),
+    ...listDeployRoleArns(config),
+    ...(config.backups === undefined ? [] : [getRoleArn(config, "etcd-backup")]),
+    getRoleArn(config, "talosconfig"),
   ];
 }
 
 /** Lists the ARNs of the roles that may read the machine configurations of control plane nodes. */
-export function machineConfigReaders(config: StackConfig): readonly string[] {
-  return [...deployRoleArns(config), roleArnOf(config, "provisioning")];
+export function listMachineConfigReaderArns(config: StackConfig): readonly string[] {
+  return [...listDeployRoleArns(config), getRoleArn(config, "provisioning")];
 }
 
 export function planSecrets(config: StackConfig): SecretsPlan {
   const { nodes } = planControlPlane(config, planNetwork(config));
   return {
-    bundle: secret(config, BUNDLE_SECRET, "secrets", "Talos secrets bundle of the cluster", bundleReaders(config)),
+    bundle: planSecret(
+      config,
+      BUNDLE_SECRET_PREFIX,
+      "secrets",
+      "Talos secrets bundle of the cluster",
+      listBundleReaderArns(config),
+    ),
     machineConfigs: Object.fromEntries(
       nodes.map(({ identity }) => [
         identity,
-        secret(
+        planSecret(
           config,
-          `${MACHINE_CONFIG_SECRET}-${identity}`,
+          `${MACHINE_CONFIG_SECRET_PREFIX}-${identity}`,
           "machine-configs",
           `Machine configuration of control plane ${identity}`,
-          machineConfigReaders(config),
+          listMachineConfigReaderArns(config),
         ),
       ]),
     ),
@@ -80,7 +86,7 @@ export function planSecrets(config: StackConfig): SecretsPlan {
   };
 }
 
-function secret(
+function planSecret(
   config: StackConfig,
   name: string,
   keyPurpose: SecretPlan["keyPurpose"],
@@ -88,10 +94,10 @@ function secret(
   readers: readonly string[],
 ): SecretPlan {
   return {
-    namePrefix: `${pathName(config, name)}-`,
+    namePrefix: `${getEnvironmentPathName(config, name)}-`,
     description,
     keyPurpose,
-    policy: secretPolicy(config, readers),
+    policy: buildSecretPolicy(config, readers),
     recoveryWindowDays: config.protection.disposable ? 7 : 30,
   };
 }
@@ -104,11 +110,13 @@ function secret(
  * For an assumed role, aws:PrincipalArn is the role's ARN. For a service that calls on behalf of a user or role, it is
  * the ARN of that user or role.
  */
-function secretPolicy(config: StackConfig, readers: readonly string[]): PolicyDocument {
+function buildSecretPolicy(config: StackConfig, readers: readonly string[]): PolicyDocument {
   const reading = ["secretsmanager:BatchGetSecretValue", "secretsmanager:GetSecretValue"];
-  return policy(
-    deny("NamedReadersOnly", reading, "*", { ArnNotEquals: { "aws:PrincipalArn": readers } }),
-    deny("OwnAccountOnly", "secretsmanager:*", "*", { StringNotEquals: { "aws:PrincipalAccount": config.account.id } }),
-    deny("TlsOnly", "secretsmanager:*", "*", { Bool: { "aws:SecureTransport": "false" } }),
+  return buildPolicyDocument(
+    denyAllPrincipals("NamedReadersOnly", reading, "*", { ArnNotEquals: { "aws:PrincipalArn": readers } }),
+    denyAllPrincipals("OwnAccountOnly", "secretsmanager:*", "*", {
+      StringNotEquals: { "aws:PrincipalAccount": config.account.id },
+    }),
+    denyAllPrincipals("TlsOnly", "secretsmanager:*", "*", { Bool: { "aws:SecureTransport": "false" } }),
   );
 }

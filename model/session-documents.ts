@@ -4,11 +4,11 @@
  * region.
  */
 import type { StackConfig } from "../config/schema/schema";
-import { keyAlias, logGroupName } from "./arns";
-import { arn, physicalName } from "./names";
-import { addressAt, cidrSize } from "./network/cidr";
+import { getKmsKeyAlias, getLogGroupName } from "./arns";
+import { buildArn, getPhysicalName } from "./names";
+import { countCidrAddresses, getAddressAtOffset } from "./network/cidr";
 import { planDns } from "./network/dns";
-import { type NetworkPlan, segmentOf } from "./network/network";
+import { getTierPlan, type NetworkPlan } from "./network/network";
 import { planControlPlaneNodes } from "./nodes";
 
 export interface SessionDocumentPlan {
@@ -19,16 +19,16 @@ export interface SessionDocumentPlan {
 }
 
 /** The minutes without input after which a shell session ends. SSM allows 1 to 60. */
-const IDLE_MINUTES = 20;
+const IDLE_TIMEOUT_MINUTES = 20;
 /** The maximum duration of a shell session, in minutes. SSM allows 1 to 1440. */
-const LONGEST_MINUTES = 60;
+const MAX_SESSION_MINUTES = 60;
 const KUBERNETES_API_PORT = 6443;
 const TALOS_API_PORT = 50000;
 
 export function planSessionDocuments(config: StackConfig, network: NetworkPlan): readonly SessionDocumentPlan[] {
   return [
-    { key: "shell", name: physicalName(config, "shell"), content: shell(config) },
-    { key: "tunnel", name: physicalName(config, "tunnel"), content: tunnel(config, network) },
+    { key: "shell", name: getPhysicalName(config, "shell"), content: buildShellDocument(config) },
+    { key: "tunnel", name: getPhysicalName(config, "tunnel"), content: buildTunnelDocument(config, network) },
   ];
 }
 
@@ -36,7 +36,7 @@ export function planSessionDocuments(config: StackConfig, network: NetworkPlan):
  * Builds the document for shell sessions. A session is streamed to the log group line by line, and encrypted end to end
  * with the logs key.
  */
-function shell(config: StackConfig): Readonly<Record<string, unknown>> {
+function buildShellDocument(config: StackConfig): Readonly<Record<string, unknown>> {
   return {
     schemaVersion: "1.0",
     description: `Shell on the bastion of ${config.environment}, logged`,
@@ -45,14 +45,14 @@ function shell(config: StackConfig): Readonly<Record<string, unknown>> {
       s3BucketName: "",
       s3KeyPrefix: "",
       s3EncryptionEnabled: true,
-      cloudWatchLogGroupName: logGroupName(config, "sessions"),
+      cloudWatchLogGroupName: getLogGroupName(config, "sessions"),
       cloudWatchEncryptionEnabled: true,
       cloudWatchStreamingEnabled: true,
       // The key is named by its alias, which is known before the key exists. KMS accepts an alias wherever it accepts a
       // key. This has not yet been tried in a real session.
-      kmsKeyId: arn(config, "kms", keyAlias(config, "logs")),
-      idleSessionTimeout: String(IDLE_MINUTES),
-      maxSessionDuration: String(LONGEST_MINUTES),
+      kmsKeyId: buildArn(config, "kms", getKmsKeyAlias(config, "logs")),
+      idleSessionTimeout: String(IDLE_TIMEOUT_MINUTES),
+      maxSessionDuration: String(MAX_SESSION_MINUTES),
       runAsEnabled: false,
     },
   };
@@ -63,7 +63,7 @@ function shell(config: StackConfig): Readonly<Record<string, unknown>> {
  * administrators reach. Session Manager doesn't log forwarded traffic. CloudTrail records who opened a session and
  * where to, and the audit logs of the Kubernetes and Talos APIs record the rest.
  */
-function tunnel(config: StackConfig, network: NetworkPlan): Readonly<Record<string, unknown>> {
+function buildTunnelDocument(config: StackConfig, network: NetworkPlan): Readonly<Record<string, unknown>> {
   return {
     schemaVersion: "1.0",
     description: `Tunnel to the Kubernetes API and the Talos API of ${config.environment}`,
@@ -73,7 +73,7 @@ function tunnel(config: StackConfig, network: NetworkPlan): Readonly<Record<stri
         type: "String",
         description: "API name, or address of a control plane or worker",
         default: planDns(config).apiName,
-        allowedPattern: hostPattern(config, network),
+        allowedPattern: buildHostPattern(config, network),
       },
       portNumber: {
         type: "String",
@@ -101,12 +101,12 @@ function tunnel(config: StackConfig, network: NetworkPlan): Readonly<Record<stri
  * Builds a regular expression that matches the API's name, the addresses of control plane nodes, and the addresses of
  * the worker tier.
  */
-function hostPattern(config: StackConfig, network: NetworkPlan): string {
+function buildHostPattern(config: StackConfig, network: NetworkPlan): string {
   const exact = [planDns(config).apiName, ...planControlPlaneNodes(config, network).map(({ address }) => address)];
-  return `^(${[...exact.map(literal), ...segmentOf(network, "worker").cidrs.map(blockPattern)].join("|")})$`;
+  return `^(${[...exact.map(escapeDots), ...getTierPlan(network, "worker").cidrs.map(buildCidrPattern)].join("|")})$`;
 }
 
-function literal(text: string): string {
+function escapeDots(text: string): string {
   return text.replaceAll(".", "\\.");
 }
 
@@ -114,20 +114,20 @@ function literal(text: string): string {
  * Builds a regular expression that matches the addresses of a CIDR block, in the plain syntax that every engine
  * supports.
  */
-function blockPattern(cidr: string): string {
-  const first = addressAt(cidr, 0).split(".").map(Number);
-  const last = addressAt(cidr, cidrSize(cidr) - 1)
+function buildCidrPattern(cidr: string): string {
+  const first = getAddressAtOffset(cidr, 0).split(".").map(Number);
+  const last = getAddressAtOffset(cidr, countCidrAddresses(cidr) - 1)
     .split(".")
     .map(Number);
   // Each octet gets its own pattern, because the octets of a CIDR block run through their ranges independently.
-  return first.map((lowest, index) => `(${partPattern(lowest, last[index] ?? lowest).join("|")})`).join("\\.");
+  return first.map((lowest, index) => `(${listOctetPatterns(lowest, last[index] ?? lowest).join("|")})`).join("\\.");
 }
 
 /**
  * Builds the patterns that match the numbers from `lowest` to `highest`, grouped by tens. For example, 120 to 137 gives
  * 12[0-9] and 13[0-7].
  */
-function partPattern(lowest: number, highest: number): readonly string[] {
+function listOctetPatterns(lowest: number, highest: number): readonly string[] {
   if (lowest === highest) return [String(lowest)];
   const patterns: string[] = [];
   for (let tens = Math.floor(lowest / 10); tens <= Math.floor(highest / 10); tens++) {

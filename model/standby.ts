@@ -1,37 +1,37 @@
 /**
  * Plans what a standby does differently from the primary, which is the environment whose applications it takes over.
  */
-import { type EcrSource, listEcrSources } from "../config/schema/ecr";
-import { type Gateway, listGateways } from "../config/schema/gateways";
+import { type EcrImageSource, listEcrImageSources } from "../config/schema/ecr";
+import { type ConfiguredGateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig } from "../config/schema/schema";
-import { physicalName, roleArn } from "./names";
+import { buildRoleArn, getPhysicalName } from "./names";
 
 /** A replacement of the prefix `from` with `to` in a value, such as an image reference. */
-export interface Redirection {
+export interface PrefixRedirection {
   readonly from: string;
   readonly to: string;
 }
 
 /** The replacements that point a pod's images and environment variables at the standby instead of the primary. */
-export interface Redirections {
-  readonly images: readonly Redirection[];
+export interface StandbyRedirections {
+  readonly images: readonly PrefixRedirection[];
   /** The replacements in the values of the environment variables that `names` lists. */
-  readonly variables: readonly (Redirection & { readonly names: readonly string[] })[];
+  readonly variables: readonly (PrefixRedirection & { readonly names: readonly string[] })[];
 }
 
 /**
  * Returns the error message with which the program of a standby ends before a failover. The `up` command treats this
  * error as a success.
  */
-export function describeWaiting(environment: string): string {
+export function describeIdleStandby(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
 }
 
 /** Plans the replacements for the primary's ECR registries, pod roles and region, which pods may refer to. */
-export function planRedirections(config: StackConfig): Redirections {
+export function planStandbyRedirections(config: StackConfig): StandbyRedirections {
   const { account, standby } = config;
   const region = standby?.region === account.region ? undefined : standby?.region;
-  const namePodRoles = (environment: string): string => roleArn(config, physicalName({ environment }, "pod-"));
+  const namePodRoles = (environment: string): string => buildRoleArn(config, getPhysicalName({ environment }, "pod-"));
   const roles = standby?.of && { from: namePodRoles(standby.of), to: namePodRoles(config.environment) };
   return {
     images: region === undefined ? [] : planImageRedirections(config, region),
@@ -47,18 +47,20 @@ export function planRedirections(config: StackConfig): Redirections {
  * too. Admission would reject any other replica, although the original image may work. The replica is in the source's
  * own account, or in the standby's account if the primary is in another account.
  */
-function planImageRedirections(config: StackConfig, oldRegion: string): readonly Redirection[] {
+function planImageRedirections(config: StackConfig, oldRegion: string): readonly PrefixRedirection[] {
   const { account, applications, registryMirrors } = config;
-  const sources = listEcrSources(applications.images, registryMirrors);
+  const sources = listEcrImageSources(applications.images, registryMirrors);
   return sources
     .filter(({ region }) => region === oldRegion)
     .flatMap(({ host, account: id, prefix }) => {
-      const findOwn = (region: string): EcrSource | undefined =>
-        sources.find((one) => one.region === region && one.account === account.id && one.prefix === prefix);
-      const ofOtherAccount = findOwn(oldRegion) === undefined ? findOwn(account.region) : undefined;
+      const findInStandbyAccount = (region: string): EcrImageSource | undefined =>
+        sources.find((source) => source.region === region && source.account === account.id && source.prefix === prefix);
+      const standbyAccountReplica =
+        findInStandbyAccount(oldRegion) === undefined ? findInStandbyAccount(account.region) : undefined;
       const replica =
-        sources.find((one) => one.region === account.region && one.account === id && prefix.startsWith(one.prefix)) ??
-        ofOtherAccount;
+        sources.find(
+          (source) => source.region === account.region && source.account === id && prefix.startsWith(source.prefix),
+        ) ?? standbyAccountReplica;
       return replica === undefined ? [] : { from: `${host}/${prefix}`, to: `${replica.host}/${prefix}` };
     });
 }
@@ -67,9 +69,9 @@ function planImageRedirections(config: StackConfig, oldRegion: string): readonly
  * Groups the gateways' DNS names by who writes their records. It reads the configuration, because a standby's plan has
  * no records until the standby is active.
  */
-export function sortGatewayNames({
+export function groupGatewayNamesByRecordOwner({
   applications,
-}: StackConfig): Readonly<Record<Gateway["dnsRecord"], readonly string[]>> {
+}: StackConfig): Readonly<Record<ConfiguredGateway["dnsRecord"], readonly string[]>> {
   const sorted = { owned: [] as string[], shared: [] as string[], none: [] as string[] };
   for (const { names, dnsRecord } of listGateways(applications)) {
     for (const { name, hostedZoneId } of names) sorted[hostedZoneId === undefined ? "none" : dnsRecord].push(name);

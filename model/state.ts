@@ -48,7 +48,7 @@ export interface StateResource {
 }
 
 /** An operation on a resource that Pulumi started and has not finished. */
-export interface StateOperation {
+export interface PendingStateOperation {
   /** The kind of operation: "creating", "updating", "deleting", "reading" or "importing". */
   readonly type: string;
   readonly resource: StateResource;
@@ -58,11 +58,11 @@ export interface ExportedState {
   readonly version: number;
   readonly deployment: {
     readonly resources?: readonly StateResource[];
-    readonly pending_operations?: readonly StateOperation[];
+    readonly pending_operations?: readonly PendingStateOperation[];
   };
 }
 
-export function isState(value: unknown): value is ExportedState {
+export function isExportedState(value: unknown): value is ExportedState {
   const deployment = isObject(value) ? value["deployment"] : undefined;
   if (!isObject(deployment)) return false;
   const { resources = [], pending_operations: pending = [] } = deployment;
@@ -70,7 +70,9 @@ export function isState(value: unknown): value is ExportedState {
     Array.isArray(resources) &&
     resources.every(isResource) &&
     Array.isArray(pending) &&
-    pending.every((one) => isObject(one) && typeof one["type"] === "string" && isResource(one["resource"]))
+    pending.every(
+      (operation) => isObject(operation) && typeof operation["type"] === "string" && isResource(operation["resource"]),
+    )
   );
 }
 
@@ -79,25 +81,25 @@ function isResource(value: unknown): value is StateResource {
 }
 
 /** Reads the stack and the project from a URN: "urn:pulumi:<stack>::<project>::<types>::<name>". */
-export function ownerOf(urn: string): { readonly stack?: string; readonly project?: string } | undefined {
+export function parseStackAndProject(urn: string): { readonly stack?: string; readonly project?: string } | undefined {
   return /^urn:pulumi:(?<stack>[^:]+)::(?<project>[^:]+)::[^:]/.exec(urn)?.groups;
 }
 
 /** Returns the resource's name from its URN, such as "network-acls-public". A name may itself contain "::". */
-export function resourceName(urn: string): string {
+export function getResourceNameFromUrn(urn: string): string {
   return urn.split("::").slice(3).join("::");
 }
 
 /** Lists the types in a URN: those of the resource's parents, and then the resource's own type. */
-export function listTypes(urn: string): readonly string[] {
+export function listTypesInUrn(urn: string): readonly string[] {
   return (urn.split("::")[2] ?? "").split("$");
 }
 
 /**
  * Returns the resource's own type from its URN, such as "aws:ec2/instance:Instance", without the types of its parents.
  */
-export function typeOf(urn: string): string {
-  return listTypes(urn).at(-1) ?? "";
+export function getResourceTypeFromUrn(urn: string): string {
+  return listTypesInUrn(urn).at(-1) ?? "";
 }
 
 /** Returns the provider's URN from a provider reference, which is the `provider` field of a resource in the state. */

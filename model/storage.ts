@@ -3,15 +3,15 @@
  * in each backup region.
  */
 
-import { isEnabled } from "../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../config/schema/add-ons-schema";
 import type { StackConfig } from "../config/schema/schema";
-import { BACKUPS, hasOwnTrail } from "./arns";
+import { BACKUPS_S3_PREFIX, hasOwnTrail } from "./arns";
 import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
-import { defined } from "./defined";
-import { auditBucketPolicy, backupsBucketPolicy, issuerBucketPolicy } from "./iam/bucket-policies";
+import { buildAuditBucketPolicy, buildBackupsBucketPolicy, buildIssuerBucketPolicy } from "./iam/bucket-policies";
 import type { PolicyDocument } from "./iam/iam-document";
-import { type KeyPlan, planReplicaKey } from "./keys";
-import { bucketArn, bucketName } from "./names";
+import { type KmsKeyPlan, planReplicaKey } from "./keys";
+import { buildBucketArn, getBucketName } from "./names";
+import { omitUndefined } from "./optional-properties";
 
 export interface BucketPlan {
   readonly key: "audit" | "backups" | "issuer";
@@ -50,7 +50,7 @@ export interface BucketPlan {
 export interface BackupReplicaPlan {
   readonly region: string;
   readonly bucket: BucketPlan;
-  readonly key: KeyPlan;
+  readonly key: KmsKeyPlan;
   /**
    * The priority of the replication rule, which is unique within the bucket. It is the region's position in
    * `account.backupRegions`, starting at 1.
@@ -73,9 +73,9 @@ const NONCURRENT_DAYS = 30;
 /** The days for which deleted or overwritten backups are kept, to leave time to notice a deletion and undo it. */
 const NONCURRENT_BACKUP_DAYS = 90;
 
-function auditBucket(config: StackConfig): BucketPlan {
+function planAuditBucket(config: StackConfig): BucketPlan {
   return {
-    ...nameBucket(config, "audit", config.account.region, auditBucketPolicy),
+    ...planBucketBasics(config, "audit", config.account.region, buildAuditBucketPolicy),
     bucketKey: false,
     lockDays: config.logs.retentionDays,
     lifecycle: {
@@ -93,18 +93,18 @@ function auditBucket(config: StackConfig): BucketPlan {
 const BACKUP_LOCK_DAYS = 30;
 
 /** Plans the backups bucket of the home region, or its replica in a backup region. */
-export function backupsBucket(config: StackConfig, region: string): BucketPlan {
+export function planBackupsBucket(config: StackConfig, region: string): BucketPlan {
   const { backups } = config;
   const generations = backups && {
-    [`${BACKUPS}recent/`]: backups.keepDays,
-    [`${BACKUPS}monthly/`]: backups.keepMonths * 31,
+    [`${BACKUPS_S3_PREFIX}recent/`]: backups.keepDays,
+    [`${BACKUPS_S3_PREFIX}monthly/`]: backups.keepMonths * 31,
   };
   return {
-    ...nameBucket(config, "backups", region, backupsBucketPolicy),
+    ...planBucketBasics(config, "backups", region, buildBackupsBucketPolicy),
     bucketKey: true,
     lockDays: BACKUP_LOCK_DAYS,
     lifecycle: {
-      ...defined({ generations }),
+      ...omitUndefined({ generations }),
       noncurrentExpireDays: NONCURRENT_BACKUP_DAYS,
       abortMultipartDays: ABORT_MULTIPART_DAYS,
     },
@@ -116,12 +116,12 @@ export function backupsBucket(config: StackConfig, region: string): BucketPlan {
  * document and its keys. Every token names the bucket's URL as its issuer, so the bucket exists from the start. It
  * stays empty and closed until something outside the cluster needs to verify a token.
  */
-function issuerBucket(config: StackConfig): BucketPlan {
+function planIssuerBucket(config: StackConfig): BucketPlan {
   return {
-    ...nameBucket(config, ISSUER, config.account.region, issuerBucketPolicy),
+    ...planBucketBasics(config, ISSUER, config.account.region, buildIssuerBucketPolicy),
     // Without IRSA the bucket is private but still exists, so that nobody else can take the name that tokens have as
     // their issuer.
-    ...(isEnabled(config, "irsa") && { isPublic: true }),
+    ...(isAddOnOrPartEnabled(config, "irsa") && { isPublic: true }),
     bucketKey: false,
     lifecycle: { noncurrentExpireDays: NONCURRENT_DAYS, abortMultipartDays: ABORT_MULTIPART_DAYS },
   };
@@ -131,29 +131,34 @@ function issuerBucket(config: StackConfig): BucketPlan {
  * Returns the URL of the token issuer, which is the address of its bucket. S3 has the same domain in both partitions
  * that Palisade supports.
  */
-export function issuerUrl(config: StackConfig): string {
-  return `https://${bucketName(config, ISSUER)}.s3.${config.account.region}.amazonaws.com`;
+export function getTokenIssuerUrl(config: StackConfig): string {
+  return `https://${getBucketName(config, ISSUER)}.s3.${config.account.region}.amazonaws.com`;
 }
 
 export function planStorage(config: StackConfig): StoragePlan {
   return {
     buckets: [
-      ...(hasOwnTrail(config) ? [auditBucket(config)] : []),
-      backupsBucket(config, config.account.region),
-      issuerBucket(config),
+      ...(hasOwnTrail(config) ? [planAuditBucket(config)] : []),
+      planBackupsBucket(config, config.account.region),
+      planIssuerBucket(config),
     ],
     replicas: config.account.backupRegions.map((region, index) => ({
       region,
-      bucket: backupsBucket(config, region),
+      bucket: planBackupsBucket(config, region),
       key: planReplicaKey(config, region),
       priority: index + 1,
     })),
-    ...defined({ secondAccount: planSecondAccount(config) }),
+    ...omitUndefined({ secondAccount: planSecondAccount(config) }),
     protect: !config.protection.disposable,
   };
 }
 
-function nameBucket(config: StackConfig, key: BucketPlan["key"], region: string, build: typeof auditBucketPolicy) {
-  const name = bucketName(config, key, region);
-  return { key, name, arn: bucketArn(config, name), region, policy: build(config, name) };
+function planBucketBasics(
+  config: StackConfig,
+  key: BucketPlan["key"],
+  region: string,
+  buildPolicy: typeof buildAuditBucketPolicy,
+) {
+  const name = getBucketName(config, key, region);
+  return { key, name, arn: buildBucketArn(config, name), region, policy: buildPolicy(config, name) };
 }

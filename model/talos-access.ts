@@ -4,21 +4,21 @@
  */
 
 import type { StackConfig } from "../config/schema/schema";
-import { deployRoleArns, functionArn, functionName, logGroupArn } from "./arns";
-import { tunnelGrants } from "./deploy-role/access-grants";
-import { own } from "./deploy-role/grant";
-import { allowCatalogReading } from "./iam/backup-policies";
-import { allow, type ConditionBlock, type PolicyDocument, policy } from "./iam/iam-document";
-import { signingKeyPolicy } from "./iam/key-policies";
-import type { TrustDocument } from "./iam/role-policies";
-import { type JobPlan, planJob } from "./jobs";
-import { arn, physicalName, rootArn } from "./names";
+import { getLambdaFunctionArn, getLambdaFunctionName, getLogGroupArn, listDeployRoleArns } from "./arns";
+import { buildBastionTunnelGrants } from "./deploy-role/access-grants";
+import { requireEnvironmentResourceTag } from "./deploy-role/grant";
+import { allowBackupCatalogReads } from "./iam/backup-policies";
+import { allowActions, buildPolicyDocument, type IamConditionBlock, type PolicyDocument } from "./iam/iam-document";
+import { buildSigningKeyPolicy } from "./iam/key-policies";
+import type { TrustPolicyDocument } from "./iam/role-policies";
+import { buildArn, getAccountRootArn, getPhysicalName } from "./names";
+import { planScheduledLambda, type ScheduledLambdaPlan } from "./scheduled-lambdas";
 import { listKubectlRoles, TALOS_ROLES, type TalosRole } from "./talos-roles";
 
 /** The number of days before a certificate expires at which the certificate checks start to warn. */
 export const WARNING_DAYS = 30;
 /** The tag that identifies the KMS key that signs Talos API certificates. */
-export const SIGNING = { "palisade:purpose": "talosconfig" } as const;
+export const SIGNING_KEY_TAGS = { "palisade:purpose": "talosconfig" } as const;
 
 export interface TalosAccessPlan {
   /** The name of the talosconfig Lambda function, and of its signing key. */
@@ -26,20 +26,20 @@ export interface TalosAccessPlan {
   readonly keyPolicy: PolicyDocument;
   readonly protect: boolean;
   readonly variables: Readonly<Record<string, string>>;
-  readonly monitor: JobPlan;
+  readonly monitor: ScheduledLambdaPlan;
 }
 
 export function planTalosAccess(config: StackConfig): TalosAccessPlan {
   return {
-    name: functionName(config, "talosconfig"),
-    keyPolicy: signingKeyPolicy(config),
+    name: getLambdaFunctionName(config, "talosconfig"),
+    keyPolicy: buildSigningKeyPolicy(config),
     protect: !config.protection.disposable,
     variables: {
-      ROLE_PREFIX: sessionPrefix(config),
+      ROLE_PREFIX: getTalosSessionArnPrefix(config),
       KUBECTL_ROLES: listKubectlRoles(config.access.talos).join(),
-      RECONCILE_FUNCTION: functionName(config, "reconcile"),
+      RECONCILE_FUNCTION: getLambdaFunctionName(config, "reconcile"),
     },
-    monitor: planJob(config, "certificate-monitor", {
+    monitor: planScheduledLambda(config, "certificate-monitor", {
       description: "Checks certificates, clocks and etcd on every node",
       handler: "certificateMonitor",
       // The schedule is a cron expression, because a rate would run at once, before a new cluster is up.
@@ -55,28 +55,28 @@ export function planTalosAccess(config: StackConfig): TalosAccessPlan {
 }
 
 /** Returns the prefix of the ARNs of STS sessions that have assumed one of the IAM roles for Talos access. */
-export function sessionPrefix(config: StackConfig): string {
-  return arn(config, "sts", `assumed-role/${physicalName(config, "talos-")}`, "");
+export function getTalosSessionArnPrefix(config: StackConfig): string {
+  return buildArn(config, "sts", `assumed-role/${getPhysicalName(config, "talos-")}`, "");
 }
 
 /**
  * The part of a role's ARN that marks it as an IAM Identity Center role. Only Identity Center can create roles with
  * this path.
  */
-const IDENTITY_CENTER = ":role/aws-reserved/sso.amazonaws.com/";
+const IDENTITY_CENTER_ROLE_PATH = ":role/aws-reserved/sso.amazonaws.com/";
 
 /**
  * Builds the trust policy of the IAM role for a Talos role. It trusts the deploy roles and the principals in
  * `access.talos`, with MFA where required.
  */
-export function talosRoleTrust(config: StackConfig, role: TalosRole): TrustDocument {
+export function buildTalosRoleTrustPolicy(config: StackConfig, role: TalosRole): TrustPolicyDocument {
   const { talos } = config.access;
-  const named = [...deployRoleArns(config), ...talos[role]];
+  const named = [...listDeployRoleArns(config), ...talos[role]];
   const needsMfa = (name: string) =>
-    TALOS_ROLES[role].needsMfa && !(talos.identityCenterRequiresMfa && name.includes(IDENTITY_CENTER));
+    TALOS_ROLES[role].needsMfa && !(talos.identityCenterRequiresMfa && name.includes(IDENTITY_CENTER_ROLE_PATH));
   const withMfa = named.filter(needsMfa);
   const withoutMfa = named.filter((name) => !needsMfa(name));
-  return policy(
+  return buildPolicyDocument(
     ...trustPrincipals(config, "WithMfa", withMfa, { Bool: { "aws:MultiFactorAuthPresent": "true" } }),
     ...trustPrincipals(config, "Named", withoutMfa, {}),
   );
@@ -87,14 +87,14 @@ function trustPrincipals(
   config: StackConfig,
   Sid: string,
   arnPatterns: readonly string[],
-  extraCondition: ConditionBlock,
-): TrustDocument["Statement"] {
+  extraCondition: IamConditionBlock,
+): TrustPolicyDocument["Statement"] {
   if (arnPatterns.length === 0) return [];
   return [
     {
       Sid,
       Effect: "Allow",
-      Principal: { AWS: rootArn(config) },
+      Principal: { AWS: getAccountRootArn(config) },
       Action: "sts:AssumeRole",
       Condition: { ArnLike: { "aws:PrincipalArn": arnPatterns }, ...extraCondition },
     },
@@ -104,27 +104,35 @@ function trustPrincipals(
 /**
  * Builds the IAM policy with which a user requests a talosconfig, finds nodes, and reaches them through the bastion.
  */
-export function talosconfigAsking(config: StackConfig): PolicyDocument {
-  const tunnel = tunnelGrants(config).map(({ sid, actions, resources, condition }) =>
-    allow(sid, actions, resources, condition),
+export function buildTalosconfigRequestPolicy(config: StackConfig): PolicyDocument {
+  const tunnel = buildBastionTunnelGrants(config).map(({ sid, actions, resources, condition }) =>
+    allowActions(sid, actions, resources, condition),
   );
-  return policy(
-    allow("Ask", ["lambda:InvokeFunction"], functionArn(config, "talosconfig")),
-    ...nodeFinding().Statement,
+  return buildPolicyDocument(
+    allowActions("Ask", ["lambda:InvokeFunction"], getLambdaFunctionArn(config, "talosconfig")),
+    ...buildNodeDiscoveryPolicy().Statement,
     ...(config.access.bastion === undefined ? [] : tunnel),
   );
 }
 
 /** Builds the IAM policy for the additional AWS reads that kubectl and the `status` and `verify` commands need. */
-export function allowDailyWork(config: StackConfig, role: TalosRole): PolicyDocument {
-  const groups = (["kubernetes-audit", "gateway"] as const).map((key) => `${logGroupArn(config, key)}*`);
-  const auditLog = allow("AuditLog", ["logs:FilterLogEvents"], groups);
-  const snapshots = allow("FindSnapshots", ["ec2:DescribeSnapshots", "ec2:DescribeVolumes"], "*");
-  return policy(
-    allow("Find", ["autoscaling:DescribeInstanceRefreshes", "ec2:DescribeNetworkInterfaces"], "*"),
-    allow("Targets", ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"], "*"),
-    allow("Alarms", ["cloudwatch:DescribeAlarms"], arn(config, "cloudwatch", `alarm:${physicalName(config, "*")}`)),
-    ...(config.backups === undefined ? [] : [...allowCatalogReading(config), snapshots]),
+export function buildClusterStatusReadPolicy(config: StackConfig, role: TalosRole): PolicyDocument {
+  const groups = (["kubernetes-audit", "gateway"] as const).map((key) => `${getLogGroupArn(config, key)}*`);
+  const auditLog = allowActions("AuditLog", ["logs:FilterLogEvents"], groups);
+  const snapshots = allowActions("FindSnapshots", ["ec2:DescribeSnapshots", "ec2:DescribeVolumes"], "*");
+  return buildPolicyDocument(
+    allowActions("Find", ["autoscaling:DescribeInstanceRefreshes", "ec2:DescribeNetworkInterfaces"], "*"),
+    allowActions(
+      "Targets",
+      ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"],
+      "*",
+    ),
+    allowActions(
+      "Alarms",
+      ["cloudwatch:DescribeAlarms"],
+      buildArn(config, "cloudwatch", `alarm:${getPhysicalName(config, "*")}`),
+    ),
+    ...(config.backups === undefined ? [] : [...allowBackupCatalogReads(config), snapshots]),
     ...(role === "admin" ? [auditLog] : []),
   );
 }
@@ -134,22 +142,26 @@ export function allowDailyWork(config: StackConfig, role: TalosRole): PolicyDocu
  * users. Users don't get that permission, because IAM can't limit an invocation to one kind of request, and some
  * requests remove nodes.
  */
-export function allowHealthCheck(config: StackConfig): PolicyDocument {
-  return policy(allow("Health", ["lambda:InvokeFunction"], functionArn(config, "reconcile")));
+export function buildHealthCheckPolicy(config: StackConfig): PolicyDocument {
+  return buildPolicyDocument(
+    allowActions("Health", ["lambda:InvokeFunction"], getLambdaFunctionArn(config, "reconcile")),
+  );
 }
 
-export function nodeFinding(): PolicyDocument {
-  return policy(allow("Find", ["ec2:DescribeInstances"], "*"));
+export function buildNodeDiscoveryPolicy(): PolicyDocument {
+  return buildPolicyDocument(allowActions("Find", ["ec2:DescribeInstances"], "*"));
 }
 
 /** Builds the IAM policy for signing with the environment's Talos signing key. */
-export function signing(config: StackConfig): PolicyDocument {
-  return policy(
-    allow(
+export function buildCertificateSigningPolicy(config: StackConfig): PolicyDocument {
+  return buildPolicyDocument(
+    allowActions(
       "Sign",
       ["kms:Sign"],
-      arn(config, "kms", "key/*"),
-      own(config, { "aws:ResourceTag/palisade:purpose": SIGNING["palisade:purpose"] }),
+      buildArn(config, "kms", "key/*"),
+      requireEnvironmentResourceTag(config, {
+        "aws:ResourceTag/palisade:purpose": SIGNING_KEY_TAGS["palisade:purpose"],
+      }),
     ),
   );
 }

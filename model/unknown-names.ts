@@ -4,18 +4,18 @@
  */
 
 import type { Problem } from "../config/error";
-import { listEcrSources } from "../config/schema/ecr";
-import { isKnownFamily, suggestInstanceType } from "../config/schema/instance-type";
+import { listEcrImageSources } from "../config/schema/ecr";
+import { hasKnownInstanceFamily, suggestInstanceType } from "../config/schema/instance-type";
 import { isKnownRegion, suggestRegion } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
-import { spellCommand } from "../policy/spelling";
+import { formatCliCommand } from "../policy/spelling";
 
 export interface UnknownRegion {
   readonly key: string;
   readonly region: string;
 }
 
-export interface UnknownType {
+export interface UnknownInstanceType {
   readonly key: string;
   readonly instanceType: string;
   /**
@@ -27,7 +27,7 @@ export interface UnknownType {
 
 export function listUnknownRegions({ account, applications, registryMirrors }: StackConfig): readonly UnknownRegion[] {
   const sources =
-    applications.ecrCredentialProvider === false ? [] : listEcrSources(applications.images ?? [], registryMirrors);
+    applications.ecrCredentialProvider === false ? [] : listEcrImageSources(applications.images ?? [], registryMirrors);
   return [
     { key: "account.region", region: account.region },
     ...account.backupRegions.map((region, index) => ({ key: `account.backupRegions[${index}]`, region })),
@@ -37,7 +37,12 @@ export function listUnknownRegions({ account, applications, registryMirrors }: S
   ].filter(({ region }) => !isKnownRegion(region));
 }
 
-export function listUnknownTypes({ talos, controlPlane, workers, access }: StackConfig): readonly UnknownType[] {
+export function listUnknownInstanceTypes({
+  talos,
+  controlPlane,
+  workers,
+  access,
+}: StackConfig): readonly UnknownInstanceType[] {
   return [
     { key: "controlPlane.instanceType", instanceType: controlPlane.instanceType, architecture: talos.architecture },
     ...workers.flatMap(({ instanceType, additionalInstanceTypes = [], architecture = talos.architecture }, pool) => [
@@ -51,13 +56,13 @@ export function listUnknownTypes({ talos, controlPlane, workers, access }: Stack
     ...(access.bastion === undefined
       ? []
       : [{ key: "access.bastion.instanceType", instanceType: access.bastion.instanceType, architecture: undefined }]),
-  ].filter(({ instanceType }) => !isKnownFamily(instanceType));
+  ].filter(({ instanceType }) => !hasKnownInstanceFamily(instanceType));
 }
 
-export function warnOfUnknownNames(config: StackConfig): readonly Problem[] {
+export function warnOfUnknownRegionsAndTypes(config: StackConfig): readonly Problem[] {
   const advise = (suggestion: string | undefined): string => {
     const question = suggestion === undefined ? "" : `did you mean "${suggestion}"? If not, `;
-    return `${question}run ${spellCommand("doctor", config.environment)}, which asks AWS`;
+    return `${question}run ${formatCliCommand("doctor", config.environment)}, which asks AWS`;
   };
   return [
     ...listUnknownRegions(config).map(({ key, region }) => ({
@@ -66,7 +71,7 @@ export function warnOfUnknownNames(config: StackConfig): readonly Problem[] {
       got: JSON.stringify(region),
       fix: advise(suggestRegion(region)),
     })),
-    ...listUnknownTypes(config).map(({ key, instanceType }) => ({
+    ...listUnknownInstanceTypes(config).map(({ key, instanceType }) => ({
       path: `palisade:${key}`,
       message: "has a family that this release does not know, so its architecture and size are not checked",
       got: JSON.stringify(instanceType),

@@ -1,21 +1,21 @@
 /** Checks that each host that the stack file names can be reached from the nodes that call it. */
 import type { Problem } from "../config/error";
-import { render, renderPath } from "../config/read/secret-text";
-import { listNamedHosts, type NamedHost } from "../config/rules/private-zone";
-import { listGateways, resolveHost } from "../config/schema/gateways";
-import { isWithin, PRIVATE_HOST } from "../config/schema/host-schema";
-import { isEnforced } from "../config/schema/requirements";
+import { formatConfigPath, formatRedactedValue } from "../config/read/redacted-text";
+import { listOutboundHosts, type OutboundHost } from "../config/rules/private-zone";
+import { findGatewayForHost, listGateways } from "../config/schema/gateways";
+import { isWithinDomain, PRIVATE_DOMAIN_PATTERN } from "../config/schema/host-schema";
+import { isRequirementEnforced } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
-import { findClosedHop, type PlannedNetwork, parseAddress } from "./machine/closed-hops";
+import { findConnectionBlocker, type PlannedNetwork, parseConnectionTarget } from "./machine/blocked-connections";
 import { planNetwork } from "./network/network";
-import { planFlows } from "./network/ports";
+import { planNetworkFlows } from "./network/ports";
 
 /** A reason why nodes can't, or may not be able to, reach a host. */
 interface Obstacle extends Pick<Problem, "message" | "fix"> {
   readonly isCertain: boolean;
 }
 
-const ALTERNATIVES: Readonly<Record<NamedHost["caller"], string>> = {
+const ALTERNATIVE_FIXES: Readonly<Record<OutboundHost["caller"], string>> = {
   worker: ", or declare it in network.destinations",
   "control-plane": ", or for a mirror, set its cidrs",
   flux: ", because Flux runs on control plane nodes",
@@ -25,43 +25,46 @@ const ALTERNATIVES: Readonly<Record<NamedHost["caller"], string>> = {
  * Reports the stack file's hosts that nodes can't reach. A host is a warning instead of a problem if the result is
  * uncertain, or if the pinned requirements predate the check.
  */
-export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "warnings", readonly Problem[]>> {
-  const planned = { config, network: planNetwork(config), flows: planFlows(config) };
+export function checkHostReachability(
+  config: StackConfig,
+): Readonly<Record<"problems" | "warnings", readonly Problem[]>> {
+  const planned = { config, network: planNetwork(config), flows: planNetworkFlows(config) };
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   // Patches are searched too, because a patch may give nodes a proxy, a mirror or a static address for a host.
   const patches = JSON.stringify(config.patches ?? {});
-  for (const host of listNamedHosts(config)) {
+  for (const host of listOutboundHosts(config)) {
     const obstacle = findObstacle(planned, host);
     if (obstacle === undefined || patches.includes(host.name) || /https_proxy/i.test(patches)) continue;
     const { isCertain, ...texts } = obstacle;
     // The requirements of 0.4.0 accept a Flux repository that only workers reach, so that case is enforced from 0.5.0.
-    const isNewer = host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
-    const enforcedSince = isNewer ? "0.5.0" : "0.4.0";
-    const list = isCertain && isEnforced(enforcedSince, config.requirements.version) ? problems : warnings;
-    list.push({ path: renderPath(host.path), got: render(host.name), ...texts });
+    const isOnlyClosedToFlux =
+      host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
+    const enforcedSince = isOnlyClosedToFlux ? "0.5.0" : "0.4.0";
+    const list = isCertain && isRequirementEnforced(enforcedSince, config.requirements.version) ? problems : warnings;
+    list.push({ path: formatConfigPath(host.path), got: formatRedactedValue(host.name), ...texts });
   }
   return { problems, warnings };
 }
 
-function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: NamedHost): Obstacle | undefined {
+function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: OutboundHost): Obstacle | undefined {
   const { applications, network } = planned.config;
-  const address = parseAddress(url.replace(/^oci:/, "https:"));
-  if (address === undefined || hasCidrs || isWithin(name, "localhost")) return undefined;
+  const address = parseConnectionTarget(url.replace(/^oci:/, "https:"));
+  if (address === undefined || hasCidrs || isWithinDomain(name, "localhost")) return undefined;
   const role = caller === "flux" ? "control-plane" : caller;
-  const fix = `use a host on the internet with port 443${ALTERNATIVES[caller]}`;
+  const fix = `use a host on the internet with port 443${ALTERNATIVE_FIXES[caller]}`;
   const describe = (reason: string, isCertain = true, advice = fix): Obstacle => ({
     message: `${isCertain ? "cannot" : "may not"} be reached from ${role.replace("-", " ")} nodes: ${reason}`,
     fix: advice,
     isCertain,
   });
-  if (isWithin(name, "cluster.local"))
+  if (isWithinDomain(name, "cluster.local"))
     return caller === "flux" ? undefined : describe("only pods resolve it", true, "use a name in the VPC's DNS");
-  const hop = findClosedHop(planned, role, address);
+  const hop = findConnectionBlocker(planned, role, address);
   if (hop !== undefined) return describe(`port ${address.port} is closed at their ${hop}`);
   const peers = planned.flows.flatMap(({ from, to, toPort }) => (from === role && toPort === address.port ? to : []));
   // The results for a gateway's names are uncertain, because a more specific DNS record may lead elsewhere.
-  const gateway = resolveHost(name, listGateways(applications));
+  const gateway = findGatewayForHost(name, listGateways(applications));
   if (gateway?.kind === "internal")
     return peers.includes("web-load-balancer") ? undefined : describe("the internal gateway is closed to them", false);
   if (gateway !== undefined && applications.allowList !== undefined)
@@ -75,7 +78,7 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
     network.nat === "transit-gateway" ||
     peers.some((peer) => /^(?:destination:|registry-mirror|siem)/.test(peer));
   // The result for a private name is uncertain, because the name may be an alias of a public address.
-  return PRIVATE_HOST.test(name) && !hasPrivateRoute
+  return PRIVATE_DOMAIN_PATTERN.test(name) && !hasPrivateRoute
     ? describe("no private network is open to them", false)
     : undefined;
 }

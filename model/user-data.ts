@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import type { Problem } from "../config/error";
 
 /** The number of bytes of user data that EC2 accepts, counted before base64 encoding. */
-export const USER_DATA_LIMIT = 16384;
+export const USER_DATA_LIMIT_BYTES = 16384;
 
 /** The error for user data that is too large, which EC2 would reject at launch. */
 export class UserDataError extends Error {
@@ -13,17 +13,17 @@ export class UserDataError extends Error {
   readonly where: string;
   /** The compressed size of the user data, in bytes. */
   readonly bytes: number;
-  readonly limit = USER_DATA_LIMIT;
+  readonly limit = USER_DATA_LIMIT_BYTES;
 
   constructor(where: string, bytes: number) {
-    super(`${where}: ${TOO_LARGE}, got ${bytes} bytes; ${FIX}`);
+    super(`${where}: ${TOO_LARGE_MESSAGE}, got ${bytes} bytes; ${TOO_LARGE_FIX}`);
     this.where = where;
     this.bytes = bytes;
   }
 }
 
-const TOO_LARGE = `user data is larger than the ${USER_DATA_LIMIT} bytes that EC2 accepts (after gzip, before base64)`;
-const FIX =
+const TOO_LARGE_MESSAGE = `user data is larger than the ${USER_DATA_LIMIT_BYTES} bytes that EC2 accepts (after gzip, before base64)`;
+const TOO_LARGE_FIX =
   "shorten the settings that the nodes' documents contain: patches, lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints";
 
 /**
@@ -31,15 +31,15 @@ const FIX =
  * same bytes. Lines aren't folded and aliases aren't used. Text that an older YAML reader would take for a number or a
  * boolean is quoted.
  */
-export function renderDocuments(documents: readonly object[]): string {
-  return documents.map(textOf).join("---\n");
+export function renderYamlDocuments(documents: readonly object[]): string {
+  return documents.map(renderYaml).join("---\n");
 }
 
 /**
  * Renders documents as JSON with sorted keys, for user data and digests, where a change of bytes replaces nodes. JSON
  * is valid YAML, and with sorted keys its bytes depend only on the values, not on the order of keys or on a library.
  */
-export function renderCanonical(documents: readonly object[]): string {
+export function renderCanonicalDocuments(documents: readonly object[]): string {
   const sortKeys = (_: string, value: unknown): unknown =>
     typeof value === "object" && value !== null && !Array.isArray(value)
       ? Object.fromEntries(sortBy(Object.entries(value), ([key]) => key))
@@ -64,13 +64,13 @@ function compareCodeUnits(first: string, second: string): number {
  * A cache of the YAML text of each document that is still in use. It saves work because the nodes of a cluster share
  * most documents.
  */
-const texts = new WeakMap<object, string>();
+const yamlCache = new WeakMap<object, string>();
 
-function textOf(document: object): string {
-  const before = texts.get(document);
-  if (before !== undefined) return before;
+function renderYaml(document: object): string {
+  const cached = yamlCache.get(document);
+  if (cached !== undefined) return cached;
   const text = stringify(document, { lineWidth: 0, aliasDuplicateObjects: false, compat: "yaml-1.1" });
-  texts.set(document, text);
+  yamlCache.set(document, text);
   return text;
 }
 
@@ -81,8 +81,8 @@ function textOf(document: object): string {
  * earlier.
  */
 export function encodeUserData(text: string, where: string): string {
-  const bytes = compressed(text);
-  if (bytes.length > USER_DATA_LIMIT) throw new UserDataError(where, bytes.length);
+  const bytes = compress(text);
+  if (bytes.length > USER_DATA_LIMIT_BYTES) throw new UserDataError(where, bytes.length);
   return Buffer.from(bytes).toString("base64");
 }
 
@@ -90,20 +90,22 @@ export function encodeUserData(text: string, where: string): string {
  * The bytes of user data reserved for a worker's secrets, which compression can't reduce. They fit two certificates,
  * even with RSA keys, and four short strings.
  */
-export const SECRETS_RESERVE = 4096;
+export const SECRETS_RESERVE_BYTES = 4096;
 
 /**
  * Reports user data that EC2 would reject at launch for its size. `path` is the nodes' key in the stack file, and
  * `reserve` is the number of bytes to add for content that isn't known yet.
  */
-export function userDataProblems(path: string, documents: readonly object[], reserve = 0): readonly Problem[] {
-  const text = renderCanonical(documents);
+export function findUserDataProblems(path: string, documents: readonly object[], reserve = 0): readonly Problem[] {
+  const text = renderCanonicalDocuments(documents);
   // Compression is skipped if the text already fits without it.
-  if (Buffer.byteLength(text) + reserve <= USER_DATA_LIMIT) return [];
-  const length = compressed(text).length + reserve;
-  return length <= USER_DATA_LIMIT ? [] : [{ path, message: TOO_LARGE, got: `${length} bytes`, fix: FIX }];
+  if (Buffer.byteLength(text) + reserve <= USER_DATA_LIMIT_BYTES) return [];
+  const length = compress(text).length + reserve;
+  return length <= USER_DATA_LIMIT_BYTES
+    ? []
+    : [{ path, message: TOO_LARGE_MESSAGE, got: `${length} bytes`, fix: TOO_LARGE_FIX }];
 }
 
-function compressed(text: string): Uint8Array {
+function compress(text: string): Uint8Array {
   return gzipSync(strToU8(text), { level: 9, mtime: 0 });
 }

@@ -4,36 +4,36 @@
  */
 
 import { formatProblem, type Problem } from "../config/error";
-import { renderPath } from "../config/read/secret-text";
-import { findHiddenNames } from "../config/rules/private-zone";
-import { OLDEST_KUBERNETES } from "../config/schema/add-ons-schema";
+import { formatConfigPath } from "../config/read/redacted-text";
+import { findShadowedDnsNames } from "../config/rules/private-zone";
+import { OLDEST_KUBERNETES_MINOR } from "../config/schema/add-ons-schema";
 import { listGateways } from "../config/schema/gateways";
-import { parseRotation, ROTATION_RUNBOOK } from "../config/schema/keys-schema";
-import { warnOfHostnames } from "../config/schema/namespace-args";
-import { NEWEST_PIN } from "../config/schema/requirements";
+import { KEY_ROTATION_RUNBOOK_LINK, parseKeyRotation } from "../config/schema/keys-schema";
+import { listHostnameWarnings } from "../config/schema/namespace-args";
+import { NEWEST_REQUIREMENTS_PIN } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
-import { spellDocs } from "../policy/spelling";
-import { warnOfAddOnValues } from "./add-ons/plan";
-import { warnOfVolumeTags } from "./add-ons/volumes";
-import { warnOfAwsSettings } from "./aws-provider";
-import { warnOfSnapshotQuota } from "./backups/volume-schedule";
-import { warnOfIdentityCenterRoles, warnOfTrustPolicies } from "./iam/iam-problems";
-import { warnOfDnsReplicas } from "./kubernetes/cluster-dns";
-import { checkPatchNeeds } from "./machine/patch-needs";
+import { formatDocsPath } from "../policy/spelling";
+import { listAddOnValueWarnings } from "./add-ons/plan";
+import { listVolumeTagWarnings } from "./add-ons/volumes";
+import { warnOfUnusedAwsSettings } from "./aws-provider";
+import { listSnapshotQuotaWarnings } from "./backups/volume-schedule";
+import { warnOfIdentityCenterRoles, warnOfOversizedTrustPolicies } from "./iam/iam-problems";
+import { listDnsReplicaWarnings } from "./kubernetes/cluster-dns";
+import { checkPatchPrerequisites } from "./machine/patch-prerequisites";
 import type { MachinePlan } from "./machine/plan";
-import { warnOfMachines } from "./machine/warnings";
-import { listDnsServers } from "./network/dns";
+import { listMachineConfigWarnings } from "./machine/warnings";
+import { listDnsDestinationNames } from "./network/dns";
 import { checkPodFit } from "./pod-fit";
 import { warnOfCustomAmis } from "./registries";
-import { warnOfUnknownNames } from "./unknown-names";
-import { checkHosts } from "./unreachable-hosts";
+import { warnOfUnknownRegionsAndTypes } from "./unknown-names";
+import { checkHostReachability } from "./unreachable-hosts";
 
 export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
   return [
-    warnOfUnknownNames,
-    warnOfAddOnValues,
+    warnOfUnknownRegionsAndTypes,
+    listAddOnValueWarnings,
     warnOfCustomAmis,
-    warnOfDnsReplicas,
+    listDnsReplicaWarnings,
     warnOfDnsServers,
     warnOfGatewayPool,
     warnOfHiddenNames,
@@ -41,15 +41,19 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
     warnOfOldKubernetes,
     warnOfRotation,
     () => checkPodFit(config).warnings,
-    warnOfSnapshotQuota,
+    listSnapshotQuotaWarnings,
     warnOfTagNames,
-    warnOfTrustPolicies,
+    warnOfOversizedTrustPolicies,
     warnOfIdentityCenterRoles,
-    warnOfVolumeTags,
+    listVolumeTagWarnings,
   ]
     .flatMap((warn) => warn(config))
-    .concat(warnOfAwsSettings(config), checkHosts(config).warnings)
-    .concat(config.patches?.warnings ?? [], warnOfMachines(machines), checkPatchNeeds(config, machines).warnings)
+    .concat(warnOfUnusedAwsSettings(config), checkHostReachability(config).warnings)
+    .concat(
+      config.patches?.warnings ?? [],
+      listMachineConfigWarnings(machines),
+      checkPatchPrerequisites(config, machines).warnings,
+    )
     .map(formatProblem);
 }
 
@@ -58,13 +62,18 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
  * the zone of a deployed environment can't change.
  */
 function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
-  const place = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };
+  const location = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };
   const fix = "use a host outside the zone, or before the first up another zone";
-  return findHiddenNames(config, NEWEST_PIN).map(({ wrong }) => ({ ...place, message: wrong, fix }));
+  return findShadowedDnsNames(config, NEWEST_REQUIREMENTS_PIN).map(({ wrong }) => ({
+    ...location,
+    message: wrong,
+    fix,
+  }));
 }
 
 function warnOfDnsServers(config: StackConfig): readonly Problem[] {
-  if (listDnsServers(config).length === listDnsServers(config, NEWEST_PIN).length) return [];
+  if (listDnsDestinationNames(config).length === listDnsDestinationNames(config, NEWEST_REQUIREMENTS_PIN).length)
+    return [];
   const message = "open port 53 only to workers, but CoreDNS also runs on control plane nodes";
   return [{ path: "palisade:network.destinations", message, fix: "raise requirements.version to 0.4.0" }];
 }
@@ -78,7 +87,7 @@ function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[
   const message = "has a name that Data Lifecycle Manager and GuardDuty may reject";
   return Object.keys(tags)
     .filter((name) => /[^\w+=.:/-]/.test(name))
-    .map((name) => ({ path: renderPath(["tags", name]), message, fix: "use ASCII letters, digits and _.:/=+-" }));
+    .map((name) => ({ path: formatConfigPath(["tags", name]), message, fix: "use ASCII letters, digits and _.:/=+-" }));
 }
 
 /**
@@ -100,7 +109,7 @@ function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Pro
 
 function warnOfRepositoryHostnames({ applications, gitOps }: StackConfig): readonly Problem[] {
   return gitOps.repositories.flatMap((repository, index) =>
-    warnOfHostnames(repository, listGateways(applications)).map((problem) => ({
+    listHostnameWarnings(repository, listGateways(applications)).map((problem) => ({
       ...problem,
       path: `palisade:gitOps.repositories[${index}].${problem.path}`,
     })),
@@ -108,20 +117,20 @@ function warnOfRepositoryHostnames({ applications, gitOps }: StackConfig): reado
 }
 
 function warnOfOldKubernetes({ kubernetes: { version } }: StackConfig): readonly Problem[] {
-  if (Number(version.split(".")[1]) >= OLDEST_KUBERNETES) return [];
+  if (Number(version.split(".")[1]) >= OLDEST_KUBERNETES_MINOR) return [];
   return [
     {
       path: "palisade:kubernetes.version",
-      message: `is older than the add-ons, which are released for 1.${OLDEST_KUBERNETES} and later`,
+      message: `is older than the add-ons, which are released for 1.${OLDEST_KUBERNETES_MINOR} and later`,
       got: JSON.stringify(version),
-      fix: `upgrade by one minor version at a time (${spellDocs("docs/guides/upgrades.md")})`,
+      fix: `upgrade by one minor version at a time (${formatDocsPath("docs/guides/upgrades.md")})`,
     },
   ];
 }
 
 function warnOfRotation({ keys }: StackConfig): readonly Problem[] {
-  if (parseRotation(keys?.rotation).accepted === undefined) return [];
+  if (parseKeyRotation(keys?.rotation).accepted === undefined) return [];
   const message = "is not finished, so the old keys still work";
-  const fix = `after each deployment, continue with ${ROTATION_RUNBOOK}`;
+  const fix = `after each deployment, continue with ${KEY_ROTATION_RUNBOOK_LINK}`;
   return [{ path: "palisade:keys.rotation", message, got: JSON.stringify(keys?.rotation), fix }];
 }

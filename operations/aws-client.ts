@@ -3,11 +3,11 @@
  * all its pages.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { defined } from "../model/defined";
+import { omitUndefined } from "../model/optional-properties";
 import { readAllPages } from "./aws-pages";
 
 /** Temporary AWS credentials, such as those of an assumed role. */
-export interface Credentials {
+export interface TemporaryCredentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken: string;
@@ -18,14 +18,14 @@ export interface Credentials {
  * The region and identity that an AWS client uses. The SDK takes omitted values from the environment, as it does in a
  * Lambda function.
  */
-export interface Target {
+export interface AwsClientTarget {
   readonly region?: string | undefined;
-  readonly credentials?: Credentials | undefined;
+  readonly credentials?: TemporaryCredentials | undefined;
   readonly profile?: string | undefined;
 }
 
 /** The retry, timeout, signing and error settings of an AWS client. */
-export interface ClientOptions {
+export interface AwsClientOptions {
   /** The maximum number of attempts for each call. The SDK backs off between attempts. */
   readonly attempts?: number;
   /**
@@ -43,10 +43,10 @@ export interface ClientOptions {
 }
 
 /** The client options for AWS searches and changes, whose responses can take several seconds. */
-export const PATIENT = { attempts: 3, idleSeconds: 30 } as const;
+export const SLOW_CALL_OPTIONS = { attempts: 3, idleSeconds: 30 } as const;
 
 /** The members that `createClient` needs from the client of any AWS service. */
-export interface Client {
+export interface AwsSdkClient {
   readonly config: { readonly serviceId: string };
   readonly middlewareStack: unknown;
 }
@@ -58,24 +58,24 @@ export interface Client {
 type MiddlewareStack = import("@aws-sdk/client-sts").STS["middlewareStack"];
 
 /** The IAM action prefixes of the services whose prefix can't be derived from the SDK's service ID. */
-const PREFIXES: Readonly<Record<string, string>> = { "CloudWatch Logs": "logs", "S3 Control": "s3" };
+const IAM_ACTION_PREFIXES: Readonly<Record<string, string>> = { "CloudWatch Logs": "logs", "S3 Control": "s3" };
 
 const FAILED_ACTIONS = new WeakMap<object, string>();
 
 /** Returns the IAM action of the AWS call that failed with this SDK error, or undefined for any other error. */
-export function findFailedAction(error: unknown): string | undefined {
+export function findFailedIamAction(error: unknown): string | undefined {
   return FAILED_ACTIONS.get(Object(error));
 }
 
-const IDENTITY = new AsyncLocalStorage<(() => Promise<Credentials>) | undefined>();
+const CREDENTIAL_PROVIDER = new AsyncLocalStorage<(() => Promise<TemporaryCredentials>) | undefined>();
 
 /**
  * Runs `work` so that every AWS client that it creates gets its credentials from `provider`, unless the client is given
  * its own credentials or a profile. If `provider` is undefined, the clients use the caller's default credentials again.
  * The environment variables of the process don't change, so one command can act as several roles.
  */
-export function withCredentials<T>(provider: (() => Promise<Credentials>) | undefined, work: () => T): T {
-  return IDENTITY.run(provider, work);
+export function withCredentials<T>(provider: (() => Promise<TemporaryCredentials>) | undefined, work: () => T): T {
+  return CREDENTIAL_PROVIDER.run(provider, work);
 }
 
 /**
@@ -83,15 +83,15 @@ export function withCredentials<T>(provider: (() => Promise<Credentials>) | unde
  * if a VPC endpoint or a route is missing. The defaults are short enough that a Lambda function has time to report such
  * a failure.
  */
-export function createClient<T extends Client>(
+export function createClient<T extends AwsSdkClient>(
   Service: new (settings: object) => T,
-  { region, credentials, profile }: Target = {},
-  { attempts = 2, idleSeconds = 5, isAnonymous, explain }: ClientOptions = {},
+  { region, credentials, profile }: AwsClientTarget = {},
+  { attempts = 2, idleSeconds = 5, isAnonymous, explain }: AwsClientOptions = {},
 ): T {
   const client = new Service({
-    ...defined({
+    ...omitUndefined({
       region,
-      credentials: credentials ?? (profile === undefined ? IDENTITY.getStore() : undefined),
+      credentials: credentials ?? (profile === undefined ? CREDENTIAL_PROVIDER.getStore() : undefined),
       profile,
     }),
     ...(isAnonymous && { signer: { sign: async (request: unknown) => request } }),
@@ -99,7 +99,7 @@ export function createClient<T extends Client>(
     requestHandler: { connectionTimeout: idleSeconds > 5 ? 5_000 : 2_000, socketTimeout: idleSeconds * 1000 },
   });
   const { serviceId } = client.config;
-  const prefix = PREFIXES[serviceId] ?? serviceId.toLowerCase().replaceAll(" ", "");
+  const prefix = IAM_ACTION_PREFIXES[serviceId] ?? serviceId.toLowerCase().replaceAll(" ", "");
   (client.middlewareStack as MiddlewareStack).add(
     (next, { commandName = "" }) =>
       (args) =>

@@ -1,8 +1,8 @@
 /** Turns a failed AWS call into an error for the user, and handles the failures that callers expect. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AwsFailure, diagnose, nameOf } from "./aws-failure";
+import { type AwsFailure, diagnoseAwsFailure, getErrorName } from "./aws-failure";
 import { ExpectedError } from "./expected-error";
-import { messageOf } from "./step-error";
+import { formatErrorMessage } from "./step-error";
 
 /**
  * The error of a failed AWS call, with the cause and advice for the user. Use this class only for calls that send no
@@ -16,17 +16,17 @@ export class AwsError extends ExpectedError {
   readonly isDeniedByScp: boolean;
 
   constructor(action: string, error: unknown) {
-    const { kind, cause, next } = diagnose(action, error);
+    const { kind, cause, next } = diagnoseAwsFailure(action, error);
     // AWS' message is cut at the first line break, or at any other character that could control a terminal.
-    const detail = kind === "other" ? `: ${messageOf(error).split(/[\p{C}\p{Zl}\p{Zp}]/u)[0]}` : "";
+    const detail = kind === "other" ? `: ${formatErrorMessage(error).split(/[\p{C}\p{Zl}\p{Zp}]/u)[0]}` : "";
     super(`${cause}${detail}; ${next}`);
     this.kind = kind;
-    this.code = nameOf(error);
+    this.code = getErrorName(error);
     this.isDeniedByScp = String(error).includes("service control policy");
   }
 }
 
-export function isFailure(error: unknown, ...kinds: readonly AwsFailure["kind"][]): error is AwsError {
+export function isAwsErrorOfKind(error: unknown, ...kinds: readonly AwsFailure["kind"][]): error is AwsError {
   return error instanceof AwsError && kinds.includes(error.kind);
 }
 
@@ -34,8 +34,8 @@ export function isFailure(error: unknown, ...kinds: readonly AwsFailure["kind"][
  * A `catch` handler that returns undefined if the AWS resource doesn't exist, and rethrows any other error. A denied
  * call never counts as a missing resource.
  */
-export function ignoreMissing(error: unknown): undefined {
-  if (isFailure(error, "missing")) return undefined;
+export function ignoreMissingResource(error: unknown): undefined {
+  if (isAwsErrorOfKind(error, "missing")) return undefined;
   throw error;
 }
 
@@ -43,27 +43,27 @@ export function ignoreMissing(error: unknown): undefined {
  * A `catch` handler that returns undefined if the AWS resource doesn't exist or the call was denied. It is meant for
  * resources that a participant of a shared VPC, or a role with few permissions, may be unable to read.
  */
-export function ignoreHidden(error: unknown): undefined {
-  return isFailure(error, "denied") ? undefined : ignoreMissing(error);
+export function ignoreMissingOrDenied(error: unknown): undefined {
+  return isAwsErrorOfKind(error, "denied") ? undefined : ignoreMissingResource(error);
 }
 
 /** Converts an error to an `AwsError`, unless it already is one. Pass it as the `explain` option of `createClient`. */
-export function explain(action: string, error: unknown): AwsError {
+export function toAwsError(action: string, error: unknown): AwsError {
   return error instanceof AwsError ? error : new AwsError(action, error);
 }
 
 /** Awaits an AWS call and converts a failure to an `AwsError`, regardless of how the call's client was configured. */
-export function callAws<T>(action: string, call: Promise<T>): Promise<T> {
-  return call.catch((error: unknown) => Promise.reject(explain(action, error)));
+export function withAwsErrors<T>(action: string, call: Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => Promise.reject(toAwsError(action, error)));
 }
 
 /**
  * Retries an AWS call for up to `seconds`, with growing pauses, as long as `isRetryable` accepts its error. IAM, KMS
  * and S3 bucket settings are eventually consistent, so a change may not be visible for some seconds.
  */
-export async function retryUntilVisible<T>(
+export async function retryUntilConsistent<T>(
   call: () => Promise<T>,
-  isEarly: (error: unknown) => boolean,
+  isRetryable: (error: unknown) => boolean,
   seconds: number,
 ): Promise<T> {
   const end = Date.now() + seconds * 1000;
@@ -71,7 +71,7 @@ export async function retryUntilVisible<T>(
     try {
       return await call();
     } catch (error) {
-      if (!isEarly(error) || Date.now() + pause > end) throw error;
+      if (!isRetryable(error) || Date.now() + pause > end) throw error;
     }
     await sleep(pause);
   }

@@ -2,7 +2,7 @@
  * Works out why an AWS call failed and what the user should do next, so that every command and Lambda function reports
  * AWS failures in the same words.
  */
-import { spellDocs } from "../policy/spelling";
+import { formatDocsPath } from "../policy/spelling";
 
 /** The diagnosis of a failed AWS call: the kind of failure, its cause, and the advice for the user (`next`). */
 export interface AwsFailure {
@@ -11,14 +11,14 @@ export interface AwsFailure {
   readonly next: string;
 }
 
-export const CHECK_CONNECTION = "check the network connection to AWS, and try again";
-const SIGN_IN = "sign in to AWS again, for example with aws sso login";
+export const CHECK_CONNECTION_ADVICE = "check the network connection to AWS, and try again";
+const SIGN_IN_ADVICE = "sign in to AWS again, for example with aws sso login";
 
 /**
  * The known credential failures, each with a pattern for the error's name and message. The first match applies. The
  * texts name no IAM action, because every call would fail in the same way.
  */
-const CREDENTIALS: readonly (readonly [pattern: RegExp, cause: string, next: string])[] = [
+const CREDENTIAL_FAILURES: readonly (readonly [pattern: RegExp, cause: string, next: string])[] = [
   [
     /no MFA code callback/,
     "the AWS profile asks for an MFA code",
@@ -32,7 +32,7 @@ const CREDENTIALS: readonly (readonly [pattern: RegExp, cause: string, next: str
   [
     /^(?:ExpiredToken|RequestExpired|TokenRefreshRequired)|^\w+ProviderError: .*(?:expired|SSO session)/,
     "the AWS credentials have expired",
-    SIGN_IN,
+    SIGN_IN_ADVICE,
   ],
   [
     /^\w+ProviderError/,
@@ -42,7 +42,7 @@ const CREDENTIALS: readonly (readonly [pattern: RegExp, cause: string, next: str
   [
     /^(?:InvalidClientTokenId|UnrecognizedClient|InvalidAccessKeyId|InvalidToken|AuthFailure|SignatureDoesNotMatch|InvalidSignature)/,
     "AWS rejected the credentials",
-    `${SIGN_IN}, and check that the account has enabled the region`,
+    `${SIGN_IN_ADVICE}, and check that the account has enabled the region`,
   ],
 ];
 
@@ -54,18 +54,18 @@ const UNREACHABLE = /^(?:TimeoutError|E(?:CONN\w+|NOTFOUND|AI_AGAIN|TIMEDOUT|HOS
  * Classifies the error of an AWS call, and returns its cause and advice. `action` is an IAM action, such as
  * "ec2:DescribeImages". The result never quotes AWS' message.
  */
-export function diagnose(action: string, error: unknown): AwsFailure {
-  const name = nameOf(error);
+export function diagnoseAwsFailure(action: string, error: unknown): AwsFailure {
+  const name = getErrorName(error);
   const { message = "" } = (error ?? {}) as Partial<Error>;
-  const known = CREDENTIALS.find(([pattern]) => pattern.test(`${name}: ${message}`));
-  if (known !== undefined) {
-    const [, cause, next] = known;
+  const credentialFailure = CREDENTIAL_FAILURES.find(([pattern]) => pattern.test(`${name}: ${message}`));
+  if (credentialFailure !== undefined) {
+    const [, cause, next] = credentialFailure;
     return { kind: "credentials", cause, next };
   }
   if (DENIED.test(name)) {
     const next = /(?:service|resource) control policy/.test(message)
       ? "a policy of the AWS organization forbids it, so ask the organization's administrators"
-      : `give the caller this permission, or use a role that has it (${spellDocs("docs/guides/iam.md")})`;
+      : `give the caller this permission, or use a role that has it (${formatDocsPath("docs/guides/iam.md")})`;
     return { kind: "denied", cause: `AWS denied ${action} (${name})`, next };
   }
   if (THROTTLED.test(name)) {
@@ -77,7 +77,7 @@ export function diagnose(action: string, error: unknown): AwsFailure {
     return { kind: "other", cause, next };
   }
   if (UNREACHABLE.test(name)) {
-    return { kind: "unreachable", cause, next: CHECK_CONNECTION };
+    return { kind: "unreachable", cause, next: CHECK_CONNECTION_ADVICE };
   }
   if (/NotFound|NoSuch/.test(name)) return { kind: "missing", cause, next: "check that it exists, and try again" };
   return { kind: "other", cause, next: "try again; CloudTrail has the details" };
@@ -87,7 +87,7 @@ export function diagnose(action: string, error: unknown): AwsFailure {
  * Returns the name of an error, or its system code if the network failed. Unlike the message, the name is safe to
  * print, because AWS may quote the request's content in a message.
  */
-export function nameOf(error: unknown): string {
+export function getErrorName(error: unknown): string {
   const { name = "Error", code } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
   return name === "Error" || name === "AggregateError" ? (code ?? name) : name;
 }

@@ -9,7 +9,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * The response fields in which AWS services return the next page's token, each paired with the request field that takes
  * the token.
  */
-const TOKENS = [
+const PAGE_TOKEN_FIELDS = [
   ["NextToken", "NextToken"],
   ["nextToken", "nextToken"],
   ["NextContinuationToken", "ContinuationToken"],
@@ -18,7 +18,7 @@ const TOKENS = [
 ] as const;
 
 /** The request fields with which AWS services limit the number of results. */
-const LIMITS = ["MaxResults", "maxResults", "MaxRecords", "MaxItems", "MaxKeys", "Limit", "limit"] as const;
+const LIMIT_FIELDS = ["MaxResults", "maxResults", "MaxRecords", "MaxItems", "MaxKeys", "Limit", "limit"] as const;
 
 /**
  * Repeats an AWS request until there are no more pages, and concatenates the lists of all pages. If the request has a
@@ -32,20 +32,20 @@ export async function readAllPages<Response extends { readonly output: object }>
   send: (input: object) => Promise<Response>,
 ): Promise<Response> {
   let response = await send(input);
-  if (TOKENS.some(([, field]) => field in input)) return response;
-  const requestedLimit = LIMITS.map((field) => (input as Fields)[field]).find(Boolean);
+  if (PAGE_TOKEN_FIELDS.some(([, field]) => field in input)) return response;
+  const requestedLimit = LIMIT_FIELDS.map((field) => (input as Fields)[field]).find(Boolean);
   const limit = Number(requestedLimit ?? Number.POSITIVE_INFINITY);
-  let previous: unknown;
+  let previousToken: unknown;
   for (;;) {
     const output = response.output as Fields;
-    const tokens = TOKENS.find(([field]) => output[field]);
+    const tokenFields = PAGE_TOKEN_FIELDS.find(([field]) => output[field]);
     const lists = Object.entries(output).filter((entry): entry is [string, unknown[]] => Array.isArray(entry[1]));
-    if (tokens === undefined || lists.some(([, items]) => items.length >= limit)) return response;
-    const [responseField, requestField] = tokens;
+    if (tokenFields === undefined || lists.some(([, items]) => items.length >= limit)) return response;
+    const [responseField, requestField] = tokenFields;
     const token = output[responseField];
     // A repeated token ends the loop, because the last page of Route 53 and S3 repeats the request's marker.
-    if (token === previous) return response;
-    previous = token;
+    if (token === previousToken) return response;
+    previousToken = token;
     const next = await send({ ...input, [requestField]: token });
     const joined = lists.map(([field, items]) => [field, items.concat((next.output as Fields)[field] ?? [])]);
     response = { ...next, output: { ...next.output, ...Object.fromEntries(joined) } };

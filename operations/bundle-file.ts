@@ -8,53 +8,53 @@ import { dirname, join, relative } from "node:path";
 
 const ROOT = dirname(__dirname);
 /** The path of the prebuilt Lambda bundle in an installed package. dev/package.mjs creates this file. */
-const PREBUILT = join(__dirname, "functions.bundle.js");
-const CACHE = join(ROOT, "node_modules", ".cache", "palisade-functions");
+const PREBUILT_BUNDLE = join(__dirname, "functions.bundle.js");
+const CACHE_FOLDER = join(ROOT, "node_modules", ".cache", "palisade-functions");
 /** The source folders from which code can end up in the Lambda bundle. The installed packages are its other input. */
-const SOURCES = ["operations", "model", "pki"] as const;
-const SPELLING = join("policy", "spelling.ts");
+const SOURCE_FOLDERS = ["operations", "model", "pki"] as const;
+const SPELLING_FILE = join("policy", "spelling.ts");
 /** The file in which npm records the packages that it has installed. */
-const INSTALLED = join("node_modules", ".package-lock.json");
+const NPM_LOCK_FILE = join("node_modules", ".package-lock.json");
 
 /**
  * Returns the path of the Lambda bundle, and builds the bundle if necessary. The path is relative to the project's
  * folder, so that Pulumi's state is the same whoever deploys.
  */
-export function functionsBundleFile(): string {
-  return relative(process.cwd(), existsSync(PREBUILT) ? PREBUILT : madeBundle());
+export function getLambdaBundlePath(): string {
+  return relative(process.cwd(), existsSync(PREBUILT_BUNDLE) ? PREBUILT_BUNDLE : getOrBuildBundle());
 }
 
 /**
  * Returns the path of the cached Lambda bundle for the current sources, and builds it if it is missing. The file name
  * contains the digest of the bundled code, so that the name changes only when the code does.
  */
-function madeBundle(): string {
-  const made = join(CACHE, `${digest(sources())}.txt`);
-  const known = existsSync(made) ? join(CACHE, readFileSync(made, "utf8")) : undefined;
-  if (known !== undefined && existsSync(known)) return known;
+function getOrBuildBundle(): string {
+  const indexFile = join(CACHE_FOLDER, `${digestTexts(readBundleSources())}.txt`);
+  const cachedBundle = existsSync(indexFile) ? join(CACHE_FOLDER, readFileSync(indexFile, "utf8")) : undefined;
+  if (cachedBundle !== undefined && existsSync(cachedBundle)) return cachedBundle;
   // The bundler is loaded on demand, because most runs find the bundle in the cache.
-  const { functionsBundle } = require("./bundle") as typeof import("./bundle");
-  const code = functionsBundle();
-  const name = `reconcile-${digest([code])}.js`;
-  mkdirSync(CACHE, { recursive: true });
-  write(join(CACHE, name), code);
-  write(made, name);
-  return join(CACHE, name);
+  const { buildLambdaBundle } = require("./bundle") as typeof import("./bundle");
+  const code = buildLambdaBundle();
+  const name = `reconcile-${digestTexts([code])}.js`;
+  mkdirSync(CACHE_FOLDER, { recursive: true });
+  writeAtomically(join(CACHE_FOLDER, name), code);
+  writeAtomically(indexFile, name);
+  return join(CACHE_FOLDER, name);
 }
 
 /** Returns the path and the content of every file that can affect the Lambda bundle, in alternating order. */
-function sources(): readonly string[] {
-  const files = SOURCES.flatMap((folder) =>
+function readBundleSources(): readonly string[] {
+  const files = SOURCE_FOLDERS.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => name.endsWith(".ts"))
       .sort()
       .map((name) => join(folder, name)),
   );
-  const lockFiles = existsSync(join(ROOT, INSTALLED)) ? [INSTALLED] : [];
-  return [...files, SPELLING, ...lockFiles].flatMap((file) => [file, readFileSync(join(ROOT, file), "utf8")]);
+  const lockFiles = existsSync(join(ROOT, NPM_LOCK_FILE)) ? [NPM_LOCK_FILE] : [];
+  return [...files, SPELLING_FILE, ...lockFiles].flatMap((file) => [file, readFileSync(join(ROOT, file), "utf8")]);
 }
 
-function digest(texts: readonly string[]): string {
+function digestTexts(texts: readonly string[]): string {
   const hash = createHash("sha256");
   for (const text of texts) hash.update(`${text.length}\n${text}`);
   return hash.digest("hex").slice(0, 32);
@@ -64,8 +64,8 @@ function digest(texts: readonly string[]): string {
  * Writes a file atomically. Another run may write the same file at the same time, and the rename ensures that no reader
  * sees a partial file.
  */
-function write(file: string, text: string): void {
-  const beside = `${file}.${process.pid}`;
-  writeFileSync(beside, text);
-  renameSync(beside, file);
+function writeAtomically(file: string, text: string): void {
+  const temporaryFile = `${file}.${process.pid}`;
+  writeFileSync(temporaryFile, text);
+  renameSync(temporaryFile, file);
 }

@@ -8,7 +8,7 @@ const ROOT = dirname(__dirname);
  * Returns the content of `index.js`, which all Lambda functions share. The same sources give the same bytes on every
  * machine. `define` is esbuild's option of that name.
  */
-export function functionsBundle(define: Readonly<Record<string, string>> = {}, root = ROOT): string {
+export function buildLambdaBundle(define: Readonly<Record<string, string>> = {}, root = ROOT): string {
   const { outputFiles } = buildSync({
     absWorkingDir: root,
     entryPoints: ["operations/lambda/index.ts"],

@@ -5,31 +5,38 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { aroundManifest, type Chart, chartFile, chartFiles } from "../model/add-ons/release";
+import {
+  buildManifestWrapperFiles,
+  getLocalChartPath,
+  listLocalChartFiles,
+  type PinnedChart,
+} from "../model/add-ons/release";
 
-export function digestOf(contents: Buffer | string): string {
+export function computeSha256Hex(contents: Buffer | string): string {
   return createHash("sha256").update(contents).digest("hex");
 }
 
 /** Returns whether a file exists and has the given SHA-256 digest. */
-export function isThere(file: string, { digest }: Pick<Chart, "digest">): boolean {
-  return statSync(file, { throwIfNoEntry: false })?.isFile() === true && digestOf(readFileSync(file)) === digest;
+export function fileMatchesDigest(file: string, { digest }: Pick<PinnedChart, "digest">): boolean {
+  return (
+    statSync(file, { throwIfNoEntry: false })?.isFile() === true && computeSha256Hex(readFileSync(file)) === digest
+  );
 }
 
 /**
  * Returns whether a chart on disk has its pinned digest. For a plain manifest, the chart files that Palisade generates
  * around it must be unchanged too.
  */
-export function isIntact(chart: Chart, root = "."): boolean {
-  if (!isThere(join(root, chartFiles(chart)[0]), chart)) return false;
+export function isChartIntact(chart: PinnedChart, root = "."): boolean {
+  if (!fileMatchesDigest(join(root, listLocalChartFiles(chart)[0]), chart)) return false;
   if (!chart.isManifest) return true;
-  const folder = join(root, chartFile(chart));
+  const folder = join(root, getLocalChartPath(chart));
   // The files in the folder are counted, because Helm would also install a template that someone has added.
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => !one.isDirectory());
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isDirectory());
   return (
-    files.length === chartFiles(chart).length &&
-    Object.entries(aroundManifest(chart)).every(([name, text]) =>
-      isThere(join(folder, name), { digest: digestOf(text) }),
+    files.length === listLocalChartFiles(chart).length &&
+    Object.entries(buildManifestWrapperFiles(chart)).every(([name, text]) =>
+      fileMatchesDigest(join(folder, name), { digest: computeSha256Hex(text) }),
     )
   );
 }

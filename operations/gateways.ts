@@ -3,27 +3,30 @@
  * node.
  */
 import type { Plan } from "../model/plan";
-import { abridge } from "./readings";
-import { AwsTargets } from "./reconcile/api-targets";
+import { abbreviateList } from "./health-readings";
+import { AwsTargetGroups } from "./reconcile/api-targets";
 
 /**
  * Returns whether every gateway's target group has a healthy target and no failing one, and a summary of the targets.
  * Targets that are registering or draining don't count as failing, because every rolling update has them.
  */
-export async function checkGateways(
+export async function checkGatewayTargets(
   region: string,
   gateways: Plan["gateways"],
 ): Promise<readonly [isOk: boolean, detail: string]> {
   const results = await Promise.all(
     gateways.map(async ({ kind, loadBalancer }) => {
-      const [group] = await new AwsTargets(region, [loadBalancer.name]).list();
+      const [group] = await new AwsTargetGroups(region, [loadBalancer.name]).list();
       if (group === undefined) return { isOk: false, detail: `${kind}: no target group ${loadBalancer.name}` };
       const targets = Object.entries(group.states);
-      const others = targets.filter(([, state]) => state !== "healthy");
-      const healthy = targets.length - others.length;
+      const notHealthy = targets.filter(([, state]) => state !== "healthy");
+      const healthy = targets.length - notHealthy.length;
       return {
-        isOk: healthy > 0 && others.every(([, state]) => state === "initial" || state.endsWith("draining")),
-        detail: abridge([`${kind}: ${healthy} of ${targets.length} healthy`, ...others.map((one) => one.join(" "))]),
+        isOk: healthy > 0 && notHealthy.every(([, state]) => state === "initial" || state.endsWith("draining")),
+        detail: abbreviateList([
+          `${kind}: ${healthy} of ${targets.length} healthy`,
+          ...notHealthy.map((idAndState) => idAndState.join(" ")),
+        ]),
       };
     }),
   );

@@ -1,23 +1,26 @@
 /** Validates instance types with EC2 when this release of Palisade doesn't know their family. */
 import { type EC2, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
-import type { UnknownType } from "../model/unknown-names";
-import { collect } from "./aws-call";
-import { callAws } from "./aws-error";
+import type { UnknownInstanceType } from "../model/unknown-names";
+import { collectPageItems } from "./aws-call";
+import { withAwsErrors } from "./aws-error";
 
 /**
  * Returns one message for each instance type on which no node could run, because the region doesn't offer it, it isn't
  * a Nitro type, or it has the wrong architecture. Rejects with an `AwsError`.
  */
-export async function findTypeProblems(
+export async function findInstanceTypeProblems(
   client: EC2,
-  wanted: readonly UnknownType[],
+  wanted: readonly UnknownInstanceType[],
   region: string,
 ): Promise<readonly string[]> {
   if (wanted.length === 0) return [];
   // The request uses a filter, so that EC2 doesn't fail the call for an instance type that doesn't exist.
   const Filters = [{ Name: "instance-type", Values: [...new Set(wanted.map(({ instanceType }) => instanceType))] }];
-  const listing = collect(paginateDescribeInstanceTypes({ client }, { Filters }), (page) => page.InstanceTypes);
-  const offered = await callAws("ec2:DescribeInstanceTypes", listing);
+  const listing = collectPageItems(
+    paginateDescribeInstanceTypes({ client }, { Filters }),
+    (page) => page.InstanceTypes,
+  );
+  const offered = await withAwsErrors("ec2:DescribeInstanceTypes", listing);
   return wanted.flatMap(({ key, instanceType, architecture }) => {
     const reject = (reason: string): string => `${key}: ${instanceType} ${reason}; use another type`;
     const type = offered.find(({ InstanceType }) => InstanceType === instanceType);

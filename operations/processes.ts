@@ -4,17 +4,17 @@
  * Returns the code of a system error, such as "ENOSPC". The check avoids `instanceof`, because Node's errors aren't
  * instances of the `Error` class that Jest gives to tests.
  */
-export function codeOf(error: unknown): string | undefined {
+export function getSystemErrorCode(error: unknown): string | undefined {
   const code = typeof error === "object" && error !== null && "code" in error ? error.code : undefined;
   return typeof code === "string" ? code : undefined;
 }
 
 /** Returns whether a process with this ID exists, even if it belongs to another user. */
-export function isRunning(pid: number): boolean {
+export function isProcessRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return codeOf(error) === "EPERM";
+    return getSystemErrorCode(error) === "EPERM";
   }
 }

@@ -2,8 +2,8 @@
  * Computes the age of the PVCs' EBS snapshots, so that the `status` command can show how much data a restore from one
  * region would lose.
  */
-import { ageOf } from "./backup/source";
-import { abridge } from "./readings";
+import { formatBackupAge } from "./backup/source";
+import { abbreviateList } from "./health-readings";
 import type { VolumeSource } from "./volumes/sources";
 
 /** A summary of how old the volume snapshots in one region are. */
@@ -16,19 +16,19 @@ export interface SnapshotAges {
   readonly recoveryPoint?: Date;
 }
 
-const HOUR = 3_600_000;
+const HOUR_MILLISECONDS = 3_600_000;
 
 /**
  * Checks whether every volume in the home region has a recent snapshot. Each volume is checked on its own, so that a
  * fresh snapshot of one volume can't hide an overdue one. If `copies` (the snapshots in a backup region) is given, the
  * copies are evaluated instead of the home region's own snapshots.
  */
-export function evaluateSnapshots(
+export function checkSnapshotAges(
   overdueHours: number,
   home: readonly VolumeSource[],
   copies?: readonly VolumeSource[],
 ): SnapshotAges {
-  const isDue = (time: Date): boolean => Date.now() - time.getTime() >= overdueHours * HOUR;
+  const isDue = (time: Date): boolean => Date.now() - time.getTime() >= overdueHours * HOUR_MILLISECONDS;
   const volumes = home
     .filter(({ kind, state }) => kind === "volume" && !["deleting", "deleted"].includes(state))
     .map((volume) => ({
@@ -39,17 +39,17 @@ export function evaluateSnapshots(
   if (volumes.length === 0) return { isOverdue: false, detail: "no PVC has a volume" };
   const covered = volumes
     .flatMap(({ name, taken }) => (taken === undefined ? [] : { name, taken }))
-    .toSorted((one, other) => one.taken.getTime() - other.taken.getTime());
+    .toSorted((a, b) => a.taken.getTime() - b.taken.getTime());
   const uncovered = volumes.filter(({ taken }) => taken === undefined);
   const missing = uncovered.filter(({ created }) => isDue(created)).map(({ name }) => name);
   const overdue = covered.filter(({ taken }) => isDue(taken));
-  const waiting = uncovered.length - missing.length;
+  const newCount = uncovered.length - missing.length;
   const [oldest] = covered;
   const parts = [
-    missing.length > 0 && `no snapshot of ${abridge(missing)}`,
-    oldest !== undefined && `${countVolumes(covered.length)}, up to ${ageOf(oldest)} old (${oldest.name})`,
+    missing.length > 0 && `no snapshot of ${abbreviateList(missing)}`,
+    oldest !== undefined && `${countVolumes(covered.length)}, up to ${formatBackupAge(oldest)} old (${oldest.name})`,
     overdue.length > 0 && `${overdue.length} overdue`,
-    waiting > 0 && `${waiting} new without a snapshot`,
+    newCount > 0 && `${newCount} new without a snapshot`,
   ];
   return {
     isOverdue: missing.length + overdue.length > 0,
@@ -62,15 +62,15 @@ export function evaluateSnapshots(
  * Describes the snapshot copies in a backup region, for use while the home region doesn't respond. The copies alone
  * don't show which volumes still exist, or how long before its copy a snapshot was taken.
  */
-export function describeCopies(copies: readonly VolumeSource[]): string {
+export function describeSnapshotCopies(copies: readonly VolumeSource[]): string {
   const completed = listCompleted(copies).filter(({ pvc }) => pvc !== undefined);
   // A `Map` keeps the last value of each key, so with the oldest copies first it keeps the newest copy of each PVC.
   const latest = new Map(completed.toReversed().map(({ pvc, created }) => [pvc, { pvc, taken: created }]));
-  const sorted = [...latest.values()].toSorted((one, other) => one.taken.getTime() - other.taken.getTime());
+  const sorted = [...latest.values()].toSorted((a, b) => a.taken.getTime() - b.taken.getTime());
   const oldest = sorted.at(0);
   const newest = sorted.at(-1);
   if (oldest === undefined || newest === undefined) return "no copies";
-  const ages = [...new Set([ageOf(newest), ageOf(oldest)])].join(" to ");
+  const ages = [...new Set([formatBackupAge(newest), formatBackupAge(oldest)])].join(" to ");
   return `${countVolumes(sorted.length)}, copied ${ages} ago (${oldest.pvc})`;
 }
 
@@ -101,7 +101,7 @@ function findDataTime(
 function listCompleted(sources: readonly VolumeSource[]): readonly VolumeSource[] {
   return sources
     .filter(({ kind, state }) => kind === "snapshot" && state === "completed")
-    .toSorted((one, other) => other.created.getTime() - one.created.getTime());
+    .toSorted((a, b) => b.created.getTime() - a.created.getTime());
 }
 
 function countVolumes(count: number): string {

@@ -6,16 +6,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text as readText } from "node:stream/consumers";
 import { gunzipSync } from "node:zlib";
-import { type ExportedState, isState } from "../model/state";
+import { type ExportedState, isExportedState } from "../model/state";
 import { ExpectedError } from "./expected-error";
 
-export const EXPORT_COMMAND = "pulumi stack export";
+export const STACK_EXPORT_COMMAND = "pulumi stack export";
 /** The advice that the user gets for a file that isn't an exported Pulumi state. */
-export const EXPORT_AGAIN = "use a file that pulumi stack export --file wrote";
+export const EXPORT_AGAIN_ADVICE = "use a file that pulumi stack export --file wrote";
 const TIMEOUT_MILLISECONDS = 120_000;
 
 /** The options for running `pulumi stack export`. */
-export interface ExportRequest {
+export interface StateExportOptions {
   readonly stack: string;
   readonly cwd?: string | undefined;
   /**
@@ -29,7 +29,7 @@ export interface ExportRequest {
 }
 
 /** The error that is thrown when the Pulumi CLI isn't installed or `pulumi stack export` fails. */
-export class ExportError extends ExpectedError {
+export class StateExportError extends ExpectedError {
   /**
    * The first line of the Pulumi CLI's error output, or else how the CLI ended. It is undefined if `pulumi` isn't on
    * PATH.
@@ -37,13 +37,13 @@ export class ExportError extends ExpectedError {
   readonly reason: string | undefined;
 
   constructor(reason: string | undefined) {
-    super(reason === undefined ? "pulumi is not on PATH" : `${EXPORT_COMMAND} failed (${reason})`);
+    super(reason === undefined ? "pulumi is not on PATH" : `${STACK_EXPORT_COMMAND} failed (${reason})`);
     this.reason = reason;
   }
 }
 
 /** Runs `pulumi stack export` and returns the stack's state. Rejects with a `StateExportError`. */
-export async function exportState(request: ExportRequest): Promise<ExportedState> {
+export async function exportState(request: StateExportOptions): Promise<ExportedState> {
   const { stack, cwd, env = process.env, showSecrets, isInteractive } = request;
   const flags = [...(showSecrets ? ["--show-secrets"] : []), ...(isInteractive ? [] : ["--non-interactive"])];
   const child = spawn("pulumi", ["stack", "export", "--stack", stack, ...flags], {
@@ -55,38 +55,40 @@ export async function exportState(request: ExportRequest): Promise<ExportedState
   const outputs = [child.stdout, child.stderr].map((stream) => (stream === null ? "" : readText(stream)));
   const [, stdout = "", stderr = ""] = await Promise.all([once(child, "close"), ...outputs]).catch(
     ({ code = "" }: NodeJS.ErrnoException) => {
-      throw new ExportError(code === "ENOENT" ? undefined : code.replace("ABORT_ERR", "no answer in 2 minutes"));
+      throw new StateExportError(code === "ENOENT" ? undefined : code.replace("ABORT_ERR", "no answer in 2 minutes"));
     },
   );
   if (child.exitCode !== 0) {
-    throw new ExportError(stderr.trim().split("\n")[0] || (child.signalCode ?? `exit code ${child.exitCode}`));
+    throw new StateExportError(stderr.trim().split("\n")[0] || (child.signalCode ?? `exit code ${child.exitCode}`));
   }
   try {
     const state = JSON.parse(stdout) as { version?: unknown; deployment?: unknown };
     // The export of a stack that was never updated may have no `deployment` field.
     if (state.version !== undefined) state.deployment ??= {};
-    if (isState(state)) return state;
+    if (isExportedState(state)) return state;
   } catch {
     // The JSON parser's error is dropped, because its message quotes the state.
   }
-  throw new ExportError("it printed no state");
+  throw new StateExportError("it printed no state");
 }
 
 /**
  * Parses the text of a file that `pulumi stack export` wrote. Throws an `ExpectedError` that begins with `name` if the
  * text isn't an exported state.
  */
-export function parsedExport(text: string, name: string): ExportedState {
+export function parseExportedState(text: string, name: string): ExportedState {
   if (text.trim() === "") {
-    throw new ExpectedError(`${name}: is empty, so the command that should have written it failed; ${EXPORT_AGAIN}`);
+    throw new ExpectedError(
+      `${name}: is empty, so the command that should have written it failed; ${EXPORT_AGAIN_ADVICE}`,
+    );
   }
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw new ExpectedError(`${name}: is not JSON; ${EXPORT_AGAIN}`);
+    throw new ExpectedError(`${name}: is not JSON; ${EXPORT_AGAIN_ADVICE}`);
   }
-  if (!isState(value)) throw new ExpectedError(`${name}: is not an exported state; ${EXPORT_AGAIN}`);
+  if (!isExportedState(value)) throw new ExpectedError(`${name}: is not an exported state; ${EXPORT_AGAIN_ADVICE}`);
   return value;
 }
 
@@ -101,6 +103,6 @@ export function parseCheckpoint(bytes: Uint8Array, key: string): ExportedState["
     };
     return checkpoint.latest ?? {};
   } catch {
-    throw new Error(`${key}: is not a state in JSON or gzip; check it with ${EXPORT_COMMAND}`);
+    throw new Error(`${key}: is not a state in JSON or gzip; check it with ${STACK_EXPORT_COMMAND}`);
   }
 }

@@ -5,25 +5,30 @@
 
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
-import type { Product } from "../config/schema/releases";
-import { VOLUME_RUNBOOK } from "../model/backups/backup-alarms";
+import type { TalosOrKubernetes } from "../config/schema/releases";
+import { FAILED_SNAPSHOT_RUNBOOK } from "../model/backups/backup-alarms";
 import type { ClusterStatus } from "../model/control-plane/cluster-target";
-import { describeNodes, parseRotation } from "../model/control-plane/key-rotation";
-import { describeUnready } from "../model/control-plane/roll";
+import { describeNodesByRotationStage, parseKeyRotation } from "../model/control-plane/key-rotation";
+import { describeUnreadyNode } from "../model/control-plane/rolling-update";
 import { listAlarmNames } from "../model/monitoring/alarm-names";
-import { GATEWAY_RUNBOOK, HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/monitoring/health";
-import { listSupportEnds } from "../model/monitoring/support";
+import {
+  GATEWAY_RUNBOOK,
+  HEALTH_ALARMS,
+  type HealthMetric,
+  INSTANCE_REFRESH_RUNBOOK,
+} from "../model/monitoring/health";
+import { describeEndOfSupportDates } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
-import { spellCommand, spellDocs } from "../policy/spelling";
-import { type Credentials, createClient, PATIENT } from "./aws-client";
-import { explain } from "./aws-error";
-import { ageOf } from "./backup/source";
-import type { Backup, TestRecord } from "./backup/store";
-import { checkGateways } from "./gateways";
-import { abridge, deriveReadings } from "./readings";
-import type { Health } from "./reconcile/health";
-import { describeCopies, evaluateSnapshots, type SnapshotAges } from "./snapshot-ages";
-import { messageOf } from "./step-error";
+import { formatCliCommand, formatDocsPath } from "../policy/spelling";
+import { createClient, SLOW_CALL_OPTIONS, type TemporaryCredentials } from "./aws-client";
+import { toAwsError } from "./aws-error";
+import { formatBackupAge } from "./backup/source";
+import type { Backup, RestoreTestRecord } from "./backup/store";
+import { checkGatewayTargets } from "./gateways";
+import { abbreviateList, computeBasicReadings } from "./health-readings";
+import type { HealthCheckResult } from "./reconcile/health";
+import { checkSnapshotAges, describeSnapshotCopies, type SnapshotAges } from "./snapshot-ages";
+import { formatErrorMessage } from "./step-error";
 import type { VolumeSource } from "./volumes/sources";
 
 /** One row of the `status` command's output. */
@@ -38,38 +43,40 @@ export interface StatusRow {
 }
 
 /** The latest instance refresh of a worker group. */
-export interface Refresh {
+export interface InstanceRefreshStatus {
   readonly group: string;
   /** The status of the instance refresh as Auto Scaling reports it, such as "InProgress". */
   readonly status: string;
 }
 
 /** The functions through which the `status` command reads its data. */
-export interface StatusSources {
-  health(): Promise<Partial<Health>>;
+export interface StatusDataSources {
+  health(): Promise<Partial<HealthCheckResult>>;
   /** Lists the etcd backups in a region, newest first. */
   backups(region: string): Promise<readonly Backup[]>;
   /** Whether the caller may read the etcd backups in the backup regions. If not, those backups get no row. */
   readonly readsReplicas: boolean;
   volumes(region: string): Promise<readonly VolumeSource[]>;
-  restoreTest(): Promise<TestRecord | undefined>;
-  refreshes(): Promise<readonly Refresh[]>;
+  restoreTest(): Promise<RestoreTestRecord | undefined>;
+  refreshes(): Promise<readonly InstanceRefreshStatus[]>;
   alarms(): Promise<readonly MetricAlarm[]>;
 }
 
 /** Reads all data sources in parallel, and returns the rows of the `status` command. */
-export async function readStatus(plan: Plan, sources: StatusSources): Promise<readonly StatusRow[]> {
+export async function readStatusRows(plan: Plan, sources: StatusDataSources): Promise<readonly StatusRow[]> {
   const { region: home } = plan.account;
   const replicas = plan.backups !== undefined && sources.readsReplicas ? plan.storage.replicas : [];
   const rows = await Promise.all([
-    sources.health().then(describeHealth, (error: unknown) => describeHealth({ errors: [messageOf(error)] })),
-    plan.gateways.length === 0 ? [] : describeGateways(plan).catch(unknown("gateways")),
+    sources
+      .health()
+      .then(buildHealthRows, (error: unknown) => buildHealthRows({ errors: [formatErrorMessage(error)] })),
+    plan.gateways.length === 0 ? [] : describeGateways(plan).catch(reportAsUnknown("gateways")),
     describeBackups(plan, sources, "backup", home),
     ...replicas.map(({ region }) => describeBackups(plan, sources, `backup ${region}`, region)),
     describeVolumes(plan, sources),
-    plan.backups === undefined ? [] : sources.restoreTest().then(describeRestoreTest, unknown("restore test")),
-    sources.refreshes().then(describeRefreshes, unknown("rollouts")),
-    sources.alarms().then((alarms) => describeAlarms(plan, alarms), unknown("alarms")),
+    plan.backups === undefined ? [] : sources.restoreTest().then(describeRestoreTest, reportAsUnknown("restore test")),
+    sources.refreshes().then(buildRolloutsRow, reportAsUnknown("rollouts")),
+    sources.alarms().then((alarms) => describeAlarms(plan, alarms), reportAsUnknown("alarms")),
   ]);
   return rows.flat();
 }
@@ -78,12 +85,16 @@ export async function readStatus(plan: Plan, sources: StatusSources): Promise<re
  * Returns the latest instance refresh of each worker group that has had one. Groups with a maximum size of 0, such as
  * those in an unavailable zone, have no nodes and are skipped.
  */
-export async function listRefreshes(
+export async function listInstanceRefreshes(
   { account, workers }: Plan,
-  credentials?: Credentials,
-): Promise<readonly Refresh[]> {
-  const client = createClient(AutoScalingClient, { ...account, credentials }, { ...PATIENT, explain });
-  const refreshes: Refresh[] = [];
+  credentials?: TemporaryCredentials,
+): Promise<readonly InstanceRefreshStatus[]> {
+  const client = createClient(
+    AutoScalingClient,
+    { ...account, credentials },
+    { ...SLOW_CALL_OPTIONS, explain: toAwsError },
+  );
+  const refreshes: InstanceRefreshStatus[] = [];
   for (const { name, key } of workers.filter(({ max }) => max > 0)) {
     const command = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName: name, MaxRecords: 1 });
     const status = (await client.send(command)).InstanceRefreshes?.[0]?.Status;
@@ -96,7 +107,7 @@ export async function listRefreshes(
  * Returns the environment's CloudWatch metric alarms. They are requested by name, because the deploy role may read only
  * the environment's own alarms.
  */
-export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
+export async function listMetricAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const command = new DescribeAlarmsCommand({ AlarmNames: [...listAlarmNames(plan)], MaxRecords: 100 });
   return (await createClient(CloudWatchClient, plan.account).send(command)).MetricAlarms ?? [];
@@ -106,21 +117,21 @@ export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
  * The errors to show when the health response has no `errors` field. The reconcile Lambda function of an earlier
  * release rejects the health request, and responds without the health check's fields.
  */
-const OUTDATED = [`the reconcile function has no health check; run ${spellCommand("up")}`];
+const OUTDATED_LAMBDA_ERRORS = [`the reconcile function has no health check; run ${formatCliCommand("up")}`];
 
 /** Converts the result of the health check to status rows. Whatever the check couldn't read gets an unknown row. */
-export function describeHealth(health: Partial<Health>, now = new Date()): readonly StatusRow[] {
-  const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;
-  const readings = health.readings ?? deriveReadings(nodes, addOnOutages, metrics.EtcdQuotaPercent);
+export function buildHealthRows(health: Partial<HealthCheckResult>, now = new Date()): readonly StatusRow[] {
+  const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED_LAMBDA_ERRORS } = health;
+  const readings = health.readings ?? computeBasicReadings(nodes, addOnOutages, metrics.EtcdQuotaPercent);
   const unread =
-    status !== undefined && health.readings === undefined ? `run ${spellCommand("up")} to add this check` : "";
+    status !== undefined && health.readings === undefined ? `run ${formatCliCommand("up")} to add this check` : "";
   const results = {
     "control plane": status && describeControlPlane(status),
     api: status && describeApiServers(status),
     versions:
       status?.talos &&
       status.kubernetes &&
-      evaluate(true, describeVersions({ talos: status.talos, kubernetes: status.kubernetes }, now, nodes?.versions)),
+      toRowResult(true, describeVersions({ talos: status.talos, kubernetes: status.kubernetes }, now, nodes?.versions)),
     ...(status?.rotation && { keys: describeRotation(status.rotation) }),
     nodes: nodes && describeNodeReadiness(nodes),
   };
@@ -131,7 +142,7 @@ export function describeHealth(health: Partial<Health>, now = new Date()): reado
       if (row === undefined) return [];
       const reading = readings[metric];
       if (reading === undefined) return markUnknown(row, unread);
-      return { name: row, ...evaluate(reading.value < threshold, reading.detail, runbook) };
+      return { name: row, ...toRowResult(reading.value < threshold, reading.detail, runbook) };
     }),
   ];
 }
@@ -145,10 +156,10 @@ function describeControlPlane({ controlPlanes, extraMembers }: ClusterStatus): O
   const voters = members.filter(({ state }) => state === "voting");
   const states = [
     ...members.map(({ identity, state }) => `${identity} ${state}`),
-    ...members.flatMap(describeUnready),
+    ...members.flatMap(describeUnreadyNode),
     ...(extraMembers ?? []).map((name) => `${name} not planned`),
   ];
-  return evaluate(voters.length === states.length, states.join(", "), findAlarmRunbook("MissingVoters"));
+  return toRowResult(voters.length === states.length, states.join(", "), findAlarmRunbook("MissingVoters"));
 }
 
 function describeApiServers({ controlPlanes, apiReady }: ClusterStatus): Omit<StatusRow, "name"> {
@@ -162,29 +173,35 @@ function describeApiServers({ controlPlanes, apiReady }: ClusterStatus): Omit<St
   ];
   const otherCause = apiReady ? "MissingVoters" : "ApiDown";
   const runbook = findAlarmRunbook(unready.length > 0 ? "UnreadyApiServers" : otherCause);
-  return evaluate(readyCount === members.length, details.join(", "), runbook);
+  return toRowResult(readyCount === members.length, details.join(", "), runbook);
 }
 
-function describeNodeReadiness({ count, notReady }: NonNullable<Health["nodes"]>): Omit<StatusRow, "name"> {
-  const detail = abridge([`${count - notReady.length} of ${count} Ready`, ...notReady.map((name) => `not ${name}`)]);
-  return evaluate(count > 0 && notReady.length === 0, detail, findAlarmRunbook("MissingVoters"));
+function describeNodeReadiness({ count, notReady }: NonNullable<HealthCheckResult["nodes"]>): Omit<StatusRow, "name"> {
+  const detail = abbreviateList([
+    `${count - notReady.length} of ${count} Ready`,
+    ...notReady.map((name) => `not ${name}`),
+  ]);
+  return toRowResult(count > 0 && notReady.length === 0, detail, findAlarmRunbook("MissingVoters"));
 }
 
 function describeRotation({ stored, nodes }: NonNullable<ClusterStatus["rotation"]>): Omit<StatusRow, "name"> {
   if (nodes === undefined) return { state: "unknown", detail: stored };
-  const others = describeNodes(nodes, (keys) => keys !== stored);
-  const progress = others.length === 0 ? " on all nodes" : `, but ${abridge(others)}`;
-  const next = parseRotation(stored).stage === "drop" ? "" : "; the old keys still work";
+  const others = describeNodesByRotationStage(nodes, (keys) => keys !== stored);
+  const progress = others.length === 0 ? " on all nodes" : `, but ${abbreviateList(others)}`;
+  const next = parseKeyRotation(stored).stage === "drop" ? "" : "; the old keys still work";
   return { state: "ok", detail: stored + progress + next };
 }
 
 async function describeGateways({ account, gateways }: Plan): Promise<StatusRow> {
-  return { name: "gateways", ...evaluate(...(await checkGateways(account.region, gateways)), GATEWAY_RUNBOOK) };
+  return {
+    name: "gateways",
+    ...toRowResult(...(await checkGatewayTargets(account.region, gateways)), GATEWAY_RUNBOOK),
+  };
 }
 
 async function describeBackups(
   { backups }: Plan,
-  sources: StatusSources,
+  sources: StatusDataSources,
   name: string,
   region: string,
 ): Promise<StatusRow> {
@@ -194,51 +211,61 @@ async function describeBackups(
     const isFresh = newest !== undefined && Date.now() - newest.taken.getTime() < limit;
     return {
       name,
-      ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", spellDocs("docs/guides/backups.md")),
+      ...toRowResult(
+        isFresh,
+        newest ? `${formatBackupAge(newest)} old` : "none",
+        formatDocsPath("docs/guides/backups.md"),
+      ),
       ...(newest && { recoveryPoint: newest.taken }),
     };
   };
-  return backups === undefined ? describe([]) : await sources.backups(region).then(describe, unknown(name));
+  return backups === undefined ? describe([]) : await sources.backups(region).then(describe, reportAsUnknown(name));
 }
 
 /** Returns the status rows of the volume snapshots: one for the home region, and one for each backup region. */
 async function describeVolumes(
   { account, backups, disabledParts, storage }: Plan,
-  sources: StatusSources,
+  sources: StatusDataSources,
 ): Promise<readonly StatusRow[]> {
   if (backups === undefined) return [];
   if (disabledParts.includes("volume-snapshots"))
-    return [{ name: "volumes", ...evaluate(true, "snapshots are turned off") }];
+    return [{ name: "volumes", ...toRowResult(true, "snapshots are turned off") }];
   const { overdueHours, copyOverdueHours, copies } = backups.volumes;
   const describe = (name: string, { isOverdue, detail, ...time }: SnapshotAges): StatusRow => ({
     name,
-    ...evaluate(!isOverdue, detail, VOLUME_RUNBOOK),
+    ...toRowResult(!isOverdue, detail, FAILED_SNAPSHOT_RUNBOOK),
     ...time,
   });
   const home = sources.volumes(account.region);
   const describeRegion = async (name: string, region: string): Promise<StatusRow> => {
     if (!copies.some((copy) => copy.region === region))
-      return { name, ...evaluate(true, "none: only the first three backup regions get copies") };
-    const [found, originals] = await Promise.all([sources.volumes(region), home.catch(() => undefined)]);
-    if (originals !== undefined) return describe(name, evaluateSnapshots(copyOverdueHours, originals, found));
-    return markUnknown(name, `${describeCopies(found)}; not compared with the volumes in ${account.region}`);
+      return { name, ...toRowResult(true, "none: only the first three backup regions get copies") };
+    const [regionSources, originals] = await Promise.all([sources.volumes(region), home.catch(() => undefined)]);
+    if (originals !== undefined) return describe(name, checkSnapshotAges(copyOverdueHours, originals, regionSources));
+    return markUnknown(
+      name,
+      `${describeSnapshotCopies(regionSources)}; not compared with the volumes in ${account.region}`,
+    );
   };
   return await Promise.all([
-    home.then((found) => describe("volumes", evaluateSnapshots(overdueHours, found)), unknown("volumes")),
+    home.then(
+      (regionSources) => describe("volumes", checkSnapshotAges(overdueHours, regionSources)),
+      reportAsUnknown("volumes"),
+    ),
     ...storage.replicas.map(({ region }) =>
-      describeRegion(`volumes ${region}`, region).catch(unknown(`volumes ${region}`)),
+      describeRegion(`volumes ${region}`, region).catch(reportAsUnknown(`volumes ${region}`)),
     ),
   ]);
 }
 
 function describeVersions(
-  oldest: Readonly<Record<Product, string>>,
+  oldest: Readonly<Record<TalosOrKubernetes, string>>,
   now: Date,
   nodes: Readonly<Record<string, number>> = {},
 ): string {
   const controlPlane = `Talos ${oldest.talos}, Kubernetes ${oldest.kubernetes}`;
   const others = Object.entries(nodes).filter(([version]) => version !== controlPlane);
-  const support = listSupportEnds(oldest, now);
+  const support = describeEndOfSupportDates(oldest, now);
   return [controlPlane, ...others.map(([version, count]) => `${count} on ${version}`), ...support].join("; ");
 }
 
@@ -246,10 +273,10 @@ function describeVersions(
  * The age in days at which the last restore test is overdue. The test runs on the first Tuesday of each month, and two
  * first Tuesdays are at most five weeks apart.
  */
-const RESTORE_TEST_DAYS = 36;
+const RESTORE_TEST_OVERDUE_DAYS = 36;
 const LAMBDA_TIMEOUT_MINUTES = 15;
 
-function describeRestoreTest(record: TestRecord | undefined): StatusRow {
+function describeRestoreTest(record: RestoreTestRecord | undefined): StatusRow {
   const name = "restore test";
   if (record === undefined) return markUnknown(name, "none yet; run the command backups with --test");
   const minutes = (Date.now() - Date.parse(record.at)) / 60_000;
@@ -258,7 +285,11 @@ function describeRestoreTest(record: TestRecord | undefined): StatusRow {
   const detail = `${record.state === "started" ? "timed out" : record.state} ${days} d ago`;
   return {
     name,
-    ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, spellDocs("docs/guides/backups.md")),
+    ...toRowResult(
+      record.state === "passed" && days < RESTORE_TEST_OVERDUE_DAYS,
+      detail,
+      formatDocsPath("docs/guides/backups.md"),
+    ),
   };
 }
 
@@ -274,29 +305,33 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
     else if (!alarm.ActionsEnabled || !alarm.AlarmActions?.length) failed.push(`${key} notifies nobody`);
     else if (alarm.StateValue !== "OK") withoutData.push(key);
   }
-  if (failed.length === 0 && withoutData.length > 0) return markUnknown("alarms", `no data: ${abridge(withoutData)}`);
-  const detail = abridge(failed) || (names.length === 0 ? "turned off" : "none firing");
-  return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/reference/alarms.md")) };
+  if (failed.length === 0 && withoutData.length > 0)
+    return markUnknown("alarms", `no data: ${abbreviateList(withoutData)}`);
+  const detail = abbreviateList(failed) || (names.length === 0 ? "turned off" : "none firing");
+  return { name: "alarms", ...toRowResult(failed.length === 0, detail, formatDocsPath("docs/reference/alarms.md")) };
 }
 
 /**
  * Returns the "rollouts" status row, which fails if a worker group's latest instance refresh has neither succeeded nor
  * is still under way.
  */
-export function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {
+export function buildRolloutsRow(refreshes: readonly InstanceRefreshStatus[]): StatusRow {
   const open = refreshes.filter(({ status }) => status !== "Successful");
   const stopped = open.filter(({ status }) => !["Pending", "InProgress", "Baking"].includes(status));
   const shown = (stopped.length > 0 ? stopped : open).map(({ group, status }) => `${group} ${status}`);
-  return { name: "rollouts", ...evaluate(stopped.length === 0, abridge(shown) || "none running", REFRESH_RUNBOOK) };
+  return {
+    name: "rollouts",
+    ...toRowResult(stopped.length === 0, abbreviateList(shown) || "none running", INSTANCE_REFRESH_RUNBOOK),
+  };
 }
 
-function evaluate(isOk: boolean, detail: string, runbook?: string): Omit<StatusRow, "name"> {
+function toRowResult(isOk: boolean, detail: string, runbook?: string): Omit<StatusRow, "name"> {
   return isOk ? { state: "ok", detail } : { state: "failed", detail: `${detail}; see ${runbook}` };
 }
 
 /** Returns a rejection handler that turns an error into an unknown status row with the given name. */
-function unknown(name: string): (error: unknown) => StatusRow {
-  return (error) => markUnknown(name, messageOf(error));
+function reportAsUnknown(name: string): (error: unknown) => StatusRow {
+  return (error) => markUnknown(name, formatErrorMessage(error));
 }
 
 function markUnknown(name: string, detail: string): StatusRow {

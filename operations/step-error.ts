@@ -1,7 +1,7 @@
-import { diagnose } from "./aws-failure";
+import { diagnoseAwsFailure } from "./aws-failure";
 
 /** The names of the steps that a Lambda function or command can be in. Log entries and reported problems name one. */
-export const STEPS = [
+export const OPERATION_STEPS = [
   "request",
   "target",
   "look",
@@ -41,7 +41,7 @@ export const STEPS = [
   "issue",
   "inspect",
 ] as const;
-export type Step = (typeof STEPS)[number];
+export type OperationStep = (typeof OPERATION_STEPS)[number];
 
 /**
  * A problem that keeps the cluster from matching the plan, with the step that failed and advice. Its texts are written
@@ -49,7 +49,7 @@ export type Step = (typeof STEPS)[number];
  */
 export class StepError extends Error {
   override readonly name = "StepError";
-  readonly step: Step;
+  readonly step: OperationStep;
   /** The identity ("a", "b", ...) of the control plane node that has the problem, if it concerns one node. */
   readonly node: string | undefined;
   /** The advice that tells the user what to do next. */
@@ -57,7 +57,13 @@ export class StepError extends Error {
   /** When the error counts as a problem. "early" marks an error that is normal in the first minutes of an instance. */
   readonly when: "early" | "always";
 
-  constructor(step: Step, node: string | undefined, message: string, next: string, when: StepError["when"] = "always") {
+  constructor(
+    step: OperationStep,
+    node: string | undefined,
+    message: string,
+    next: string,
+    when: StepError["when"] = "always",
+  ) {
     super(message);
     this.step = step;
     this.node = node;
@@ -67,11 +73,11 @@ export class StepError extends Error {
 }
 
 /** Returns an error's message for the user, including the advice of a `StepError` or of a recognized AWS failure. */
-export function messageOf(error: unknown): string {
+export function formatErrorMessage(error: unknown): string {
   // An AWS SDK error that no caller has converted is diagnosed here, so that the user still gets advice.
   if (error instanceof Error && ("$metadata" in error || error.name.endsWith("ProviderError"))) {
     const action = /to perform: ([\w:-]+)/.exec(error.message)?.[1] ?? "a call";
-    const { kind, cause, next } = diagnose(action, error);
+    const { kind, cause, next } = diagnoseAwsFailure(action, error);
     if (kind !== "other" && kind !== "missing") return `${cause}; ${next}`;
   }
   if (!(error instanceof StepError)) return error instanceof Error ? error.message : String(error);

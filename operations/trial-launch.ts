@@ -4,10 +4,10 @@
  */
 import type { _InstanceType, EC2 } from "@aws-sdk/client-ec2";
 import type { Plan } from "../model/plan";
-import { spellCommand } from "../policy/spelling";
-import { findFailedAction } from "./aws-client";
+import { formatCliCommand } from "../policy/spelling";
+import { findFailedIamAction } from "./aws-client";
 import { AwsError } from "./aws-error";
-import { messageOf } from "./step-error";
+import { formatErrorMessage } from "./step-error";
 
 /**
  * Returns the reason why EC2 wouldn't launch a replacement for the instance `id` from the AMI, or undefined if it
@@ -15,47 +15,47 @@ import { messageOf } from "./step-error";
  */
 export async function findLaunchProblem(ec2: EC2, plan: Plan, ami: string, id: string): Promise<string | undefined> {
   const { architecture, instanceType, volume } = plan.controlPlane;
-  const missing = `palisade:talos.image: ${ami} is not available in ${plan.account.region}; use an AMI of this region`;
+  const missingAmiMessage = `palisade:talos.image: ${ami} is not available in ${plan.account.region}; use an AMI of this region`;
   try {
     const [image] = (await ec2.describeImages({ ImageIds: [ami] })).Images ?? [];
-    if (image?.State !== "available") return missing;
+    if (image?.State !== "available") return missingAmiMessage;
     if (image.Architecture && image.Architecture.replace("x86_64", "amd64") !== architecture)
       return `palisade:talos.image: ${ami} is for ${image.Architecture}; use an AMI for ${architecture}`;
-    const old = (await ec2.describeInstances({ InstanceIds: [id] })).Reservations?.[0]?.Instances?.[0];
-    const node = plan.controlPlane.nodes.find(({ address }) => address === old?.PrivateIpAddress);
-    const own = {
+    const oldInstance = (await ec2.describeInstances({ InstanceIds: [id] })).Reservations?.[0]?.Instances?.[0];
+    const node = plan.controlPlane.nodes.find(({ address }) => address === oldInstance?.PrivateIpAddress);
+    const instanceTags = {
       Name: node?.name ?? plan.prefix,
       "palisade:role": "control-plane",
       "palisade:identity": node?.identity ?? "a",
     };
-    const Tags = Object.entries({ ...plan.tags, ...own }).map(([Key, Value]) => ({ Key, Value }));
+    const Tags = Object.entries({ ...plan.tags, ...instanceTags }).map(([Key, Value]) => ({ Key, Value }));
     const KmsKeyId = plan.keys.find(({ purpose }) => purpose === "volumes")?.alias;
     const Ebs = { Encrypted: true, KmsKeyId, VolumeType: "gp3", VolumeSize: volume.sizeGiB } as const;
     // The old instance's network interface is still in use, so the dry run asks for a new one with the same subnet and
     // security groups.
-    const Groups = old?.SecurityGroups?.flatMap(({ GroupId }) => GroupId ?? []);
+    const Groups = oldInstance?.SecurityGroups?.flatMap(({ GroupId }) => GroupId ?? []);
     await ec2.runInstances({
       DryRun: true,
       MinCount: 1,
       MaxCount: 1,
       ImageId: ami,
       InstanceType: instanceType as _InstanceType,
-      NetworkInterfaces: [{ DeviceIndex: 0, SubnetId: old?.SubnetId, Groups, AssociatePublicIpAddress: false }],
-      IamInstanceProfile: { Arn: old?.IamInstanceProfile?.Arn },
+      NetworkInterfaces: [{ DeviceIndex: 0, SubnetId: oldInstance?.SubnetId, Groups, AssociatePublicIpAddress: false }],
+      IamInstanceProfile: { Arn: oldInstance?.IamInstanceProfile?.Arn },
       MetadataOptions: { HttpTokens: "required", HttpPutResponseHopLimit: 1 },
       BlockDeviceMappings: [{ DeviceName: image.RootDeviceName, Ebs }],
       TagSpecifications: (["instance", "volume"] as const).map((ResourceType) => ({ ResourceType, Tags })),
     });
   } catch (cause) {
-    const action = findFailedAction(cause);
+    const action = findFailedIamAction(cause);
     if (action === undefined) throw cause;
     const error = new AwsError(action, cause);
     if (error.code === "DryRunOperation") return undefined;
-    if (error.code.startsWith("InvalidAMIID")) return missing;
+    if (error.code.startsWith("InvalidAMIID")) return missingAmiMessage;
     const isLaunchRejected =
       action === "ec2:RunInstances" && /^(?:Unauthorized|Unsupported|Invalid|OptIn)/.test(error.code);
     if (!isLaunchRejected) throw error;
-    return `EC2 would not launch ${instanceType} from ${ami} (${error.code}: ${messageOf(cause)}); fix that, or run ${spellCommand("bootstrap", plan.environment)} if the deploy role lacks this AMI`;
+    return `EC2 would not launch ${instanceType} from ${ami} (${error.code}: ${formatErrorMessage(cause)}); fix that, or run ${formatCliCommand("bootstrap", plan.environment)} if the deploy role lacks this AMI`;
   }
   return undefined;
 }

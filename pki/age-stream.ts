@@ -1,13 +1,19 @@
 /** Encrypts and decrypts streams with age, for data that doesn't fit into memory. */
-import { DAMAGED, type Decrypter, encrypterFor, loadAge, noMatch } from "./age";
+import {
+  type AgeDecrypter,
+  createAgeEncrypter,
+  DAMAGED_AGE_FILE_ERROR,
+  loadAgeLibrary,
+  toIdentityMismatchError,
+} from "./age";
 
-export type Bytes = AsyncIterable<Uint8Array>;
+export type ByteStream = AsyncIterable<Uint8Array>;
 
 /**
  * A custom kind of age recipient: a service that wraps and unwraps the file key, and never reveals its own key. age
  * itself skips kinds of recipients that it doesn't know.
  */
-export interface KeyService {
+export interface AgeKeyWrappingService {
   readonly kind: string;
   wrap(fileKey: Uint8Array): Promise<Uint8Array>;
   unwrap(wrapped: Uint8Array): Promise<Uint8Array>;
@@ -17,11 +23,15 @@ export interface KeyService {
  * Encrypts a stream for age recipients, and optionally for a key service. If the source fails, the file gets no final
  * chunk, so it can't be mistaken for a complete file.
  */
-export async function* encryptedStream(source: Bytes, recipients: readonly string[], service?: KeyService): Bytes {
-  const encrypter = encrypterFor(recipients);
+export async function* encryptAgeStream(
+  source: ByteStream,
+  recipients: readonly string[],
+  service?: AgeKeyWrappingService,
+): ByteStream {
+  const encrypter = createAgeEncrypter(recipients);
   if (service !== undefined) {
     encrypter.addRecipient({
-      wrapFileKey: async (key) => [new (loadAge().Stanza)([service.kind], await service.wrap(key))],
+      wrapFileKey: async (key) => [new (loadAgeLibrary().Stanza)([service.kind], await service.wrap(key))],
     });
   }
   yield* await encrypter.encrypt(ReadableStream.from(source));
@@ -31,24 +41,27 @@ export async function* encryptedStream(source: Bytes, recipients: readonly strin
  * Decrypts an age stream. Throws an `AgeError` if the file is damaged or was encrypted for another recipient. Errors of
  * the source and of the key service are rethrown unchanged.
  */
-export async function* decryptedStream(source: Bytes, by: Decrypter | KeyService): Bytes {
-  let foreign: unknown;
-  const passOn = (error: unknown): never => {
-    foreign = error;
+export async function* decryptAgeStream(
+  source: ByteStream,
+  keySource: AgeDecrypter | AgeKeyWrappingService,
+): ByteStream {
+  let externalError: unknown;
+  const recordAndRethrow = (error: unknown): never => {
+    externalError = error;
     throw error;
   };
-  async function* watched(): Bytes {
+  async function* readSource(): ByteStream {
     try {
       yield* source;
     } catch (error) {
-      passOn(error);
+      recordAndRethrow(error);
     }
   }
-  const decrypter = "kind" in by ? decrypterOfService(by, passOn) : by;
+  const decrypter = "kind" in keySource ? createServiceDecrypter(keySource, recordAndRethrow) : keySource;
   try {
-    yield* await decrypter.decrypt(ReadableStream.from(watched()));
+    yield* await decrypter.decrypt(ReadableStream.from(readSource()));
   } catch (error) {
-    throw foreign ?? noMatch(error) ?? DAMAGED;
+    throw externalError ?? toIdentityMismatchError(error) ?? DAMAGED_AGE_FILE_ERROR;
   }
 }
 
@@ -57,18 +70,18 @@ export async function* decryptedStream(source: Bytes, by: Decrypter | KeyService
  * the file, and must contain the whole header. Throws an `AgeError` if the header is damaged or the file is for another
  * recipient.
  */
-export async function checkHeader(start: Uint8Array, by: Decrypter): Promise<void> {
-  await by.decryptHeader(start).catch((error: unknown) => {
-    throw noMatch(error) ?? DAMAGED;
+export async function checkAgeHeaderDecrypts(start: Uint8Array, keySource: AgeDecrypter): Promise<void> {
+  await keySource.decryptHeader(start).catch((error: unknown) => {
+    throw toIdentityMismatchError(error) ?? DAMAGED_AGE_FILE_ERROR;
   });
 }
 
-function decrypterOfService(service: KeyService, failed: (error: unknown) => never): Decrypter {
-  const decrypter = new (loadAge().Decrypter)();
+function createServiceDecrypter(service: AgeKeyWrappingService, onError: (error: unknown) => never): AgeDecrypter {
+  const decrypter = new (loadAgeLibrary().Decrypter)();
   decrypter.addIdentity({
     async unwrapFileKey(stanzas: readonly { readonly args: readonly string[]; readonly body: Uint8Array }[]) {
-      const own = stanzas.find(({ args }) => args[0] === service.kind);
-      return own === undefined ? null : await service.unwrap(own.body).catch(failed);
+      const stanza = stanzas.find(({ args }) => args[0] === service.kind);
+      return stanza === undefined ? null : await service.unwrap(stanza.body).catch(onError);
     },
   });
   return decrypter;

@@ -3,8 +3,8 @@
  * error message contains an identity or plain text.
  */
 import { bech32 } from "@scure/base";
-import { attempt } from "./attempt";
-import type { Fault } from "./bundle-problem";
+import { tryOrUndefined } from "./attempt";
+import type { PkiFault } from "./bundle-problem";
 
 /** The error for an invalid age recipient, identity or file. It indicates wrong input, and not a bug in the program. */
 export class AgeError extends Error {
@@ -21,8 +21,8 @@ export class AgeError extends Error {
   }
 }
 
-const ARMOR = "-----BEGIN AGE ENCRYPTED FILE-----";
-const VERSION = "age-encryption.org/";
+const ARMOR_HEADER = "-----BEGIN AGE ENCRYPTED FILE-----";
+const VERSION_PREFIX = "age-encryption.org/";
 /**
  * The number of bytes to inspect at the start of a file. It is enough for any armor or version line, with white space
  * before it.
@@ -31,16 +31,16 @@ const HEAD_BYTES = 4096;
 
 export function isAgeFile(bytes: Uint8Array): boolean {
   const head = Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1");
-  return head.startsWith(VERSION) || head.trimStart().startsWith(ARMOR);
+  return head.startsWith(VERSION_PREFIX) || head.trimStart().startsWith(ARMOR_HEADER);
 }
 
 /**
  * Returns the line number, counted from 1, at which an age file begins after other text, such as the output of another
  * program. Returns undefined if there is no age header, or no text before it.
  */
-export function lineOfAge(bytes: Uint8Array): number | undefined {
+export function findAgeHeaderLine(bytes: Uint8Array): number | undefined {
   const head = Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1");
-  const start = new RegExp(`^(?:${VERSION}v|${ARMOR})`, "m").exec(head)?.index ?? 0;
+  const start = new RegExp(`^(?:${VERSION_PREFIX}v|${ARMOR_HEADER})`, "m").exec(head)?.index ?? 0;
   return start === 0 ? undefined : head.slice(0, start).split("\n").length;
 }
 
@@ -48,32 +48,32 @@ export function lineOfAge(bytes: Uint8Array): number | undefined {
  * Validates age recipients, and throws an `AgeError` for the first one that can't be used. The check is quick, so call
  * it before you create keys.
  */
-export function checkRecipients(recipients: readonly string[]): void {
+export function validateAgeRecipients(recipients: readonly string[]): void {
   // X25519 recipients are validated without the age library, which is slow to load, because every stack file is
   // validated. Such a recipient is only 32 bytes and their checksum.
   const isX25519 = (text: string) =>
-    RECIPIENT.test(text) && attempt(() => bech32.decodeToBytes(text))?.bytes.length === 32;
+    RECIPIENT_PATTERN.test(text) && tryOrUndefined(() => bech32.decodeToBytes(text))?.bytes.length === 32;
   if (recipients.length > 0 && recipients.every(isX25519)) return;
   // Creating an encrypter validates all other lists of recipients, and throws for an invalid one.
-  encrypterFor(recipients);
+  createAgeEncrypter(recipients);
 }
 
 /**
  * Encrypts a text for age recipients, and returns the armored file. Recipients are `age1...` or, to resist future
  * quantum computers, `age1pq1...`. As in age itself, all recipients must be of one kind.
  */
-export async function encryptFor(text: string, recipients: readonly string[]): Promise<string> {
-  const encrypter = encrypterFor(recipients);
-  return loadAge().armor.encode(await encrypter.encrypt(text));
+export async function encryptTextWithAge(text: string, recipients: readonly string[]): Promise<string> {
+  const encrypter = createAgeEncrypter(recipients);
+  return loadAgeLibrary().armor.encode(await encrypter.encrypt(text));
 }
 
 /**
  * Creates a decrypter from the text of an age-keygen identity file, which has one identity on each line and may have
  * comments.
  */
-export function decrypterFor(identities: string): Decrypter {
-  const decrypter = new (loadAge().Decrypter)();
-  for (const identity of identityLines(identities)) {
+export function createAgeDecrypter(identities: string): AgeDecrypter {
+  const decrypter = new (loadAgeLibrary().Decrypter)();
+  for (const identity of parseIdentityLines(identities)) {
     try {
       decrypter.addIdentity(identity.text);
     } catch {
@@ -84,14 +84,14 @@ export function decrypterFor(identities: string): Decrypter {
 }
 
 /** Decrypts a small age file, armored or not, with the identities of an age-keygen identity file. */
-export async function decryptWith(file: Uint8Array, identities: string): Promise<string> {
-  const decrypter = decrypterFor(identities);
-  const bytes = withoutArmor(file);
+export async function decryptAgeFile(file: Uint8Array, identities: string): Promise<string> {
+  const decrypter = createAgeDecrypter(identities);
+  const bytes = removeArmor(file);
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(await decrypter.decrypt(bytes));
   } catch (error) {
-    const mismatch = noMatch(error);
-    if (mismatch === undefined) throw DAMAGED;
+    const mismatch = toIdentityMismatchError(error);
+    if (mismatch === undefined) throw DAMAGED_AGE_FILE_ERROR;
     if (needsPassphrase(bytes)) {
       throw new AgeError("file", "is encrypted with a passphrase", "encrypt it to a recipient");
     }
@@ -103,15 +103,15 @@ export async function decryptWith(file: Uint8Array, identities: string): Promise
  * Converts the age library's "no identity matched" error into an `AgeError` for users. Returns undefined for any other
  * error.
  */
-export function noMatch(error: unknown): AgeError | undefined {
-  if (!(error instanceof Error && error.message === NO_MATCH)) return undefined;
+export function toIdentityMismatchError(error: unknown): AgeError | undefined {
+  if (!(error instanceof Error && error.message === NO_MATCH_MESSAGE)) return undefined;
   return new AgeError("identity", "does not match any recipient of the file", "use the identity of one of them");
 }
 
 /** Generates an age identity. Returns its recipient, and as `file` the text that age-keygen would write. */
-export async function newIdentity(): Promise<{ readonly file: string; readonly recipient: string }> {
-  const identity = await loadAge().generateX25519Identity();
-  const recipient = await loadAge().identityToRecipient(identity);
+export async function generateAgeIdentity(): Promise<{ readonly file: string; readonly recipient: string }> {
+  const identity = await loadAgeLibrary().generateX25519Identity();
+  const recipient = await loadAgeLibrary().identityToRecipient(identity);
   return { file: `# public key: ${recipient}\n${identity}\n`, recipient };
 }
 
@@ -119,9 +119,9 @@ export async function newIdentity(): Promise<{ readonly file: string; readonly r
  * The age library's error message for a file that no identity can decrypt. A test checks that the message stays the
  * same.
  */
-const NO_MATCH = "no identity matched any of the file's recipients";
+const NO_MATCH_MESSAGE = "no identity matched any of the file's recipients";
 
-export const DAMAGED = new AgeError(
+export const DAMAGED_AGE_FILE_ERROR = new AgeError(
   "file",
   "is damaged: part of it has changed since age wrote it",
   "use another copy",
@@ -131,30 +131,30 @@ export const DAMAGED = new AgeError(
  * Loads the age library. Loading takes 110 ms, mostly for post-quantum keys, so the library is loaded only when it is
  * needed.
  */
-export function loadAge(): typeof import("age-encryption") {
+export function loadAgeLibrary(): typeof import("age-encryption") {
   return require("age-encryption") as typeof import("age-encryption");
 }
 
-export type Decrypter = InstanceType<ReturnType<typeof loadAge>["Decrypter"]>;
-type Encrypter = InstanceType<ReturnType<typeof loadAge>["Encrypter"]>;
+export type AgeDecrypter = InstanceType<ReturnType<typeof loadAgeLibrary>["Decrypter"]>;
+type AgeEncrypter = InstanceType<ReturnType<typeof loadAgeLibrary>["Encrypter"]>;
 
-const RECIPIENT = /^age1(?:pq1)?[02-9ac-hj-np-z]{58,4000}$/;
-const POST_QUANTUM = "age1pq1";
+const RECIPIENT_PATTERN = /^age1(?:pq1)?[02-9ac-hj-np-z]{58,4000}$/;
+const POST_QUANTUM_PREFIX = "age1pq1";
 
 /**
  * Creates an encrypter for age recipients. Throws an `AgeError` if there are none, if one is invalid, or if
  * post-quantum and other recipients are mixed.
  */
-export function encrypterFor(recipients: readonly string[]): Encrypter {
+export function createAgeEncrypter(recipients: readonly string[]): AgeEncrypter {
   if (recipients.length === 0)
     throw new AgeError("recipient", "is missing", "name at least one, as age-keygen prints it");
-  const encrypter = new (loadAge().Encrypter)();
+  const encrypter = new (loadAgeLibrary().Encrypter)();
   for (const [index, recipient] of [...new Set(recipients)].entries()) {
     const fault = addRecipient(encrypter, recipient);
     const which = recipients.length === 1 ? "" : `number ${index + 1} `;
     if (fault !== undefined) throw new AgeError("recipient", `${which}${fault.message}`, fault.fix);
   }
-  const kinds = new Set(recipients.map((recipient) => recipient.startsWith(POST_QUANTUM)));
+  const kinds = new Set(recipients.map((recipient) => recipient.startsWith(POST_QUANTUM_PREFIX)));
   if (kinds.size > 1) {
     throw new AgeError(
       "recipient",
@@ -166,7 +166,7 @@ export function encrypterFor(recipients: readonly string[]): Encrypter {
 }
 
 /** Adds a recipient to an encrypter. Returns a fault if the recipient cannot be added. */
-function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
+function addRecipient(encrypter: AgeEncrypter, text: string): PkiFault | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {
       message: "is an identity: a secret, which is now in the history of your shell",
@@ -174,7 +174,7 @@ function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
     };
   }
   try {
-    if (RECIPIENT.test(text)) {
+    if (RECIPIENT_PATTERN.test(text)) {
       encrypter.addRecipient(text);
       return undefined;
     }
@@ -191,8 +191,8 @@ function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
  * Returns the identities of an identity file with their line numbers. Throws an `AgeError` if the file has none, or has
  * a line that is not an identity or a comment.
  */
-function identityLines(text: string): readonly { readonly line: number; readonly text: string }[] {
-  refuseEncrypted(text);
+function parseIdentityLines(text: string): readonly { readonly line: number; readonly text: string }[] {
+  rejectEncryptedIdentityFile(text);
   const lines = text
     .split("\n")
     .map((line, index) => ({ line: index + 1, text: line.trim() }))
@@ -204,23 +204,23 @@ function identityLines(text: string): readonly { readonly line: number; readonly
       "put the key (AGE-SECRET-KEY-1...) on a line of its own",
     );
   if (lines.length === 0) throw new AgeError("identity", "contains no identity", "use a file that age-keygen wrote");
-  const wrong = lines.find((line) => !/^AGE-SECRET-KEY-(?:PQ-)?1/.test(line.text));
-  if (wrong === undefined) return lines;
+  const invalidLine = lines.find((line) => !/^AGE-SECRET-KEY-(?:PQ-)?1/.test(line.text));
+  if (invalidLine === undefined) return lines;
   throw new AgeError(
     "identity",
-    wrong.text.startsWith("age1")
-      ? `line ${wrong.line} is a recipient, which can only encrypt`
-      : `line ${wrong.line} is not an age identity`,
+    invalidLine.text.startsWith("age1")
+      ? `line ${invalidLine.line} is a recipient, which can only encrypt`
+      : `line ${invalidLine.line} is not an age identity`,
     "use a file that age-keygen wrote (AGE-SECRET-KEY-1...); keys for SSH and plugins are not supported",
   );
 }
 
 /** Throws an `AgeError` if an identity file is itself encrypted with age, armored or not, as `age -p` does. */
-function refuseEncrypted(identities: string): void {
+function rejectEncryptedIdentityFile(identities: string): void {
   const bytes = Buffer.from(identities, "latin1");
   if (!isAgeFile(bytes)) return;
   // Errors in reading the armor are ignored here. If the file is also damaged, the user sees that when decrypting it.
-  const how = attempt(() => needsPassphrase(withoutArmor(bytes))) ? "with a passphrase" : "itself";
+  const how = tryOrUndefined(() => needsPassphrase(removeArmor(bytes))) ? "with a passphrase" : "itself";
   throw new AgeError(
     "identity",
     `is encrypted ${how}`,
@@ -232,12 +232,12 @@ function needsPassphrase(bytes: Uint8Array): boolean {
   return /^-> scrypt /m.test(Buffer.from(bytes.subarray(0, HEAD_BYTES)).toString("latin1"));
 }
 
-function withoutArmor(file: Uint8Array): Uint8Array {
+function removeArmor(file: Uint8Array): Uint8Array {
   const text = Buffer.from(file).toString("latin1");
-  if (!text.trimStart().startsWith(ARMOR)) return file;
+  if (!text.trimStart().startsWith(ARMOR_HEADER)) return file;
   try {
-    return loadAge().armor.decode(text);
+    return loadAgeLibrary().armor.decode(text);
   } catch {
-    throw DAMAGED;
+    throw DAMAGED_AGE_FILE_ERROR;
   }
 }

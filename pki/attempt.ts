@@ -2,7 +2,7 @@
  * Returns the result of `work`, or undefined if it throws. Use it where the error has no useful detail for the caller,
  * as with a parser's errors.
  */
-export function attempt<T>(work: () => T): T | undefined {
+export function tryOrUndefined<T>(work: () => T): T | undefined {
   try {
     return work();
   } catch {

@@ -6,44 +6,51 @@ import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, veri
 import { z } from "zod";
 import type { SecretsBundle } from "./bundle";
 
-type Secrets = Pick<SecretsBundle, "secretboxEncryptionSecret">;
+type SigningSecrets = Pick<SecretsBundle, "secretboxEncryptionSecret">;
 
-export const SIGNER = /^ed25519-[0-9a-f]{64}$/;
-export const signatureSchema = z.object({ signer: z.string().regex(SIGNER), signature: z.base64() });
-export type Signature = z.infer<typeof signatureSchema>;
+export const BACKUP_SIGNER_PATTERN = /^ed25519-[0-9a-f]{64}$/;
+export const backupSignatureSchema = z.object({
+  signer: z.string().regex(BACKUP_SIGNER_PATTERN),
+  signature: z.base64(),
+});
+export type BackupSignature = z.infer<typeof backupSignatureSchema>;
 
 /** The DER bytes that precede a raw Ed25519 private key in PKCS#8 (RFC 8410). */
-const PKCS8 = Buffer.from("302e020100300506032b657004220420", "hex");
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 /** The DER bytes, in hexadecimal, that precede a raw Ed25519 public key in a SubjectPublicKeyInfo (RFC 8410). */
-const SPKI = "302a300506032b6570032100";
-const PREFIX = "ed25519-";
+const SPKI_PREFIX_HEX = "302a300506032b6570032100";
+const SIGNER_PREFIX = "ed25519-";
 
 /**
  * Derives the private key that signs backups from the secretbox key. The secretbox key is on no worker and in no
  * snapshot, and stays the same after `revoke` and after a move to a new account.
  */
-function deriveKey({ secretboxEncryptionSecret }: Secrets): KeyObject {
+function deriveSigningKey({ secretboxEncryptionSecret }: SigningSecrets): KeyObject {
   const seed = hkdfSync("sha256", Buffer.from(secretboxEncryptionSecret, "base64"), "", "palisade backup signer", 32);
-  return createPrivateKey({ key: Buffer.concat([PKCS8, Buffer.from(seed)]), format: "der", type: "pkcs8" });
+  return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, Buffer.from(seed)]), format: "der", type: "pkcs8" });
 }
 
 /** Returns the public key of a cluster's backup signatures, in the form that `backups.signers` lists. */
-export function deriveSigner(secrets: Secrets): string {
-  const der = createPublicKey(deriveKey(secrets)).export({ format: "der", type: "spki" });
-  return der.toString("hex").replace(SPKI, PREFIX);
+export function deriveBackupSigner(secrets: SigningSecrets): string {
+  const der = createPublicKey(deriveSigningKey(secrets)).export({ format: "der", type: "spki" });
+  return der.toString("hex").replace(SPKI_PREFIX_HEX, SIGNER_PREFIX);
 }
 
-export function signManifest(text: string, secrets: Secrets): Signature {
-  const signature = sign(null, Buffer.from(text), deriveKey(secrets)).toString("base64");
-  return { signer: deriveSigner(secrets), signature };
+export function signBackupManifest(text: string, secrets: SigningSecrets): BackupSignature {
+  const signature = sign(null, Buffer.from(text), deriveSigningKey(secrets)).toString("base64");
+  return { signer: deriveBackupSigner(secrets), signature };
 }
 
 /**
  * Returns whether a manifest's signature is valid for the signer that it names. It does not check that this signer is
  * trusted.
  */
-export function verifyManifest(text: string, { signer, signature }: Signature): boolean {
-  const key = { key: Buffer.from(signer.replace(PREFIX, SPKI), "hex"), format: "der", type: "spki" } as const;
+export function verifyBackupManifest(text: string, { signer, signature }: BackupSignature): boolean {
+  const key = {
+    key: Buffer.from(signer.replace(SIGNER_PREFIX, SPKI_PREFIX_HEX), "hex"),
+    format: "der",
+    type: "spki",
+  } as const;
   return verify(null, Buffer.from(text), key, Buffer.from(signature, "base64"));
 }
 
@@ -53,6 +60,6 @@ export function verifyManifest(text: string, { signer, signature }: Signature): 
  */
 export function parseTrustedSigner(entry: string): { readonly signer: string; readonly until: number } | undefined {
   const [, signer = "", time] = /^(\S+)(?: until (\S+))?$/.exec(entry) ?? [];
-  if (!SIGNER.test(signer) || !z.iso.datetime().optional().safeParse(time).success) return undefined;
+  if (!BACKUP_SIGNER_PATTERN.test(signer) || !z.iso.datetime().optional().safeParse(time).success) return undefined;
   return { signer, until: time === undefined ? Infinity : Date.parse(time) };
 }

@@ -14,13 +14,13 @@ export interface BundleProblem {
 }
 
 /** A problem in a key, certificate or other value, without the path, which the caller adds. */
-export type Fault = Omit<BundleProblem, "path">;
+export type PkiFault = Omit<BundleProblem, "path">;
 
-export function at(path: string, fault: Fault): BundleProblem {
+export function toBundleProblem(path: string, fault: PkiFault): BundleProblem {
   return { path, ...fault };
 }
 
 /** Formats a date as its day in UTC, such as "2036-11-22". */
-export function day(date: Date): string {
+export function formatUtcDate(date: Date): string {
   return date.toISOString().slice(0, 10);
 }

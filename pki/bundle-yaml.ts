@@ -6,23 +6,23 @@
 import { stringify } from "yaml";
 import { decodeBase64, decodeUrlBase64 } from "./base64";
 import type { SecretsBundle } from "./bundle";
-import { type CheckedKeys, checkKeys, type KeyFacts } from "./bundle-authority";
-import { type Part, readParts } from "./bundle-parts";
-import { at, type BundleProblem } from "./bundle-problem";
-import { EXPIRED } from "./ca-certificate";
+import { type BundleFieldPath, parseBundleFields } from "./bundle-fields";
+import { type BundleKeySummary, type BundleKeyValidation, validateBundleKeys } from "./bundle-keys";
+import { type BundleProblem, toBundleProblem } from "./bundle-problem";
+import { CERTIFICATE_EXPIRED_MESSAGE } from "./ca-certificate";
 
 interface BundleReport {
   /** The public details of each key that could be parsed, whether it is valid or not. */
-  readonly keys: readonly KeyFacts[];
+  readonly keys: readonly BundleKeySummary[];
   /** The warnings about CAs that are still valid, but expire soon. */
   readonly warnings: readonly BundleProblem[];
 }
 
-export interface GoodBundle extends BundleReport {
+export interface ValidBundleResult extends BundleReport {
   readonly bundle: SecretsBundle;
 }
 
-export interface BadBundle extends BundleReport {
+export interface InvalidBundleResult extends BundleReport {
   /** The list of all problems that make the bundle invalid. */
   readonly problems: readonly BundleProblem[];
   /**
@@ -37,23 +37,30 @@ export interface BadBundle extends BundleReport {
  * @param mayBeExpired Accepts expired CAs and omits the expiry warnings, for a bundle whose CAs were renewed or
  * replaced.
  */
-export function readBundle(text: string, now: Date, mayBeExpired = false): GoodBundle | BadBundle {
-  const parts = readParts(text);
+export function parseSecretsBundle(
+  text: string,
+  now: Date,
+  mayBeExpired = false,
+): ValidBundleResult | InvalidBundleResult {
+  const parts = parseBundleFields(text);
   if ("noBundle" in parts) return { problems: parts.noBundle, isBundle: false, keys: [], warnings: [] };
-  const { pem, facts, problems, warnings }: CheckedKeys = checkKeys(parts.texts, now);
-  const other = parts.texts.get("rotation.accepted");
-  const accepted = other === undefined ? undefined : readBundle(String(Buffer.from(other, "base64")), now, true);
+  const { pem, facts, problems, warnings }: BundleKeyValidation = validateBundleKeys(parts.texts, now);
+  const acceptedBase64 = parts.texts.get("rotation.accepted");
+  const accepted =
+    acceptedBase64 === undefined
+      ? undefined
+      : parseSecretsBundle(String(Buffer.from(acceptedBase64, "base64")), now, true);
   const retired = parts.texts.get("rotation.retired")?.split(" ");
-  const keyProblems = problems.filter(({ message }) => !(mayBeExpired && message === EXPIRED));
+  const keyProblems = problems.filter(({ message }) => !(mayBeExpired && message === CERTIFICATE_EXPIRED_MESSAGE));
   const isAcceptedDamaged = accepted !== undefined && "problems" in accepted;
   const rotationProblems = isAcceptedDamaged
-    ? [at("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
+    ? [toBundleProblem("rotation.accepted", { message: "is damaged", fix: COPY_AGAIN })]
     : [];
-  const all = [...parts.problems, ...valueProblems(parts.texts), ...keyProblems, ...rotationProblems];
+  const allProblems = [...parts.problems, ...findValueProblems(parts.texts), ...keyProblems, ...rotationProblems];
   const report = { keys: facts, warnings: mayBeExpired ? [] : warnings };
-  if (all.length > 0) return { problems: all, isBundle: true, ...report };
+  if (allProblems.length > 0) return { problems: allProblems, isBundle: true, ...report };
   const bundle = {
-    ...bundleOf((part) => pem.get(part) ?? parts.texts.get(part) ?? ""),
+    ...buildBundle((part) => pem.get(part) ?? parts.texts.get(part) ?? ""),
     ...(accepted && "bundle" in accepted && { accepted: accepted.bundle }),
     ...(retired && { retired }),
   };
@@ -63,10 +70,13 @@ export function readBundle(text: string, now: Date, mayBeExpired = false): GoodB
 /** Returns the YAML of a secrets bundle, byte for byte as talosctl writes it. */
 export function renderBundle(bundle: SecretsBundle): string {
   const { certs, accepted, retired } = bundle;
-  const rotation = { accepted: accepted && encoded(renderBundle(accepted)), retired: retired?.join(" ") || undefined };
-  const pair = ({ crt, key }: { readonly crt: string; readonly key: string }) => ({
-    crt: encoded(crt),
-    key: encoded(key),
+  const rotation = {
+    accepted: accepted && encodeBase64(renderBundle(accepted)),
+    retired: retired?.join(" ") || undefined,
+  };
+  const encodePair = ({ crt, key }: { readonly crt: string; readonly key: string }) => ({
+    crt: encodeBase64(crt),
+    key: encodeBase64(key),
   });
   const file = {
     cluster: { id: bundle.cluster.id, secret: bundle.cluster.secret },
@@ -76,22 +86,22 @@ export function renderBundle(bundle: SecretsBundle): string {
     },
     trustdinfo: { token: bundle.trustdToken },
     certs: {
-      etcd: pair(certs.etcd),
-      k8s: pair(certs.k8s),
-      k8saggregator: pair(certs.k8sAggregator),
-      k8sserviceaccount: { key: encoded(certs.k8sServiceAccount.key) },
-      os: pair(certs.os),
+      etcd: encodePair(certs.etcd),
+      k8s: encodePair(certs.k8s),
+      k8saggregator: encodePair(certs.k8sAggregator),
+      k8sserviceaccount: { key: encodeBase64(certs.k8sServiceAccount.key) },
+      os: encodePair(certs.os),
     },
     ...((rotation.accepted ?? rotation.retired) && { rotation }),
   };
   return stringify(file, { indent: 4, lineWidth: 0 });
 }
 
-function encoded(pem: string): string {
+function encodeBase64(pem: string): string {
   return Buffer.from(pem, "latin1").toString("base64");
 }
 
-function bundleOf(text: (part: Part) => string): SecretsBundle {
+function buildBundle(text: (part: BundleFieldPath) => string): SecretsBundle {
   return {
     cluster: { id: text("cluster.id"), secret: text("cluster.secret") },
     bootstrapToken: text("secrets.bootstraptoken"),
@@ -112,45 +122,45 @@ const KEY_BYTES = 32;
 const COPY_AGAIN = "copy it from the original bundle";
 
 /** A check of one field's text, and the message for a text that fails it. */
-interface Rule {
-  readonly holds: (text: string) => boolean;
+interface FieldCheck {
+  readonly isValid: (text: string) => boolean;
   readonly message: string;
 }
 
-const BYTES: Rule = {
-  holds: (text) => decodeBase64(text)?.length === KEY_BYTES,
+const KEY_BYTES_CHECK: FieldCheck = {
+  isValid: (text) => decodeBase64(text)?.length === KEY_BYTES,
   message: "must be 32 bytes in base64, with + and / and the padding",
 };
 
-const TOKEN_FORM: Rule = {
-  holds: (text) => TOKEN.test(text),
+const TOKEN_CHECK: FieldCheck = {
+  isValid: (text) => TOKEN.test(text),
   message: "must be 6 and 16 digits and lower-case letters, joined by a dot",
 };
 
-const RULES: readonly (readonly [Part, Rule])[] = [
+const FIELD_CHECKS: readonly (readonly [BundleFieldPath, FieldCheck])[] = [
   // The cluster ID may use either base64 alphabet, because Talos never decodes it. talosctl 1.13 writes it in the
   // URL-safe alphabet, and 1.14 in the standard one.
   [
     "cluster.id",
     {
-      holds: (text) => (decodeBase64(text) ?? decodeUrlBase64(text))?.length === KEY_BYTES,
+      isValid: (text) => (decodeBase64(text) ?? decodeUrlBase64(text))?.length === KEY_BYTES,
       message: "must be 32 bytes in base64, of either alphabet, with the padding",
     },
   ],
   // The cluster secret is an AES key, which is decoded with the standard base64 alphabet only.
-  ["cluster.secret", BYTES],
-  ["secrets.bootstraptoken", TOKEN_FORM],
-  ["secrets.secretboxencryptionsecret", BYTES],
-  ["trustdinfo.token", TOKEN_FORM],
+  ["cluster.secret", KEY_BYTES_CHECK],
+  ["secrets.bootstraptoken", TOKEN_CHECK],
+  ["secrets.secretboxencryptionsecret", KEY_BYTES_CHECK],
+  ["trustdinfo.token", TOKEN_CHECK],
   [
     "rotation.retired",
-    { holds: (text) => text.split(" ").every(BYTES.holds), message: "must list 32-byte keys in base64" },
+    { isValid: (text) => text.split(" ").every(KEY_BYTES_CHECK.isValid), message: "must list 32-byte keys in base64" },
   ],
 ];
 
-function valueProblems(texts: ReadonlyMap<Part, string>): readonly BundleProblem[] {
-  return RULES.flatMap(([part, { holds, message }]) => {
+function findValueProblems(texts: ReadonlyMap<BundleFieldPath, string>): readonly BundleProblem[] {
+  return FIELD_CHECKS.flatMap(([part, { isValid, message }]) => {
     const text = texts.get(part);
-    return text === undefined || holds(text) ? [] : [at(part, { message, fix: COPY_AGAIN })];
+    return text === undefined || isValid(text) ? [] : [toBundleProblem(part, { message, fix: COPY_AGAIN })];
   });
 }

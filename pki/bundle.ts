@@ -7,9 +7,9 @@
  * The lifetime of a CA certificate: ten years, as in the CAs that Talos creates. To stop trusting a CA sooner, retire
  * it, which both incidents and rotations do by changing the configuration.
  */
-export const CA_HOURS = 87_600;
+export const CA_LIFETIME_HOURS = 87_600;
 /** The size in bits of the RSA key that signs service account tokens. */
-export const SERVICE_ACCOUNT_BITS = 4096;
+export const SERVICE_ACCOUNT_KEY_BITS = 4096;
 
 /**
  * A certificate and its private key, in PEM. Each text ends with a newline, because apid and trustd concatenate the
@@ -53,14 +53,14 @@ export interface SecretsBundle {
   readonly retired?: readonly string[];
 }
 
-export const AUTHORITY_NAMES = ["etcd", "k8s", "k8sAggregator", "os"] as const;
-export type AuthorityName = (typeof AUTHORITY_NAMES)[number];
+export const BUNDLE_CA_NAMES = ["etcd", "k8s", "k8sAggregator", "os"] as const;
+export type BundleCaName = (typeof BUNDLE_CA_NAMES)[number];
 
 /**
  * Returns the concatenated PEM certificates with which to verify a peer: the issuing CA, and during a rotation also the
  * accepted CA.
  */
-export function joinTrusted({ certs, accepted }: SecretsBundle, name: AuthorityName): string {
+export function joinTrustedCaCertificates({ certs, accepted }: SecretsBundle, name: BundleCaName): string {
   return certs[name].crt + (accepted?.certs[name].crt ?? "");
 }
 
@@ -80,12 +80,12 @@ export function listSecretboxKeys({
  * Returns the bundle without its accepted set of keys, whose secretbox key becomes a retired key. A new cluster needs
  * the bundle in this form to read this cluster's data.
  */
-export function retireAccepted(bundle: SecretsBundle): SecretsBundle {
+export function retireAcceptedKeySet(bundle: SecretsBundle): SecretsBundle {
   const { accepted, ...issuing } = bundle;
   return accepted === undefined ? bundle : { ...issuing, retired: listSecretboxKeys(bundle).slice(1) };
 }
 
 /** Returns the issuing set of keys, followed by the accepted set during a rotation. */
-export function listKeySets(bundle: SecretsBundle): readonly SecretsBundle[] {
+export function listTrustedKeySets(bundle: SecretsBundle): readonly SecretsBundle[] {
   return bundle.accepted === undefined ? [bundle] : [bundle, bundle.accepted];
 }

@@ -1,13 +1,13 @@
 /** Checks whether Talos and Kubernetes can issue certificates with a CA's certificate, and when it expires. */
 import type { X509Certificate } from "node:crypto";
-import { attempt } from "./attempt";
-import { day, type Fault } from "./bundle-problem";
-import { isOneElement, signatureOid } from "./der";
-import { algorithmOf } from "./key-algorithm";
+import { tryOrUndefined } from "./attempt";
+import { formatUtcDate, type PkiFault } from "./bundle-problem";
+import { isSingleDerElement, readSignatureAlgorithmOid } from "./der";
+import { identifyKeyAlgorithm } from "./key-algorithm";
 import { type PemBlock, parseCertificate } from "./pem";
 
 /** The public details of a certificate, which are safe to show. */
-export interface CertificateFacts {
+export interface CertificateSummary {
   /** The certificate's subject, such as "O=etcd". It is empty for the aggregator's CA. */
   readonly subject: string;
   readonly notBefore: Date;
@@ -21,10 +21,10 @@ export interface CertificateFacts {
 /**
  * An extended key usage that the certificates issued by a CA need. A CA that lists any usages can issue only for those.
  */
-export type Use = "serverAuth" | "clientAuth";
+export type ExtendedKeyUsage = "serverAuth" | "clientAuth";
 
 /** Parses a PEM block as an X.509 certificate, or returns the fault that prevents it. */
-export function readCertificate({ label, der }: PemBlock): X509Certificate | { readonly fault: Fault } {
+export function parseCertificateBlock({ label, der }: PemBlock): X509Certificate | { readonly fault: PkiFault } {
   if (label !== "CERTIFICATE") {
     return {
       fault: { message: "must be a certificate", got: `"${label}"`, fix: "use the base64 of the certificate's PEM" },
@@ -33,15 +33,16 @@ export function readCertificate({ label, der }: PemBlock): X509Certificate | { r
   const certificate = parseCertificate(der);
   // The public key is read here as a test, because Node parses it only on access, and throws if OpenSSL doesn't know
   // its type.
-  if (certificate && isOneElement(der) && attempt(() => certificate.publicKey.type) === "public") return certificate;
+  if (certificate && isSingleDerElement(der) && tryOrUndefined(() => certificate.publicKey.type) === "public")
+    return certificate;
   return {
     fault: { message: "is not an X.509 certificate with a known type of key", fix: "copy it again from the original" },
   };
 }
 
-const DAY = 24 * 3600 * 1000;
+const DAY_MS = 24 * 3600 * 1000;
 
-export function certificateFacts(certificate: X509Certificate, now: Date): CertificateFacts {
+export function summarizeCertificate(certificate: X509Certificate, now: Date): CertificateSummary {
   // The dates are parsed from text, because Pulumi may run the program with Node 20, which has them in no other form.
   const notAfter = new Date(certificate.validTo);
   return {
@@ -49,13 +50,13 @@ export function certificateFacts(certificate: X509Certificate, now: Date): Certi
     subject: ((certificate.subject as string | undefined) ?? "").replaceAll("\n", ", "),
     notBefore: new Date(certificate.validFrom),
     notAfter,
-    daysLeft: Math.floor((notAfter.getTime() - now.getTime()) / DAY),
+    daysLeft: Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS),
     fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
   };
 }
 
-const ANY_USE = "2.5.29.37.0";
-const USES: Readonly<Record<Use, string>> = {
+const ANY_USAGE_OID = "2.5.29.37.0";
+const USAGE_OIDS: Readonly<Record<ExtendedKeyUsage, string>> = {
   serverAuth: "1.3.6.1.5.5.7.3.1",
   clientAuth: "1.3.6.1.5.5.7.3.2",
 };
@@ -64,7 +65,7 @@ const USES: Readonly<Record<Use, string>> = {
  * The signature algorithms that siderolabs/crypto can issue certificates with (keypair.go of v0.6.5), by their OID in
  * hexadecimal. Each name starts with the family of its key.
  */
-const SIGNATURES: ReadonlyMap<string, string> = new Map([
+const SUPPORTED_SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2a864886f70d01010b", "RSA-SHA256"],
   ["2a864886f70d01010c", "RSA-SHA384"],
   ["2a864886f70d01010d", "RSA-SHA512"],
@@ -75,17 +76,21 @@ const SIGNATURES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The names of some unsupported signature algorithms, by their OID in hexadecimal, for error messages. */
-const OTHER_SIGNATURES: ReadonlyMap<string, string> = new Map([
+const UNSUPPORTED_SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2a864886f70d010105", "RSA-SHA1"],
   ["2a864886f70d01010a", "RSA-PSS"],
   ["2a8648ce3d0401", "ECDSA-SHA1"],
   ["2a8648ce3d040301", "ECDSA-SHA224"],
 ]);
 
-export const EXPIRED = "has expired";
+export const CERTIFICATE_EXPIRED_MESSAGE = "has expired";
 
 /** Yields every fault that prevents a certificate from being a CA of the cluster. */
-export function* authorityFaults(certificate: X509Certificate, uses: readonly Use[], now: Date): Iterable<Fault> {
+export function* findCaCertificateFaults(
+  certificate: X509Certificate,
+  uses: readonly ExtendedKeyUsage[],
+  now: Date,
+): Iterable<PkiFault> {
   // The `ca` property is OpenSSL's result, which covers both the CA flag and, if the certificate has a key usage,
   // certSign.
   if (!certificate.ca) {
@@ -100,12 +105,13 @@ export function* authorityFaults(certificate: X509Certificate, uses: readonly Us
   yield* findValidityFaults(certificate, now);
 }
 
-function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly Use[]): Iterable<Fault> {
+function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly ExtendedKeyUsage[]): Iterable<PkiFault> {
   // If a certificate in a chain lists extended key usages, Go requires the usage that it needs to be among them. This
   // also applies to the certificate of a CA.
-  const given = (certificate.keyUsage as string[] | undefined) ?? [];
+  const listedUsages = (certificate.keyUsage as string[] | undefined) ?? [];
   for (const use of uses) {
-    if (given.length === 0 || given.includes(ANY_USE) || given.includes(USES[use])) continue;
+    if (listedUsages.length === 0 || listedUsages.includes(ANY_USAGE_OID) || listedUsages.includes(USAGE_OIDS[use]))
+      continue;
     yield {
       message: `has extended key usages without ${use}, so no certificate it issues can be used for that`,
       fix: `use a CA with ${uses.join(" and ")}, or without extended key usages`,
@@ -113,15 +119,15 @@ function* findKeyUsageFaults(certificate: X509Certificate, uses: readonly Use[])
   }
 }
 
-function* findSignatureFaults(certificate: X509Certificate): Iterable<Fault> {
+function* findSignatureFaults(certificate: X509Certificate): Iterable<PkiFault> {
   // The CA's own signature algorithm matters, because Talos signs each new certificate with that same algorithm.
-  const oid = signatureOid(certificate.raw) ?? "";
-  const signature = SIGNATURES.get(oid);
-  const key = algorithmOf(certificate.publicKey);
+  const oid = readSignatureAlgorithmOid(certificate.raw) ?? "";
+  const signature = SUPPORTED_SIGNATURES.get(oid);
+  const key = identifyKeyAlgorithm(certificate.publicKey);
   if (signature === undefined) {
     yield {
       message: "must be signed with RSA or ECDSA (SHA-256, SHA-384, SHA-512) or Ed25519: Talos supports no other",
-      got: OTHER_SIGNATURES.get(oid) ?? "an unknown algorithm",
+      got: UNSUPPORTED_SIGNATURES.get(oid) ?? "an unknown algorithm",
       fix: "use a CA that is signed with one of them",
     };
   } else if (!signature.startsWith(key.family)) {
@@ -133,12 +139,16 @@ function* findSignatureFaults(certificate: X509Certificate): Iterable<Fault> {
   }
 }
 
-function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<Fault> {
-  const { notBefore, notAfter } = certificateFacts(certificate, now);
+function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<PkiFault> {
+  const { notBefore, notAfter } = summarizeCertificate(certificate, now);
   // A start date that can't be parsed counts as not started, because every comparison with an invalid date is false.
   const hasStarted = now >= notBefore;
   if (now > notAfter) {
-    yield { message: EXPIRED, got: day(notAfter), fix: "rotate this CA, or create a new bundle" };
+    yield {
+      message: CERTIFICATE_EXPIRED_MESSAGE,
+      got: formatUtcDate(notAfter),
+      fix: "rotate this CA, or create a new bundle",
+    };
   } else if (!hasStarted) {
     yield {
       message: "is not valid yet",
@@ -148,15 +158,15 @@ function* findValidityFaults(certificate: X509Certificate, now: Date): Iterable<
   }
 }
 
-const SOON_DAYS = 365;
+const EXPIRY_WARNING_DAYS = 365;
 
 /** Returns a warning if a CA's certificate is still valid, but expires within a year. */
-export function authorityWarnings({ daysLeft, notAfter }: CertificateFacts): readonly Fault[] {
-  if (daysLeft < 0 || daysLeft >= SOON_DAYS) return [];
+export function listCaExpiryWarnings({ daysLeft, notAfter }: CertificateSummary): readonly PkiFault[] {
+  if (daysLeft < 0 || daysLeft >= EXPIRY_WARNING_DAYS) return [];
   return [
     {
-      message: `expires within ${SOON_DAYS} days`,
-      got: day(notAfter),
+      message: `expires within ${EXPIRY_WARNING_DAYS} days`,
+      got: formatUtcDate(notAfter),
       fix: "rotate this CA before then: nothing it issued is trusted afterwards",
     },
   ];

@@ -5,9 +5,9 @@
 import { generateKeyPairSync, webcrypto } from "node:crypto";
 import type { X509CertificateCreateWithKeyParams } from "@peculiar/x509";
 import type { CertificateAndKey } from "./bundle";
-import { pemOf, readPem } from "./pem";
-import { readPrivateKey } from "./private-key";
-import { loadX509 } from "./x509-library";
+import { encodePemBlock, parsePemBlock } from "./pem";
+import { parsePrivateKeyBlock } from "./private-key";
+import { loadX509Library } from "./x509-library";
 
 export interface ClientCertificateRequest {
   /** The certificate and private key of the signing CA, in PEM. */
@@ -25,10 +25,10 @@ export interface ClientCertificateRequest {
  * becomes valid this second.
  */
 const CLOCK_SKEW_MINUTES = 5;
-const MINUTE = 60_000;
+const MINUTE_MS = 60_000;
 
 /** The means to sign certificates as a CA: either the CA's private key, or a service that keeps the key. */
-export interface Signer {
+export interface CertificateSigner {
   /** The CA's certificate, in PEM. */
   readonly crt: string;
   readonly key: webcrypto.CryptoKey;
@@ -37,11 +37,11 @@ export interface Signer {
 }
 
 /** Generates an ECDSA P-256 key pair for a client. `publicKey` is DER in base64, and the private `key` is PEM. */
-export function newClientKey(): { readonly publicKey: string; readonly key: string } {
+export function generateClientKeyPair(): { readonly publicKey: string; readonly key: string } {
   const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
   return {
     publicKey: pair.publicKey.export({ type: "spki", format: "der" }).toString("base64"),
-    key: pemOf("EC PRIVATE KEY", pair.privateKey.export({ type: "sec1", format: "der" })),
+    key: encodePemBlock("EC PRIVATE KEY", pair.privateKey.export({ type: "sec1", format: "der" })),
   };
 }
 
@@ -49,18 +49,18 @@ export function newClientKey(): { readonly publicKey: string; readonly key: stri
  * Generates a client key, and issues its certificate with the CA's private key. Throws if the CA can't sign. The error
  * message contains no part of the key.
  */
-export async function clientCertificate(request: ClientCertificateRequest): Promise<CertificateAndKey> {
-  const { publicKey, key } = newClientKey();
-  return { crt: await certify(publicKey, request, await signerOf(request.authority)), key };
+export async function issueClientCertificateAndKey(request: ClientCertificateRequest): Promise<CertificateAndKey> {
+  const { publicKey, key } = generateClientKeyPair();
+  return { crt: await issueCertificateForPublicKey(publicKey, request, await createCaSigner(request.authority)), key };
 }
 
 /** Issues a client certificate for an existing public key, which is DER in base64. Returns the certificate in PEM. */
-export async function certify(
+export async function issueCertificateForPublicKey(
   publicKey: string,
   request: Omit<ClientCertificateRequest, "authority">,
-  signer: Signer,
+  signer: CertificateSigner,
 ): Promise<string> {
-  const x509 = loadX509();
+  const x509 = loadX509Library();
   const start = request.now.getTime();
   return await signCertificate(signer, {
     // The subject is passed as objects, so that the name is taken literally. In a string, the X.509 library treats some
@@ -69,8 +69,8 @@ export async function certify(
       { CN: [{ utf8String: request.commonName }] },
       ...request.organizations.map((name) => ({ O: [name] })),
     ]),
-    notBefore: new Date(start - CLOCK_SKEW_MINUTES * MINUTE),
-    notAfter: new Date(start + request.hours * 60 * MINUTE),
+    notBefore: new Date(start - CLOCK_SKEW_MINUTES * MINUTE_MS),
+    notAfter: new Date(start + request.hours * 60 * MINUTE_MS),
     publicKey: new x509.PublicKey(publicKey),
     extensions: [
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -82,15 +82,15 @@ export async function certify(
 
 /** Signs a certificate that has the given fields as the signer's CA, and returns it in PEM. */
 export async function signCertificate(
-  { crt, key, hash, crypto = webcrypto }: Signer,
+  { crt, key, hash, crypto = webcrypto }: CertificateSigner,
   fields: Omit<X509CertificateCreateWithKeyParams, "signingKey">,
 ): Promise<string> {
-  const x509 = loadX509();
+  const x509 = loadX509Library();
   // The issuer is copied from the CA's subject, because Go compares the two names byte for byte.
   const issuer = new x509.X509Certificate(crt).subjectName;
   const request = { ...fields, issuer, signingKey: key, signingAlgorithm: { name: key.algorithm.name, hash } };
   const certificate = await x509.X509CertificateGenerator.create(request, crypto);
-  return pemOf("CERTIFICATE", Buffer.from(certificate.rawData));
+  return encodePemBlock("CERTIFICATE", Buffer.from(certificate.rawData));
 }
 
 const EC_HASHES: Readonly<Record<string, string>> = { "P-256": "SHA-256", "P-384": "SHA-384", "P-521": "SHA-512" };
@@ -99,9 +99,9 @@ const EC_CURVES: Readonly<Record<string, string>> = { prime256v1: "P-256", secp3
 /**
  * Creates a signer from a CA's certificate and private key, by importing the key into Web Crypto for the X.509 library.
  */
-export async function signerOf({ crt, key: pem }: CertificateAndKey): Promise<Signer> {
-  const block = readPem(pem);
-  const key = "fault" in block ? block : readPrivateKey(block);
+export async function createCaSigner({ crt, key: pem }: CertificateAndKey): Promise<CertificateSigner> {
+  const block = parsePemBlock(pem);
+  const key = "fault" in block ? block : parsePrivateKeyBlock(block);
   if ("fault" in key) throw new Error(`the CA's private key ${key.fault.message}; ${key.fault.fix}`);
   const curve = EC_CURVES[key.asymmetricKeyDetails?.namedCurve ?? ""] ?? "";
   const hash = EC_HASHES[curve] ?? "SHA-256";

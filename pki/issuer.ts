@@ -5,21 +5,21 @@
  */
 
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
-import { type CertificateAndKey, joinTrusted, type SecretsBundle } from "./bundle";
-import { type Signer, signCertificate, signerOf } from "./client-certificate";
-import { publicDer } from "./key-algorithm";
-import { loadX509 } from "./x509-library";
+import { type CertificateAndKey, joinTrustedCaCertificates, type SecretsBundle } from "./bundle";
+import { type CertificateSigner, createCaSigner, signCertificate } from "./client-certificate";
+import { exportPublicKeyDer } from "./key-algorithm";
+import { loadX509Library } from "./x509-library";
 
 /**
  * Creates the certificate of the intermediate CA, which can sign client certificates, but no server certificates and no
  * other CAs. Its name contains a digest of the root, so what it signed under a revoked root stays invalid. With an
  * Ed25519 root, which Talos creates by default, the same inputs give the same bytes.
  */
-export async function issuerCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
-  const x509 = loadX509();
+export async function createIntermediateCaCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
+  const x509 = loadX509Library();
   const { notBefore, notAfter } = new x509.X509Certificate(root.crt);
   const digest = createHash("sha256").update(root.crt).update(publicKey).digest("hex").slice(0, 30);
-  return await signCertificate(await signerOf(root), {
+  return await signCertificate(await createCaSigner(root), {
     serialNumber: `01${digest}`,
     subject: [{ CN: [`palisade-issuer-${digest}`] }],
     notBefore,
@@ -37,11 +37,11 @@ export async function issuerCertificate(root: CertificateAndKey, publicKey: stri
  * Creates a signer whose private key stays in a service. `sign` must return an ECDSA signature with P-256 and SHA-256,
  * in DER. The X.509 library calls it in place of Web Crypto.
  */
-export function remoteSigner(crt: string, sign: (message: Uint8Array) => Promise<Uint8Array>): Signer {
+export function createRemoteSigner(crt: string, sign: (message: Uint8Array) => Promise<Uint8Array>): CertificateSigner {
   const algorithm = { name: "ECDSA", namedCurve: "P-256" };
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, message: ArrayBuffer) => {
-      const formatter = new (loadX509().AsnEcSignatureFormatter)();
+      const formatter = new (loadX509Library().AsnEcSignatureFormatter)();
       const derSignature = await sign(new Uint8Array(message));
       return formatter.toWebSignature(algorithm, new Uint8Array(derSignature));
     },
@@ -51,7 +51,7 @@ export function remoteSigner(crt: string, sign: (message: Uint8Array) => Promise
 }
 
 /** The public data of a cluster's CAs: certificates, public keys and expiry dates. */
-export interface Authorities {
+export interface ClusterCaPublicData {
   /** The PEM certificates of the trusted Talos CAs, starting with the issuing CA. */
   readonly talos: string;
   /**
@@ -63,29 +63,31 @@ export interface Authorities {
   readonly ends: Readonly<Record<string, string>>;
 }
 
-export function authoritiesOf(bundle: SecretsBundle): Authorities {
+export function extractCaPublicData(bundle: SecretsBundle): ClusterCaPublicData {
   const { os, k8s, etcd, k8sAggregator } = bundle.certs;
-  const ends = Object.entries({ Talos: os, Kubernetes: k8s, etcd, aggregator: k8sAggregator }).map(
+  const expiries = Object.entries({ Talos: os, Kubernetes: k8s, etcd, aggregator: k8sAggregator }).map(
     ([name, { crt }]) => [name, new X509Certificate(crt).validTo],
   );
   const kubernetes = {
     fingerprint: new X509Certificate(k8s.crt).fingerprint256,
-    keys: listPublicKeys(joinTrusted(bundle, "k8s")),
+    keys: listCertificatePublicKeys(joinTrustedCaCertificates(bundle, "k8s")),
   };
-  return { talos: joinTrusted(bundle, "os"), kubernetes, ends: Object.fromEntries(ends) };
+  return { talos: joinTrustedCaCertificates(bundle, "os"), kubernetes, ends: Object.fromEntries(expiries) };
 }
 
-export function splitCertificates(pem: string): readonly string[] {
+export function splitPemCertificates(pem: string): readonly string[] {
   return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 }
 
 /** Returns the public key of each certificate in a PEM text, as DER in base64. A renewed CA keeps its public key. */
-export function listPublicKeys(pem: string): readonly string[] {
-  return splitCertificates(pem).map((crt) => publicDer(new X509Certificate(crt).publicKey).toString("base64"));
+export function listCertificatePublicKeys(pem: string): readonly string[] {
+  return splitPemCertificates(pem).map((crt) =>
+    exportPublicKeyDer(new X509Certificate(crt).publicKey).toString("base64"),
+  );
 }
 
 /** Returns the SHA-256 fingerprints of the issuing Talos CA and the issuing Kubernetes CA. */
-export function fingerprintsOf({ talos, kubernetes }: Authorities): Readonly<Record<string, string>> {
+export function getCaFingerprints({ talos, kubernetes }: ClusterCaPublicData): Readonly<Record<string, string>> {
   return {
     talos: new X509Certificate(talos).fingerprint256,
     kubernetes: kubernetes.fingerprint,

@@ -28,7 +28,7 @@ function deriveToken(key: string, purpose: string): string {
  * Derives the control plane nodes' bootstrap token from the secretbox key, which no worker has. The token is derived
  * instead of stored, so that secrets bundles keep talosctl's format.
  */
-export function deriveControlPlaneToken({ secretboxEncryptionSecret, bootstrapToken }: SecretsBundle): string {
+export function deriveControlPlaneJoinToken({ secretboxEncryptionSecret, bootstrapToken }: SecretsBundle): string {
   return deriveToken(secretboxEncryptionSecret, `control plane ${bootstrapToken}`);
 }
 
@@ -41,7 +41,7 @@ export function deriveJoinTokens(key: string): JoinTokens {
  * Returns a short digest of the control plane nodes' bootstrap token. The digest is public, and changes when the tokens
  * are rotated.
  */
-export function digestToken(controlPlaneToken: string): string {
+export function digestControlPlaneToken(controlPlaneToken: string): string {
   return createHash("sha256").update(controlPlaneToken).digest("hex").slice(0, 12);
 }
 
@@ -49,19 +49,24 @@ export function digestToken(controlPlaneToken: string): string {
  * Renders a control plane node's configuration in the form that Secrets Manager stores: with the control plane nodes'
  * own bootstrap token, and with the other bootstrap tokens in leading YAML comments.
  */
-export function separateTokens(bundle: SecretsBundle, render: (secrets: SecretsBundle) => string): string {
-  const text = render({ ...bundle, bootstrapToken: deriveControlPlaneToken(bundle) });
+export function renderConfigWithControlPlaneToken(
+  bundle: SecretsBundle,
+  render: (secrets: SecretsBundle) => string,
+): string {
+  const text = render({ ...bundle, bootstrapToken: deriveControlPlaneJoinToken(bundle) });
   const { accepted } = bundle;
-  const others = accepted ? `# also accepted: ${deriveControlPlaneToken(accepted)} ${accepted.bootstrapToken}\n` : "";
+  const acceptedComment = accepted
+    ? `# also accepted: ${deriveControlPlaneJoinToken(accepted)} ${accepted.bootstrapToken}\n`
+    : "";
   const withoutOldComments = text.replace(WORKER_COMMENT, "").replace(ACCEPTED_COMMENT, "");
-  return `# workers join with ${bundle.bootstrapToken}\n${others}${withoutOldComments}`;
+  return `# workers join with ${bundle.bootstrapToken}\n${acceptedComment}${withoutOldComments}`;
 }
 
 /**
  * Reads the bootstrap tokens of the accepted set of keys from a control plane node's configuration. Returns undefined
  * if no rotation is in progress.
  */
-export function readAcceptedTokens(
+export function readAcceptedJoinTokens(
   configuration: string,
 ): Readonly<Record<"controlPlane" | "worker", string>> | undefined {
   const [, controlPlane, worker] = ACCEPTED_COMMENT.exec(configuration) ?? [];
@@ -72,7 +77,7 @@ export function readAcceptedTokens(
  * Reads the workers' bootstrap token from a control plane node's configuration. Returns undefined if all nodes share
  * one token, as in the configurations that commit 27369fb wrote.
  */
-export function readWorkerToken(configuration: string): string | undefined {
+export function readWorkerJoinToken(configuration: string): string | undefined {
   return WORKER_COMMENT.exec(configuration)?.[1];
 }
 
@@ -80,7 +85,7 @@ export function readWorkerToken(configuration: string): string | undefined {
  * Sets `machine.token` (trustd) or `cluster.token` (bootstrap) in a machine configuration. Returns the text unchanged
  * if it already has that token.
  */
-export function setToken(configuration: string, section: "machine" | "cluster", token: string): string {
+export function setMachineConfigToken(configuration: string, section: "machine" | "cluster", token: string): string {
   const documents = parseAllDocuments(configuration) as Document[];
   const main = documents.find((document) => document.has("machine"));
   if (main === undefined) throw new Error("the configuration has no section machine");

@@ -1,20 +1,20 @@
 /** Formats the public keys that verify service account tokens, as OpenID Connect publishes them. */
 import { createHash, createPublicKey } from "node:crypto";
-import { publicDer } from "./key-algorithm";
+import { exportPublicKeyDer } from "./key-algorithm";
 
 /**
  * Returns the JSON Web Key Set (RFC 7517) for the given signing keys, as the API server serves it at /openid/v1/jwks.
  */
-export function jsonWebKeys(...privateKeyPems: readonly string[]): string {
-  return JSON.stringify({ keys: privateKeyPems.map(describeKey) });
+export function renderJsonWebKeySet(...privateKeyPems: readonly string[]): string {
+  return JSON.stringify({ keys: privateKeyPems.map(toPublicJsonWebKey) });
 }
 
 /** Returns the public JSON Web Key of an RSA private key. */
-export function describeKey(privateKeyPem: string): Readonly<Record<string, string | undefined>> {
+export function toPublicJsonWebKey(privateKeyPem: string): Readonly<Record<string, string | undefined>> {
   const key = createPublicKey(privateKeyPem);
   const { kty, n, e } = key.export({ format: "jwk" });
   // The key ID is the digest by which Kubernetes names the key in each token (keyIDFromPublicKey in
   // pkg/serviceaccount/jwt.go).
-  const kid = createHash("sha256").update(publicDer(key)).digest("base64url");
+  const kid = createHash("sha256").update(exportPublicKeyDer(key)).digest("base64url");
   return { use: "sig", kty, kid, alg: "RS256", n, e };
 }

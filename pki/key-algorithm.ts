@@ -1,6 +1,6 @@
 /** Identifies the algorithm of a key, and checks which algorithms each key of a secrets bundle may use. */
 import { createPublicKey, type KeyObject, sign, verify } from "node:crypto";
-import { attempt } from "./attempt";
+import { tryOrUndefined } from "./attempt";
 
 export interface KeyAlgorithm {
   readonly family: "ECDSA" | "RSA" | "Ed25519" | "other";
@@ -23,30 +23,30 @@ const CURVES: ReadonlyMap<string, { readonly name: string; readonly bytes: numbe
 /**
  * The smallest accepted RSA key size. It gives 128 bits of strength, like P-256, because a CA is used for ten years.
  */
-const SMALLEST_RSA = 3072;
+const MIN_RSA_BITS = 3072;
 
-export function algorithmOf(key: KeyObject): KeyAlgorithm {
+export function identifyKeyAlgorithm(key: KeyObject): KeyAlgorithm {
   const type = key.asymmetricKeyType;
   if (type === "ed25519") return { family: "Ed25519", name: "Ed25519", sound: true };
   if (type === "rsa") {
     const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
-    return { family: "RSA", name: `RSA ${bits}`, sound: bits >= SMALLEST_RSA };
+    return { family: "RSA", name: `RSA ${bits}`, sound: bits >= MIN_RSA_BITS };
   }
-  if (type === "ec") return curveOf(key);
+  if (type === "ec") return identifyEcAlgorithm(key);
   return { family: "other", name: type ?? "an unknown algorithm", sound: false };
 }
 
-function curveOf(key: KeyObject): KeyAlgorithm {
-  const given = key.asymmetricKeyDetails?.namedCurve ?? "an unknown curve";
-  const curve = CURVES.get(given);
-  if (curve === undefined) return { family: "ECDSA", name: `ECDSA ${given}`, sound: false };
-  return publicDer(key).length === curve.bytes
+function identifyEcAlgorithm(key: KeyObject): KeyAlgorithm {
+  const curveName = key.asymmetricKeyDetails?.namedCurve ?? "an unknown curve";
+  const curve = CURVES.get(curveName);
+  if (curve === undefined) return { family: "ECDSA", name: `ECDSA ${curveName}`, sound: false };
+  return exportPublicKeyDer(key).length === curve.bytes
     ? { family: "ECDSA", name: `ECDSA ${curve.name}`, sound: true }
     : { family: "ECDSA", name: `ECDSA ${curve.name} with explicit curve parameters`, sound: false };
 }
 
 /** Returns the public key of a public or private key object, in DER (SubjectPublicKeyInfo). */
-export function publicDer(key: KeyObject): Buffer {
+export function exportPublicKeyDer(key: KeyObject): Buffer {
   return (key.type === "private" ? createPublicKey(key) : key).export({ type: "spki", format: "der" });
 }
 
@@ -54,7 +54,7 @@ export function publicDer(key: KeyObject): Buffer {
  * The key algorithms that are accepted for each purpose. The first family in each list is the one that Talos itself
  * creates.
  */
-export const ACCEPTED = {
+export const ACCEPTED_KEY_ALGORITHMS = {
   // Ed25519 is not accepted for Kubernetes, because the signer in kube-controller-manager can't read a key under the
   // PEM header that Talos uses for it.
   kubernetes: {
@@ -71,10 +71,10 @@ export const ACCEPTED = {
   },
 } as const satisfies Record<string, { readonly families: readonly KeyAlgorithm["family"][]; readonly text: string }>;
 
-export type Purpose = keyof typeof ACCEPTED;
+export type BundleKeyPurpose = keyof typeof ACCEPTED_KEY_ALGORITHMS;
 
-export function accepts(purpose: Purpose, { family, sound }: KeyAlgorithm): boolean {
-  return sound && ACCEPTED[purpose].families.some((accepted) => accepted === family);
+export function isKeyAlgorithmAccepted(purpose: BundleKeyPurpose, { family, sound }: KeyAlgorithm): boolean {
+  return sound && ACCEPTED_KEY_ALGORITHMS[purpose].families.some((accepted) => accepted === family);
 }
 
 const PROBE = Buffer.from("palisade");
@@ -83,9 +83,9 @@ const PROBE = Buffer.from("palisade");
  * Returns whether the public key verifies what the private key signs. The result is also false for a damaged private
  * key whose own public and private halves differ.
  */
-export function belongTogether(privateKey: KeyObject, publicKey: KeyObject): boolean {
+export function isMatchingKeyPair(privateKey: KeyObject, publicKey: KeyObject): boolean {
   const digest = privateKey.asymmetricKeyType === "ed25519" ? null : "sha256";
   // An exception counts as a mismatch, because OpenSSL throws when it signs with some damaged keys, or verifies with a
   // key of another type.
-  return attempt(() => verify(digest, PROBE, publicKey, sign(digest, PROBE, privateKey))) ?? false;
+  return tryOrUndefined(() => verify(digest, PROBE, publicKey, sign(digest, PROBE, privateKey))) ?? false;
 }

@@ -3,10 +3,10 @@
  * least 110 random bits, so a digest reveals nothing.
  */
 import { createHash } from "node:crypto";
-import { AUTHORITY_NAMES, type SecretsBundle } from "./bundle";
+import { BUNDLE_CA_NAMES, type SecretsBundle } from "./bundle";
 
 /** The secrets that `pulumi up` can't change, by their path in talosctl's secrets.yaml. */
-type FixedSecrets = Readonly<
+type ImmutableSecrets = Readonly<
   Record<
     | "cluster.id"
     | "secrets.secretboxencryptionsecret"
@@ -23,16 +23,16 @@ type FixedSecrets = Readonly<
  * The private keys of the CAs, which stay the same when the certificates are renewed. The Lambda function of Palisade
  * 0.3.0 doesn't report them.
  */
-type AuthorityKeys = Partial<Record<`certs.${"etcd" | "k8s" | "k8saggregator" | "os"}.key`, unknown>>;
+type CaPrivateKeys = Partial<Record<`certs.${"etcd" | "k8s" | "k8saggregator" | "os"}.key`, unknown>>;
 
 /** The shortened SHA-256 digests of a cluster's secrets, by their path in talosctl's secrets.yaml. */
-export type KeyDigests = Readonly<Record<string, string>>;
+export type SecretDigestsByPath = Readonly<Record<string, string>>;
 
 /**
  * Returns a digest of each secret. Values that aren't strings are left out, and white space such as line breaks is
  * ignored.
  */
-export function digestKeys(secrets: FixedSecrets & AuthorityKeys): KeyDigests {
+export function computeSecretDigests(secrets: ImmutableSecrets & CaPrivateKeys): SecretDigestsByPath {
   const digest = (text: string): string =>
     createHash("sha256").update(text.replace(/\s/g, "")).digest("hex").slice(0, 16);
   return Object.fromEntries(
@@ -44,8 +44,12 @@ export function digestKeys(secrets: FixedSecrets & AuthorityKeys): KeyDigests {
  * Returns the paths at which the secrets bundle differs from the running cluster. If `isRenewed` is set, CAs are
  * compared by their private keys instead of their certificates.
  */
-export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests, isRenewed = false): readonly string[] {
-  const planned = digestKeys({
+export function listChangedSecretPaths(
+  bundle: SecretsBundle,
+  running: SecretDigestsByPath,
+  isRenewed = false,
+): readonly string[] {
+  const planned = computeSecretDigests({
     "cluster.id": bundle.cluster.id,
     "secrets.secretboxencryptionsecret": bundle.secretboxEncryptionSecret,
     "certs.etcd": bundle.certs.etcd.crt,
@@ -54,16 +58,16 @@ export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests, isRe
     "certs.k8saggregator": bundle.certs.k8sAggregator.crt,
     "certs.k8sserviceaccount": bundle.certs.k8sServiceAccount.key,
     ...(isRenewed &&
-      Object.fromEntries(AUTHORITY_NAMES.map((name) => [`certs.${name.toLowerCase()}.key`, bundle.certs[name].key]))),
+      Object.fromEntries(BUNDLE_CA_NAMES.map((name) => [`certs.${name.toLowerCase()}.key`, bundle.certs[name].key]))),
   });
-  return compareDigests(planned, running);
+  return listDifferingDigestPaths(planned, running);
 }
 
 /**
  * Returns the paths whose digests differ, among the paths that both sides have. A certificate is compared only if the
  * two sides don't both have its private key.
  */
-export function compareDigests(one: KeyDigests, other: KeyDigests): readonly string[] {
-  const shared = Object.keys(one).filter((path) => path in other);
-  return shared.filter((path) => !shared.includes(`${path}.key`) && one[path] !== other[path]);
+export function listDifferingDigestPaths(left: SecretDigestsByPath, right: SecretDigestsByPath): readonly string[] {
+  const shared = Object.keys(left).filter((path) => path in right);
+  return shared.filter((path) => !shared.includes(`${path}.key`) && left[path] !== right[path]);
 }

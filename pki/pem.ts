@@ -4,9 +4,9 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import { attempt } from "./attempt";
+import { tryOrUndefined } from "./attempt";
 import { decodeBase64 } from "./base64";
-import type { Fault } from "./bundle-problem";
+import type { PkiFault } from "./bundle-problem";
 
 export interface PemBlock {
   /** The label in the block's BEGIN line, such as "CERTIFICATE" or "EC PRIVATE KEY". */
@@ -14,26 +14,27 @@ export interface PemBlock {
   readonly der: Buffer;
 }
 
-const WHOLE = /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
+const SINGLE_BLOCK_PATTERN =
+  /^-----BEGIN ([A-Z0-9 ]{1,40})-----\n((?:[A-Za-z0-9+/=]{1,200}\n)+)-----END ([A-Z0-9 ]{1,40})-----\n$/;
 
 /** Parses a text that is exactly one PEM block, or returns the fault that prevents it. */
-export function readPem(text: string): PemBlock | { readonly fault: Fault } {
-  const [, label, lines, end] = WHOLE.exec(text) ?? [];
-  if (label === undefined || lines === undefined || label !== end) return { fault: faultOf(text) };
+export function parsePemBlock(text: string): PemBlock | { readonly fault: PkiFault } {
+  const [, label, lines, end] = SINGLE_BLOCK_PATTERN.exec(text) ?? [];
+  if (label === undefined || lines === undefined || label !== end) return { fault: describePemFault(text) };
   const der = decodeBase64(lines.replaceAll("\n", ""));
-  return der === undefined ? { fault: DAMAGED } : { label, der };
+  return der === undefined ? { fault: DAMAGED_PEM_FAULT } : { label, der };
 }
 
 /** Encodes DER as a PEM block with lines of 64 characters. Every line, including the last, ends with a newline. */
-export function pemOf(label: string, der: Buffer): string {
+export function encodePemBlock(label: string, der: Buffer): string {
   const lines = der.toString("base64").match(/.{1,64}/g) ?? [];
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ""].join("\n");
 }
 
-const DAMAGED: Fault = { message: "is PEM with damaged base64", fix: "copy it again from the original" };
+const DAMAGED_PEM_FAULT: PkiFault = { message: "is PEM with damaged base64", fix: "copy it again from the original" };
 
 /** Explains why a text is not exactly one well-formed PEM block. */
-function faultOf(text: string): Fault {
+function describePemFault(text: string): PkiFault {
   const blocks = text.split("-----BEGIN ").length - 1;
   if (blocks === 0) return { message: "is not PEM", fix: "use the base64 of a PEM text" };
   if (text.includes("\r")) {
@@ -52,7 +53,7 @@ function faultOf(text: string): Fault {
   if (/^(?:Proc-Type|DEK-Info):/m.test(text)) {
     return { message: "is encrypted with a passphrase", fix: "use the key without one: Talos can't ask for it" };
   }
-  if (!text.endsWith("\n") && WHOLE.test(`${text}\n`)) {
+  if (!text.endsWith("\n") && SINGLE_BLOCK_PATTERN.test(`${text}\n`)) {
     return {
       message: "has no newline at the end of its PEM: Talos joins certificates as they are, and can't read the result",
       fix: "use the base64 of the text with its last newline",
@@ -61,9 +62,9 @@ function faultOf(text: string): Fault {
   if (!text.startsWith("-----BEGIN ") || !/-----\n?$/.test(text)) {
     return { message: "has text around its PEM block", fix: "use the base64 of the block alone" };
   }
-  return DAMAGED;
+  return DAMAGED_PEM_FAULT;
 }
 
 export function parseCertificate(data: string | Buffer): X509Certificate | undefined {
-  return attempt(() => new X509Certificate(data));
+  return tryOrUndefined(() => new X509Certificate(data));
 }

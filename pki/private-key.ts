@@ -3,12 +3,12 @@
  * its header names.
  */
 import { createPrivateKey, type KeyObject } from "node:crypto";
-import { attempt } from "./attempt";
-import type { Fault } from "./bundle-problem";
-import { isOneElement } from "./der";
+import { tryOrUndefined } from "./attempt";
+import type { PkiFault } from "./bundle-problem";
+import { isSingleDerElement } from "./der";
 import type { PemBlock } from "./pem";
 
-interface Header {
+interface KeyFormat {
   readonly type: "pkcs1" | "sec1" | "pkcs8";
   /** Node's name for the type of key that the header requires. It is absent if the header allows any type of key. */
   readonly keyType?: "rsa" | "ec" | "ed25519";
@@ -18,7 +18,7 @@ interface Header {
  * The format of the key under each supported PEM header. Node doesn't know "ED25519 PRIVATE KEY", so it is given only
  * the DER and its format, and never the header.
  */
-const HEADERS: ReadonlyMap<string, Header> = new Map<string, Header>([
+const KEY_FORMATS_BY_HEADER: ReadonlyMap<string, KeyFormat> = new Map<string, KeyFormat>([
   ["RSA PRIVATE KEY", { type: "pkcs1", keyType: "rsa" }],
   ["EC PRIVATE KEY", { type: "sec1", keyType: "ec" }],
   ["ED25519 PRIVATE KEY", { type: "pkcs8", keyType: "ed25519" }],
@@ -26,10 +26,10 @@ const HEADERS: ReadonlyMap<string, Header> = new Map<string, Header>([
 ]);
 
 /** Parses a PEM block as a private key, or returns the fault that prevents it. */
-export function readPrivateKey({ label, der }: PemBlock): KeyObject | { readonly fault: Fault } {
-  const header = HEADERS.get(label);
-  if (header === undefined) return { fault: headerFault(label) };
-  const key = isOneElement(der) ? keyOf(der, header) : undefined;
+export function parsePrivateKeyBlock({ label, der }: PemBlock): KeyObject | { readonly fault: PkiFault } {
+  const header = KEY_FORMATS_BY_HEADER.get(label);
+  if (header === undefined) return { fault: describeUnsupportedHeader(label) };
+  const key = isSingleDerElement(der) ? parseKeyInFormat(der, header) : undefined;
   if (key !== undefined) return key;
   return {
     fault: {
@@ -39,20 +39,24 @@ export function readPrivateKey({ label, der }: PemBlock): KeyObject | { readonly
   };
 }
 
-function headerFault(label: string): Fault {
+function describeUnsupportedHeader(label: string): PkiFault {
   if (label === "ENCRYPTED PRIVATE KEY") {
     return { message: "is encrypted with a passphrase", fix: "use the key without one: Talos can't ask for it" };
   }
-  return { message: "must be a private key", got: `"${label}"`, fix: `use one of ${[...HEADERS.keys()].join(", ")}` };
+  return {
+    message: "must be a private key",
+    got: `"${label}"`,
+    fix: `use one of ${[...KEY_FORMATS_BY_HEADER.keys()].join(", ")}`,
+  };
 }
 
-function keyOf(der: Buffer, { type, keyType }: Header): KeyObject | undefined {
+function parseKeyInFormat(der: Buffer, { type, keyType }: KeyFormat): KeyObject | undefined {
   // A PKCS#8 key under a PKCS#1 or SEC 1 header is rejected here, because OpenSSL accepts it but Go doesn't.
-  if (type !== "pkcs8" && load(der, "pkcs8") !== undefined) return undefined;
-  const key = load(der, type);
+  if (type !== "pkcs8" && tryCreatePrivateKey(der, "pkcs8") !== undefined) return undefined;
+  const key = tryCreatePrivateKey(der, type);
   return keyType === undefined || key?.asymmetricKeyType === keyType ? key : undefined;
 }
 
-function load(der: Buffer, type: Header["type"]): KeyObject | undefined {
-  return attempt(() => createPrivateKey({ key: der, format: "der", type }));
+function tryCreatePrivateKey(der: Buffer, type: KeyFormat["type"]): KeyObject | undefined {
+  return tryOrUndefined(() => createPrivateKey({ key: der, format: "der", type }));
 }

@@ -2,7 +2,7 @@
 import { stringify } from "yaml";
 import type { CertificateAndKey } from "./bundle";
 
-export interface TalosContext {
+export interface TalosconfigContext {
   readonly name: string;
   /** The certificate of the CA that issues the nodes' certificates. */
   readonly authority: string;
@@ -13,7 +13,13 @@ export interface TalosContext {
   readonly endpoint?: string;
 }
 
-export function renderTalosconfig({ name, authority, client, address, endpoint = address }: TalosContext): string {
+export function renderTalosconfig({
+  name,
+  authority,
+  client,
+  address,
+  endpoint = address,
+}: TalosconfigContext): string {
   const context = {
     endpoints: [endpoint],
     nodes: [address],

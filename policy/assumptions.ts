@@ -3,12 +3,12 @@
  * assumption still fails for what the stack shows, but never counts as passed.
  */
 
-import { spellCommand } from "./spelling";
-import { type PolicyFacts, policyFactsOf } from "./stack/environment";
+import { formatCliCommand } from "./spelling";
+import { type EnvironmentPolicyFacts, readPolicyFacts } from "./stack/environment";
 import type { StackView } from "./stack/stack";
 
 /** A statement about an externally managed network that policies rely on, but cannot check in the stack. */
-export interface Assumption {
+export interface NetworkAssumption {
   /** The assumption, as a sentence without a full stop. */
   readonly text: string;
   /** The names of the policies that depend on the assumption. */
@@ -17,33 +17,36 @@ export interface Assumption {
   readonly checkedBy: "doctor" | "owner";
 }
 
-const MATRIX = "reachability-must-equal-the-port-matrix";
-const ENDPOINTS = "services-must-be-reached-by-endpoints";
+const PORT_MATRIX_POLICY = "reachability-must-equal-the-port-matrix";
+const ENDPOINTS_POLICY = "services-must-be-reached-by-endpoints";
 
 /**
  * Returns the assumptions of a stack that uses an existing VPC or egress through a transit gateway. Other stacks have
  * none.
  */
-export function listAssumptions(stack: StackView): readonly Assumption[] {
-  const { existingVpc, hasCentralEgress, portMatrix } = policyFactsOf(stack);
+export function listNetworkAssumptions(stack: StackView): readonly NetworkAssumption[] {
+  const { existingVpc, hasCentralEgress, portMatrix } = readPolicyFacts(stack);
   if (existingVpc !== undefined) return listForExistingVpc(existingVpc);
   if (hasCentralEgress !== true) return [];
   const hasEndpoints = portMatrix?.flows.some(([, to]) => to === "endpoint") === true;
   return [
     {
       text: "The network behind the transit gateway carries the port matrix's flows to the internet, and limits which private networks they reach",
-      policies: [MATRIX, ...(hasEndpoints ? [] : [ENDPOINTS])],
+      policies: [PORT_MATRIX_POLICY, ...(hasEndpoints ? [] : [ENDPOINTS_POLICY])],
       checkedBy: "owner",
     },
   ];
 }
 
-function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVpc"]>): readonly Assumption[] {
+function listForExistingVpc({
+  id,
+  subnets,
+}: NonNullable<EnvironmentPolicyFacts["existingVpc"]>): readonly NetworkAssumption[] {
   const hasSharedSubnets = subnets.some(({ tiers }) => tiers.length > 1);
-  const assumptions: Assumption[] = [
+  const assumptions: NetworkAssumption[] = [
     {
       text: `The routes and network ACLs of ${id} allow the flows of the port matrix`,
-      policies: [MATRIX],
+      policies: [PORT_MATRIX_POLICY],
       checkedBy: "doctor",
     },
     {
@@ -51,7 +54,11 @@ function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVp
       policies: ["nodes-must-be-in-private-subnets", "resources-must-be-in-private-subnets"],
       checkedBy: "doctor",
     },
-    { text: "The VPC has the endpoints that network.endpoints describes", policies: [ENDPOINTS], checkedBy: "doctor" },
+    {
+      text: "The VPC has the endpoints that network.endpoints describes",
+      policies: [ENDPOINTS_POLICY],
+      checkedBy: "doctor",
+    },
     { text: "A flow log records all traffic", policies: ["flow-log-must-record-all-traffic"], checkedBy: "doctor" },
     {
       text: "The default security group has no rule",
@@ -80,9 +87,9 @@ function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVp
 }
 
 /** Returns one sentence for each assumption, without a full stop, that includes how to confirm it. */
-export function describeAssumptions(assumptions: readonly Assumption[]): readonly string[] {
+export function describeNetworkAssumptions(assumptions: readonly NetworkAssumption[]): readonly string[] {
   return assumptions.map(
     ({ text, checkedBy }) =>
-      `${text} (${checkedBy === "doctor" ? `run ${spellCommand("doctor")}` : "ask the network team"})`,
+      `${text} (${checkedBy === "doctor" ? `run ${formatCliCommand("doctor")}` : "ask the network team"})`,
   );
 }

@@ -1,19 +1,19 @@
 /** Collects every policy of the pack into one list, in the order of the checklist. */
-import type { Rule } from "./rule";
-import * as modules from "./rules";
+import type { PolicyDefinition } from "./definition";
+import * as modules from "./policies";
 
-const GROUPS = ["INF", "CRT", "ACC", "K8S", "MON", "BCK", "CMP"];
+const CHECKLIST_GROUP_ORDER = ["INF", "CRT", "ACC", "K8S", "MON", "BCK", "CMP"];
 
 /** Distinguishes policy definitions from the other exports of their modules, such as helpers and constants. */
-function isRule(value: unknown): value is Rule {
+function isPolicyDefinition(value: unknown): value is PolicyDefinition {
   return typeof value === "object" && value !== null && "scope" in value && "remediation" in value;
 }
 
-function placeOf({ id, name }: Rule): string {
-  return `${GROUPS.indexOf(id.slice(0, 3))} ${id} ${name}`;
+function toSortKey({ id, name }: PolicyDefinition): string {
+  return `${CHECKLIST_GROUP_ORDER.indexOf(id.slice(0, 3))} ${id} ${name}`;
 }
 
 /** Every policy of the pack, sorted by checklist item and then by name. */
-export const RULES: readonly Rule[] = Object.values<unknown>(modules)
-  .filter(isRule)
-  .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
+export const POLICIES: readonly PolicyDefinition[] = Object.values<unknown>(modules)
+  .filter(isPolicyDefinition)
+  .sort((a, b) => (toSortKey(a) < toSortKey(b) ? -1 : 1));

@@ -2,11 +2,11 @@
  * Finds the types among a team's own resources for which no specific policy exists. Results list these types, so that a
  * pass claims no more than was checked.
  */
-import { groupOf, isKind, kubernetesObjects, podOf } from "./kubernetes/kubernetes-objects";
+import { collectKubernetesObjects, findPodSpec, getApiGroup, isKind } from "./kubernetes/kubernetes-objects";
 import { isFromStackFile } from "./stack/origin";
 import type { StackView } from "./stack/stack";
 
-export interface UncoveredTypes {
+export interface TypesWithoutPolicies {
   /** The types of other providers, whose resources are only searched for secrets. */
   readonly types: readonly string[];
   /** The AWS and Kubernetes types to which only the general policies apply. */
@@ -14,7 +14,7 @@ export interface UncoveredTypes {
 }
 
 /** The AWS types that have policies about their own settings, by module of the provider. */
-const COVERED_AWS: Readonly<Record<string, string>> = {
+const COVERED_AWS_TYPES_BY_MODULE: Readonly<Record<string, string>> = {
   autoscaling: "attachment group",
   cloudtrail: "trail",
   cloudwatch: "logGroup",
@@ -35,8 +35,10 @@ const COVERED_AWS: Readonly<Record<string, string>> = {
   vpc: "securityGroupEgressRule securityGroupIngressRule",
 };
 
-const COVERED = new Set(
-  Object.entries(COVERED_AWS).flatMap(([module, names]) => names.split(/\s+/).map((name) => `${module}/${name}`)),
+const COVERED_AWS_TYPES = new Set(
+  Object.entries(COVERED_AWS_TYPES_BY_MODULE).flatMap(([module, names]) =>
+    names.split(/\s+/).map((name) => `${module}/${name}`),
+  ),
 );
 
 /** The Kubernetes kinds that have policies of their own. Every kind with a pod template is covered as well. */
@@ -52,18 +54,23 @@ const COVERED_KINDS = [
 const KNOWN_PROVIDERS = /^(?:aws|kubernetes|palisade|pulumi|random|tls):/;
 
 /** Returns the types of the team's own resources and Kubernetes objects that have no specific policy. */
-export function findUncoveredTypes(stack: StackView): UncoveredTypes {
+export function findTypesWithoutPolicies(stack: StackView): TypesWithoutPolicies {
   const resources = stack.resources.filter(({ urn }) => !isFromStackFile(urn));
-  const aws = resources.filter(({ type }) => type.startsWith("aws:") && !COVERED.has(type.split(":")[1] ?? ""));
-  const objects = kubernetesObjects(stack).objects.filter(
-    (one) => !isFromStackFile(one.resource.urn) && !isKind(one, ...COVERED_KINDS) && podOf(one) === undefined,
+  const aws = resources.filter(
+    ({ type }) => type.startsWith("aws:") && !COVERED_AWS_TYPES.has(type.split(":")[1] ?? ""),
+  );
+  const objects = collectKubernetesObjects(stack).objects.filter(
+    (object) =>
+      !isFromStackFile(object.resource.urn) && !isKind(object, ...COVERED_KINDS) && findPodSpec(object) === undefined,
   );
   const others = resources.filter(({ type, isComponent }) => isComponent !== true && !KNOWN_PROVIDERS.test(type));
   return {
     types: sortUnique(others.map(({ type }) => type)),
     generalChecksOnly: sortUnique([
       ...aws.map(({ type }) => type),
-      ...objects.map((one) => `kubernetes:${groupOf(one) === "" ? "core/" : ""}${one.apiVersion}:${one.kind}`),
+      ...objects.map(
+        (object) => `kubernetes:${getApiGroup(object) === "" ? "core/" : ""}${object.apiVersion}:${object.kind}`,
+      ),
     ]),
   };
 }
@@ -73,12 +80,12 @@ function sortUnique(names: readonly string[]): readonly string[] {
 }
 
 /** Returns the sentences that name the uncovered types, for every output format. `formatList` may shorten a list. */
-export function describeUncoveredTypes(
-  { types, generalChecksOnly }: UncoveredTypes,
-  list: (names: readonly string[]) => string = (names) => names.join(", "),
+export function describeTypesWithoutPolicies(
+  { types, generalChecksOnly }: TypesWithoutPolicies,
+  formatList: (names: readonly string[]) => string = (names) => names.join(", "),
 ): readonly string[] {
   return [
-    ...(types.length === 0 ? [] : [`No policy for ${list(types)}`]),
-    ...(generalChecksOnly.length === 0 ? [] : [`Only general checks for ${list(generalChecksOnly)}`]),
+    ...(types.length === 0 ? [] : [`No policy for ${formatList(types)}`]),
+    ...(generalChecksOnly.length === 0 ? [] : [`Only general checks for ${formatList(generalChecksOnly)}`]),
   ];
 }

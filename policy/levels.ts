@@ -5,34 +5,37 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "./requirements";
-import type { Rule, RuleFacts } from "./rule";
-import { spellDocs } from "./spelling";
-import { isObject, parseJson } from "./stack/value";
-import { NO_SUPPRESSIONS, suppressionRule } from "./suppressions";
+import type { PolicyDefinition, PolicyMetadata } from "./definition";
+import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderPin, type RequirementsVersion } from "./requirements";
+import { formatDocsPath } from "./spelling";
+import { isObjectValue, tryParseJson } from "./stack/value";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "./suppressions";
 
 /** The folder with one file of enforcement levels for each environment, relative to the folder of the stack files. */
-export const LEVELS_FOLDER = "policy/config";
+export const ENFORCEMENT_LEVELS_FOLDER = "policy/config";
 
-const LEVELS = ["advisory", "mandatory", "remediate", "disabled"] as const;
+const ENFORCEMENT_LEVELS = ["advisory", "mandatory", "remediate", "disabled"] as const;
 /**
  * A CrossGuard enforcement level. With `remediate`, a resource's inputs are corrected first, and whatever is still
  * wrong fails as with `mandatory`.
  */
-export type Level = (typeof LEVELS)[number];
+export type PolicyEnforcementLevel = (typeof ENFORCEMENT_LEVELS)[number];
 
 /** The enforcement levels that an environment's file sets. */
-export interface Levels {
+export interface EnforcementLevels {
   /** The level of every policy that has no entry in `policies`. */
-  readonly all?: Level;
-  readonly policies: ReadonlyMap<string, Level>;
+  readonly all?: PolicyEnforcementLevel;
+  readonly policies: ReadonlyMap<string, PolicyEnforcementLevel>;
 }
 
 /** Levels that override nothing, so that every policy keeps the level of its definition. */
-export const OWN_LEVELS: Levels = { policies: new Map() };
+export const DEFAULT_ENFORCEMENT_LEVELS: EnforcementLevels = { policies: new Map() };
 
 /** Returns the level of a policy in an environment: its own entry, else `all`, else the level of its definition. */
-export function levelOf({ all, policies }: Levels, { name, level }: Pick<RuleFacts, "name" | "level">): Level {
+export function getEnforcementLevel(
+  { all, policies }: EnforcementLevels,
+  { name, level }: Pick<PolicyMetadata, "name" | "level">,
+): PolicyEnforcementLevel {
   return policies.get(name) ?? all ?? level;
 }
 
@@ -40,49 +43,56 @@ export function levelOf({ all, policies }: Levels, { name, level }: Pick<RuleFac
  * Returns whether a level is less strict than the policy's definition: the policy is disabled, or is mandatory by
  * definition but only advisory here.
  */
-export function isLowered({ level: own }: Pick<RuleFacts, "level">, level: Level): boolean {
-  return level === "disabled" || (own === "mandatory" && level === "advisory");
+export function isLevelLowered(
+  { level: definedLevel }: Pick<PolicyMetadata, "level">,
+  level: PolicyEnforcementLevel,
+): boolean {
+  return level === "disabled" || (definedLevel === "mandatory" && level === "advisory");
 }
 
 /**
  * Returns whether a policy only warns because it is newer than the stack's requirements pin. A policy that the levels
  * name or lower is not deferred. A stricter level for `all` doesn't end the deferral.
  */
-export function isDeferred(rule: RuleFacts, pin: RequirementsVersion, levels: Levels): boolean {
-  if (isEnforced(rule.since, pin) || levels.policies.has(rule.name)) return false;
-  return !isLowered(rule, levelOf(levels, rule));
+export function isDeferredByPin(
+  definition: PolicyMetadata,
+  pin: RequirementsVersion,
+  levels: EnforcementLevels,
+): boolean {
+  if (isEnforcedUnderPin(definition.since, pin) || levels.policies.has(definition.name)) return false;
+  return !isLevelLowered(definition, getEnforcementLevel(levels, definition));
 }
 
-export type LevelsOrProblems = Levels | { readonly problems: readonly string[] };
+export type EnforcementLevelsOrProblems = EnforcementLevels | { readonly problems: readonly string[] };
 
 /**
  * Reads the enforcement levels of an environment from a folder such as `policy/config`. If the environment has no file,
  * every policy keeps the level of its definition. Each problem begins with the file's name.
  */
-export function levelsIn(
+export function readEnforcementLevels(
   folder: string,
   environment: string,
-  rules: readonly Rule[],
-  pin = DEFAULT_PIN,
-): LevelsOrProblems {
+  definitions: readonly PolicyDefinition[],
+  pin = DEFAULT_REQUIREMENTS_PIN,
+): EnforcementLevelsOrProblems {
   const name = `${environment}.json`;
   // The file is looked up in the folder's listing, not by path, because an exported state may give its stack any name.
-  if (!existsSync(folder) || !readdirSync(folder).includes(name)) return OWN_LEVELS;
-  const read = readLevels(readFileSync(join(folder, name), "utf8"), rules, pin);
-  return "problems" in read
-    ? { problems: read.problems.map((problem) => `${LEVELS_FOLDER}/${name}: ${problem}`) }
-    : read;
+  if (!existsSync(folder) || !readdirSync(folder).includes(name)) return DEFAULT_ENFORCEMENT_LEVELS;
+  const parsed = parseEnforcementLevels(readFileSync(join(folder, name), "utf8"), definitions, pin);
+  return "problems" in parsed
+    ? { problems: parsed.problems.map((problem) => `${ENFORCEMENT_LEVELS_FOLDER}/${name}: ${problem}`) }
+    : parsed;
 }
 
 /**
  * Returns the problems of every levels file in the folder. All files are validated because the engine passes a pack
  * neither the name of the file in use nor that file's errors.
  */
-export function problemsIn(folder: string, rules: readonly Rule[]): readonly string[] {
+export function findLevelsFileProblems(folder: string, definitions: readonly PolicyDefinition[]): readonly string[] {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
   return names.sort().flatMap((name) => {
-    const read = levelsIn(folder, name.slice(0, -".json".length), rules);
-    return "problems" in read ? read.problems : [];
+    const parsed = readEnforcementLevels(folder, name.slice(0, -".json".length), definitions);
+    return "problems" in parsed ? parsed.problems : [];
   });
 }
 
@@ -94,37 +104,43 @@ export function problemsIn(folder: string, rules: readonly Rule[]): readonly str
  * @param pin The stack's requirements pin. `all` may lower a critical policy that is newer than the pin.
  * @returns The levels, or every problem, with what is wrong, the given value and what to do.
  */
-export function readLevels(text: string, rules: readonly Rule[], pin = DEFAULT_PIN): LevelsOrProblems {
-  const json = parseJson(text);
+export function parseEnforcementLevels(
+  text: string,
+  definitions: readonly PolicyDefinition[],
+  pin = DEFAULT_REQUIREMENTS_PIN,
+): EnforcementLevelsOrProblems {
+  const json = tryParseJson(text);
   if (json === undefined) return { problems: ['is not JSON; write {"<policy>": "<level>"}'] };
-  if (!isObject(json)) return { problems: ['is no JSON object; write {"<policy>": "<level>"}'] };
-  const known = new Map([...rules, suppressionRule(NO_SUPPRESSIONS)].map((rule) => [rule.name, rule]));
-  const policies = new Map<string, Level>();
+  if (!isObjectValue(json)) return { problems: ['is no JSON object; write {"<policy>": "<level>"}'] };
+  const definitionsByName = new Map(
+    [...definitions, createSuppressionsFilePolicy(NO_SUPPRESSIONS)].map((definition) => [definition.name, definition]),
+  );
+  const policies = new Map<string, PolicyEnforcementLevel>();
   const problems: string[] = [];
   for (const [name, given] of Object.entries(json)) {
     // Palisade's policies have no setting but `enforcementLevel`, so an object with any other key is a mistake.
-    const stated = isObject(given) && Object.keys(given).length === 1 ? given["enforcementLevel"] : given;
-    const level = LEVELS.find((one) => one === stated);
-    const rule = known.get(name);
-    if (rule === undefined && name !== "all")
+    const stated = isObjectValue(given) && Object.keys(given).length === 1 ? given["enforcementLevel"] : given;
+    const level = ENFORCEMENT_LEVELS.find((candidate) => candidate === stated);
+    const definition = definitionsByName.get(name);
+    if (definition === undefined && name !== "all")
       problems.push(
-        `${JSON.stringify(name)}: is no policy of the pack; ${spellDocs("docs/reference/checklist.md")} lists their names`,
+        `${JSON.stringify(name)}: is no policy of the pack; ${formatDocsPath("docs/reference/checklist.md")} lists their names`,
       );
     else if (level === undefined)
-      problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${LEVELS.join(", ")}`);
+      problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${ENFORCEMENT_LEVELS.join(", ")}`);
     else policies.set(name, level);
-    if (level !== undefined && rule?.severity === "critical" && isLowered(rule, level))
+    if (level !== undefined && definition?.severity === "critical" && isLevelLowered(definition, level))
       problems.push(`${name}: is critical and cannot be lowered, got "${level}"; use mandatory`);
   }
   const all = policies.get("all");
   policies.delete("all");
-  const levels: Levels = { policies, ...(all === undefined ? {} : { all }) };
-  const lowered = [...known.values()].filter(
-    (rule) =>
-      isEnforced(rule.since, pin) &&
-      !policies.has(rule.name) &&
-      rule.severity === "critical" &&
-      isLowered(rule, levelOf(levels, rule)),
+  const levels: EnforcementLevels = { policies, ...(all === undefined ? {} : { all }) };
+  const lowered = [...definitionsByName.values()].filter(
+    (definition) =>
+      isEnforcedUnderPin(definition.since, pin) &&
+      !policies.has(definition.name) &&
+      definition.severity === "critical" &&
+      isLevelLowered(definition, getEnforcementLevel(levels, definition)),
   );
   if (lowered.length > 0) {
     const names = lowered.map(({ name }) => name).join(", ");

@@ -6,30 +6,30 @@ import type {
   ResourceValidationArgs,
   StackValidationArgs,
 } from "@pulumi/policy";
-import { describeAssumptions, listAssumptions } from "./assumptions";
-import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
-import { updateDigests, warnOfEarlierDigests } from "./kubernetes/earlier-digests";
-import { isDeferred, type Levels, OWN_LEVELS } from "./levels";
-import { changesOf, writeChanges } from "./remediation";
+import { describeNetworkAssumptions, listNetworkAssumptions } from "./assumptions";
+import { describeTypesWithoutPolicies, findTypesWithoutPolicies } from "./coverage";
+import { evaluateSafely, type PolicyDefinition, type PolicyMetadata, type PolicyResult } from "./definition";
+import { listLegacyDigestWarnings, upgradeLegacyChartDigests } from "./kubernetes/earlier-digests";
+import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels, isDeferredByPin } from "./levels";
+import { findRemediationChanges, writePropertyChanges } from "./remediation";
 import type { RequirementsVersion } from "./requirements";
-import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
-import { spellCommand } from "./spelling";
-import { readPin } from "./stack/environment";
-import { viewStack } from "./stack/existing-vpc";
-import { commonType, oncePerStack, type ResourceView, type StackView } from "./stack/stack";
-import { mergeStated } from "./stack/stated-values";
-import { properties, withoutComputed } from "./stack/value";
+import { formatCliCommand } from "./spelling";
+import { readRequirementsPin } from "./stack/environment";
+import { buildStackView } from "./stack/existing-vpc";
+import { memoizePerStack, type ResourceView, type StackView, toCanonicalType } from "./stack/stack";
+import { mergeInputsAndOutputs } from "./stack/stated-values";
+import { omitComputedOutputs, toResourceProperties } from "./stack/value";
 import { findStackFileAdvice } from "./stack-file-advice";
-import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } from "./suppressions";
+import { createSuppressionsFilePolicy, findSuppression, NO_SUPPRESSIONS, type Suppressions } from "./suppressions";
 
 /**
  * The inputs of each resource, by URN. The engine gives stack policies only outputs, but first sends each resource's
  * inputs to the resource policies of the same process. Some resource policies are critical, so they cannot all be
  * disabled, and the inputs always arrive.
  */
-type SeenInputs = Map<string, ResourceValidationArgs["props"]>;
+type InputsByUrn = Map<string, ResourceValidationArgs["props"]>;
 
-const NO_COSTS = `No costs: ${spellCommand("preview")} estimates them`;
+const NO_COSTS_NOTICE = `No costs: ${formatCliCommand("preview")} estimates them`;
 
 /**
  * Converts policy definitions to CrossGuard policies.
@@ -40,59 +40,66 @@ const NO_COSTS = `No costs: ${spellCommand("preview")} estimates them`;
  * These aren't reported as violations, because a level such as `"all": "mandatory"` would turn them into failures.
  * @param loadLevels Returns the enforcement levels of an environment. It may throw.
  */
-export function policiesOf(
-  rules: readonly Rule[],
+export function toCrossGuardPolicies(
+  definitions: readonly PolicyDefinition[],
   suppressions: Suppressions = NO_SUPPRESSIONS,
   notify: (notice: string) => void = () => {},
-  loadLevels: (environment: string, pin: RequirementsVersion) => Levels = () => OWN_LEVELS,
+  loadLevels: (environment: string, pin: RequirementsVersion) => EnforcementLevels = () => DEFAULT_ENFORCEMENT_LEVELS,
 ): Policies {
-  const all = suppressions === NO_SUPPRESSIONS ? rules : [...rules, suppressionRule(suppressions)];
-  const inputs: SeenInputs = new Map();
-  let current = suppressions;
-  const stackFor = viewsByRequest(inputs, (stack) => {
-    const types = describeUncoveredTypes(findUncoveredTypes(stack));
-    if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS].join(". ")}.`);
-    const assumed = describeAssumptions(listAssumptions(stack));
+  const all =
+    suppressions === NO_SUPPRESSIONS ? definitions : [...definitions, createSuppressionsFilePolicy(suppressions)];
+  const inputs: InputsByUrn = new Map();
+  let currentSuppressions = suppressions;
+  const getStackView = cacheViewPerRequest(inputs, (stack) => {
+    const types = describeTypesWithoutPolicies(findTypesWithoutPolicies(stack));
+    if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS_NOTICE].join(". ")}.`);
+    const assumed = describeNetworkAssumptions(listNetworkAssumptions(stack));
     if (assumed.length > 0) notify(`Assumed by Palisade, not checked: ${assumed.join(". ")}.`);
-    for (const warning of warnOfEarlierDigests(suppressions, stack)) notify(`warning: ${warning}`);
-    current = updateDigests(suppressions, stack);
+    for (const warning of listLegacyDigestWarnings(suppressions, stack)) notify(`warning: ${warning}`);
+    currentSuppressions = upgradeLegacyChartDigests(suppressions, stack);
   });
-  const levelsFor = oncePerStack((stack) => loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readPin(stack)));
-  const defers = (rule: Rule, stack: StackView): boolean => isDeferred(rule, readPin(stack), levelsFor(stack));
-  return all.map((rule) => {
+  const getLevels = memoizePerStack((stack) =>
+    loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readRequirementsPin(stack)),
+  );
+  const isDeferredInStack = (definition: PolicyDefinition, stack: StackView): boolean =>
+    isDeferredByPin(definition, readRequirementsPin(stack), getLevels(stack));
+  return all.map((definition) => {
     const metadata = {
-      name: rule.name,
-      description: `${rule.id}: ${rule.statement}.`,
-      enforcementLevel: rule.level,
-      severity: rule.severity,
-      remediationSteps: rule.remediation,
-      tags: [rule.id, ...rule.references],
-      ...(rule.remediate === undefined ? {} : { remediateResource: remediation(rule, suppressions) }),
+      name: definition.name,
+      description: `${definition.id}: ${definition.statement}.`,
+      enforcementLevel: definition.level,
+      severity: definition.severity,
+      remediationSteps: definition.remediation,
+      tags: [definition.id, ...definition.references],
+      ...(definition.remediate === undefined ? {} : { remediateResource: createRemediation(definition, suppressions) }),
     };
-    if (rule.scope === "stack") {
+    if (definition.scope === "stack") {
       return {
         ...metadata,
         validateStack: ({ resources }: StackValidationArgs, reportViolation: ReportViolation) => {
           let stack: StackView | undefined;
-          const judgements = guarded(resources[0]?.urn ?? "", () => {
-            stack = stackFor(rule, resources);
-            return rule.judge(stack);
+          const results = evaluateSafely(resources[0]?.urn ?? "", () => {
+            stack = getStackView(definition, resources);
+            return definition.evaluate(stack);
           });
-          const send = stack !== undefined && defers(rule, stack) ? warnOf(rule, notify) : reportViolation;
-          report(rule, judgements, current, send, stack);
+          const send =
+            stack !== undefined && isDeferredInStack(definition, stack)
+              ? createWarningReporter(definition, notify)
+              : reportViolation;
+          reportViolations(definition, results, currentSuppressions, send, stack);
         },
       };
     }
-    const { types } = rule;
+    const { types } = definition;
     return {
       ...metadata,
       validateResource: (args: ResourceValidationArgs, reportViolation: ReportViolation) => {
         inputs.set(args.urn, args.props);
-        if (types !== undefined && !types.includes(commonType(args.type)))
+        if (types !== undefined && !types.includes(toCanonicalType(args.type)))
           args.notApplicable(`looks at ${types.join(", ")} only`);
-        report(
-          rule,
-          guarded(args.urn, () => rule.judge(viewOf(args, {}))),
+        reportViolations(
+          definition,
+          evaluateSafely(args.urn, () => definition.evaluate(toResourceView(args, {}))),
           suppressions,
           reportViolation,
         );
@@ -102,7 +109,10 @@ export function policiesOf(
 }
 
 /** Returns a reporter that prints a policy's violations as warnings, for a policy that is newer than the pin. */
-function warnOf({ id, name, since }: Rule, notify: (notice: string) => void): ReportViolation {
+function createWarningReporter(
+  { id, name, since }: PolicyDefinition,
+  notify: (notice: string) => void,
+): ReportViolation {
   return (message, urn = "") =>
     notify(
       `warning: ${id} ${name} (enforced from requirements.version ${since}): ${urn.split("::").at(-1)}: ${message}`,
@@ -113,11 +123,11 @@ function warnOf({ id, name, since }: Rule, notify: (notice: string) => void): Re
  * Creates the CrossGuard remediation of a policy. The engine replaces all properties of the resource with those that
  * the remediation returns, and changes nothing if it returns undefined.
  */
-function remediation(rule: Rule, suppressions: Suppressions): ResourceRemediation {
+function createRemediation(definition: PolicyDefinition, suppressions: Suppressions): ResourceRemediation {
   return (args) => {
-    const changes = changesOf(rule, viewOf(args, {}), suppressions);
+    const changes = findRemediationChanges(definition, toResourceView(args, {}), suppressions);
     if (changes.length === 0) return undefined;
-    writeChanges(args.props, changes);
+    writePropertyChanges(args.props, changes);
     return args.props;
   };
 }
@@ -127,19 +137,19 @@ function remediation(rule: Rule, suppressions: Suppressions): ResourceRemediatio
  * SDK deserializes every resource again for each policy, and doesn't identify the request. It calls each policy once,
  * in sequence, so a second call from the same policy marks the start of the next request.
  */
-function viewsByRequest(
-  inputs: SeenInputs,
+function cacheViewPerRequest(
+  inputs: InputsByUrn,
   onView: (stack: StackView) => void,
-): (rule: Rule, resources: StackValidationArgs["resources"]) => StackView {
-  const asked = new Set<Rule>();
+): (definition: PolicyDefinition, resources: StackValidationArgs["resources"]) => StackView {
+  const calledPolicies = new Set<PolicyDefinition>();
   let view: StackView | undefined;
-  return (rule, resources) => {
-    if (view === undefined || asked.has(rule)) {
-      asked.clear();
-      view = viewStack(resources.map((resource) => outputsOf(resource, inputs.get(resource.urn))));
+  return (definition, resources) => {
+    if (view === undefined || calledPolicies.has(definition)) {
+      calledPolicies.clear();
+      view = buildStackView(resources.map((resource) => toStackResourceView(resource, inputs.get(resource.urn))));
       onView(view);
     }
-    asked.add(rule);
+    calledPolicies.add(definition);
     return view;
   };
 }
@@ -148,16 +158,16 @@ function viewsByRequest(
  * Reports each failed or undecided result that isn't suppressed as a violation. An undecided result must be a violation
  * too, because the SDK by itself would only print a remark and let the resource pass.
  */
-function report(
-  { id, name: policy, severity }: RuleFacts,
-  judgements: readonly Judgement[],
+function reportViolations(
+  { id, name: policy, severity }: PolicyMetadata,
+  results: readonly PolicyResult[],
   suppressions: Suppressions,
   reportViolation: ReportViolation,
   stack?: StackView,
 ): void {
-  for (const { urn, outcome, message, digest } of judgements) {
+  for (const { urn, outcome, message, digest } of results) {
     const finding = { id, policy, urn, digest, severity, message: outcome === "fail" ? message : undefined };
-    if (suppressionOf(suppressions, finding, stack) !== undefined) continue;
+    if (findSuppression(suppressions, finding, stack) !== undefined) continue;
     // CrossGuard has one remediation text for all resources of a policy, so the advice for this resource goes into the
     // message.
     const advice = findStackFileAdvice(policy, urn);
@@ -167,15 +177,15 @@ function report(
   }
 }
 
-function viewOf(
+function toResourceView(
   resource: ResourceValidationArgs | StackValidationArgs["resources"][number],
   propertyDependencies: ResourceView["propertyDependencies"],
 ): ResourceView {
   return {
     urn: resource.urn,
-    type: commonType(resource.type),
+    type: toCanonicalType(resource.type),
     name: resource.name,
-    props: properties(resource.props),
+    props: toResourceProperties(resource.props),
     protect: resource.opts.protect,
     ignoreChanges: resource.opts.ignoreChanges,
     propertyDependencies,
@@ -187,14 +197,17 @@ function viewOf(
  * that the program has dropped but `--target` keeps. A resource that is only read never gets here (see `news` and
  * `reads` in the engine's step_executor.go).
  */
-function outputsOf(resource: StackValidationArgs["resources"][number], inputs: object | undefined): ResourceView {
+function toStackResourceView(
+  resource: StackValidationArgs["resources"][number],
+  inputs: object | undefined,
+): ResourceView {
   const dependencies = Object.fromEntries(
     Object.entries(resource.propertyDependencies).map(([property, targets]) => [
       property,
       targets.map(({ urn }) => urn),
     ]),
   );
-  const view = viewOf(resource, dependencies);
+  const view = toResourceView(resource, dependencies);
   return {
     ...view,
     isComponent: resource.provider === undefined,
@@ -202,7 +215,7 @@ function outputsOf(resource: StackValidationArgs["resources"][number], inputs: o
     provider: resource.provider?.urn,
     props:
       inputs === undefined
-        ? withoutComputed(view.props, (property) => Object.hasOwn(dependencies, property))
-        : mergeStated(view.type, properties(inputs), view.props),
+        ? omitComputedOutputs(view.props, (property) => Object.hasOwn(dependencies, property))
+        : mergeInputsAndOutputs(view.type, toResourceProperties(inputs), view.props),
   };
 }

@@ -3,14 +3,14 @@
  * A policy names the properties to set. All other properties stay unchanged, including unknown values, secrets and
  * files.
  */
-import { type Change, guarded, type Rule } from "./rule";
+import { evaluateSafely, type PolicyDefinition, type PropertyChange } from "./definition";
 import { type ResourceView, StackView } from "./stack/stack";
-import { at, isHidden, isObject, type Value } from "./stack/value";
-import { type Suppressions, suppressionOf } from "./suppressions";
+import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue } from "./stack/value";
+import { findSuppression, type Suppressions } from "./suppressions";
 
 /** The key and value that mark an archive in a Pulumi state, and the field that marks an archive in the SDK. */
-const SIGNATURE = "4dabf18193072939515e22adb298388d";
-const ARCHIVE = "0def7320c3a5731c473e5ecbe6d01bc7";
+const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
+const ARCHIVE_SIGNATURE = "0def7320c3a5731c473e5ecbe6d01bc7";
 const ARCHIVE_FIELD = "__pulumiArchive";
 
 /**
@@ -18,27 +18,32 @@ const ARCHIVE_FIELD = "__pulumiArchive";
  * or if the policy cannot correct it. If the policy's `remediate` throws, nothing changes, and the evaluation that
  * follows reports the problem.
  */
-export function changesOf(rule: Rule, resource: ResourceView, suppressions: Suppressions): readonly Change[] {
-  const changes = wantedOf(rule, resource).filter(({ path, value }) => {
-    const way = path.slice(0, -1).map((_, index) => at(resource.props, ...path.slice(0, index + 1)));
-    return !way.some(isHidden) && at(resource.props, ...path) !== value;
+export function findRemediationChanges(
+  definition: PolicyDefinition,
+  resource: ResourceView,
+  suppressions: Suppressions,
+): readonly PropertyChange[] {
+  const changes = proposeChanges(definition, resource).filter(({ path, value }) => {
+    const parents = path.slice(0, -1).map((_, index) => getAtPath(resource.props, ...path.slice(0, index + 1)));
+    return !parents.some(isUnknownOrSecret) && getAtPath(resource.props, ...path) !== value;
   });
-  if (changes.length === 0 || holdsArchive(resource.props)) return [];
-  const { id, name: policy } = rule;
-  const results = guarded(resource.urn, () =>
-    rule.scope === "stack" ? rule.judge(new StackView([resource])) : rule.judge(resource),
+  if (changes.length === 0 || containsAssetArchive(resource.props)) return [];
+  const { id, name: policy } = definition;
+  const results = evaluateSafely(resource.urn, () =>
+    definition.scope === "stack" ? definition.evaluate(new StackView([resource])) : definition.evaluate(resource),
   );
   const hasOpenFinding = results.some(
-    ({ urn, outcome }) => outcome !== "pass" && suppressionOf(suppressions, { id, policy, urn }) === undefined,
+    ({ urn, outcome }) => outcome !== "pass" && findSuppression(suppressions, { id, policy, urn }) === undefined,
   );
   return hasOpenFinding ? changes : [];
 }
 
 /** Returns the changes that the policy proposes for a resource, whether or not the resource needs them. */
-function wantedOf(rule: Rule, resource: ResourceView): readonly Change[] {
-  if (rule.scope === "resource" && rule.types !== undefined && !rule.types.includes(resource.type)) return [];
+function proposeChanges(definition: PolicyDefinition, resource: ResourceView): readonly PropertyChange[] {
+  if (definition.scope === "resource" && definition.types !== undefined && !definition.types.includes(resource.type))
+    return [];
   try {
-    return rule.remediate?.(resource) ?? [];
+    return definition.remediate?.(resource) ?? [];
   } catch {
     return [];
   }
@@ -48,25 +53,25 @@ function wantedOf(rule: Rule, resource: ResourceView): readonly Change[] {
  * Returns whether a value contains an archive of individual assets. A resource with one is not remediated, because the
  * SDK would return the archive as a list of file names.
  */
-function holdsArchive(value: Value): boolean {
-  if (Array.isArray(value)) return (value as readonly Value[]).some(holdsArchive);
-  if (!isObject(value)) return false;
-  if ((value[ARCHIVE_FIELD] === true || value[SIGNATURE] === ARCHIVE) && "assets" in value) return true;
-  return Object.values(value).some(holdsArchive);
+function containsAssetArchive(value: ResourceValue): boolean {
+  if (Array.isArray(value)) return (value as readonly ResourceValue[]).some(containsAssetArchive);
+  if (!isObjectValue(value)) return false;
+  if ((value[ARCHIVE_FIELD] === true || value[SIGNATURE_KEY] === ARCHIVE_SIGNATURE) && "assets" in value) return true;
+  return Object.values(value).some(containsAssetArchive);
 }
 
 /**
  * Writes changes into the properties that the SDK passes to a remediation. That object throws when an unknown value is
  * read, and keeps a secret property secret when it is written.
  */
-export function writeChanges(props: Record<string, unknown>, changes: readonly Change[]): void {
+export function writePropertyChanges(props: Record<string, unknown>, changes: readonly PropertyChange[]): void {
   for (const { path, value } of changes) {
-    let here = props;
+    let current = props;
     for (const key of path.slice(0, -1)) {
-      const next = here[key];
-      if (typeof next !== "object" || next === null) here[key] = {};
-      here = here[key] as Record<string, unknown>;
+      const next = current[key];
+      if (typeof next !== "object" || next === null) current[key] = {};
+      current = current[key] as Record<string, unknown>;
     }
-    here[String(path.at(-1))] = value;
+    current[String(path.at(-1))] = value;
   }
 }

@@ -8,10 +8,10 @@ export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as con
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
 /** The requirements version of a stack that pins none. */
-export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
-export const NEWEST_PIN: RequirementsVersion = "0.5.0";
+export const DEFAULT_REQUIREMENTS_PIN: RequirementsVersion = "0.2.0";
+export const NEWEST_REQUIREMENTS_PIN: RequirementsVersion = "0.5.0";
 
 /** Returns whether a requirement that was added in `since` is enforced under the pin. */
-export function isEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {
+export function isEnforcedUnderPin(since: RequirementsVersion, pin: RequirementsVersion): boolean {
   return REQUIREMENTS_VERSIONS.indexOf(since) <= REQUIREMENTS_VERSIONS.indexOf(pin);
 }

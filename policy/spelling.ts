@@ -14,7 +14,7 @@ const IS_PACKAGE: boolean = typeof PALISADE_IS_PACKAGE !== "undefined";
  * Returns a Palisade command as the user has to type it. For example, `formatCliCommand("up", "prod")` is `npx palisade
  * up prod` or `npm run up -- prod`. A part may have several words.
  */
-export function spellCommand(...parts: readonly string[]): string {
+export function formatCliCommand(...parts: readonly string[]): string {
   const [name, ...args] = parts.join(" ").split(" ");
   // `init` is always run with npx, because only the package has that command.
   if (IS_PACKAGE || name === "init") return ["npx palisade", name, ...args].join(" ");
@@ -25,11 +25,11 @@ export function spellCommand(...parts: readonly string[]): string {
  * Formats a command whose output goes to a pipe or a file. It adds `--silent` to `npm run`, because npm would otherwise
  * print its banner first.
  */
-export function spellPipedCommand(...parts: readonly string[]): string {
-  return spellCommand(...parts).replace(/^npm run/, "$& --silent");
+export function formatPipedCliCommand(...parts: readonly string[]): string {
+  return formatCliCommand(...parts).replace(/^npm run/, "$& --silent");
 }
 
 /** Returns the path of a manual page from the user's project folder. `page` is the path from Palisade's root. */
-export function spellDocs(page: string): string {
+export function formatDocsPath(page: string): string {
   return IS_PACKAGE ? `node_modules/palisade/${page}` : page;
 }

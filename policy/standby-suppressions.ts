@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { matchesStars } from "./stack/wildcard";
+import { matchesStarPattern } from "./stack/wildcard";
 
 /**
  * Returns the suppressions that the project's standbys inherit from their primaries, including the primary of a
@@ -14,7 +14,7 @@ import { matchesStars } from "./stack/wildcard";
  * @param project The folder of the stack files. They are read because the engine doesn't pass a stack's configuration
  * to a policy pack.
  */
-export function inheritEntries<Entry extends { readonly urn: string }>(
+export function listInheritedSuppressions<Entry extends { readonly urn: string }>(
   entries: readonly Entry[],
   project: string,
 ): readonly Entry[] {
@@ -26,8 +26,8 @@ export function inheritEntries<Entry extends { readonly urn: string }>(
     for (const member of family) family.add(primaries.get(member) ?? member);
     return entries.flatMap((entry): readonly Entry[] => {
       const [, , stack = "", ...rest] = entry.urn.split(":");
-      if (matchesStars(stack, standby)) return [];
-      const appliesToPrimary = [...family].some((member) => matchesStars(stack, member));
+      if (matchesStarPattern(stack, standby)) return [];
+      const appliesToPrimary = [...family].some((member) => matchesStarPattern(stack, member));
       if (!appliesToPrimary) return [];
       return [{ ...entry, urn: ["urn", "pulumi", standby, ...rest].join(":"), inherited: true }];
     });

@@ -2,10 +2,16 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PolicyPack } from "@pulumi/policy";
-import { RULES } from "./catalogue";
-import { levelsIn, problemsIn } from "./levels";
-import { policiesOf } from "./pack";
-import { addInherited, DEPLOYED_FINDINGS, type DeployedFinding, dayOf, readSuppressions } from "./suppressions";
+import { POLICIES } from "./catalogue";
+import { findLevelsFileProblems, readEnforcementLevels } from "./levels";
+import { toCrossGuardPolicies } from "./pack";
+import {
+  addInheritedSuppressions,
+  DEPLOYED_FINDINGS_ENV_VAR,
+  type DeployedFinding,
+  formatUtcDay,
+  parseSuppressions,
+} from "./suppressions";
 
 /**
  * Starts the policy pack's server, which the Pulumi engine calls. It exits if a file in `config/` is invalid.
@@ -18,16 +24,21 @@ import { addInherited, DEPLOYED_FINDINGS, type DeployedFinding, dayOf, readSuppr
  * ```
  */
 export function startPolicyPack(folder: string): void {
-  const problems = problemsIn(join(folder, "config"), RULES);
+  const problems = findLevelsFileProblems(join(folder, "config"), POLICIES);
   if (problems.length > 0) {
     // The engine is waiting for the server's port. It prints this text instead, and stops before the program runs.
     process.stderr.write(`${problems.join("\n")}\n`);
     process.exit(1);
   }
   const file = join(folder, "suppressions.yaml");
-  const accepted = existsSync(file) ? readFileSync(file, "utf8") : "";
-  const written = readSuppressions(accepted, RULES, dayOf(new Date()), readDeployedFindings());
-  const suppressions = addInherited(written, join(folder, ".."));
+  const suppressionsText = existsSync(file) ? readFileSync(file, "utf8") : "";
+  const ownSuppressions = parseSuppressions(
+    suppressionsText,
+    POLICIES,
+    formatUtcDay(new Date()),
+    readDeployedFindings(),
+  );
+  const suppressions = addInheritedSuppressions(ownSuppressions, join(folder, ".."));
   // The engine shows a pack's standard error among the stack's diagnostics, so notices are written there.
   const notify = (notice: string): void => void process.stderr.write(`${notice}\n`);
   // Expiry warnings are printed at the start, because a violation of one resource ends the run before the stack
@@ -37,8 +48,8 @@ export function startPolicyPack(folder: string): void {
     displayName: "Palisade pre-production checklist",
     description: "What must be true of a Talos Linux cluster on AWS before production",
     enforcementLevel: "mandatory",
-    policies: policiesOf(RULES, suppressions, notify, (environment, pin) => {
-      const levels = levelsIn(join(folder, "config"), environment, RULES, pin);
+    policies: toCrossGuardPolicies(POLICIES, suppressions, notify, (environment, pin) => {
+      const levels = readEnforcementLevels(join(folder, "config"), environment, POLICIES, pin);
       if ("problems" in levels) throw new Error(levels.problems.join("\n"));
       return levels;
     }),
@@ -47,6 +58,6 @@ export function startPolicyPack(folder: string): void {
 
 /** Reads the findings of the deployed stack from the file that `up` provides. Returns undefined in other runs. */
 function readDeployedFindings(): readonly DeployedFinding[] | undefined {
-  const file = process.env[DEPLOYED_FINDINGS];
+  const file = process.env[DEPLOYED_FINDINGS_ENV_VAR];
   return file ? (JSON.parse(readFileSync(file, "utf8")) as readonly DeployedFinding[]) : undefined;
 }

@@ -7,22 +7,22 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
-import { findDeclarationObstacle, findDeclarationProblems } from "./exposure/declared-public";
-import { findEarlierFinding, type PolicyFinding } from "./kubernetes/earlier-chart-findings";
-import { DEFAULT_PIN } from "./requirements";
-import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
-import { spellDocs } from "./spelling";
-import { additionsRule } from "./stack/additions";
+import { defineStackPolicy, fail, type PolicyMetadata, type StackScopedPolicy, toPolicyResults } from "./definition";
+import { explainWhyNotDeclarablePublic, validatePublicDeclaration } from "./exposure/declared-public";
+import { type FindingIdentity, findLegacyChartFinding } from "./kubernetes/earlier-chart-findings";
+import { DEFAULT_REQUIREMENTS_PIN } from "./requirements";
+import { formatDocsPath } from "./spelling";
+import { noUndeclaredAdditionsPolicy } from "./stack/additions";
 import type { StackView } from "./stack/stack";
-import { matchesStars } from "./stack/wildcard";
-import { inheritEntries } from "./standby-suppressions";
+import { matchesStarPattern } from "./stack/wildcard";
+import { listInheritedSuppressions } from "./standby-suppressions";
 
 /** The path of the suppressions file, relative to the folder of the stack files. Messages use this path too. */
 export const SUPPRESSIONS_FILE = "policy/suppressions.yaml";
 
 /** A valid entry of the suppressions file. */
 export interface Suppression {
-  readonly id: RuleFacts["id"];
+  readonly id: PolicyMetadata["id"];
   /** The name of the suppressed policy. Undefined means every policy of the checklist item `id`. */
   readonly policy?: string | undefined;
   /** The pattern of the resources' URNs, "urn:pulumi:<stack>::...", in which `*` matches any text. */
@@ -58,7 +58,7 @@ export interface DeployedFinding {
 }
 
 /** The environment variable through which `up` passes the pack the path of a JSON file with the deployed findings. */
-export const DEPLOYED_FINDINGS = "PALISADE_DEPLOYED_FINDINGS";
+export const DEPLOYED_FINDINGS_ENV_VAR = "PALISADE_DEPLOYED_FINDINGS";
 
 /** An error in the suppressions file. `line` is counted from 1. */
 export interface SuppressionProblem {
@@ -67,9 +67,9 @@ export interface SuppressionProblem {
 }
 
 /** The fields of a finding that are compared with suppressions. */
-interface Found extends PolicyFinding {
+interface SuppressibleFinding extends FindingIdentity {
   readonly digest?: string | undefined;
-  readonly severity?: RuleFacts["severity"];
+  readonly severity?: PolicyMetadata["severity"];
   /**
    * The message of a failure. It is omitted for an undecided finding, because a preview knows fewer values than the
    * state.
@@ -87,35 +87,35 @@ export interface Suppressions {
 
 export const NO_SUPPRESSIONS: Suppressions = { entries: [], problems: [] };
 
-export const LONGEST_DAYS = 180;
-const WARNING_DAYS = 30;
-const SHORTEST_REASON = 20;
-const MILLISECONDS_A_DAY = 86_400_000;
+export const MAX_SUPPRESSION_DAYS = 180;
+const EXPIRY_WARNING_DAYS = 30;
+const MIN_REASON_LENGTH = 20;
+const MILLISECONDS_PER_DAY = 86_400_000;
 
-const day = z
+const daySchema = z
   .string()
-  .refine((text) => /^\d{4}-\d\d-\d\d$/.test(text) && dayNumber(text) !== undefined, "must be a day, YYYY-MM-DD");
+  .refine((text) => /^\d{4}-\d\d-\d\d$/.test(text) && toDayNumber(text) !== undefined, "must be a day, YYYY-MM-DD");
 
-const entry = z.strictObject({
+const suppressionSchema = z.strictObject({
   id: z.string(),
   policy: z.string().optional(),
   urn: z
     .string()
     .regex(/^urn:pulumi:[^:]+::/, { error: 'must begin with "urn:pulumi:<stack>::"', abort: true })
-    .refine(namesResource, "must name a type or a resource in full, not with * alone"),
+    .refine(namesTypeOrResource, "must name a type or a resource in full, not with * alone"),
   digest: z
     .string()
     .regex(/^sha256:[0-9a-f]{32}$/, "must be the digest in the finding, sha256: and 32 hexadecimal digits")
     .optional(),
   reason: z
     .string()
-    .refine((text) => text.trim().length >= SHORTEST_REASON, `must have ${SHORTEST_REASON} characters or more`),
+    .refine((text) => text.trim().length >= MIN_REASON_LENGTH, `must have ${MIN_REASON_LENGTH} characters or more`),
   owner: z.string().refine((text) => text.trim() !== "", "must name who has accepted it"),
-  created: day,
-  expires: day,
+  created: daySchema,
+  expires: daySchema,
 });
 
-const declaration = entry.extend({
+const publicDeclarationSchema = suppressionSchema.extend({
   public: z.literal(true, "must be true, or left out"),
   expires: z.custom<undefined>(() => false, "must be left out with public").optional(),
 });
@@ -124,7 +124,7 @@ const declaration = entry.extend({
  * Returns whether a URN pattern contains a complete resource name or a complete type. A "*" with only a few letters
  * beside it would match resources that nobody has reviewed.
  */
-function namesResource(urn: string): boolean {
+function namesTypeOrResource(urn: string): boolean {
   const [type = "", name = ""] = urn.split("::").slice(1).slice(-2);
   const hasCompleteName = name !== "" && !name.includes("*");
   const hasCompleteType = /(?:^|[$*])[\w-]+:[\w./-]+:\w+$/.test(type);
@@ -135,20 +135,20 @@ function namesResource(urn: string): boolean {
  * Reads the suppressions file of a project, validates it for the day of `now`, and adds the entries that standbys
  * inherit. If the file is missing, nothing is suppressed.
  */
-export function suppressionsIn(
+export function readProjectSuppressions(
   folder: string,
-  rules: readonly RuleFacts[],
+  policies: readonly PolicyMetadata[],
   now: Date = new Date(),
   deployed?: readonly DeployedFinding[],
 ): Suppressions {
   const file = join(folder, SUPPRESSIONS_FILE);
   const text = existsSync(file) ? readFileSync(file, "utf8") : "";
-  return addInherited(readSuppressions(text, rules, dayOf(now), deployed), folder);
+  return addInheritedSuppressions(parseSuppressions(text, policies, formatUtcDay(now), deployed), folder);
 }
 
 /** Adds the entries that standbys inherit from their primaries. `project` is the folder of the stack files. */
-export function addInherited(suppressions: Suppressions, project: string): Suppressions {
-  const inherited = inheritEntries(suppressions.entries, project);
+export function addInheritedSuppressions(suppressions: Suppressions, project: string): Suppressions {
+  const inherited = listInheritedSuppressions(suppressions.entries, project);
   return inherited.length === 0 ? suppressions : { ...suppressions, entries: [...suppressions.entries, ...inherited] };
 }
 
@@ -162,9 +162,9 @@ export function addInherited(suppressions: Suppressions, project: string): Suppr
  * @param deployed The deployed findings, which only `up` passes. An expired entry is then not a problem, but suppresses
  * only these findings.
  */
-export function readSuppressions(
+export function parseSuppressions(
   text: string,
-  rules: readonly RuleFacts[],
+  policies: readonly PolicyMetadata[],
   today: string,
   deployed?: readonly DeployedFinding[],
 ): Suppressions {
@@ -182,11 +182,11 @@ export function readSuppressions(
     }
     return rejectFile(lines.linePos(error.pos[0]).line, "is not YAML");
   }
-  if (isNothing(document.contents)) return NO_SUPPRESSIONS;
+  if (isEmptyNode(document.contents)) return NO_SUPPRESSIONS;
   const list = isMap(document.contents) ? document.contents.get("suppressions", true) : undefined;
   const onlyKey = isMap(document.contents) && document.contents.items.length === 1;
   // `suppressions:` has no value when every entry is commented out.
-  if (onlyKey && isNothing(list)) return NO_SUPPRESSIONS;
+  if (onlyKey && isEmptyNode(list)) return NO_SUPPRESSIONS;
   if (!onlyKey || !isSeq(list)) return rejectFile(1, 'must be a list under the one key "suppressions"');
   const entries: Suppression[] = [];
   const problems: SuppressionProblem[] = [];
@@ -194,39 +194,46 @@ export function readSuppressions(
     const line = lines.linePos((item as { range?: readonly number[] }).range?.[0] ?? 0).line;
     const given = (item as { toJSON?: () => unknown }).toJSON?.();
     const isDeclaration = isMap(item) && item.has("public");
-    const parsed = (isDeclaration ? declaration : entry).safeParse(given);
-    const found = parsed.success
-      ? problemsOf(parsed.data, [...rules, additionsRule], today)
-      : parsed.error.issues.map((issue) => `${issue.path.join(".") || "the entry"}: ${said(issue, given)}`);
+    const parsed = (isDeclaration ? publicDeclarationSchema : suppressionSchema).safeParse(given);
+    const entryProblems = parsed.success
+      ? findEntryProblems(parsed.data, [...policies, noUndeclaredAdditionsPolicy], today)
+      : parsed.error.issues.map(
+          (issue) => `${issue.path.join(".") || "the entry"}: ${describeSchemaIssue(issue, given)}`,
+        );
     const { id, expires } = parsed.data ?? {};
     const hasExpired = expires !== undefined && expires < today;
-    const all =
+    const allProblems =
       hasExpired && deployed === undefined
-        ? [...found, `expires: ${id} was accepted until ${expires}: fix it, or decide again`]
-        : found;
-    problems.push(...all.map((message) => ({ line, message })));
-    if (parsed.success && all.length === 0)
-      entries.push({ ...parsed.data, id: id as RuleFacts["id"], line, ...(hasExpired && deployed && { deployed }) });
+        ? [...entryProblems, `expires: ${id} was accepted until ${expires}: fix it, or decide again`]
+        : entryProblems;
+    problems.push(...allProblems.map((message) => ({ line, message })));
+    if (parsed.success && allProblems.length === 0)
+      entries.push({
+        ...parsed.data,
+        id: id as PolicyMetadata["id"],
+        line,
+        ...(hasExpired && deployed && { deployed }),
+      });
   }
-  const expiryWarnings = entries.flatMap((one) => warnOfExpiry(one, today));
+  const expiryWarnings = entries.flatMap((candidate) => warnOfExpiry(candidate, today));
   return { entries, problems, ...(expiryWarnings.length > 0 && { expiryWarnings }) };
 }
 
 /** Returns a warning if a suppression expires within `EXPIRY_WARNING_DAYS`, or has expired. */
 function warnOfExpiry({ id, line, expires, deployed }: Suppression, today: string): readonly string[] {
   if (expires === undefined) return [];
-  const daysLeft = (dayNumber(expires) ?? 0) - (dayNumber(today) ?? 0);
-  if (daysLeft > WARNING_DAYS) return [];
-  const what =
+  const daysLeft = (toDayNumber(expires) ?? 0) - (toDayNumber(today) ?? 0);
+  if (daysLeft > EXPIRY_WARNING_DAYS) return [];
+  const expiryText =
     deployed === undefined
       ? `expires on ${expires}, after which the gate fails`
       : `expired on ${expires}, so the gate fails, and this run accepts only findings that are already deployed`;
   return [
-    `${SUPPRESSIONS_FILE}:${line}: the suppression of ${id} ${what}; fix the findings, or renew created and expires`,
+    `${SUPPRESSIONS_FILE}:${line}: the suppression of ${id} ${expiryText}; fix the findings, or renew created and expires`,
   ];
 }
 
-function isNothing(node: unknown): boolean {
+function isEmptyNode(node: unknown): boolean {
   return node === null || (isScalar(node) && node.value === null);
 }
 
@@ -238,7 +245,7 @@ function rejectFile(line: number, message: string): Suppressions {
  * Rewords a Zod issue for the user. Zod's messages name types, while this one states what to write and what was given
  * instead. `given` is the whole entry.
  */
-function said({ code, path, message }: z.core.$ZodIssue, given: unknown): string {
+function describeSchemaIssue({ code, path, message }: z.core.$ZodIssue, given: unknown): string {
   if (code === "unrecognized_keys") return message.charAt(0).toLowerCase() + message.slice(1);
   const [key] = path;
   const value = key === undefined ? given : (given as Readonly<Record<PropertyKey, unknown>>)[key];
@@ -248,48 +255,53 @@ function said({ code, path, message }: z.core.$ZodIssue, given: unknown): string
 }
 
 /** Returns the problems of an entry that matches the schema, apart from having expired. */
-function problemsOf(
-  item: z.infer<typeof entry | typeof declaration>,
-  rules: readonly RuleFacts[],
+function findEntryProblems(
+  item: z.infer<typeof suppressionSchema | typeof publicDeclarationSchema>,
+  policies: readonly PolicyMetadata[],
   today: string,
 ): readonly string[] {
-  const meant = rules.filter(({ id, name }) => id === item.id && (item.policy === undefined || item.policy === name));
+  const namedPolicies = policies.filter(
+    ({ id, name }) => id === item.id && (item.policy === undefined || item.policy === name),
+  );
   const problems: string[] = [];
-  if (meant.length === 0) {
+  if (namedPolicies.length === 0) {
     const given = [item.id, item.policy].filter((part) => part !== undefined).join(" ");
     problems.push(`id, policy: no rule is ${given}`);
   }
   // An entry for a whole checklist item stays valid if a later release adds a critical policy to the item. It doesn't
   // suppress that policy's findings.
-  const namesCriticalPolicy = meant.some(
-    ({ severity, since }) => severity === "critical" && (since === DEFAULT_PIN || meant.length === 1),
+  const namesCriticalPolicy = namedPolicies.some(
+    ({ severity, since }) =>
+      severity === "critical" && (since === DEFAULT_REQUIREMENTS_PIN || namedPolicies.length === 1),
   );
   if (namesCriticalPolicy) problems.push(`id: ${item.id} is critical and cannot be suppressed`);
-  const isCreatedInFuture = (dayNumber(item.created) ?? 0) > (dayNumber(today) ?? 0);
+  const isCreatedInFuture = (toDayNumber(item.created) ?? 0) > (toDayNumber(today) ?? 0);
   if (isCreatedInFuture) problems.push(`created: ${item.created} is not yet`);
-  const kindProblems = "public" in item ? findDeclarationProblems(item.policy, item.urn) : findExpiryProblems(item);
+  const kindProblems = "public" in item ? validatePublicDeclaration(item.policy, item.urn) : findExpiryProblems(item);
   return [...problems, ...kindProblems];
 }
 
-function findExpiryProblems(item: z.infer<typeof entry>): readonly string[] {
-  const created = dayNumber(item.created) ?? 0;
-  const expires = dayNumber(item.expires) ?? 0;
-  const held = expires - created;
+function findExpiryProblems(item: z.infer<typeof suppressionSchema>): readonly string[] {
+  const created = toDayNumber(item.created) ?? 0;
+  const expires = toDayNumber(item.expires) ?? 0;
+  const durationDays = expires - created;
   return [
-    ...(held < 0 ? [`expires: ${item.expires} is before created, ${item.created}`] : []),
-    ...(held > LONGEST_DAYS ? [`expires: must be at most ${LONGEST_DAYS} days after created, got ${held}`] : []),
+    ...(durationDays < 0 ? [`expires: ${item.expires} is before created, ${item.created}`] : []),
+    ...(durationDays > MAX_SUPPRESSION_DAYS
+      ? [`expires: must be at most ${MAX_SUPPRESSION_DAYS} days after created, got ${durationDays}`]
+      : []),
   ];
 }
 
 /** Returns the number of days since 1970 of a "YYYY-MM-DD" text, or undefined if the text is not a calendar date. */
-function dayNumber(text: string): number | undefined {
+function toDayNumber(text: string): number | undefined {
   const time = Date.parse(`${text}T00:00:00Z`);
   if (Number.isNaN(time) || new Date(time).toISOString().slice(0, 10) !== text) return undefined;
-  return time / MILLISECONDS_A_DAY;
+  return time / MILLISECONDS_PER_DAY;
 }
 
 /** Returns the UTC day of a date, as "YYYY-MM-DD". */
-export function dayOf(moment: Date): string {
+export function formatUtcDay(moment: Date): string {
   return moment.toISOString().slice(0, 10);
 }
 
@@ -297,18 +309,24 @@ export function dayOf(moment: Date): string {
  * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. If `stack` is
  * given, an entry that suppressed a Helm chart before charts had digests applies too.
  */
-export function suppressionOf(suppressions: Suppressions, finding: Found, stack?: StackView): Suppression | undefined {
+export function findSuppression(
+  suppressions: Suppressions,
+  finding: SuppressibleFinding,
+  stack?: StackView,
+): Suppression | undefined {
   if (finding.severity === "critical") return undefined;
-  const entry = listEntries(suppressions, finding).find(
-    (one) => isInForce(one, finding) && findObstacle(one, finding, stack) === undefined,
+  const entry = listMatchingEntries(suppressions, finding).find(
+    (candidate) => isInForce(candidate, finding) && findPublicEntryObstacle(candidate, finding, stack) === undefined,
   );
   if (entry !== undefined || stack === undefined) return entry;
-  const earlier = findEarlierFinding(stack, finding);
-  return earlier === undefined ? undefined : listEntries(suppressions, earlier).find((one) => isInForce(one, finding));
+  const earlier = findLegacyChartFinding(stack, finding);
+  return earlier === undefined
+    ? undefined
+    : listMatchingEntries(suppressions, earlier).find((candidate) => isInForce(candidate, finding));
 }
 
 /** Returns whether an entry still applies to a finding. An expired entry applies only to deployed findings. */
-function isInForce({ deployed }: Suppression, finding: Found): boolean {
+function isInForce({ deployed }: Suppression, finding: SuppressibleFinding): boolean {
   if (deployed === undefined) return true;
   return deployed.some(({ urn, policy, message }) => {
     if (urn !== finding.urn) return false;
@@ -318,17 +336,21 @@ function isInForce({ deployed }: Suppression, finding: Found): boolean {
 }
 
 /** Returns why an entry with `public: true` cannot apply to the finding's resource, or undefined if it can. */
-function findObstacle(entry: Suppression, { policy, urn }: Found, stack: StackView | undefined): string | undefined {
-  return entry.public === true && stack !== undefined ? findDeclarationObstacle(stack, policy, urn) : undefined;
+function findPublicEntryObstacle(
+  entry: Suppression,
+  { policy, urn }: SuppressibleFinding,
+  stack: StackView | undefined,
+): string | undefined {
+  return entry.public === true && stack !== undefined ? explainWhyNotDeclarablePublic(stack, policy, urn) : undefined;
 }
 
-function listEntries({ entries }: Suppressions, finding: Found): readonly Suppression[] {
+function listMatchingEntries({ entries }: Suppressions, finding: SuppressibleFinding): readonly Suppression[] {
   return entries.filter(
     ({ id, policy, urn, digest }) =>
       id === finding.id &&
       digest === finding.digest &&
       (policy === undefined || policy === finding.policy) &&
-      matchesStars(urn, finding.urn),
+      matchesStarPattern(urn, finding.urn),
   );
 }
 
@@ -338,21 +360,21 @@ function listEntries({ entries }: Suppressions, finding: Found): readonly Suppre
  *
  * @param urns The URNs of all resources of the stack.
  */
-export function unmatched(
+export function listUnusedSuppressions(
   { entries }: Suppressions,
   urns: readonly string[],
-  findings: readonly Found[],
+  findings: readonly SuppressibleFinding[],
 ): readonly Suppression[] {
-  const stack = stackOf(urns[0] ?? "");
+  const stack = getStackName(urns[0] ?? "");
   return entries.filter((item) => {
-    const name = stackOf(item.urn);
+    const name = getStackName(item.urn);
     // An inherited entry is never reported as unused, because the primary may still need it.
     if (item.inherited === true) return false;
     // An entry for `noUndeclaredAdditionsPolicy` is never reported as unused, because only a refreshed state has that
     // policy's findings.
-    if (item.id === additionsRule.id || !matchesStars(name, stack)) return false;
-    if (name.includes("*") && !urns.some((urn) => matchesStars(item.urn, urn))) return false;
-    return !findings.some((finding) => suppressionOf({ entries: [item], problems: [] }, finding) !== undefined);
+    if (item.id === noUndeclaredAdditionsPolicy.id || !matchesStarPattern(name, stack)) return false;
+    if (name.includes("*") && !urns.some((urn) => matchesStarPattern(item.urn, urn))) return false;
+    return !findings.some((finding) => findSuppression({ entries: [item], problems: [] }, finding) !== undefined);
   });
 }
 
@@ -361,36 +383,36 @@ export function unmatched(
  * resource public which cannot be. `findings` must be those of all policies. The engine evaluates each policy
  * separately, so only the offline preview and the gate can give these warnings.
  */
-export function warnOfSuppressions(
+export function listSuppressionWarnings(
   suppressions: Suppressions,
   stack: StackView,
-  findings: readonly Found[],
+  findings: readonly SuppressibleFinding[],
 ): readonly string[] {
   const urns = stack.resources.map(({ urn }) => urn);
-  const ofCharts = new Set(
+  const chartEntriesWithoutDigest = new Set(
     findings
-      .filter((finding) => listEntries(suppressions, finding).length === 0)
-      .map((finding) => suppressionOf(suppressions, finding, stack)),
+      .filter((finding) => listMatchingEntries(suppressions, finding).length === 0)
+      .map((finding) => findSuppression(suppressions, finding, stack)),
   );
-  const stale = unmatched(suppressions, urns, findings);
+  const stale = listUnusedSuppressions(suppressions, urns, findings);
   return suppressions.entries.flatMap((entry) => {
-    const place = `${SUPPRESSIONS_FILE}:${entry.line}`;
-    if (ofCharts.has(entry)) {
-      return `${place}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${spellDocs("docs/guides/add-ons.md#accept-by-digest")})`;
+    const location = `${SUPPRESSIONS_FILE}:${entry.line}`;
+    if (chartEntriesWithoutDigest.has(entry)) {
+      return `${location}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${formatDocsPath("docs/guides/add-ons.md#accept-by-digest")})`;
     }
     const [obstacle] = findings
-      .filter((finding) => listEntries(suppressions, finding).includes(entry))
-      .flatMap((finding) => findObstacle(entry, finding, stack) ?? []);
+      .filter((finding) => listMatchingEntries(suppressions, finding).includes(entry))
+      .flatMap((finding) => findPublicEntryObstacle(entry, finding, stack) ?? []);
     if (obstacle !== undefined)
-      return `${place}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
+      return `${location}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
     return stale.includes(entry)
-      ? `${place}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
+      ? `${location}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
       : [];
   });
 }
 
 /** Returns the stack name in a URN, such as "staging" in "urn:pulumi:staging::palisade::...". */
-function stackOf(urn: string): string {
+function getStackName(urn: string): string {
   return urn.split(":")[2] ?? "";
 }
 
@@ -398,23 +420,23 @@ function stackOf(urn: string): string {
  * Creates the policy that reports the problems of the suppressions file on the stack's root resource. It is a policy so
  * that the engine and the offline evaluation both report them.
  */
-export function suppressionRule(suppressions: Suppressions): StackRule {
-  return stackRule({
+export function createSuppressionsFilePolicy(suppressions: Suppressions): StackScopedPolicy {
+  return defineStackPolicy({
     id: "CMP-04",
     name: "suppressions-must-be-current",
     since: "0.2.0",
     statement: "Every suppression has a reason and an owner, and expires unless it declares an entry point public",
     severity: "high",
-    remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${LONGEST_DAYS} days; remove what is fixed.`,
-    judge: ({ resources }) => {
+    remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${MAX_SUPPRESSION_DAYS} days; remove what is fixed.`,
+    evaluate: ({ resources }) => {
       const stack = resources.find(({ type }) => type === "pulumi:pulumi:Stack") ?? resources[0];
       const { entries, problems } = suppressions;
       if (stack === undefined || entries.length + problems.length === 0) return [];
-      return judged(
+      return toPolicyResults(
         stack.urn,
         problems.map(({ line, message }) => fail(`${SUPPRESSIONS_FILE}:${line}: ${message}`)),
       );
     },
-    needsNoSubject: true,
+    appliesToEveryStack: true,
   });
 }

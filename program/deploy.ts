@@ -8,27 +8,27 @@ import { Provider } from "@pulumi/aws/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { DestroyGuard } from "../components/destroy-guard";
 import { Environment, type EnvironmentArgs } from "../components/environment";
-import type { ApplicationHome } from "../components/kubernetes/application-home";
+import type { ApplicationClusterContext } from "../components/kubernetes/application-home";
 import { recordChartOutputs } from "../components/kubernetes/chart-outputs";
 import type { LogGroupsByKey } from "../components/monitoring/log-groups";
-import type { GatewayOutputs } from "../components/network/web-load-balancer";
+import type { GatewayLoadBalancerOutputs } from "../components/network/web-load-balancer";
 import { PalisadeError } from "../components/palisade-error";
-import { prepareDeployment, watchCluster } from "../components/run/preparation";
+import { prepareDeployment, startClusterWatch } from "../components/run/preparation";
 import { ReadyCluster } from "../components/run/ready-cluster";
-import { holdStandby } from "../components/run/standby";
+import { stopIfStandbyAwaitsFailover } from "../components/run/standby";
 import { failIfUnfinished } from "../components/run/unfinished";
-import { watchBuckets } from "../components/storage/team-buckets";
+import { collectProgramBuckets } from "../components/storage/team-buckets";
 import { ConfigError } from "../config/error";
 import { loadConfig, pulumiConfigSource } from "../config/load";
-import { surroundingsOf } from "../model/add-ons/plan";
+import { buildNamespaceContext } from "../model/add-ons/plan";
 import { planIgnoredTags } from "../model/aws-provider";
-import { defined } from "../model/defined";
 import { selectPodBoundary } from "../model/deploy-role/pod-boundary";
-import { podTrust } from "../model/iam/pod-identity";
-import { hasMutations } from "../model/kubernetes/admission";
-import { roleArn } from "../model/names";
+import { buildServiceAccountTrustPolicy } from "../model/iam/pod-identity";
+import { supportsMutatingAdmissionPolicies } from "../model/kubernetes/admission";
+import { buildRoleArn } from "../model/names";
+import { omitUndefined } from "../model/optional-properties";
 import { buildPlan, planProblems } from "../model/plan";
-import { limitObjectTags } from "./object-tags";
+import { limitS3ObjectTags } from "./object-tags";
 
 export { ApplicationNamespace, type ApplicationNamespaceArgs } from "../components/kubernetes/application-namespace";
 export { PodRole, type PodRoleArgs } from "../components/kubernetes/pod-role";
@@ -51,7 +51,7 @@ export interface ClusterOutputs {
    */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
   /** The load balancers of the gateways `internal` and `public`, each with `dnsName`, `zoneId` and `arn`. */
-  readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayOutputs>>>;
+  readonly gateways: Readonly<Partial<Record<"internal" | "public", GatewayLoadBalancerOutputs>>>;
   /** IDs of the access methods that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
   /**
@@ -70,7 +70,7 @@ export interface ClusterOutputs {
  * The deployed cluster, as `deploy()` returns it. Use it to configure your own resources, and pass it to
  * `ApplicationNamespace` and `PodRole`.
  */
-export interface Cluster extends ApplicationHome {
+export interface Cluster extends ApplicationClusterContext {
   /** The outputs of the stack. */
   readonly outputs: ClusterOutputs;
   /** The network IDs that you need to create your own resources in the cluster's VPC. */
@@ -134,11 +134,11 @@ export interface Cluster extends ApplicationHome {
  * ```
  */
 export function deploy(): Promise<Cluster> {
-  return failIfUnfinished(makeCluster);
+  return failIfUnfinished(createCluster);
 }
 
-async function makeCluster(): Promise<Cluster> {
-  const { config, secrets } = load();
+async function createCluster(): Promise<Cluster> {
+  const { config, secrets } = loadStackConfig();
   const plan = buildPlan(config);
   const deployed = await prepareDeployment(plan);
 
@@ -150,18 +150,18 @@ async function makeCluster(): Promise<Cluster> {
     // Default tags are for a team's own resources, on which the deploy role and the policies require these tags.
     // Palisade's resources set the tags themselves.
     defaultTags: { tags: plan.tags },
-    ...defined({ ignoreTags: planIgnoredTags(config) }),
+    ...omitUndefined({ ignoreTags: planIgnoredTags(config) }),
   });
-  pulumi.runtime.registerStackTransformation(limitObjectTags(provider, plan.tags));
+  pulumi.runtime.registerStackTransformation(limitS3ObjectTags(provider, plan.tags));
 
   const environment = new Environment(
     "environment",
     {
       plan,
-      ...defined({ alarmWebhook: secrets.alarmWebhook, talosAuthority: secrets.talosAuthority }),
+      ...omitUndefined({ alarmWebhook: secrets.alarmWebhook, talosAuthority: secrets.talosAuthority }),
       ...selectImportedBundle(secrets),
       now: new Date(),
-      watch: await watchCluster(plan, { provider }, deployed, secrets.secretsBundle !== undefined),
+      watch: await startClusterWatch(plan, { provider }, deployed, secrets.secretsBundle !== undefined),
     },
     { providers: { aws: provider } },
   );
@@ -174,7 +174,7 @@ async function makeCluster(): Promise<Cluster> {
   // `ReadyCluster` is protected like the destroy guard. Otherwise a rejected destroy would delete it, and the next run
   // would create it again.
   new ReadyCluster("cluster", { ready: environment.clusterReady }, { protect: plan.storage.protect });
-  await holdStandby(config, guard);
+  await stopIfStandbyAwaitsFailover(config, guard);
 
   return {
     outputs: {
@@ -193,20 +193,21 @@ async function makeCluster(): Promise<Cluster> {
     aws: provider,
     kubernetes: environment.kubernetesOptions,
     applications: {
-      surroundings: surroundingsOf(config, plan.network),
+      surroundings: buildNamespaceContext(config, plan.network),
       region: plan.account.region,
       rolePrefix: `${plan.prefix}-pod-`,
-      roleArn: (name) => roleArn(config, name),
+      roleArn: (name) => buildRoleArn(config, name),
       tags: plan.tags,
       trust: (namespace, serviceAccount) => {
-        if (!plan.disabledParts.includes("irsa")) return podTrust(config, namespace, serviceAccount);
+        if (!plan.disabledParts.includes("irsa"))
+          return buildServiceAccountTrustPolicy(config, namespace, serviceAccount);
         throw new PalisadeError(
           `palisade:disabledParts: has irsa, which the PodRole of ${namespace}/${serviceAccount} needs; remove one of them`,
         );
       },
-      addsRoles: hasMutations(config),
+      addsRoles: supportsMutatingAdmissionPolicies(config),
       endpoints: plan.endpoints,
-      buckets: watchBuckets(provider, plan.account.region),
+      buckets: collectProgramBuckets(provider, plan.account.region),
       deployPermissions: config.account.deployPermissions,
       // The requirements version is left out for an existing VPC, because the VPC's owner sets the policy of its S3
       // endpoint.
@@ -227,7 +228,7 @@ function selectImportedBundle(secrets: ReturnType<typeof loadConfig>["secrets"])
  * Loads and validates the stack's configuration. An invalid one fails with a list of all its problems and no stack
  * trace, because the reader wrote a stack file and not this program.
  */
-function load(): ReturnType<typeof loadConfig> {
+function loadStackConfig(): ReturnType<typeof loadConfig> {
   try {
     return loadConfig(pulumiConfigSource(), planProblems);
   } catch (error) {

@@ -5,10 +5,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { PalisadeError } from "../components/palisade-error";
 
-const MOST_TAGS = 10;
-const WITH_OVERRIDE = ["aws:s3/bucketObjectv2:BucketObjectv2", "aws:s3/objectCopy:ObjectCopy"];
+const MAX_OBJECT_TAGS = 10;
+const TYPES_WITH_OVERRIDE = ["aws:s3/bucketObjectv2:BucketObjectv2", "aws:s3/objectCopy:ObjectCopy"];
 /** The type of the deprecated `BucketObject` resource, which has no `overrideProvider` input. */
-const WITHOUT_OVERRIDE = "aws:s3/bucketObject:BucketObject";
+const TYPE_WITHOUT_OVERRIDE = "aws:s3/bucketObject:BucketObject";
 
 type Tags = Readonly<Record<string, unknown>>;
 
@@ -16,20 +16,20 @@ type Tags = Readonly<Record<string, unknown>>;
  * Returns a resource transformation that leaves out the default tags of `provider` from an S3 object that would have
  * too many tags with them. For a `BucketObject`, which can't leave them out, the transformation throws an error.
  */
-export function limitObjectTags(provider: pulumi.ProviderResource, defaults: Tags): pulumi.ResourceTransformation {
+export function limitS3ObjectTags(provider: pulumi.ProviderResource, defaults: Tags): pulumi.ResourceTransformation {
   return ({ type, name, props, opts }) => {
-    if (![...WITH_OVERRIDE, WITHOUT_OVERRIDE].includes(type)) return undefined;
+    if (![...TYPES_WITH_OVERRIDE, TYPE_WITHOUT_OVERRIDE].includes(type)) return undefined;
     const isRead = opts.id !== undefined || opts.urn !== undefined;
     if (isRead) return undefined;
     const objectProvider = opts.provider ?? opts.parent?.getProvider(type);
     if (objectProvider !== provider) return undefined;
     if (props["overrideProvider"] !== undefined) return undefined;
-    const selectOverride = (own: Tags | undefined): object | undefined => {
-      const count = Object.keys({ ...defaults, ...own }).length;
-      if (count <= MOST_TAGS) return undefined;
-      if (type !== WITHOUT_OVERRIDE) return { defaultTags: { tags: {} } };
+    const selectOverride = (objectTags: Tags | undefined): object | undefined => {
+      const count = Object.keys({ ...defaults, ...objectTags }).length;
+      if (count <= MAX_OBJECT_TAGS) return undefined;
+      if (type !== TYPE_WITHOUT_OVERRIDE) return { defaultTags: { tags: {} } };
       throw new PalisadeError(
-        `BucketObject ${name}: S3 allows ${MOST_TAGS} tags, got ${count} with those of the environment; use aws.s3.BucketObjectv2 with the option aliases: [{ type: "${WITHOUT_OVERRIDE}" }]`,
+        `BucketObject ${name}: S3 allows ${MAX_OBJECT_TAGS} tags, got ${count} with those of the environment; use aws.s3.BucketObjectv2 with the option aliases: [{ type: "${TYPE_WITHOUT_OVERRIDE}" }]`,
       );
     };
     const tags: pulumi.Input<Tags> | undefined = props["tags"];

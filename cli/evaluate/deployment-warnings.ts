@@ -1,38 +1,42 @@
 /** Warns of problems that would stop `up` although every policy passes, as far as they can be detected offline. */
-import { visible } from "../../config/read/visible-text";
+import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { StackConfig } from "../../config/schema/schema";
-import { describeSampleRecipients } from "../../model/backups/sample-recipients";
-import { findUncoveredTypes } from "../../model/deploy-role/team-permissions";
-import { spellDocs } from "../../policy/spelling";
-import { describeOtherBackend } from "../lib/backend-settings";
+import { findSampleRecipientsProblem } from "../../model/backups/sample-recipients";
+import { findTypesWithoutDeployPermission } from "../../model/deploy-role/team-permissions";
+import { formatDocsPath } from "../../policy/spelling";
+import { describeConflictingBackend } from "../lib/backend-settings";
 import type { LoadedEnvironment } from "../lib/environment";
-import type { State } from "./judge";
-import type { Verdict } from "./verdict";
+import type { StackEvaluation } from "./evaluation";
+import type { EvaluatedState } from "./evaluator";
 
 /**
  * Adds warnings about missing deploy permissions, another state backend, and sample backup recipients. These don't fail
  * the evaluation, because the team may deploy with a role of its own, and may not have deployed the environment yet.
  */
-export function addDeploymentWarnings(verdict: Verdict, { config, plan }: LoadedEnvironment, state: State): Verdict {
-  const recipients = describeSampleRecipients(plan);
+export function addDeploymentWarnings(
+  evaluation: StackEvaluation,
+  { config, plan }: LoadedEnvironment,
+  state: EvaluatedState,
+): StackEvaluation {
+  const recipients = findSampleRecipientsProblem(plan);
   const warnings = [
     ...describeMissingPermissions(config, state),
-    ...[describeOtherBackend(config) ?? []].flat().map(visible),
+    ...[describeConflictingBackend(config) ?? []].flat().map(escapeControlCharacters),
     ...(recipients === undefined ? [] : [`up would fail: ${recipients}`]),
   ];
-  return { ...verdict, warnings: [...verdict.warnings, ...warnings] };
+  return { ...evaluation, warnings: [...evaluation.warnings, ...warnings] };
 }
 
 /**
  * Returns a warning for each resource type for which the deploy role has no IAM permissions. Each type gets its own
  * warning, so that a comparison with a baseline can tell new types from known ones.
  */
-export function describeMissingPermissions(config: StackConfig, { deployment }: State): readonly string[] {
+export function describeMissingPermissions(config: StackConfig, { deployment }: EvaluatedState): readonly string[] {
   const managed = deployment.resources.filter(
-    (one) => one.custom === true && !("external" in one && one.external === true),
+    (resource) => resource.custom === true && !("external" in resource && resource.external === true),
   );
-  return findUncoveredTypes(config, managed).map(
+  return findTypesWithoutDeployPermission(config, managed).map(
     (type) =>
-      `the deploy role has no IAM permissions for your ${visible(type)}, so up would be denied; add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (${spellDocs("docs/guides/iam.md")})`,
+      `the deploy role has no IAM permissions for your ${escapeControlCharacters(type)}, so up would be denied; add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (${formatDocsPath("docs/guides/iam.md")})`,
   );
 }

@@ -1,10 +1,18 @@
 /** Lists the possible connections in a stack's network, for tables and for comparing two stacks. */
-import { blockContains } from "../../policy/network/block";
-import type { Addresses, Kind } from "../../policy/reachability/addresses";
-import type { Network, Outsider } from "../../policy/reachability/network";
-import { proofOf } from "../../policy/reachability/proof";
-import { nameOf, type Pair, pathsBetween } from "../../policy/reachability/survey";
-import { difference, isEmpty, NONE, type Path, rangesOf, type Traffic, union } from "../../policy/reachability/traffic";
+import { blockContains } from "../../policy/network/cidr-block";
+import type { AddressClassIndex, AddressClassifier } from "../../policy/reachability/addresses";
+import { getHostDisplayName, type HostPair, listPathsBetweenHosts } from "../../policy/reachability/host-pairs";
+import type { ExternalHost, NetworkModel } from "../../policy/reachability/network";
+import { analyzeReachability } from "../../policy/reachability/port-matrix-comparison";
+import {
+  isTrafficEmpty,
+  type NetworkPath,
+  NO_TRAFFIC,
+  subtractTraffic,
+  type TrafficSet,
+  toPortRanges,
+  unionTraffic,
+} from "../../policy/reachability/traffic";
 import type { StackView } from "../../policy/stack/stack";
 
 /** A connection that the stack's network allows. */
@@ -33,103 +41,109 @@ export interface ReachableFlow {
   readonly assumed?: true;
 }
 
-interface Ends extends Pick<ReachableFlow, "from" | "to" | "via" | "assumed"> {
-  readonly outsider: Outsider | undefined;
+interface FlowEnds extends Pick<ReachableFlow, "from" | "to" | "via" | "assumed"> {
+  readonly outsider: ExternalHost | undefined;
 }
 
 /**
  * Returns all connections that the stack's network allows. They are sorted, so that the same stack always gives the
  * same list.
  */
-export function reachableFlows(stack: StackView): readonly ReachableFlow[] {
-  const { network, pairs } = proofOf(stack);
-  return flowsOf(network, pairs);
+export function listReachableFlows(stack: StackView): readonly ReachableFlow[] {
+  const { network, pairs } = analyzeReachability(stack);
+  return toReachableFlows(network, pairs);
 }
 
 /** The traffic between two ends that is certainly allowed (`sure`), and that is possibly allowed (`maybe`). */
-interface TrafficBetweenEnds extends Ends {
-  readonly sure: Traffic;
-  readonly maybe: Traffic;
+interface TrafficBetweenEnds extends FlowEnds {
+  readonly sure: TrafficSet;
+  readonly maybe: TrafficSet;
 }
 
 /** Merges the traffic of all pairs that have the same names, the same route and the same outside address. */
-function mergeTrafficByEnds(network: Network, pairs: readonly Pair[]): readonly TrafficBetweenEnds[] {
-  const found = new Map<string, TrafficBetweenEnds>();
+function mergeTrafficByEnds(network: NetworkModel, pairs: readonly HostPair[]): readonly TrafficBetweenEnds[] {
+  const trafficByEnds = new Map<string, TrafficBetweenEnds>();
   for (const pair of pairs) {
     const { sure, maybe } = pair.outcome.can;
-    if (isEmpty(maybe)) continue;
-    const outsider = outsiderOf(pair);
+    if (isTrafficEmpty(maybe)) continue;
+    const outsider = findOutsideEnd(pair);
     const paths = listPaths(network, pair);
-    const from = nameOf(pair.from);
-    const to = nameOf(pair.to);
+    const from = getHostDisplayName(pair.from);
+    const to = getHostDisplayName(pair.to);
     const via = [...new Set(paths.flatMap((path) => path.via))].sort();
     const key = JSON.stringify([from, to, via, outsider?.address]);
-    const before = found.get(key);
-    found.set(key, {
+    const before = trafficByEnds.get(key);
+    trafficByEnds.set(key, {
       ...((before?.assumed || paths.some(isAssumed)) && { assumed: true }),
       from,
       to,
       via,
       outsider,
-      sure: union(before?.sure ?? NONE, sure),
-      maybe: union(before?.maybe ?? NONE, maybe),
+      sure: unionTraffic(before?.sure ?? NO_TRAFFIC, sure),
+      maybe: unionTraffic(before?.maybe ?? NO_TRAFFIC, maybe),
     });
   }
-  return [...found.values()];
+  return [...trafficByEnds.values()];
 }
 
-function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFlow[] {
-  const alike = new Map<string, ReturnType<typeof listed>>();
+function toReachableFlows(network: NetworkModel, pairs: readonly HostPair[]): readonly ReachableFlow[] {
+  const flowsBySortKey = new Map<string, ReturnType<typeof splitByPortRange>>();
   for (const { sure, maybe, ...ends } of mergeTrafficByEnds(network, pairs)) {
-    for (const one of [...listed(ends, sure, true), ...listed(ends, difference(maybe, sure), false)]) {
-      const key = sortKey(one.flow);
-      alike.set(key, [...(alike.get(key) ?? []), one]);
+    for (const entry of [
+      ...splitByPortRange(ends, sure, true),
+      ...splitByPortRange(ends, subtractTraffic(maybe, sure), false),
+    ]) {
+      const key = toSortKey(entry.flow);
+      flowsBySortKey.set(key, [...(flowsBySortKey.get(key) ?? []), entry]);
     }
   }
-  return [...alike]
+  return [...flowsBySortKey]
     .sort(([a], [b]) => compare(a, b))
     .flatMap(([, same]) => {
       const shown = same.find(({ flow }) => flow.assumed) ?? same[0];
-      return shown === undefined ? [] : { ...shown.flow, addresses: addressesOf(network, same) };
+      return shown === undefined ? [] : { ...shown.flow, addresses: describeOutsideAddresses(network, same) };
     });
 }
 
 /**
  * Returns the end of a pair that is outside the VPC, if its addresses are known. The addresses of AWS services aren't.
  */
-function outsiderOf({ from, to }: Pair): Outsider | undefined {
+function findOutsideEnd({ from, to }: HostPair): ExternalHost | undefined {
   const end = "place" in from ? to : from;
   return "place" in end || end.far.service !== undefined ? undefined : end;
 }
 
 /** Describes the outside addresses of flows that differ only in those addresses. */
-function addressesOf({ outside, addresses }: Network, flows: readonly Pick<Ends, "outsider">[]): readonly string[] {
+function describeOutsideAddresses(
+  { outside, addresses }: NetworkModel,
+  flows: readonly Pick<FlowEnds, "outsider">[],
+): readonly string[] {
   const name = flows[0]?.outsider?.name;
   const all = outside.filter((end) => end.name === name && end.far.service === undefined).map(({ address }) => address);
-  return blocksOf(
+  return summarizeCidrBlocks(
     addresses,
     new Set(flows.flatMap(({ outsider }) => outsider?.address ?? [])),
     all.toSorted((a, b) => a - b),
   );
 }
 
-function listPaths(network: Network, { from, to, forwarded }: Pair): readonly Path[] {
-  return [...pathsBetween(network, from, forwarded?.balancer ?? to), ...(forwarded?.paths ?? [])];
+function listPaths(network: NetworkModel, { from, to, forwarded }: HostPair): readonly NetworkPath[] {
+  return [...listPathsBetweenHosts(network, from, forwarded?.balancer ?? to), ...(forwarded?.paths ?? [])];
 }
 
-function isAssumed({ requests, answers }: Path): boolean {
+function isAssumed({ requests, answers }: NetworkPath): boolean {
   return [...requests, ...answers].some((gate) => gate.isAssumed);
 }
 
 /** Returns one flow for each protocol and port range of the traffic. */
-function listed({ from, to, via, assumed, outsider }: Ends, traffic: Traffic, certain: boolean) {
-  return rangesOf(traffic).map(({ protocol, from: first, to: last }) => ({
-    flow: { from, to, protocol, ports: portsText(first, last), via, certain, ...(assumed && { assumed }) },
+function splitByPortRange({ from, to, via, assumed, outsider }: FlowEnds, traffic: TrafficSet, certain: boolean) {
+  return toPortRanges(traffic).map(({ protocol, from: first, to: last }) => ({
+    flow: { from, to, protocol, ports: formatPortRange(first, last), via, certain, ...(assumed && { assumed }) },
     outsider,
   }));
 }
 
-function portsText(first: number | undefined, last: number | undefined): string {
+function formatPortRange(first: number | undefined, last: number | undefined): string {
   if (first === undefined) return "";
   return first === last ? String(first) : `${first}-${last}`;
 }
@@ -138,7 +152,7 @@ function portsText(first: number | undefined, last: number | undefined): string 
  * Returns the key by which flows are grouped and sorted. The first port is padded with zeros, so that 443 comes before
  * 6443.
  */
-function sortKey({ from, to, protocol, ports, via, certain }: Omit<ReachableFlow, "addresses">): string {
+function toSortKey({ from, to, protocol, ports, via, certain }: Omit<ReachableFlow, "addresses">): string {
   const first = (ports.split("-")[0] ?? "").padStart(5, "0");
   return [from, to, protocol, first, ports, via.join(), certain].join("\n");
 }
@@ -153,20 +167,24 @@ function compare(a: string, b: string): number {
  * 203.0.113.0/24". For each address, the narrowest listed block that contains it applies. `all` must be in ascending
  * order.
  */
-export function blocksOf(addresses: Addresses, some: ReadonlySet<Kind>, all: readonly Kind[]): readonly string[] {
+export function summarizeCidrBlocks(
+  addresses: AddressClassifier,
+  selected: ReadonlySet<AddressClassIndex>,
+  all: readonly AddressClassIndex[],
+): readonly string[] {
   // This stack has the blocks that enclose the current one, with the narrowest last.
-  const open: Kind[] = [];
+  const enclosing: AddressClassIndex[] = [];
   return all.flatMap((kind) => {
     const block = addresses.blockOf(kind);
-    const contains = (outer: Kind) => {
+    const contains = (outer: AddressClassIndex) => {
       const around = addresses.blockOf(outer);
       return around !== undefined && block !== undefined && blockContains(around, block);
     };
-    while (open.length > 0 && !contains(open.at(-1) ?? 0)) open.pop();
-    const around = open.at(-1);
-    open.push(kind);
-    const expected = around !== undefined && some.has(around);
-    if (some.has(kind) === expected || block === undefined) return [];
+    while (enclosing.length > 0 && !contains(enclosing.at(-1) ?? 0)) enclosing.pop();
+    const around = enclosing.at(-1);
+    enclosing.push(kind);
+    const expected = around !== undefined && selected.has(around);
+    if (selected.has(kind) === expected || block === undefined) return [];
     return [expected ? `not ${block.text}` : block.text];
   });
 }

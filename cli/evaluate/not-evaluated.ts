@@ -2,12 +2,16 @@
  * Lists what an evaluation leaves out: resource types without policies of their own, costs without a price, and values
  * that can't be read offline.
  */
-import { describeUncoveredTypes, findUncoveredTypes, type UncoveredTypes } from "../../policy/coverage";
+import {
+  describeTypesWithoutPolicies,
+  findTypesWithoutPolicies,
+  type TypesWithoutPolicies,
+} from "../../policy/coverage";
 import { AWS_PROVIDER } from "../../policy/stack/aws-types";
 import type { StackView } from "../../policy/stack/stack";
-import { costOf, type PricedResource } from "../lib/cost/cost";
+import { estimateMonthlyCost, type PricedResource } from "../lib/cost/cost";
 
-export interface NotEvaluated extends UncoveredTypes {
+export interface UnevaluatedItems extends TypesWithoutPolicies {
   /** The items that may have a fixed fee which the cost estimate leaves out. */
   readonly costs: readonly string[];
   /**
@@ -17,18 +21,18 @@ export interface NotEvaluated extends UncoveredTypes {
   readonly values?: readonly string[];
 }
 
-export function findNotEvaluated(
+export function findUnevaluatedItems(
   stack: StackView,
   resources: readonly PricedResource[],
   values?: readonly string[],
-): NotEvaluated {
+): UnevaluatedItems {
   const region = stack.ofType(AWS_PROVIDER)[0]?.props["region"];
-  const costs = costOf(resources, typeof region === "string" ? region : "").unpriced;
-  return { ...findUncoveredTypes(stack), costs, ...(values && { values }) };
+  const costs = estimateMonthlyCost(resources, typeof region === "string" ? region : "").unpriced;
+  return { ...findTypesWithoutPolicies(stack), costs, ...(values && { values }) };
 }
 
 /** Returns a sentence that lists the outside values which were not read offline, or nothing if there are none. */
-export function describeReads({ values }: NotEvaluated): readonly string[] {
+export function describeValuesNotReadOffline({ values }: UnevaluatedItems): readonly string[] {
   return values ? [`Not read offline, so resources may differ or be missing: ${values.join(", ")}`] : [];
 }
 
@@ -36,7 +40,7 @@ export function describeReads({ values }: NotEvaluated): readonly string[] {
  * Describes what the evaluation left out, in plain-text sentences without a full stop. Returns none if nothing was left
  * out.
  */
-export function describeNotEvaluated(notEvaluated: NotEvaluated): readonly string[] {
+export function describeUnevaluatedItems(notEvaluated: UnevaluatedItems): readonly string[] {
   const prices = notEvaluated.costs.length === 0 ? [] : [`No price for ${notEvaluated.costs.join(", ")}`];
-  return [...describeReads(notEvaluated), ...describeUncoveredTypes(notEvaluated), ...prices];
+  return [...describeValuesNotReadOffline(notEvaluated), ...describeTypesWithoutPolicies(notEvaluated), ...prices];
 }

@@ -3,10 +3,10 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { RULES } from "../../policy/catalogue";
-import { LEVELS_FOLDER, type Levels, levelsIn } from "../../policy/levels";
+import { POLICIES } from "../../policy/catalogue";
+import { ENFORCEMENT_LEVELS_FOLDER, type EnforcementLevels, readEnforcementLevels } from "../../policy/levels";
 import type { RequirementsVersion } from "../../policy/requirements";
-import { type Suppressions, suppressionsIn } from "../../policy/suppressions";
+import { readProjectSuppressions, type Suppressions } from "../../policy/suppressions";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
 
@@ -14,31 +14,31 @@ import { PROJECT_FOLDER } from "../lib/root";
  * Reads the enforcement levels from `policy/config/<environment>.json` in `folder`. Throws an ExpectedError that lists
  * every problem of that file.
  */
-export function environmentLevels(
+export function loadEnforcementLevels(
   environment: string,
   folder: string = PROJECT_FOLDER,
   pin?: RequirementsVersion,
-): Levels {
-  const read = levelsIn(join(folder, LEVELS_FOLDER), environment, RULES, pin);
-  if ("problems" in read) throw new ExpectedError(read.problems.join("\n"));
-  return read;
+): EnforcementLevels {
+  const levels = readEnforcementLevels(join(folder, ENFORCEMENT_LEVELS_FOLDER), environment, POLICIES, pin);
+  if ("problems" in levels) throw new ExpectedError(levels.problems.join("\n"));
+  return levels;
 }
 
 /**
  * Returns the path of an environment's levels file for the Pulumi engine, or undefined if there is none. Throws an
  * ExpectedError if the file is invalid.
  */
-export function levelsFile(
+export function findEnforcementLevelsFile(
   environment: string,
   folder: string = PROJECT_FOLDER,
   pin?: RequirementsVersion,
 ): string | undefined {
-  environmentLevels(environment, folder, pin);
-  const file = join(folder, LEVELS_FOLDER, `${environment}.json`);
+  loadEnforcementLevels(environment, folder, pin);
+  const file = join(folder, ENFORCEMENT_LEVELS_FOLDER, `${environment}.json`);
   return existsSync(file) ? file : undefined;
 }
 
 /** Reads the suppressions from `policy/suppressions.yaml` in `folder`. */
-export function acceptedFindings(now: Date = new Date(), folder: string = PROJECT_FOLDER): Suppressions {
-  return suppressionsIn(folder, RULES, now);
+export function loadSuppressions(now: Date = new Date(), folder: string = PROJECT_FOLDER): Suppressions {
+  return readProjectSuppressions(folder, POLICIES, now);
 }

@@ -7,12 +7,12 @@ import Module from "node:module";
 import { basename } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { ExpectedError } from "../lib/exit";
-import type { ProgramMode } from "./program-mode";
+import type { ProgramLoadSettings } from "./program-mode";
 
-const AS_MODULE = 'package.json has "type": "module"';
+const ES_MODULE_REASON = 'package.json has "type": "module"';
 
 /** Loads the program, and returns its exports: the stack's outputs, or the function that Pulumi calls to get them. */
-export async function loadProgram({ entry, format }: ProgramMode): Promise<unknown> {
+export async function loadProgram({ entry, format }: ProgramLoadSettings): Promise<unknown> {
   const name = basename(entry);
   if (format === "commonjs") {
     const exported: Readonly<Record<string, unknown>> | undefined = require(entry);
@@ -23,13 +23,15 @@ export async function loadProgram({ entry, format }: ProgramMode): Promise<unkno
   }
   const isTypeScript = /\.m?ts$/.test(entry);
   if (isTypeScript && /^export\s*=/m.test(readFileSync(entry, "utf8")))
-    throw new ExpectedError(`${name}: cannot use "export =", because ${AS_MODULE}; write "export default" instead`);
+    throw new ExpectedError(
+      `${name}: cannot use "export =", because ${ES_MODULE_REASON}; write "export default" instead`,
+    );
   if (isTypeScript && !(format === "native-module" ? process.features.typescript : Module.registerHooks)) {
     throw new ExpectedError(
-      `${name}: needs Node 22.18 or newer, because ${AS_MODULE}, got ${process.versions.node}; install Node 24`,
+      `${name}: needs Node 22.18 or newer, because ${ES_MODULE_REASON}, got ${process.versions.node}; install Node 24`,
     );
   }
-  if (isTypeScript && format === "compiled-module") compileModules();
+  if (isTypeScript && format === "compiled-module") registerTypeScriptHooks();
   const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(realpathSync(entry)).href);
   if (!("default" in exported)) return exported;
   if (Object.keys(exported).length === 1) return exported["default"];
@@ -40,7 +42,7 @@ export async function loadProgram({ entry, format }: ProgramMode): Promise<unkno
  * Registers module hooks that compile TypeScript with esbuild, in place of ts-node's hooks. Like those, they resolve an
  * import of `./queue.js` to `./queue.ts`.
  */
-function compileModules(): void {
+function registerTypeScriptHooks(): void {
   Module.registerHooks({
     resolve: (specifier, context, next) => {
       const source = specifier.replace(/^(\..*\.m?)js$/, "$1ts");

@@ -3,13 +3,13 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { readProjectFile } from "../../config/read/project-file";
-import { readPath } from "../../config/read/schema-walk";
-import { attempt } from "../../pki/attempt";
+import { getAtDottedPath } from "../../config/read/schema-walk";
+import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "../lib/exit";
-import { listFoldersAbove } from "../lib/package-manager";
+import { listFolderAndAncestors } from "../lib/package-manager";
 
 /** How Pulumi loads and type-checks a program. */
-export interface ProgramMode {
+export interface ProgramLoadSettings {
   /** The file that is loaded first. */
   readonly entry: string;
   /**
@@ -29,30 +29,32 @@ const MODULE_INDEXES = ["index.js", "index.mjs", "index.ts", "index.mts"];
  * Returns a `require` that resolves from the location of Pulumi's SDK, because the SDK loads TypeScript and ts-node
  * from there.
  */
-export function requireFromSdk(folder: string): NodeJS.Require {
-  const sdk = attempt(() => createRequire(join(folder, "package.json")).resolve("@pulumi/pulumi"));
+export function createPulumiSdkRequire(folder: string): NodeJS.Require {
+  const sdk = tryOrUndefined(() => createRequire(join(folder, "package.json")).resolve("@pulumi/pulumi"));
   return createRequire(sdk ?? require.resolve("@pulumi/pulumi"));
 }
 
 /** Returns the folder and the contents of the nearest package.json. */
-export function findManifest(folder: string): { readonly folder: string; readonly json: unknown } | undefined {
-  const found = listFoldersAbove(folder).find((one) => existsSync(join(one, "package.json")));
+export function findNearestPackageJson(
+  folder: string,
+): { readonly folder: string; readonly json: unknown } | undefined {
+  const found = listFolderAndAncestors(folder).find((candidate) => existsSync(join(candidate, "package.json")));
   return found === undefined ? undefined : { folder: found, json: readJson(join(found, "package.json")) };
 }
 
 function readJson(file: string): unknown {
-  return attempt(() => JSON.parse(readFileSync(file, "utf8").replace(/^\ufeff/, "")));
+  return tryOrUndefined(() => JSON.parse(readFileSync(file, "utf8").replace(/^\ufeff/, "")));
 }
 
 /**
  * Determines the entry file, module format and tsconfig of a project's program. Throws ExpectedError or ConfigError.
  */
-export function readProgramMode(project: string): ProgramMode {
+export function readProgramLoadSettings(project: string): ProgramLoadSettings {
   const { main, runtime = {} } = readProjectFile(project);
   const path = resolve(project, main);
   const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const folder = isFolder ? path : dirname(path);
-  const manifest = findManifest(folder);
+  const manifest = findNearestPackageJson(folder);
   const tsconfig = resolve(folder, runtime.tsconfig ?? "tsconfig.json");
   if (runtime.tsconfig !== undefined && !existsSync(tsconfig)) {
     throw new ExpectedError(
@@ -64,20 +66,25 @@ export function readProgramMode(project: string): ProgramMode {
   const variable = process.env["PULUMI_NODEJS_TRANSPILE_ONLY"];
   const onlyCompiles = variable
     ? variable === "true"
-    : readPath(readJson(tsconfig), "compilerOptions.noCheck") === true;
-  const describe = (entry: string, format: ProgramMode["format"], usesTsNode: boolean): ProgramMode => ({
+    : getAtDottedPath(readJson(tsconfig), "compilerOptions.noCheck") === true;
+  const toSettings = (
+    entry: string,
+    format: ProgramLoadSettings["format"],
+    usesTsNode: boolean,
+  ): ProgramLoadSettings => ({
     entry,
     format,
     tsconfig: usesTsNode && !onlyCompiles && /\.[cm]?tsx?$/.test(entry) ? tsconfig : undefined,
   });
   const { typescript = true, nodeargs = "" } = runtime;
-  if (readPath(manifest?.json, "type") !== "module")
-    return describe(attempt(() => require.resolve(path)) ?? path, "commonjs", typescript);
-  const declared = readPath(manifest?.json, "main");
+  if (getAtDottedPath(manifest?.json, "type") !== "module")
+    return toSettings(tryOrUndefined(() => require.resolve(path)) ?? path, "commonjs", typescript);
+  const declared = getAtDottedPath(manifest?.json, "main");
   const candidates = [...(typeof declared === "string" ? [declared] : []), ...MODULE_INDEXES];
   const entry = (isFolder && candidates.map((name) => join(path, name)).find(existsSync)) || path;
   if (/--(?:import|(?:experimental-)?loader)\b/.test(nodeargs))
-    return describe(entry, "compiled-module", /ts-node\/esm(?!\/transpile-only)/.test(nodeargs));
-  const hasTsNode = typescript && attempt(() => requireFromSdk(project).resolve("ts-node/esm")) !== undefined;
-  return describe(entry, hasTsNode ? "compiled-module" : "native-module", hasTsNode);
+    return toSettings(entry, "compiled-module", /ts-node\/esm(?!\/transpile-only)/.test(nodeargs));
+  const hasTsNode =
+    typescript && tryOrUndefined(() => createPulumiSdkRequire(project).resolve("ts-node/esm")) !== undefined;
+  return toSettings(entry, hasTsNode ? "compiled-module" : "native-module", hasTsNode);
 }

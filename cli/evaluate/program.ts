@@ -4,25 +4,25 @@ import { parseAllDocuments } from "yaml";
 import { readMockFile } from "../../config/read/mock-file";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import type { StackFile } from "../../config/read/stack-file";
-import { defined } from "../../model/defined";
+import { omitUndefined } from "../../model/optional-properties";
 import type { PropertyMap, PropertyValue } from "../../model/state";
-import { renderDocuments } from "../../model/user-data";
+import { renderYamlDocuments } from "../../model/user-data";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { newBundle } from "../../pki/new-bundle";
-import { requireVisibleSdk } from "../lib/package-manager";
-import { projectName } from "../lib/project";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { requireHoistedPulumiSdk } from "../lib/package-manager";
+import { readProjectName } from "../lib/project";
 import { PROJECT_FOLDER } from "../lib/root";
-import type { Deployment } from "../offline/deployment";
+import type { StackExport } from "../offline/deployment";
 import { loadSdk } from "../offline/lazy-sdk";
-import type { RecordedStack, RecordOptions } from "../offline/recorder";
-import { inClear } from "../offline/secret-marks";
+import type { RecordedStack, RecordingOptions } from "../offline/recorder";
+import { unwrapSecrets } from "../offline/secret-marks";
 import type { ThrowAwayKeys } from "../offline/throw-away-keys";
 import { loadProgram } from "./program-loader";
-import { readProgramMode } from "./program-mode";
+import { readProgramLoadSettings } from "./program-mode";
 
-const BUNDLE = "palisade:secretsBundle";
-const TALOS_AUTHORITY = "palisade:talosAuthority";
-const BUNDLE_IDENTITY = "palisade:secretsBundleIdentity";
+const SECRETS_BUNDLE_KEY = "palisade:secretsBundle";
+const TALOS_CA_KEY = "palisade:talosAuthority";
+const BUNDLE_IDENTITY_KEY = "palisade:secretsBundleIdentity";
 
 /**
  * Runs the project's program offline, and returns the resources that it registers. This works only once in a process,
@@ -30,40 +30,40 @@ const BUNDLE_IDENTITY = "palisade:secretsBundleIdentity";
  */
 export async function recordProgram(
   stackFile: StackFile,
-  ids: RecordOptions["ids"] = "recorded",
+  ids: RecordingOptions["ids"] = "recorded",
   keys?: ThrowAwayKeys,
   sources?: string,
 ): Promise<RecordedStack> {
-  requireVisibleSdk(PROJECT_FOLDER);
+  requireHoistedPulumiSdk(PROJECT_FOLDER);
   // Pulumi's SDK is loaded only here, because loading it takes longer than running the policies, and a command that
   // reads a state doesn't need it.
   loadSdk();
-  const { record } = require("../offline/recorder") as typeof import("../offline/recorder");
-  const mode = readProgramMode(PROJECT_FOLDER);
-  const { values, secretKeys } = await withReadableBundle(stackFile);
-  return await record(
+  const { recordResources } = require("../offline/recorder") as typeof import("../offline/recorder");
+  const mode = readProgramLoadSettings(PROJECT_FOLDER);
+  const { values, secretKeys } = await replaceImportedSecretsBundle(stackFile);
+  return await recordResources(
     {
-      project: projectName(),
+      project: readProjectName(),
       stack: stackFile.environment,
       config: values,
       secretKeys,
       ids,
       mocks: readMockFile(PROJECT_FOLDER, stackFile.environment),
-      ...defined({ keys, sources }),
+      ...omitUndefined({ keys, sources }),
     },
     () => loadProgram(mode),
   );
 }
 
-const withoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
+const recordingsWithoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
 
 /**
  * Records the program with unknown resource IDs, without creating keys. All parts of a command that need no IDs share
  * this one recording.
  */
-export function recordWithoutIds(stackFile: StackFile): Promise<RecordedStack> {
-  const recording = withoutIds.get(stackFile) ?? recordProgram(stackFile, "unknown");
-  withoutIds.set(stackFile, recording);
+export function recordProgramWithUnknownIds(stackFile: StackFile): Promise<RecordedStack> {
+  const recording = recordingsWithoutIds.get(stackFile) ?? recordProgram(stackFile, "unknown");
+  recordingsWithoutIds.set(stackFile, recording);
   return recording;
 }
 
@@ -71,12 +71,16 @@ export function recordWithoutIds(stackFile: StackFile): Promise<RecordedStack> {
  * Returns the stack file's configuration with a new, unencrypted secrets bundle in place of an imported one, which
  * can't be decrypted offline. The new bundle needs no age identity and no separate Talos CA, so those keys are removed.
  */
-export async function withReadableBundle(stackFile: StackFile): Promise<Pick<StackFile, "values" | "secretKeys">> {
-  const isImported = stackFile.values[BUNDLE] === SECRET_PLACEHOLDER;
-  const isKept = (key: string) => key !== TALOS_AUTHORITY && !(isImported && key === BUNDLE_IDENTITY);
+export async function replaceImportedSecretsBundle(
+  stackFile: StackFile,
+): Promise<Pick<StackFile, "values" | "secretKeys">> {
+  const isImported = stackFile.values[SECRETS_BUNDLE_KEY] === SECRET_PLACEHOLDER;
+  const isKept = (key: string) => key !== TALOS_CA_KEY && !(isImported && key === BUNDLE_IDENTITY_KEY);
   const values = Object.fromEntries(Object.entries(stackFile.values).filter(([key]) => isKept(key)));
   return {
-    values: isImported ? { ...values, [BUNDLE]: renderBundle(await newBundle(new Date())) } : values,
+    values: isImported
+      ? { ...values, [SECRETS_BUNDLE_KEY]: renderBundle(await generateSecretsBundle(new Date())) }
+      : values,
     secretKeys: stackFile.secretKeys.filter(isKept),
   };
 }
@@ -90,14 +94,14 @@ const NOTICE = "# From a preview, with throw-away secrets: only for reading. Nev
  * Returns the machine configurations that the recorded program puts into Secrets Manager and user data, as YAML by
  * name. The secrets in them were generated for this run only.
  */
-export function recordedConfigs({ deployment }: Deployment): Readonly<Record<string, string>> {
+export function extractMachineConfigs({ deployment }: StackExport): Readonly<Record<string, string>> {
   const configs: Record<string, string> = {};
   for (const { type, urn, inputs } of deployment.resources) {
     const identity = type === SECRET_VERSION ? /-machine-config-([a-z])$/.exec(urn)?.[1] : undefined;
-    if (identity !== undefined) configs[`control-plane-${identity}`] = textOf(inputs["secretString"]);
+    if (identity !== undefined) configs[`control-plane-${identity}`] = readPlainText(inputs["secretString"]);
     const pool = type === LAUNCH_TEMPLATE ? (inputs["tags"] as PropertyMap)["palisade:pool"] : undefined;
     if (typeof pool === "string") {
-      configs[`worker-${pool}`] ??= formatUserData(textOf(inputs["userData"]));
+      configs[`worker-${pool}`] ??= formatUserData(readPlainText(inputs["userData"]));
     }
   }
   return Object.fromEntries(Object.entries(configs).map(([name, text]) => [name, NOTICE + text]));
@@ -106,11 +110,11 @@ export function recordedConfigs({ deployment }: Deployment): Readonly<Record<str
 /** Converts user data, which is compact JSON in gzip and base64, to readable YAML. */
 function formatUserData(userData: string): string {
   const documents = parseAllDocuments(gunzipSync(Buffer.from(userData, "base64")).toString("utf8"));
-  return renderDocuments(documents.map((document) => document.toJS() as object));
+  return renderYamlDocuments(documents.map((document) => document.toJS() as object));
 }
 
-function textOf(value: PropertyValue | undefined): string {
-  const text = inClear(value ?? null);
+function readPlainText(value: PropertyValue | undefined): string {
+  const text = unwrapSecrets(value ?? null);
   if (typeof text !== "string") throw new Error("a machine configuration in the recorded program is not text");
   return text;
 }

@@ -7,32 +7,32 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
-import { visible } from "../../config/read/visible-text";
-import { attempt } from "../../pki/attempt";
+import { escapeControlCharacters } from "../../config/read/visible-text";
+import { tryOrUndefined } from "../../pki/attempt";
 import { ExitCode, ExpectedError, isPalisadeError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
-import { progress } from "../lib/terminal";
-import { readProgramMode } from "./program-mode";
-import { addFailure, type Verdict } from "./verdict";
+import { showProgressLine } from "../lib/terminal";
+import { addMandatoryFailure, type StackEvaluation } from "./evaluation";
+import { readProgramLoadSettings } from "./program-mode";
 
-export const typeCheckSchema = z.object({
+export const typeCheckResultSchema = z.object({
   errors: z.array(z.object({ file: z.string(), line: z.number(), message: z.string() })).readonly(),
   /** The digests of the files that the result depends on, by their paths relative to the project. */
   files: z.record(z.string(), z.string()),
 });
-export type TypeCheck = z.infer<typeof typeCheckSchema>;
-export type TypeProblem = TypeCheck["errors"][number];
+export type TypeCheckResult = z.infer<typeof typeCheckResultSchema>;
+export type TypeCheckError = TypeCheckResult["errors"][number];
 
 /** The policy name under which type errors are reported as findings. */
-export const COMPILE_POLICY = "program-must-compile";
-const CACHE = join(PROJECT_FOLDER, ".palisade", "type-check.json");
+export const PROGRAM_COMPILES_POLICY_NAME = "program-must-compile";
+const CACHE_FILE = join(PROJECT_FOLDER, ".palisade", "type-check.json");
 /** The most type errors that are reported, because one missing package can cause hundreds. */
-const MOST_ERRORS = 20;
+const MAX_REPORTED_ERRORS = 20;
 
 /** Returns a short SHA-256 digest of each file, by path, or "absent" for a file that cannot be read. */
-export function digestFiles(project: string, paths: readonly string[]): TypeCheck["files"] {
+export function computeFileDigests(project: string, paths: readonly string[]): TypeCheckResult["files"] {
   const digest = (path: string): string =>
-    attempt(() =>
+    tryOrUndefined(() =>
       createHash("sha256")
         .update(readFileSync(resolve(project, path)))
         .digest("hex")
@@ -41,9 +41,9 @@ export function digestFiles(project: string, paths: readonly string[]): TypeChec
   return Object.fromEntries([...new Set(paths)].sort().map((path) => [path, digest(path)]));
 }
 
-function isCurrent(result: TypeCheck | undefined): result is TypeCheck {
+function isReusable(result: TypeCheckResult | undefined): result is TypeCheckResult {
   const paths = Object.keys(result?.files ?? {});
-  const now = digestFiles(PROJECT_FOLDER, paths);
+  const now = computeFileDigests(PROJECT_FOLDER, paths);
   // A result with errors is never reused, because an error may be about a missing file or package, which is not among
   // the hashed files.
   return result?.errors.length === 0 && paths.length > 0 && paths.every((path) => now[path] === result.files[path]);
@@ -55,45 +55,46 @@ function isCurrent(result: TypeCheck | undefined): result is TypeCheck {
  *
  * @param earlier The type check result of a baseline, which is reused if its files are unchanged.
  */
-export async function withTypeCheck<Result>(
+export async function runAlongsideTypeCheck<Result>(
   evaluate: () => Promise<Result>,
-  earlier?: TypeCheck,
-): Promise<{ readonly result: Result; readonly types: TypeCheck | undefined }> {
-  if (readProgramMode(PROJECT_FOLDER).tsconfig === undefined) return { result: await evaluate(), types: undefined };
-  const cached = attempt(() => typeCheckSchema.parse(JSON.parse(readFileSync(CACHE, "utf8"))));
-  const known = [earlier, cached].find(isCurrent);
+  earlier?: TypeCheckResult,
+): Promise<{ readonly result: Result; readonly types: TypeCheckResult | undefined }> {
+  if (readProgramLoadSettings(PROJECT_FOLDER).tsconfig === undefined)
+    return { result: await evaluate(), types: undefined };
+  const cached = tryOrUndefined(() => typeCheckResultSchema.parse(JSON.parse(readFileSync(CACHE_FILE, "utf8"))));
+  const known = [earlier, cached].find(isReusable);
   if (known !== undefined) return { result: await evaluate(), types: known };
   const cancellation = new AbortController();
   const cancel = (): void => cancellation.abort();
   process.once("exit", cancel);
-  const ended = runCheck(cancellation.signal);
+  const typeCheckOutput = runCheck(cancellation.signal);
   const result = await evaluate().catch(async (error: unknown) => {
     if (isPalisadeError(error)) cancel();
     // Type errors are reported instead of the program's own error. A misspelled name makes the program throw here,
     // while Pulumi would have stopped at the type error.
-    const output = await ended;
-    const { errors } = output instanceof Error ? { errors: [] } : typeCheckSchema.parse(JSON.parse(output));
+    const output = await typeCheckOutput;
+    const { errors } = output instanceof Error ? { errors: [] } : typeCheckResultSchema.parse(JSON.parse(output));
     if (errors.length === 0) throw error;
     throw new ExpectedError(
       [
         "Pulumi cannot compile the program:",
-        ...errors.slice(0, MOST_ERRORS).map((one) => `  ${describeProblem(one)}`),
+        ...errors.slice(0, MAX_REPORTED_ERRORS).map((typeError) => `  ${formatTypeError(typeError)}`),
       ].join("\n"),
     );
   });
-  progress("checking the program's types ...");
-  const output = await ended;
+  showProgressLine("checking the program's types ...");
+  const output = await typeCheckOutput;
   if (output instanceof Error) {
     throw new ExpectedError(
-      `the program's types could not be checked (${visible(output.message)}); to skip the check, as Pulumi then does too, set compilerOptions.noCheck in tsconfig.json`,
+      `the program's types could not be checked (${escapeControlCharacters(output.message)}); to skip the check, as Pulumi then does too, set compilerOptions.noCheck in tsconfig.json`,
     );
   }
   // A failure to write the cache is ignored, because it only makes the next run slower.
-  attempt(() => {
-    mkdirSync(dirname(CACHE), { recursive: true, mode: 0o700 });
-    writeFileSync(CACHE, output);
+  tryOrUndefined(() => {
+    mkdirSync(dirname(CACHE_FILE), { recursive: true, mode: 0o700 });
+    writeFileSync(CACHE_FILE, output);
   });
-  return { result, types: typeCheckSchema.parse(JSON.parse(output)) };
+  return { result, types: typeCheckResultSchema.parse(JSON.parse(output)) };
 }
 
 /** Runs the `type-check` command in a child process, and resolves to its JSON output or to its error. */
@@ -117,23 +118,30 @@ function runCheck(signal: AbortSignal): Promise<string | Error> {
   });
 }
 
-export function describeProblem({ file, line, message }: TypeProblem): string {
-  return visible(`${file}:${line}: ${message}`);
+export function formatTypeError({ file, line, message }: TypeCheckError): string {
+  return escapeControlCharacters(`${file}:${line}: ${message}`);
 }
 
 /** Adds a failing finding to the evaluation for each type error, up to `MAX_REPORTED_ERRORS`. */
-export function addTypeErrors(verdict: Verdict, result: TypeCheck | undefined, stackUrn: string): Verdict {
-  const errors = result?.errors.slice(0, MOST_ERRORS) ?? [];
-  if (errors.length === 0) return verdict;
+export function addTypeErrorFindings(
+  evaluation: StackEvaluation,
+  result: TypeCheckResult | undefined,
+  stackUrn: string,
+): StackEvaluation {
+  const errors = result?.errors.slice(0, MAX_REPORTED_ERRORS) ?? [];
+  if (errors.length === 0) return evaluation;
   const failure = {
-    policy: COMPILE_POLICY,
+    policy: PROGRAM_COMPILES_POLICY_NAME,
     statement: "Pulumi can compile the program",
     remediation: "Correct it: Pulumi stops at a type error, in every up and also in a repair.",
     urn: stackUrn,
   };
-  return addFailure(
-    verdict,
+  return addMandatoryFailure(
+    evaluation,
     failure,
-    errors.map((one) => ({ message: describeProblem(one), source: { file: one.file, line: one.line } })),
+    errors.map((typeError) => ({
+      message: formatTypeError(typeError),
+      source: { file: typeError.file, line: typeError.line },
+    })),
   );
 }

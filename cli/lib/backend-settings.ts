@@ -2,48 +2,49 @@
  * Detects Pulumi settings that select a backend other than the state bucket. Palisade's commands use only the state
  * bucket, because following such a setting could point a deployed stack at an empty state.
  */
-import { PROJECT_FILE, readProjectFile } from "../../config/read/project-file";
+import { PROJECT_FILE_NAME, readProjectFile } from "../../config/read/project-file";
 import type { StackConfig } from "../../config/schema/schema";
-import { nameStateBucket } from "../../model/names";
-import { isEnforced } from "../../policy/requirements";
-import { spellDocs } from "../../policy/spelling";
+import { getStateBucketName } from "../../model/names";
+import { isEnforcedUnderPin } from "../../policy/requirements";
+import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
-import { tell } from "./terminal";
+import { printNotice } from "./terminal";
 
 /**
  * Returns a message that names the settings with which plain `pulumi` would use a backend other than the state bucket,
  * or undefined if there is no such setting.
  */
-export function describeOtherBackend(config: StackConfig): string | undefined {
-  const own = `s3://${nameStateBucket(config)}`;
-  const others = [
-    [`backend.url in ${PROJECT_FILE}`, readProjectFile(PROJECT_FOLDER).backendUrl],
+export function describeConflictingBackend(config: StackConfig): string | undefined {
+  const stateBucketUrl = `s3://${getStateBucketName(config)}`;
+  const conflicts = [
+    [`backend.url in ${PROJECT_FILE_NAME}`, readProjectFile(PROJECT_FOLDER).backendUrl],
     ["PULUMI_BACKEND_URL", process.env["PULUMI_BACKEND_URL"]],
   ].flatMap(([name, url]) => {
     if (!url) return [];
     const withoutClientOptions = url.replace(/[?&](?:region|awssdk|profile)=[^&]*/g, "").replace(/\/$/, "");
-    if (withoutClientOptions === own) return [];
+    if (withoutClientOptions === stateBucketUrl) return [];
     // Credentials and the query are removed from the URL, because the URL of a database backend may contain a password.
     const shown = url.replace(/\/\/.*@/s, "//").replace(/\?.*/s, "?...");
     return `${name} selects ${/^https?:/.test(url) ? "Pulumi Cloud" : "another backend"} (${shown})`;
   });
-  if (others.length === 0) return undefined;
-  return `${others.join(" and ")}, but Palisade's commands use only ${own}; remove the setting, or see ${spellDocs("docs/guides/pulumi.md")}`;
+  if (conflicts.length === 0) return undefined;
+  return `${conflicts.join(" and ")}, but Palisade's commands use only ${stateBucketUrl}; remove the setting, or see ${formatDocsPath("docs/guides/pulumi.md")}`;
 }
 
 /** Prints a warning if a Pulumi setting selects a backend other than the state bucket. */
-export function warnOfOtherBackend(config: StackConfig): void {
-  const problem = describeOtherBackend(config);
-  if (problem !== undefined) tell(`Warning: ${problem}`);
+export function warnOfConflictingBackend(config: StackConfig): void {
+  const problem = describeConflictingBackend(config);
+  if (problem !== undefined) printNotice(`Warning: ${problem}`);
 }
 
 /**
  * Throws `ExpectedError` if a Pulumi setting selects a backend other than the state bucket. With a requirements pin
  * below 0.4.0 it only prints a warning, because earlier releases ignored these settings.
  */
-export function rejectOtherBackend(config: StackConfig): void {
-  const problem = describeOtherBackend(config);
-  if (problem !== undefined && isEnforced("0.4.0", config.requirements.version)) throw new ExpectedError(problem);
-  warnOfOtherBackend(config);
+export function rejectConflictingBackend(config: StackConfig): void {
+  const problem = describeConflictingBackend(config);
+  if (problem !== undefined && isEnforcedUnderPin("0.4.0", config.requirements.version))
+    throw new ExpectedError(problem);
+  warnOfConflictingBackend(config);
 }

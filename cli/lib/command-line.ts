@@ -3,11 +3,11 @@
  * qualified name.
  */
 import { Command, type ParseOptionsResult } from "commander";
-import { visible } from "../../config/read/visible-text";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { ENVIRONMENTS, nonEmpty } from "./options";
-import { projectName } from "./project";
-import { NARROW, wrapped } from "./terminal";
+import { escapeControlCharacters } from "../../config/read/visible-text";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { PROJECT_ENVIRONMENT_NAMES, parseNonEmptyValue } from "./options";
+import { readProjectName } from "./project";
+import { MIN_OUTPUT_COLUMNS, wrapText } from "./terminal";
 
 const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "state"];
 
@@ -15,13 +15,13 @@ const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "stat
  * A commander command that also accepts its environment as `--stack`, and that explains how to run a Pulumi command,
  * such as `refresh`, that was typed as a Palisade command.
  */
-export class CommandLine extends Command {
+export class StackAwareCommand extends Command {
   override createCommand(name?: string): Command {
-    return new CommandLine(name);
+    return new StackAwareCommand(name);
   }
 
   override action(run: Parameters<Command["action"]>[0]): this {
-    if (this.#takesStack()) this.option("-s, --stack <name>", "the environment, as for pulumi", nonEmpty);
+    if (this.#takesStack()) this.option("-s, --stack <name>", "the environment, as for pulumi", parseNonEmptyValue);
     return super.action(run);
   }
 
@@ -29,14 +29,18 @@ export class CommandLine extends Command {
     const parsed = super.parseOptions(args.join(" ") === "help --all" ? ["--help", "--all"] : args);
     const { operands } = parsed;
     const [first = ""] = operands;
-    if (this.parent === null && PULUMI_COMMANDS.includes(first) && !this.commands.some((one) => one.name() === first)) {
-      this.#reject(`${first} is a command of Pulumi; run ${spellCommand("shell ENVIRONMENT -- pulumi", first)}`);
+    if (
+      this.parent === null &&
+      PULUMI_COMMANDS.includes(first) &&
+      !this.commands.some((command) => command.name() === first)
+    ) {
+      this.#reject(`${first} is a command of Pulumi; run ${formatCliCommand("shell ENVIRONMENT -- pulumi", first)}`);
     }
     if (!this.#takesStack()) return parsed;
     const { stack, state } = this.opts<{ stack?: string; state?: string }>();
     const required = this.registeredArguments.filter((argument) => argument.required).length;
     if (stack !== undefined) {
-      if (operands.length >= required && ENVIRONMENTS.includes(first)) {
+      if (operands.length >= required && PROJECT_ENVIRONMENT_NAMES.includes(first)) {
         this.#reject(`the environment is given twice, got ${first} and --stack ${stack}; keep one`);
       }
       operands.unshift(this.#unqualify(stack));
@@ -59,14 +63,16 @@ export class CommandLine extends Command {
     if (stack === undefined) return name;
     if (organization !== "organization") {
       this.#reject(
-        `${name} names the Pulumi Cloud organization ${organization}, but Palisade keeps the state in S3; use ${stack} (${spellDocs("docs/guides/pulumi.md")})`,
+        `${name} names the Pulumi Cloud organization ${organization}, but Palisade keeps the state in S3; use ${stack} (${formatDocsPath("docs/guides/pulumi.md")})`,
       );
     }
-    if (project === undefined || project === projectName()) return stack;
-    return this.#reject(`${name} is not a stack of this project, ${projectName()}; change the folder, or use ${stack}`);
+    if (project === undefined || project === readProjectName()) return stack;
+    return this.#reject(
+      `${name} is not a stack of this project, ${readProjectName()}; change the folder, or use ${stack}`,
+    );
   }
 
   #reject(message: string): never {
-    return this.error(wrapped(visible(`error: ${message}`), NARROW).join("\n"));
+    return this.error(wrapText(escapeControlCharacters(`error: ${message}`), MIN_OUTPUT_COLUMNS).join("\n"));
   }
 }

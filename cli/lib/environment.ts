@@ -3,15 +3,15 @@ import { basename } from "node:path";
 import { ConfigError, type Problem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { readFileText } from "../../config/read/file-text";
-import { PROJECT_FILE, readProjectFile } from "../../config/read/project-file";
-import { render } from "../../config/read/secret-text";
+import { PROJECT_FILE_NAME, readProjectFile } from "../../config/read/project-file";
+import { formatRedactedValue } from "../../config/read/redacted-text";
 import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
-import { assumePrimarySecrets } from "../../config/read/standby-secrets";
-import { readUsableConfig } from "../../config/read/usable-config";
+import { addPrimarySecretPlaceholders } from "../../config/read/standby-secrets";
+import { readConfigDespiteProblems } from "../../config/read/usable-config";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, type Plan, planOnDemand, planProblems } from "../../model/plan";
 import { ExpectedError } from "./exit";
-import { callersPath, PROJECT_FOLDER } from "./root";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "./root";
 
 /** The environment that a command was asked to work on, and optionally the stack file to read for it. */
 export interface EnvironmentSelection {
@@ -33,7 +33,7 @@ export interface LoadedEnvironment {
  * file.
  */
 export function loadEnvironment(selection: EnvironmentSelection): LoadedEnvironment {
-  return checkedEnvironment(readSelection(selection));
+  return validateAndPlanEnvironment(readSelectedStackFile(selection));
 }
 
 /**
@@ -43,29 +43,32 @@ export function loadEnvironment(selection: EnvironmentSelection): LoadedEnvironm
  * The returned `config` and `plan` throw `ConfigError` when an invalid key is read, so read them before changing
  * anything.
  */
-export function loadForOperation(selection: EnvironmentSelection): LoadedEnvironment {
-  const stackFile = readSelection(selection);
+export function loadEnvironmentLeniently(selection: EnvironmentSelection): LoadedEnvironment {
+  const stackFile = readSelectedStackFile(selection);
   try {
-    return checkedEnvironment(stackFile);
+    return validateAndPlanEnvironment(stackFile);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const config = readUsableConfig({ ...stackFile, isSecret: (key) => stackFile.secretKeys.includes(key) }, error);
+    const config = readConfigDespiteProblems(
+      { ...stackFile, isSecret: (key) => stackFile.secretKeys.includes(key) },
+      error,
+    );
     process.stderr.write(`Warning: up will fail, because the ${error.message}\n`);
     return { stackFile, config, plan: planOnDemand(config) };
   }
 }
 
 /** Reads the selected stack file without validating its settings. */
-export function readSelection({ environment, file }: EnvironmentSelection): StackFile {
-  return file === undefined ? readStackFile(PROJECT_FOLDER, environment) : readOther(environment, file);
+export function readSelectedStackFile({ environment, file }: EnvironmentSelection): StackFile {
+  return file === undefined ? readStackFile(PROJECT_FOLDER, environment) : readAlternativeStackFile(environment, file);
 }
 
 /**
  * Validates a stack file and builds its plan. Throws `ConfigError` with every problem. For a standby, `folder` is where
  * the stack file of its primary is read from.
  */
-export function checkedEnvironment(written: StackFile, folder: string = PROJECT_FOLDER): LoadedEnvironment {
-  const stackFile = assumePrimarySecrets(written, folder);
+export function validateAndPlanEnvironment(written: StackFile, folder: string = PROJECT_FOLDER): LoadedEnvironment {
+  const stackFile = addPrimarySecretPlaceholders(written, folder);
   const { environment, values, secretKeys, inherited = [] } = stackFile;
   try {
     const { config } = checkConfig({ environment, values, isSecret: (key) => secretKeys.includes(key) }, planProblems);
@@ -74,7 +77,7 @@ export function checkedEnvironment(written: StackFile, folder: string = PROJECT_
     if (!(error instanceof ConfigError)) throw error;
     throw new ConfigError(
       error.subject,
-      error.problems.map((problem) => addOrigin(problem, inherited)),
+      error.problems.map((problem) => prefixInheritedPath(problem, inherited)),
     );
   }
 }
@@ -83,29 +86,29 @@ export function checkedEnvironment(written: StackFile, folder: string = PROJECT_
  * Prefixes a problem's path with "Pulumi.yaml" if the value is inherited from the project file, because the user would
  * otherwise look for the value in the stack file.
  */
-function addOrigin(problem: Problem, inherited: readonly string[]): Problem {
+function prefixInheritedPath(problem: Problem, inherited: readonly string[]): Problem {
   const { path } = problem;
   const isInherited = inherited.some(
-    (above) => path.startsWith(above) && /^(?:$|[.[ ])/.test(path.slice(above.length)),
+    (inheritedPath) => path.startsWith(inheritedPath) && /^(?:$|[.[ ])/.test(path.slice(inheritedPath.length)),
   );
-  return isInherited ? { ...problem, path: `${PROJECT_FILE}: ${path}` } : problem;
+  return isInherited ? { ...problem, path: `${PROJECT_FILE_NAME}: ${path}` } : problem;
 }
 
 /**
  * Loads an environment from the given text instead of its stack file, together with the settings of Pulumi.yaml. Throws
  * `ConfigError` if the text is invalid.
  */
-export function loadStackText(file: string, environment: string, text: string): LoadedEnvironment {
-  return checkedEnvironment(parseStackFile(file, environment, text, readProjectFile(PROJECT_FOLDER)));
+export function loadEnvironmentFromText(file: string, environment: string, text: string): LoadedEnvironment {
+  return validateAndPlanEnvironment(parseStackFile(file, environment, text, readProjectFile(PROJECT_FOLDER)));
 }
 
 /** Reads the stack file that the `--config` option names. */
-function readOther(environment: string, file: string): StackFile {
-  const path = callersPath(file);
+function readAlternativeStackFile(environment: string, file: string): StackFile {
+  const path = resolveFromUserFolder(file);
   const read = readFileText(path);
   if ("fault" in read) {
     const { wrong, fix } = read.fault;
-    throw new ExpectedError(`--config: the file ${wrong}, got ${render(file)}; ${fix}`);
+    throw new ExpectedError(`--config: the file ${wrong}, got ${formatRedactedValue(file)}; ${fix}`);
   }
   return parseStackFile(basename(path), environment, read.text, readProjectFile(PROJECT_FOLDER));
 }

@@ -20,5 +20,5 @@ export const ExitCode = {
   /** The check ran and failed. */
   failed: 1,
   /** The command could not produce a result, because of a bad configuration, wrong usage or a tool's error. */
-  notJudged: 2,
+  noResult: 2,
 } as const;

@@ -1,26 +1,26 @@
 /** Reads the output of `pulumi stack export` from the file that a command-line option names. */
 import type { ExportedState } from "../../model/state";
-import { EXPORT_AGAIN, parsedExport } from "../../operations/state";
-import type { State } from "../evaluate/judge";
-import { inputName, inputText } from "./input-text";
+import { EXPORT_AGAIN_ADVICE, parseExportedState } from "../../operations/state";
+import type { EvaluatedState } from "../evaluate/evaluator";
+import { formatInputName, readFileOrStandardInput } from "./input-text";
 
 /**
  * Reads an exported Pulumi state from a file, or from standard input if `file` is "-". Throws `ExpectedError` if the
  * input can't be read or parsed.
  */
-export function readExport(file: string): ExportedState {
-  return parsedExport(inputText(file, EXPORT_AGAIN), inputName(file));
+export function readExportedStateFile(file: string): ExportedState {
+  return parseExportedState(readFileOrStandardInput(file, EXPORT_AGAIN_ADVICE), formatInputName(file));
 }
 
 /**
  * Reads an exported Pulumi state from a file, or from standard input if `file` is "-", and keeps only the resources
  * that policies evaluate. Throws `ExpectedError` if the input can't be read or parsed.
  */
-export function readState(file: string): State {
-  const state = readExport(file);
+export function readStateForPolicies(file: string): EvaluatedState {
+  const state = readExportedStateFile(file);
   // Only a state file that the offline preview wrote has the field `reads`.
   const reads: unknown = Reflect.get(state, "reads");
-  return { ...judgedState(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
+  return { ...selectResourcesForPolicies(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
 }
 
 /**
@@ -28,9 +28,9 @@ export function readState(file: string): State {
  * and resources that were read with `.get()`, which Pulumi's engine sends to no policy. Stack references are kept, as
  * in an offline preview.
  */
-export function judgedState({ deployment: { resources = [] } }: ExportedState): State {
+export function selectResourcesForPolicies({ deployment: { resources = [] } }: ExportedState): EvaluatedState {
   const present = resources
-    .filter((one) => one.delete !== true && one.pendingReplacement !== true)
-    .filter((one) => one.external !== true || one.type === "pulumi:pulumi:StackReference");
-  return { deployment: { resources: present.map((one) => ({ inputs: {}, outputs: {}, ...one })) } };
+    .filter((resource) => resource.delete !== true && resource.pendingReplacement !== true)
+    .filter((resource) => resource.external !== true || resource.type === "pulumi:pulumi:StackReference");
+  return { deployment: { resources: present.map((resource) => ({ inputs: {}, outputs: {}, ...resource })) } };
 }

@@ -1,28 +1,28 @@
 /** Reads text from the file that a command-line option names, or from standard input. */
 import { readFileSync, readSync, statSync } from "node:fs";
 import { isatty } from "node:tty";
-import { visible } from "../../config/read/visible-text";
+import { escapeControlCharacters } from "../../config/read/visible-text";
 import { ExpectedError } from "./exit";
-import { callersPath } from "./root";
-import { codeOf } from "./system";
+import { resolveFromUserFolder } from "./root";
+import { getSystemErrorCode } from "./system";
 
 /** The file name that stands for standard input. */
-export const STANDARD_INPUT = "-";
+export const STANDARD_INPUT_ARGUMENT = "-";
 /** The number of bytes to read from standard input at a time. */
-const PART = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /** How long to wait before reading again from a pipe that has no data yet. */
-const PAUSE = 10;
+const PIPE_RETRY_MILLISECONDS = 10;
 
 /** Returns the name by which messages refer to an input: the file's name, or "standard input". */
-export function inputName(file: string): string {
-  return file === STANDARD_INPUT ? "standard input" : visible(file);
+export function formatInputName(file: string): string {
+  return file === STANDARD_INPUT_ARGUMENT ? "standard input" : escapeControlCharacters(file);
 }
 
 /**
  * Decodes UTF-8, or UTF-16 with a byte order mark, and drops the mark. Windows PowerShell writes UTF-16 when it
  * redirects output.
  */
-function decodedText(bytes: Buffer): string {
+function decodeText(bytes: Buffer): string {
   return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
 }
 
@@ -30,18 +30,18 @@ function decodedText(bytes: Buffer): string {
  * Returns the text of a file, or of standard input if `file` is "-". If the input can't be read, it throws an
  * `ExpectedError` that ends with the advice in `fix`.
  */
-export function inputText(file: string, fix: string): string {
-  const name = inputName(file);
-  if (file === STANDARD_INPUT && isatty(0)) {
+export function readFileOrStandardInput(file: string, fix: string): string {
+  const name = formatInputName(file);
+  if (file === STANDARD_INPUT_ARGUMENT && isatty(0)) {
     throw new ExpectedError(`${name}: is a terminal; pipe something into the command, or name its file`);
   }
   try {
-    if (file === STANDARD_INPUT) return decodedText(standardInput());
-    const path = callersPath(file);
+    if (file === STANDARD_INPUT_ARGUMENT) return decodeText(readStandardInput());
+    const path = resolveFromUserFolder(file);
     if (!statSync(path).isFile()) throw new ExpectedError(`${name}: is not a regular file; ${fix}`);
-    return decodedText(readFileSync(path));
+    return decodeText(readFileSync(path));
   } catch (error) {
-    const code = codeOf(error);
+    const code = getSystemErrorCode(error);
     if (code === undefined) throw error;
     throw new ExpectedError(`${name}: cannot be read (${code}); ${fix}`);
   }
@@ -51,17 +51,17 @@ export function inputText(file: string, fix: string): string {
  * Reads standard input to its end. It waits while a non-blocking pipe has no data (EAGAIN), where `readFileSync` would
  * fail.
  */
-function standardInput(): Buffer {
+function readStandardInput(): Buffer {
   const parts: Buffer[] = [];
-  const part = Buffer.alloc(PART);
+  const part = Buffer.alloc(CHUNK_BYTES);
   for (;;) {
     try {
       const length = readSync(0, part);
       if (length === 0) return Buffer.concat(parts);
       parts.push(Buffer.from(part.subarray(0, length)));
     } catch (error) {
-      if (codeOf(error) !== "EAGAIN") throw error;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE);
+      if (getSystemErrorCode(error) !== "EAGAIN") throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_RETRY_MILLISECONDS);
     }
   }
 }

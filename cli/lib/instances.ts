@@ -1,6 +1,6 @@
 /** Lists the EC2 instances of a plan, each with the stack file key that sets its instance type. */
-import { isBurstable, sizeOf } from "../../config/schema/instance-type";
-import type { Image } from "../../config/schema/schema";
+import { getInstanceSizeName, isBurstableInstanceType } from "../../config/schema/instance-type";
+import type { AmiSelector } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 
 /** Planned EC2 instances of one type in one zone: a control plane node, a worker group or a bastion. */
@@ -8,7 +8,7 @@ export interface PlannedInstances {
   /** The stack file key that configures the instances: "controlPlane", "workers[general]" or "access.bastion". */
   readonly key: string;
   readonly instanceType: string;
-  readonly image: Image;
+  readonly image: AmiSelector;
   readonly zone: string;
   readonly size: number;
   readonly max: number;
@@ -16,20 +16,25 @@ export interface PlannedInstances {
 }
 
 /** The `key` of a bastion's entry in the list of planned instances. */
-export const BASTION = "access.bastion";
+export const BASTION_CONFIG_KEY = "access.bastion";
 
 /** Returns one entry for each control plane node, worker group and bastion instance of the plan. */
-export function listInstances({ account, controlPlane, workers, access }: Plan): readonly PlannedInstances[] {
-  const one = { size: 1, max: 1, spotPercent: 0 };
+export function listPlannedInstances({ account, controlPlane, workers, access }: Plan): readonly PlannedInstances[] {
+  const singleInstance = { size: 1, max: 1, spotPercent: 0 };
   const { bastion } = access;
   const bastions =
     bastion === undefined
       ? []
       : [bastion.zoneKey, bastion.standbyZoneKey ?? []]
           .flat()
-          .map((zoneKey) => ({ ...bastion, ...one, key: BASTION, zone: account.region + zoneKey }));
+          .map((zoneKey) => ({
+            ...bastion,
+            ...singleInstance,
+            key: BASTION_CONFIG_KEY,
+            zone: account.region + zoneKey,
+          }));
   return [
-    ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...one, key: "controlPlane", zone })),
+    ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...singleInstance, key: "controlPlane", zone })),
     ...workers.map((group) => ({ ...group, key: `workers[${group.pool}]` })),
     ...bastions,
   ];
@@ -39,10 +44,10 @@ export function listInstances({ account, controlPlane, workers, access }: Plan):
  * Returns the total number of vCPUs that the plan's instances have at their initial size, derived from the names of the
  * instance types. Returns undefined if a name doesn't reveal the number, as for bare metal.
  */
-export function countVcpus(plan: Plan): number | undefined {
+export function countPlannedVcpus(plan: Plan): number | undefined {
   let total = 0;
-  for (const { instanceType, size } of listInstances(plan)) {
-    const vcpus = readVcpus(instanceType);
+  for (const { instanceType, size } of listPlannedInstances(plan)) {
+    const vcpus = deriveVcpus(instanceType);
     if (vcpus === undefined) return undefined;
     total += size * vcpus;
   }
@@ -50,10 +55,10 @@ export function countVcpus(plan: Plan): number | undefined {
 }
 
 /** Derives the number of vCPUs from the name of an instance type. Returns undefined for bare metal and HPC types. */
-function readVcpus(instanceType: string): number | undefined {
-  const size = sizeOf(instanceType);
+function deriveVcpus(instanceType: string): number | undefined {
+  const size = getInstanceSizeName(instanceType);
   // HPC families have no hyperthreads, so their sizes don't follow the usual vCPU counts.
   if (size.startsWith("metal") || instanceType.startsWith("hpc")) return undefined;
   if (size.endsWith("xlarge")) return 4 * (Number.parseInt(size, 10) || 1);
-  return size === "large" || isBurstable(instanceType) ? 2 : 1;
+  return size === "large" || isBurstableInstanceType(instanceType) ? 2 : 1;
 }

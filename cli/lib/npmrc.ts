@@ -8,11 +8,11 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { readFileText } from "../../config/read/file-text";
-import { spellCommand } from "../../policy/spelling";
-import { tell } from "./terminal";
+import { formatCliCommand } from "../../policy/spelling";
+import { printNotice } from "./terminal";
 
 /** The text for a project's .npmrc that stops npx from downloading missing packages. */
-export const NPMRC = `# Without node_modules, "${spellCommand("init")}" would download another package
+export const NPMRC_FILE_CONTENT = `# Without node_modules, "${formatCliCommand("init")}" would download another package
 # named palisade. After "canceled due to missing packages", run npm ci.
 yes=false
 `;
@@ -37,7 +37,7 @@ export function warnOfNpxDownloads(project: string): void {
   const read = readFileText(file);
   const values = [...("text" in read ? read.text : "").matchAll(/^\s*yes\s*=\s*["']?(\w*)/gm)];
   if (values.at(-1)?.[1] === "false") return;
-  tell(
-    `Warning: in a clone without node_modules, ${spellCommand("preview")} would download somebody else's package named palisade; add the line yes=false to ${file}, and commit it`,
+  printNotice(
+    `Warning: in a clone without node_modules, ${formatCliCommand("preview")} would download somebody else's package named palisade; add the line yes=false to ${file}, and commit it`,
   );
 }

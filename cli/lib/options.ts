@@ -1,48 +1,53 @@
 /** Defines and interprets the command-line arguments and options that several commands share. */
 import { readdirSync } from "node:fs";
 import { InvalidArgumentError } from "commander";
-import { defined } from "../../model/defined";
-import { SERVICE_ACCOUNT_BITS } from "../../pki/bundle";
+import { omitUndefined } from "../../model/optional-properties";
+import { SERVICE_ACCOUNT_KEY_BITS } from "../../pki/bundle";
 import type { ThrowAwayKeys } from "../offline/throw-away-keys";
 import type { EnvironmentSelection } from "./environment";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
 
 /** The sorted names of the project's environments, one for each Pulumi.<environment>.yaml. */
-export const ENVIRONMENTS = readdirSync(PROJECT_FOLDER)
+export const PROJECT_ENVIRONMENT_NAMES = readdirSync(PROJECT_FOLDER)
   .flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? [])
   .sort();
 
 /**
  * The environment that a command uses if none is given: staging, or the first environment of a project without staging.
  */
-export const DEFAULT_ENVIRONMENT = ENVIRONMENTS.includes("staging") ? "staging" : (ENVIRONMENTS[0] ?? "staging");
+export const DEFAULT_ENVIRONMENT = PROJECT_ENVIRONMENT_NAMES.includes("staging")
+  ? "staging"
+  : (PROJECT_ENVIRONMENT_NAMES[0] ?? "staging");
 
-const STACK_NAME = "name of the stack: Pulumi.<environment>.yaml";
+const ENVIRONMENT_HELP = "name of the stack: Pulumi.<environment>.yaml";
 
 /** The parameters for commander's `argument` that declare a required environment. */
-export const ENVIRONMENT = ["<environment>", STACK_NAME] as const;
+export const REQUIRED_ENVIRONMENT_ARGUMENT = ["<environment>", ENVIRONMENT_HELP] as const;
 /** The parameters for commander's `argument` that declare an optional environment with a default. */
-export const OPTIONAL_ENVIRONMENT = ["[environment]", STACK_NAME, DEFAULT_ENVIRONMENT] as const;
+export const OPTIONAL_ENVIRONMENT_ARGUMENT = ["[environment]", ENVIRONMENT_HELP, DEFAULT_ENVIRONMENT] as const;
 /**
  * The parameters for commander's `argument` that declare the optional environment of a command that also takes
  * `--state`. Commander must not fill in the default, because these commands reject an environment together with
  * `--state`.
  */
-export const ENVIRONMENT_OR_STATE = ["[environment]", `${STACK_NAME} (default: "${DEFAULT_ENVIRONMENT}")`] as const;
+export const ENVIRONMENT_OR_STATE_ARGUMENT = [
+  "[environment]",
+  `${ENVIRONMENT_HELP} (default: "${DEFAULT_ENVIRONMENT}")`,
+] as const;
 
 /** The parameters for commander's `option` that declare `--config`. */
-export const CONFIG = [
+export const CONFIG_FILE_OPTION = [
   "--config <file>",
   "read this stack file instead of Pulumi.<environment>.yaml",
-  nonEmpty,
+  parseNonEmptyValue,
 ] as const;
 
 /** The parameters for commander's `option` that declare `--state`. */
-export const STATE = [
+export const STATE_FILE_OPTION = [
   "--state <file>",
   "use this output of `pulumi stack export` instead; - for standard input",
-  nonEmpty,
+  parseNonEmptyValue,
 ] as const;
 
 export interface ConfigOption {
@@ -50,11 +55,11 @@ export interface ConfigOption {
 }
 
 /** Returns the environment and the stack file that a command's argument and `--config` select. */
-export function selectionOf(environment: string, { config }: ConfigOption): EnvironmentSelection {
-  return { environment, ...defined({ file: config }) };
+export function toEnvironmentSelection(environment: string, { config }: ConfigOption): EnvironmentSelection {
+  return { environment, ...omitUndefined({ file: config }) };
 }
 
-export interface SourceOptions extends ConfigOption {
+export interface StackSourceOptions extends ConfigOption {
   readonly state?: string;
 }
 
@@ -68,9 +73,12 @@ export type StackSource = { readonly state: string } | (EnvironmentSelection & {
  * Returns the source of resources that a command's argument and options select. Throws `ExpectedError` if `--state` is
  * given together with an environment or `--config`.
  */
-export function sourceOf(environment: string | undefined, { state, config }: SourceOptions): StackSource {
+export function resolveStackSource(
+  environment: string | undefined,
+  { state, config }: StackSourceOptions,
+): StackSource {
   if (state === undefined) {
-    return { ...selectionOf(environment ?? DEFAULT_ENVIRONMENT, { config }), keys: preparedKeys() };
+    return { ...toEnvironmentSelection(environment ?? DEFAULT_ENVIRONMENT, { config }), keys: prepareThrowAwayKeys() };
   }
   if (environment === undefined && config === undefined) return { state };
   throw new ExpectedError("--state: replaces the environment; leave out the environment and --config");
@@ -80,10 +88,10 @@ export function sourceOf(environment: string | undefined, { state, config }: Sou
  * Creates the throw-away keys for an offline preview. The RSA key takes longest, so another core starts to generate it
  * while the main thread loads the program.
  */
-export function preparedKeys(): ThrowAwayKeys {
+export function prepareThrowAwayKeys(): ThrowAwayKeys {
   const { ThrowAwayKeys: Keys } = require("../offline/throw-away-keys") as typeof import("../offline/throw-away-keys");
   const keys = new Keys();
-  keys.prepare(SERVICE_ACCOUNT_BITS);
+  keys.prepare(SERVICE_ACCOUNT_KEY_BITS);
   return keys;
 }
 
@@ -91,12 +99,12 @@ export function preparedKeys(): ThrowAwayKeys {
  * Parses an option's value, such as the name of a file or folder, and rejects an empty one. An empty path would
  * otherwise mean the current folder.
  */
-export function nonEmpty(value: string): string {
+export function parseNonEmptyValue(value: string): string {
   if (value !== "") return value;
   throw new InvalidArgumentError("It is empty, perhaps because a shell variable is not set; give a value.");
 }
 
 /** Parses an option that may be repeated, by appending each value to the earlier ones. */
-export function collected(value: string, before: readonly string[] | undefined): readonly string[] {
+export function collectRepeatedOption(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }

@@ -19,17 +19,23 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { visible } from "../../config/read/visible-text";
-import { attempt } from "../../pki/attempt";
+import { escapeControlCharacters } from "../../config/read/visible-text";
+import { tryOrUndefined } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
-import { callersPath } from "./root";
-import { rememberWritten } from "./run-command";
-import { codeOf, isRunning, PRIVATE_FILE, PRIVATE_FOLDER, WRITE_FIXES } from "./system";
+import { resolveFromUserFolder } from "./root";
+import { rememberWrittenPath } from "./run-command";
+import {
+  getSystemErrorCode,
+  isProcessRunning,
+  PRIVATE_FILE_MODE,
+  PRIVATE_FOLDER_MODE,
+  WRITE_FIXES_BY_ERROR_CODE,
+} from "./system";
 
-const FOLDER = ".palisade";
+const PREVIEW_FOLDER = ".palisade";
 
 /** The contents of the files that a preview writes. */
-export interface OutputFiles {
+export interface PreviewOutputFiles {
   readonly "state.json": unknown;
   readonly "plan.json": unknown;
   readonly "preview.json": unknown;
@@ -47,8 +53,8 @@ export interface OutputFiles {
  * The files are written to a temporary folder beside the target, which then replaces the target. The function is
  * synchronous, so that no signal handler can end the process in between.
  */
-export function writeOutputFiles(root: string, environment: string, files: OutputFiles): string {
-  const parent = join(root, FOLDER);
+export function writePreviewFiles(root: string, environment: string, files: PreviewOutputFiles): string {
+  const parent = join(root, PREVIEW_FOLDER);
   const target = join(parent, environment);
   const fresh = join(parent, `.${environment}.${process.pid}.new`);
   try {
@@ -59,16 +65,16 @@ export function writeOutputFiles(root: string, environment: string, files: Outpu
     for (const [name, content] of Object.entries(json)) {
       writeFileSync(join(fresh, name), `${JSON.stringify(content, null, 2)}\n`);
     }
-    mkdirSync(join(fresh, "machine"), { mode: PRIVATE_FOLDER });
+    mkdirSync(join(fresh, "machine"), { mode: PRIVATE_FOLDER_MODE });
     for (const [name, text] of Object.entries(machine)) {
-      writeFileSync(join(fresh, "machine", `${name}.yaml`), text, { mode: PRIVATE_FILE });
+      writeFileSync(join(fresh, "machine", `${name}.yaml`), text, { mode: PRIVATE_FILE_MODE });
     }
-    replace(target, fresh, join(parent, `.${environment}.${process.pid}.old`));
+    replaceFolder(target, fresh, join(parent, `.${environment}.${process.pid}.old`));
   } catch (error) {
     discard(fresh);
-    throw refused(`${FOLDER}/${environment}:`, error, "check the folder");
+    throw toWriteError(`${PREVIEW_FOLDER}/${environment}:`, error, "check the folder");
   }
-  rememberWritten(target);
+  rememberWrittenPath(target);
   return target;
 }
 
@@ -78,26 +84,30 @@ export function writeOutputFiles(root: string, environment: string, files: Outpu
  * option that gave the path.
  */
 export function writeOutputFile(option: string, file: string, text: string): void {
-  const named = callersPath(file);
+  const path = resolveFromUserFolder(file);
   let fresh: string | undefined;
   try {
-    const former = statSync(named, { throwIfNoEntry: false });
-    const canReplaceByRename = former === undefined ? !isLink(named) : former.isFile();
+    const former = statSync(path, { throwIfNoEntry: false });
+    const canReplaceByRename = former === undefined ? !isLink(path) : former.isFile();
     if (canReplaceByRename) {
-      const target = former === undefined ? named : realpathSync(named);
-      makeFolders(dirname(target));
+      const target = former === undefined ? path : realpathSync(path);
+      createFolders(dirname(target));
       fresh = `${target}.${process.pid}.new`;
       writeFileSync(fresh, text);
-      if (former !== undefined) ignoring(["EPERM", "ENOTSUP"], () => chmodSync(`${fresh}`, former.mode));
+      if (former !== undefined) ignoreErrorCodes(["EPERM", "ENOTSUP"], () => chmodSync(`${fresh}`, former.mode));
       renameSync(fresh, target);
     } else {
-      writeInto(named, text, former?.isFIFO() === true);
+      writeInPlace(path, text, former?.isFIFO() === true);
     }
   } catch (error) {
     if (fresh !== undefined) discard(fresh);
-    throw refused(`${option}: ${visible(file)}`, error, "name a file in a folder that you can write to");
+    throw toWriteError(
+      `${option}: ${escapeControlCharacters(file)}`,
+      error,
+      "name a file in a folder that you can write to",
+    );
   }
-  rememberWritten(file);
+  rememberWrittenPath(file);
 }
 
 function isLink(path: string): boolean {
@@ -105,7 +115,7 @@ function isLink(path: string): boolean {
 }
 
 /** Writes directly to a path that a rename would wrongly replace: a pipe, a device, or a link to a missing file. */
-function writeInto(path: string, text: string, isPipe: boolean): void {
+function writeInPlace(path: string, text: string, isPipe: boolean): void {
   // Opening a pipe that has no reader would block, and no signal could end the wait. With O_NONBLOCK the call fails
   // instead.
   const reader = isPipe ? openSync(path, constants.O_WRONLY | constants.O_NONBLOCK) : undefined;
@@ -120,10 +130,10 @@ function writeInto(path: string, text: string, isPipe: boolean): void {
  * Creates a folder and its missing parents, one at a time. With `recursive`, Node would loop forever if an existing
  * folder can't have subfolders, as in /proc.
  */
-function makeFolders(folder: string): void {
+function createFolders(folder: string): void {
   if (existsSync(folder)) return;
-  makeFolders(dirname(folder));
-  ignoring(["EEXIST"], () => mkdirSync(folder));
+  createFolders(dirname(folder));
+  ignoreErrorCodes(["EEXIST"], () => mkdirSync(folder));
 }
 
 /**
@@ -131,20 +141,20 @@ function makeFolders(folder: string): void {
  * error is the one reported.
  */
 function discard(path: string): void {
-  attempt(() => rmSync(path, { recursive: true, force: true }));
+  tryOrUndefined(() => rmSync(path, { recursive: true, force: true }));
 }
 
 /** Converts an operating system error to an `ExpectedError` with a fix. Any other error is returned unchanged. */
-function refused(name: string, error: unknown, otherwise: string): unknown {
-  const code = codeOf(error);
+function toWriteError(name: string, error: unknown, defaultFix: string): unknown {
+  const code = getSystemErrorCode(error);
   if (code === undefined) return error;
   return new ExpectedError(
-    `${name} cannot be written (${code}); ${FIXES[code] ?? otherwise}, and run the command again`,
+    `${name} cannot be written (${code}); ${FIXES_BY_ERROR_CODE[code] ?? defaultFix}, and run the command again`,
   );
 }
 
-const FIXES: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES,
+const FIXES_BY_ERROR_CODE: Readonly<Record<string, string>> = {
+  ...WRITE_FIXES_BY_ERROR_CODE,
   EEXIST: "remove the file that is in the folder's place",
   ENOTDIR: "remove the file that is in the folder's place",
   ENXIO: "first start the program that reads the pipe",
@@ -154,15 +164,15 @@ const FIXES: Readonly<Record<string, string>> = {
  * Replaces the folder `target` with `fresh`. It retries, because a concurrent preview of the same environment may put
  * its own folder there between the two renames.
  */
-function replace(target: string, fresh: string, former: string): void {
+function replaceFolder(target: string, fresh: string, former: string): void {
   const ATTEMPTS = 100;
   for (let tries = 1; ; tries++) {
-    ignoring(["ENOENT"], () => renameSync(target, former));
+    ignoreErrorCodes(["ENOENT"], () => renameSync(target, former));
     try {
       renameSync(fresh, target);
       return;
     } catch (error) {
-      if (tries === ATTEMPTS || !["ENOTEMPTY", "EEXIST"].includes(codeOf(error) ?? "")) throw error;
+      if (tries === ATTEMPTS || !["ENOTEMPTY", "EEXIST"].includes(getSystemErrorCode(error) ?? "")) throw error;
     } finally {
       rmSync(former, { recursive: true, force: true });
     }
@@ -176,18 +186,19 @@ function replace(target: string, fresh: string, former: string): void {
 function clearLeftovers(parent: string, environment: string, target: string): void {
   for (const name of readdirSync(parent)) {
     const [, pid, kind] = new RegExp(`^\\.${environment}\\.(\\d+)\\.(new|old)$`).exec(name) ?? [];
-    if (pid === undefined || isRunning(Number(pid))) continue;
+    if (pid === undefined || isProcessRunning(Number(pid))) continue;
     const leftover = join(parent, name);
-    if (kind === "old" && !existsSync(target)) ignoring(["ENOTEMPTY", "EEXIST"], () => renameSync(leftover, target));
+    if (kind === "old" && !existsSync(target))
+      ignoreErrorCodes(["ENOTEMPTY", "EEXIST"], () => renameSync(leftover, target));
     rmSync(leftover, { recursive: true, force: true });
   }
 }
 
 /** Runs `work`, and ignores the operating system errors that have one of the given codes. */
-function ignoring(codes: readonly string[], work: () => void): void {
+function ignoreErrorCodes(codes: readonly string[], work: () => void): void {
   try {
     work();
   } catch (error) {
-    if (!codes.includes(codeOf(error) ?? "")) throw error;
+    if (!codes.includes(getSystemErrorCode(error) ?? "")) throw error;
   }
 }

@@ -1,11 +1,19 @@
 /** Writes a folder of secret files that only its owner can read. The folder is written completely or not at all. */
 import { lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, type Stats, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { visible } from "../../config/read/visible-text";
+import { escapeControlCharacters } from "../../config/read/visible-text";
 import { ExpectedError } from "./exit";
-import { callersPath } from "./root";
-import { rememberWritten } from "./run-command";
-import { codeOf, isOpenToOthers, modeText, NO_RIGHTS, NO_RIGHTS_FIX, PRIVATE_FILE, WRITE_FIXES } from "./system";
+import { resolveFromUserFolder } from "./root";
+import { rememberWrittenPath } from "./run-command";
+import {
+  formatFileMode,
+  getSystemErrorCode,
+  isAccessibleToOtherUsers,
+  NO_FILE_PERMISSIONS_FIX,
+  NO_FILE_PERMISSIONS_PROBLEM,
+  PRIVATE_FILE_MODE,
+  WRITE_FIXES_BY_ERROR_CODE,
+} from "./system";
 
 /**
  * Writes all files to a folder that only its owner can read. `folder` is relative to the user's folder.
@@ -15,30 +23,31 @@ import { codeOf, isOpenToOthers, modeText, NO_RIGHTS, NO_RIGHTS_FIX, PRIVATE_FIL
  * if the target isn't empty, is readable by others, is the user's current folder, or can't be written.
  */
 export function writePrivateFolder(folder: string, files: Readonly<Record<string, string>>): void {
-  const target = callersPath(folder);
+  const target = resolveFromUserFolder(folder);
   let fresh: string | undefined;
   try {
     checkTarget(folder, target);
     fresh = mkdtempSync(join(dirname(target), `.${basename(target)}.`));
     // `mkdtempSync` creates the folder with mode 0700. A disk that stores no permissions reports another mode, and
     // chmod would fail or do nothing there.
-    if (isOpenToOthers(statSync(fresh))) throw problem(folder, NO_RIGHTS, NO_RIGHTS_FIX);
+    if (isAccessibleToOtherUsers(statSync(fresh)))
+      throw createFolderError(folder, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
     for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(fresh, name), text, { mode: PRIVATE_FILE, flag: "wx" });
+      writeFileSync(join(fresh, name), text, { mode: PRIVATE_FILE_MODE, flag: "wx" });
     }
     // A rename can replace an empty folder, but fails if the target folder has any content.
     renameSync(fresh, target);
     fresh = undefined;
-    rememberWritten(folder);
+    rememberWrittenPath(folder);
   } catch (error) {
-    throw refused(folder, error);
+    throw toWriteError(folder, error);
   } finally {
     if (fresh !== undefined) rmSync(fresh, { recursive: true, force: true });
   }
 }
 
-const NEW = "name a new folder";
-const MOUNT_POINT = "name a new folder below it: a mount point cannot be replaced";
+const NEW_FOLDER_FIX = "name a new folder";
+const MOUNT_POINT_FIX = "name a new folder below it: a mount point cannot be replaced";
 
 /**
  * Throws `ExpectedError` unless the target is a new folder in an existing one, or an empty private folder that can be
@@ -46,49 +55,54 @@ const MOUNT_POINT = "name a new folder below it: a mount point cannot be replace
  */
 function checkTarget(folder: string, target: string): void {
   const status = lstatSync(target, { throwIfNoEntry: false });
-  const above = statSync(dirname(target), { throwIfNoEntry: false });
+  const parentStatus = statSync(dirname(target), { throwIfNoEntry: false });
   if (status === undefined) {
     // Missing parent folders aren't created, because a failure would leave them behind.
-    if (above?.isDirectory() !== true) {
-      throw problem(folder, "is in a folder that does not exist", "create that folder first");
+    if (parentStatus?.isDirectory() !== true) {
+      throw createFolderError(folder, "is in a folder that does not exist", "create that folder first");
     }
     return;
   }
-  if (!status.isDirectory()) throw problem(folder, "is not a folder", NEW);
+  if (!status.isDirectory()) throw createFolderError(folder, "is not a folder", NEW_FOLDER_FIX);
   if (readdirSync(target).length > 0) {
-    throw problem(folder, "is not empty", `${NEW}: existing files are never overwritten`);
+    throw createFolderError(folder, "is not empty", `${NEW_FOLDER_FIX}: existing files are never overwritten`);
   }
-  if (isOpenToOthers(status)) {
-    const fix = `remove that permission (chmod 700), or ${NEW}`;
-    throw problem(folder, `can be read by others than its owner, got mode ${modeText(status)}`, fix);
+  if (isAccessibleToOtherUsers(status)) {
+    const fix = `remove that permission (chmod 700), or ${NEW_FOLDER_FIX}`;
+    throw createFolderError(folder, `can be read by others than its owner, got mode ${formatFileMode(status)}`, fix);
   }
-  if (isSame(status, statSync(callersPath("."), { throwIfNoEntry: false }))) {
-    throw problem(folder, "is your current folder, which would be replaced", NEW);
+  if (isSameFile(status, statSync(resolveFromUserFolder("."), { throwIfNoEntry: false }))) {
+    throw createFolderError(folder, "is your current folder, which would be replaced", NEW_FOLDER_FIX);
   }
   // A mount point is rejected before anything is written. If it is a memory file system, the user doesn't want keys in
   // a temporary folder on the parent's disk.
-  if (above !== undefined && above.dev !== status.dev) throw problem(folder, "is a mount point", MOUNT_POINT);
+  if (parentStatus !== undefined && parentStatus.dev !== status.dev)
+    throw createFolderError(folder, "is a mount point", MOUNT_POINT_FIX);
 }
 
-function isSame(one: Stats, other: Stats | undefined): boolean {
-  return one.ino === other?.ino && one.dev === other.dev;
+function isSameFile(stats: Stats, other: Stats | undefined): boolean {
+  return stats.ino === other?.ino && stats.dev === other.dev;
 }
 
-function problem(folder: string, what: string, fix: string): ExpectedError {
-  return new ExpectedError(`--out: ${visible(folder)} ${what}; ${fix}`);
+function createFolderError(folder: string, what: string, fix: string): ExpectedError {
+  return new ExpectedError(`--out: ${escapeControlCharacters(folder)} ${what}; ${fix}`);
 }
 
-const FIXES: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES,
+const FIXES_BY_ERROR_CODE: Readonly<Record<string, string>> = {
+  ...WRITE_FIXES_BY_ERROR_CODE,
   // A mount point on the same disk as its parent is only detected when the rename fails with EBUSY.
-  EBUSY: MOUNT_POINT,
+  EBUSY: MOUNT_POINT_FIX,
   ENOTDIR: "use another path: a part of this one is a file",
-  ENOTEMPTY: NEW,
+  ENOTEMPTY: NEW_FOLDER_FIX,
 };
 
 /** Converts an operating system error to an `ExpectedError` with a fix. Any other error is returned unchanged. */
-function refused(folder: string, error: unknown): unknown {
-  const code = codeOf(error);
+function toWriteError(folder: string, error: unknown): unknown {
+  const code = getSystemErrorCode(error);
   if (code === undefined) return error;
-  return problem(folder, `cannot be written (${code})`, FIXES[code] ?? "check the folder, and run the command again");
+  return createFolderError(
+    folder,
+    `cannot be written (${code})`,
+    FIXES_BY_ERROR_CODE[code] ?? "check the folder, and run the command again",
+  );
 }

@@ -2,15 +2,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { readProjectFile } from "../../config/read/project-file";
-import { PROJECT_FOLDER, ROOT } from "./root";
+import { PALISADE_ROOT, PROJECT_FOLDER } from "./root";
 
 /** Returns the project's name from Pulumi.yaml, which is part of every URN. */
-export function projectName(): string {
+export function readProjectName(): string {
   return readProjectFile(PROJECT_FOLDER).name;
 }
 
 /** Returns the path of the program that `pulumi up` runs, in a form that Node can require. */
-export function programFile(): string {
+export function resolveProgramPath(): string {
   return join(PROJECT_FOLDER, readProjectFile(PROJECT_FOLDER).main);
 }
 
@@ -18,8 +18,8 @@ export function programFile(): string {
  * Returns Palisade's version from its package.json, which is beside the source files in a checkout, and one folder
  * above the compiled files in the package.
  */
-export function palisadeVersion(): string {
-  const folder = existsSync(join(ROOT, "package.json")) ? ROOT : dirname(ROOT);
+export function readPalisadeVersion(): string {
+  const folder = existsSync(join(PALISADE_ROOT, "package.json")) ? PALISADE_ROOT : dirname(PALISADE_ROOT);
   const { version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { readonly version: string };
   return version;
 }

@@ -11,7 +11,7 @@ import { promisify } from "node:util";
  * Returns a folder's path relative to the root of its Git repository, such as "infra/cluster". Returns "." for the root
  * itself and for a folder outside any repository.
  */
-export function locateInRepository(folder: string): string {
+export function getPathInRepository(folder: string): string {
   for (let above = folder; above !== dirname(above); above = dirname(above)) {
     if (existsSync(join(above, ".git"))) return relative(above, folder).replaceAll("\\", "/") || ".";
   }
@@ -35,9 +35,9 @@ export async function runGit(
  * `PALISADE_COMMIT` takes precedence: a workflow sets it to the pull request's head, because GitHub checks out a merge
  * commit that the pull request doesn't show.
  */
-export async function nameCommit(folder: string): Promise<string | undefined> {
-  const given = process.env["PALISADE_COMMIT"] ?? "";
-  if (/^[0-9a-f]{7,64}$/.test(given)) return `commit ${given.slice(0, 7)}`;
+export async function describeCurrentCommit(folder: string): Promise<string | undefined> {
+  const commitOverride = process.env["PALISADE_COMMIT"] ?? "";
+  if (/^[0-9a-f]{7,64}$/.test(commitOverride)) return `commit ${commitOverride.slice(0, 7)}`;
   const status = await runGit(folder, [
     "--no-optional-locks",
     "status",

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 
 /** The folder of Palisade's own files: the checkout, or the compiled files of the installed package. */
-export const ROOT = resolve(__dirname, "../..");
+export const PALISADE_ROOT = resolve(__dirname, "../..");
 
 /**
  * The project's folder, in which cli/start.mjs starts every command. It contains Pulumi.yaml, the stack files, the
@@ -15,6 +15,6 @@ export const PROJECT_FOLDER = process.cwd();
  * Resolves a path relative to the folder in which the user typed the command. npm runs scripts in the project's folder,
  * and passes the user's folder as INIT_CWD.
  */
-export function callersPath(path: string): string {
+export function resolveFromUserFolder(path: string): string {
   return resolve(process.env["INIT_CWD"] ?? process.cwd(), path);
 }

@@ -1,14 +1,14 @@
 /** Runs a command: sets the exit code, prints an error as one message, and cleans up after a signal. */
 
 import { constants } from "node:os";
-import { visible } from "../../config/read/visible-text";
-import { findFailedAction } from "../../operations/aws-client";
-import { diagnose } from "../../operations/aws-failure";
-import { messageOf } from "../../operations/step-error";
+import { escapeControlCharacters } from "../../config/read/visible-text";
+import { findFailedIamAction } from "../../operations/aws-client";
+import { diagnoseAwsFailure } from "../../operations/aws-failure";
+import { formatErrorMessage } from "../../operations/step-error";
 import { ExitCode, ExpectedError } from "./exit";
-import { codeOf } from "./system";
+import { getSystemErrorCode } from "./system";
 
-const UNFINISHED =
+const UNFINISHED_MESSAGE =
   "palisade: stopped before the command was done, because it waited for a value that never came. This is a bug in Palisade; please report it.\n";
 
 /**
@@ -16,21 +16,21 @@ const UNFINISHED =
  * promises are left that never settle, so any exit before the command is done gets at least exit code 2.
  */
 export function runCommand(command: () => Promise<unknown>): void {
-  process.exitCode = ExitCode.notJudged;
+  process.exitCode = ExitCode.noResult;
   // This call removes the early error handler of guard.cjs, which has reported errors until now.
   (globalThis as { palisadeStarted?: () => void }).palisadeStarted?.();
   const ending = { done: false, failed: false };
   process.on("exit", (code) => {
-    if (ending.failed || !ending.done) process.exitCode = Math.max(code, ExitCode.notJudged);
-    if (!ending.done && !ending.failed && code <= ExitCode.notJudged) process.stderr.write(UNFINISHED);
+    if (ending.failed || !ending.done) process.exitCode = Math.max(code, ExitCode.noResult);
+    if (!ending.done && !ending.failed && code <= ExitCode.noResult) process.stderr.write(UNFINISHED_MESSAGE);
   });
   const fail = (error: unknown) => {
     ending.failed = true;
-    report(error);
+    reportError(error);
   };
   exitOnSignals();
   process.stdout.on("error", ({ code }: NodeJS.ErrnoException) => {
-    const error = outputError(code);
+    const error = toStdoutError(code);
     if (error !== undefined) fail(error);
   });
   process.on("uncaughtException", (error) => {
@@ -43,7 +43,7 @@ export function runCommand(command: () => Promise<unknown>): void {
       // Commander has already printed its message. It also throws after printing help, with exit code 0, which is not a
       // failure.
       ending.failed = error.exitCode !== 0;
-      process.exitCode = error.exitCode === 0 ? ExitCode.passed : ExitCode.notJudged;
+      process.exitCode = error.exitCode === 0 ? ExitCode.passed : ExitCode.noResult;
     })
     .finally(() => {
       ending.done = true;
@@ -55,7 +55,7 @@ export function runCommand(command: () => Promise<unknown>): void {
  * commander, which is an ES module.
  */
 function isCommanderError(error: unknown): error is { readonly exitCode: number } {
-  return codeOf(error)?.startsWith("commander.") === true;
+  return getSystemErrorCode(error)?.startsWith("commander.") === true;
 }
 
 const cleanups = new Set<() => Promise<void>>();
@@ -75,7 +75,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Runs long synchronous work in such a way that a signal ends the process at once. A signal listener would only run
  * after the work, so the listeners are removed until then. The work must not write files or leave anything to clean up.
  */
-export function interruptible<Result>(work: () => Result): Result {
+export function runInterruptibly<Result>(work: () => Result): Result {
   const listeners = SIGNALS.flatMap((signal) =>
     process.listeners(signal).map((listener) => [signal, listener] as const),
   );
@@ -91,7 +91,7 @@ export function interruptible<Result>(work: () => Result): Result {
  * Yields to the event loop, so that a signal that arrived during synchronous work ends the process now. Call this after
  * such work and before writing files.
  */
-export function waitingSignals(): Promise<void> {
+export function handlePendingSignals(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -112,24 +112,26 @@ function exitOnSignals(): void {
   }
 }
 
-function report(error: unknown): void {
-  process.exitCode = ExitCode.notJudged;
+function reportError(error: unknown): void {
+  process.exitCode = ExitCode.noResult;
   // An AWS SDK error gets here if its caller expected no failure, and is explained like any other failed AWS call.
-  const action = findFailedAction(error);
+  const action = findFailedIamAction(error);
   if (action !== undefined) {
-    const { cause, next } = diagnose(action, error);
+    const { cause, next } = diagnoseAwsFailure(action, error);
     process.stderr.write(`${cause}; ${next}\n`);
     return;
   }
-  const message = messageOf(error);
-  process.stderr.write(error instanceof ExpectedError ? `${message}\n` : `palisade: ${message}${placeOf(error)}\n`);
+  const message = formatErrorMessage(error);
+  process.stderr.write(
+    error instanceof ExpectedError ? `${message}\n` : `palisade: ${message}${describeBugLocation(error)}\n`,
+  );
 }
 
 /**
  * Returns the text to append to a bug's message: its stack trace if PALISADE_DEBUG is set, or else a hint to set that
  * variable. Stack traces make a preview slower, so they are only recorded on request.
  */
-function placeOf(error: unknown): string {
+function describeBugLocation(error: unknown): string {
   if (!(error instanceof Error) || !/^(?:Type|Range|Reference)?Error$/.test(error.name)) return "";
   if (process.env["PALISADE_DEBUG"] !== undefined) return `\n${(error.stack ?? "").split("\n").slice(1).join("\n")}`;
   return error.name === "Error" ? "" : "; run the command again with PALISADE_DEBUG=1 to see where";
@@ -142,7 +144,7 @@ let outputIsOnlyCopy = false;
  * Remembers a file or folder that the command has written, so that the error message can list it if standard output
  * fails. Pass `path` in the form that the user knows.
  */
-export function rememberWritten(path: string): void {
+export function rememberWrittenPath(path: string): void {
   written.push(path);
 }
 
@@ -150,7 +152,7 @@ export function rememberWritten(path: string): void {
  * Records that the command's result exists only on standard output. A pipe whose reader stops early is then an error,
  * because the result is lost.
  */
-export function rememberOnlyCopy(): void {
+export function markStdoutAsOnlyCopy(): void {
   outputIsOnlyCopy = true;
 }
 
@@ -158,13 +160,13 @@ export function rememberOnlyCopy(): void {
  * Returns the error to report when standard output can't be written, such as on a full disk. Returns undefined if the
  * reader of a pipe, such as `head`, merely stopped early and no result is lost.
  */
-function outputError(code: string | undefined): ExpectedError | undefined {
+function toStdoutError(code: string | undefined): ExpectedError | undefined {
   if (code === "EPIPE" && !outputIsOnlyCopy) return undefined;
-  return new ExpectedError(`standard output: cannot be written (${code}); ${outputFix()}`);
+  return new ExpectedError(`standard output: cannot be written (${code}); ${adviseStdoutFix()}`);
 }
 
-function outputFix(): string {
+function adviseStdoutFix(): string {
   if (outputIsOnlyCopy) return "nothing was kept: run the command again";
   if (written.length === 0) return "free some space on its disk, and run the command again";
-  return `the command's files were written: ${written.map(visible).join(", ")}`;
+  return `the command's files were written: ${written.map(escapeControlCharacters).join(", ")}`;
 }

@@ -1,7 +1,7 @@
 /** Reads parts of a stack file that isn't valid yet, for the commands that complete the file. */
 
-import { readText } from "../../config/read/json-text";
-import { NAMESPACE } from "../../config/read/namespace";
+import { parseConfigValue } from "../../config/read/json-text";
+import { CONFIG_NAMESPACE } from "../../config/read/namespace";
 import { isObject } from "../../config/read/schema-walk";
 import type { StackFile } from "../../config/read/stack-file";
 import { parseCidr } from "../../config/schema/cidr";
@@ -10,8 +10,8 @@ import { parseCidr } from "../../config/schema/cidr";
  * Returns one section of a stack file as written, without defaults. The result is empty if the section is missing or
  * isn't a map.
  */
-export function readSection({ values }: StackFile, name: string): Readonly<Record<string, unknown>> {
-  const read = readText(values[`${NAMESPACE}:${name}`] ?? "{}");
+export function readRawStackFileSection({ values }: StackFile, name: string): Readonly<Record<string, unknown>> {
+  const read = parseConfigValue(values[`${CONFIG_NAMESPACE}:${name}`] ?? "{}");
   return "value" in read && isObject(read.value) ? read.value : {};
 }
 
@@ -19,7 +19,7 @@ export function readSection({ values }: StackFile, name: string): Readonly<Recor
  * Returns the CIDR blocks that the stack file lists under the keys `cidrs`, `adminCidrs` and `endpointCidrs`, which
  * name networks outside the VPC.
  */
-export function listNamedRanges({ values }: StackFile): readonly string[] {
+export function listCidrsInStackFile({ values }: StackFile): readonly string[] {
   const lists = Object.values(values).flatMap((text) => text.match(/[cC]idrs":\[[^\]]*/g) ?? []);
   return lists.flatMap((list) => list.split('"')).filter((text) => parseCidr(text) !== undefined);
 }

@@ -5,14 +5,16 @@
 import { parseAllDocuments } from "yaml";
 import type { PropertyMap, PropertyValue } from "../../model/state";
 
-interface Account {
+interface MockAccount {
   readonly partition: string;
   readonly region: string;
   readonly account: string;
 }
 
 /** The mock of each provider function, by the function's token. A mock gets the call's arguments and the account. */
-export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, account: Account) => PropertyMap>> = {
+export const MOCK_PROVIDER_FUNCTIONS: Readonly<
+  Record<string, (args: PropertyMap, account: MockAccount) => PropertyMap>
+> = {
   "aws:index/getCallerIdentity:getCallerIdentity": (_, { partition, account }) => ({
     id: account,
     accountId: account,
@@ -38,7 +40,7 @@ export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, acco
   "aws:iam/getPolicyDocument:getPolicyDocument": (args) => {
     const statements = listBlocks(args["statements"]).map(convertStatement);
     const merged = mergeBySid(
-      [...readSources(args["sourcePolicyDocuments"]), ...statements],
+      [...readStatements(args["sourcePolicyDocuments"]), ...statements],
       args["overridePolicyDocuments"],
     );
     const { version = "2012-10-17" } = args;
@@ -60,7 +62,7 @@ function listBlocks(value: PropertyValue | undefined): readonly PropertyMap[] {
 }
 
 /** Returns the statements of all IAM policy documents in a list of JSON strings. */
-function readSources(documents: PropertyValue | undefined): readonly PropertyMap[] {
+function readStatements(documents: PropertyValue | undefined): readonly PropertyMap[] {
   const texts: readonly string[] = Array.isArray(documents) ? documents : [];
   return texts.filter((text) => text !== "").flatMap((text): PropertyMap[] => JSON.parse(text).Statement ?? []);
 }
@@ -69,7 +71,7 @@ function readSources(documents: PropertyValue | undefined): readonly PropertyMap
  * Appends the statements of the `overrides` documents. Each of them replaces an earlier statement with the same Sid.
  */
 function mergeBySid(statements: readonly PropertyMap[], overrides: PropertyValue | undefined): readonly PropertyMap[] {
-  return readSources(overrides).reduce<readonly PropertyMap[]>(
+  return readStatements(overrides).reduce<readonly PropertyMap[]>(
     (merged, override) => [...merged.filter(({ Sid }) => !Sid || Sid !== override["Sid"]), override],
     statements,
   );
@@ -79,8 +81,11 @@ function mergeBySid(statements: readonly PropertyMap[], overrides: PropertyValue
 function convertStatement(statement: PropertyMap): PropertyMap {
   const conditions: Record<string, PropertyMap> = {};
   for (const { test, variable, values = [] } of listBlocks(statement["conditions"])) {
-    const known = conditions[String(test)];
-    conditions[String(test)] = { ...known, [String(variable)]: [known?.[String(variable)] ?? [], values].flat() };
+    const earlierConditions = conditions[String(test)];
+    conditions[String(test)] = {
+      ...earlierConditions,
+      [String(variable)]: [earlierConditions?.[String(variable)] ?? [], values].flat(),
+    };
   }
   const elements = {
     Sid: statement["sid"],
@@ -100,7 +105,7 @@ function convertPrincipals(value: PropertyValue | undefined): PropertyValue | un
   const blocks = listBlocks(value);
   if (blocks.length === 0) return undefined;
   if (blocks.some(({ type }) => type === "*")) return "*";
-  const namesOf = (kind: PropertyValue | undefined): readonly PropertyValue[] =>
+  const listIdentifiers = (kind: PropertyValue | undefined): readonly PropertyValue[] =>
     blocks.filter(({ type }) => type === kind).flatMap(({ identifiers = [] }) => identifiers);
-  return Object.fromEntries(blocks.map(({ type }) => [String(type), namesOf(type)]));
+  return Object.fromEntries(blocks.map(({ type }) => [String(type), listIdentifiers(type)]));
 }

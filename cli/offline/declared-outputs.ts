@@ -9,10 +9,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isObject } from "../../config/read/schema-walk";
-import { type PropertyMap, resourceName } from "../../model/state";
+import { getResourceNameFromUrn, type PropertyMap } from "../../model/state";
 
 /** The data from which the mock outputs of a resource are derived. */
-export interface MockedResource {
+export interface MockOutputSource {
   readonly urn: string;
   readonly inputs: PropertyMap;
   /** The SHA-256 digest of the URN, in hexadecimal. */
@@ -22,13 +22,13 @@ export interface MockedResource {
   readonly account: string;
 }
 
-interface Declared {
+interface DeclaredOutputs {
   /** The names of the string outputs that aren't also inputs, so that only AWS sets them. */
   readonly outputs: readonly string[];
   readonly hasName: boolean;
 }
 
-const declarations = new Map<string, Declared>();
+const declarations = new Map<string, DeclaredOutputs>();
 
 /**
  * Returns the text of a `.d.ts` file of a provider's SDK. The result is empty if the file doesn't exist, or if that SDK
@@ -43,7 +43,7 @@ function readDeclarations(provider: string, file: string): string {
  * Returns the field names of a provider function's result, from the type declarations of the provider's SDK. `token`
  * names the function, such as "aws:route53/getZone:getZone".
  */
-export function listResultFields(token: string): readonly string[] {
+export function listFunctionResultFields(token: string): readonly string[] {
   const [, provider = "", file = ""] = /^([\w-]+):(?:index\/)?([\w/]+):/.exec(token) ?? [];
   const result = /^export interface \w+Result \{$[\s\S]*?^\}$/m.exec(readDeclarations(provider, file))?.[0] ?? "";
   return result.match(/(?<=^ {4}readonly )\w+/gm) ?? [];
@@ -52,9 +52,9 @@ export function listResultFields(token: string): readonly string[] {
 /**
  * Reads the string outputs of an AWS resource type from its declaration file, such as "rds/instance", and caches them.
  */
-function readDeclared(file: string): Declared {
-  const known = declarations.get(file);
-  if (known !== undefined) return known;
+function readDeclaredOutputs(file: string): DeclaredOutputs {
+  const cached = declarations.get(file);
+  if (cached !== undefined) return cached;
   const text = readDeclarations("aws", file);
   const args = /^export interface \w+Args \{$[\s\S]*?^\}$/m.exec(text)?.[0] ?? "";
   const isInput = (name: string): boolean => new RegExp(`^ {4}${name}\\??: `, "m").test(args);
@@ -68,30 +68,32 @@ function readDeclared(file: string): Declared {
  * Matches the names of outputs that hold credentials. These outputs get no mock, because a mock would hide from the
  * policies that the real credential ends up in plain text.
  */
-const CREDENTIAL = /secret|password|token|privateKey/i;
+const CREDENTIAL_OUTPUT = /secret|password|token|privateKey/i;
 
 /**
  * Returns mock outputs for a resource whose type has no model. For some AWS types they include an `id`. A Kubernetes
  * object gets only its metadata with a generated name, and the types of other providers get no outputs.
  */
-export function mockDeclaredOutputs(type: string, resource: MockedResource): PropertyMap {
+export function mockDeclaredOutputs(type: string, resource: MockOutputSource): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
   const { urn, inputs, hex, partition, region, account } = resource;
   const { metadata = {} } = inputs;
   if (type.startsWith("kubernetes:") && "kind" in inputs && isObject(metadata)) {
-    return { metadata: { name: `${resourceName(urn)}-${hex.slice(0, 8)}`, ...metadata } };
+    return { metadata: { name: `${getResourceNameFromUrn(urn)}-${hex.slice(0, 8)}`, ...metadata } };
   }
   if (service === undefined || kind === undefined) return {};
-  const { outputs, hasName } = readDeclared(`${service}/${kind}`);
-  const given = inputs["name"] ?? inputs["identifier"] ?? inputs["clusterIdentifier"];
+  const { outputs, hasName } = readDeclaredOutputs(`${service}/${kind}`);
+  const explicitName = inputs["name"] ?? inputs["identifier"] ?? inputs["clusterIdentifier"];
   // A resource without a name gets a random-looking suffix, as with Pulumi's auto-naming.
-  const name = typeof given === "string" ? given : `${resourceName(urn)}-${hex.slice(0, 7)}`;
+  const name = typeof explicitName === "string" ? explicitName : `${getResourceNameFromUrn(urn)}-${hex.slice(0, 7)}`;
   const arn = `arn:${partition}:${service}:${service === "iam" ? "" : region}:${account}:${kind}/${name}`;
   const mock = (output: string): string => (output === "arn" ? arn : `mock-${hex.slice(0, 7)}.${output}.invalid`);
   return {
-    ...Object.fromEntries(outputs.filter((one) => !CREDENTIAL.test(one)).map((output) => [output, mock(output)])),
+    ...Object.fromEntries(
+      outputs.filter((outputName) => !CREDENTIAL_OUTPUT.test(outputName)).map((output) => [output, mock(output)]),
+    ),
     ...(hasName && inputs["name"] === undefined ? { name } : {}),
-    ...FORMS[`${service}/${kind}`]?.(resource, name),
+    ...REALISTIC_OUTPUTS[`${service}/${kind}`]?.(resource, name),
   };
 }
 
@@ -99,7 +101,7 @@ export function mockDeclaredOutputs(type: string, resource: MockedResource): Pro
  * Builds realistic mock outputs, by AWS resource type, where the format matters to IAM policies, image references and
  * connection strings.
  */
-const FORMS: Readonly<Record<string, (resource: MockedResource, name: string) => PropertyMap>> = {
+const REALISTIC_OUTPUTS: Readonly<Record<string, (resource: MockOutputSource, name: string) => PropertyMap>> = {
   "ec2/networkAclAssociation": ({ hex }) => ({ id: `aclassoc-${hex.slice(0, 17)}` }),
   "ecr/repository": ({ account, region }, name) => ({
     registryId: account,
@@ -120,13 +122,13 @@ const FORMS: Readonly<Record<string, (resource: MockedResource, name: string) =>
 };
 
 function mockDatabase(
-  { inputs, hex, partition, region, account }: MockedResource,
+  { inputs, hex, partition, region, account }: MockOutputSource,
   name: string,
   kind: "db" | "cluster",
 ): { readonly host: string; readonly port: number | undefined; readonly outputs: PropertyMap } {
   const engine = String(inputs["engine"]);
-  const usual = Object.entries(DATABASE_PORTS).find(([word]) => engine.includes(word))?.[1];
-  const port = typeof inputs["port"] === "number" ? inputs["port"] : usual;
+  const defaultPort = Object.entries(DATABASE_PORTS).find(([word]) => engine.includes(word))?.[1];
+  const port = typeof inputs["port"] === "number" ? inputs["port"] : defaultPort;
   const secretArn = `arn:${partition}:secretsmanager:${region}:${account}:secret:rds!${kind}-${hex.slice(0, 32)}`;
   return {
     host: `${name}.${hex.slice(0, 12)}.${region}.rds.amazonaws.com`,

@@ -3,27 +3,27 @@
 import type { PropertyMap, StateResource } from "../../model/state";
 
 /** A resource as the offline preview records it. It has the listed fields even if they are empty. */
-export type DeploymentResource = StateResource &
+export type RecordedResource = StateResource &
   Required<Pick<StateResource, "custom" | "inputs" | "outputs" | "dependencies" | "propertyDependencies">>;
 
 /** The resources of a stack, in the format of `pulumi stack export`. */
-export interface Deployment {
+export interface StackExport {
   readonly version: 3;
   /** The names of what the program reads from outside its stack. This field isn't part of Pulumi's format. */
   readonly reads?: readonly string[];
   readonly deployment: {
     readonly manifest: { readonly time: string; readonly magic: string; readonly version: string };
-    readonly resources: readonly DeploymentResource[];
+    readonly resources: readonly RecordedResource[];
   };
 }
 
 /** The key by which Pulumi marks an object as a special value, such as a secret, on the wire and in the state. */
-export const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
+export const PULUMI_SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 /** The value of `PULUMI_SIGNATURE_KEY` that marks an object as a secret. */
-export const SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
+export const PULUMI_SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
 
 /** The string by which Pulumi marks a value that isn't known yet. */
-export const UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+export const UNKNOWN_VALUE_MARKER = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /**
  * The value that replaces a secret in the recorded state. It has the format of `pulumi stack export --show-secrets`,
@@ -31,6 +31,6 @@ export const UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
  * Pulumi CLI rejects the file.
  */
 export const REDACTED_SECRET: PropertyMap = {
-  [SIGNATURE_KEY]: SECRET_SIGNATURE,
+  [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE,
   plaintext: JSON.stringify("[secret]"),
 };

@@ -5,42 +5,42 @@
  */
 import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, randomInt, webcrypto } from "node:crypto";
 import type { PropertyMap, PropertyValue } from "../../model/state";
-import type { KeyRequest, ThrowAwayKeys } from "./throw-away-keys";
+import type { PrivateKeyRequest, ThrowAwayKeys } from "./throw-away-keys";
 
 /** Computes the outputs of one resource type. */
-type Outputs = (urn: string, inputs: PropertyMap, keys: ThrowAwayKeys) => Promise<PropertyMap> | PropertyMap;
+type OutputsMock = (urn: string, inputs: PropertyMap, keys: ThrowAwayKeys) => Promise<PropertyMap> | PropertyMap;
 
-const MODELS: Readonly<Record<string, Outputs>> = {
-  "tls:index/privateKey:PrivateKey": privateKey,
-  "tls:index/selfSignedCert:SelfSignedCert": selfSigned,
-  "tls:index/certRequest:CertRequest": request,
-  "tls:index/locallySignedCert:LocallySignedCert": locallySigned,
+const MOCKS_BY_TYPE: Readonly<Record<string, OutputsMock>> = {
+  "tls:index/privateKey:PrivateKey": mockPrivateKey,
+  "tls:index/selfSignedCert:SelfSignedCert": mockSelfSignedCert,
+  "tls:index/certRequest:CertRequest": mockCertRequest,
+  "tls:index/locallySignedCert:LocallySignedCert": mockLocallySignedCert,
   "random:index/randomBytes:RandomBytes": (_, inputs) => {
     const bytes = randomBytes(Number(inputs["length"]));
     return { base64: bytes.toString("base64"), hex: bytes.toString("hex") };
   },
-  "random:index/randomPassword:RandomPassword": (_, inputs) => ({ result: password(inputs) }),
+  "random:index/randomPassword:RandomPassword": (_, inputs) => ({ result: generatePassword(inputs) }),
 };
 
 /** The resource types of the `tls` and `random` providers that have a mock. */
-export const KEY_TYPES: readonly string[] = Object.keys(MODELS);
+export const MOCKED_KEY_RESOURCE_TYPES: readonly string[] = Object.keys(MOCKS_BY_TYPE);
 
 /**
  * Computes the outputs of a `tls` or `random` resource. Returns undefined for a type that has no mock here. `inputs`
  * must have their secrets in plain text.
  */
-export function keyOutputs(
+export function mockKeyResourceOutputs(
   type: string,
   urn: string,
   inputs: PropertyMap,
   keys: ThrowAwayKeys,
 ): Promise<PropertyMap> | undefined {
-  const model = MODELS[type];
+  const model = MOCKS_BY_TYPE[type];
   return model === undefined ? undefined : Promise.resolve(model(urn, inputs, keys));
 }
 
-async function privateKey(urn: string, inputs: PropertyMap, keys: ThrowAwayKeys): Promise<PropertyMap> {
-  const pem = await keys.privateKey(urn, inputs as unknown as KeyRequest);
+async function mockPrivateKey(urn: string, inputs: PropertyMap, keys: ThrowAwayKeys): Promise<PropertyMap> {
+  const pem = await keys.privateKey(urn, inputs as unknown as PrivateKeyRequest);
   return {
     privateKeyPem: pem,
     publicKeyPem: createPublicKey(pem).export({ type: "spki", format: "pem" }).toString(),
@@ -54,7 +54,7 @@ const ALPHABETS = {
   special: "!@#$%&*()-_=+[]{}<>:?",
 } as const;
 
-function password(inputs: PropertyMap): string {
+function generatePassword(inputs: PropertyMap): string {
   const alphabet = Object.entries(ALPHABETS)
     .filter(([kind]) => inputs[kind] !== false)
     .map(([, letters]) => letters)
@@ -62,38 +62,38 @@ function password(inputs: PropertyMap): string {
   return Array.from({ length: Number(inputs["length"]) }, () => alphabet.charAt(randomInt(alphabet.length))).join("");
 }
 
-async function selfSigned(_: string, inputs: PropertyMap): Promise<PropertyMap> {
-  const key = createPrivateKey(textOf(inputs["privateKeyPem"]));
-  const name = subjectOf(inputs["subject"]);
-  return await certificate(inputs, { key, subject: name, publicKey: publicKeyOf(key), issuer: name });
+async function mockSelfSignedCert(_: string, inputs: PropertyMap): Promise<PropertyMap> {
+  const key = createPrivateKey(toText(inputs["privateKeyPem"]));
+  const name = toSubjectName(inputs["subject"]);
+  return await signCertificate(inputs, { key, subject: name, publicKey: toPublicKey(key), issuer: name });
 }
 
-async function request(_: string, inputs: PropertyMap): Promise<PropertyMap> {
-  const key = createPrivateKey(textOf(inputs["privateKeyPem"]));
-  const made = await x509().Pkcs10CertificateRequestGenerator.create(
+async function mockCertRequest(_: string, inputs: PropertyMap): Promise<PropertyMap> {
+  const key = createPrivateKey(toText(inputs["privateKeyPem"]));
+  const csr = await loadX509().Pkcs10CertificateRequestGenerator.create(
     {
-      name: subjectOf(inputs["subject"]),
-      keys: { privateKey: signing(key), publicKey: publicKeyOf(key) },
-      signingAlgorithm: algorithmOf(key),
+      name: toSubjectName(inputs["subject"]),
+      keys: { privateKey: toSigningKey(key), publicKey: toPublicKey(key) },
+      signingAlgorithm: getSigningAlgorithm(key),
     },
     webcrypto,
   );
-  return { certRequestPem: `${made.toString("pem")}\n` };
+  return { certRequestPem: `${csr.toString("pem")}\n` };
 }
 
-async function locallySigned(_: string, inputs: PropertyMap): Promise<PropertyMap> {
-  const asked = new (x509().Pkcs10CertificateRequest)(textOf(inputs["certRequestPem"]));
-  const authority = new (x509().X509Certificate)(textOf(inputs["caCertPem"]));
-  return await certificate(inputs, {
-    key: createPrivateKey(withKnownHeader(textOf(inputs["caPrivateKeyPem"]))),
-    subject: asked.subject,
-    publicKey: await asked.publicKey.export(webcrypto),
-    issuer: authority.subject,
-    issuerKeyId: authority.getExtension(x509().SubjectKeyIdentifierExtension)?.keyId,
+async function mockLocallySignedCert(_: string, inputs: PropertyMap): Promise<PropertyMap> {
+  const csr = new (loadX509().Pkcs10CertificateRequest)(toText(inputs["certRequestPem"]));
+  const caCertificate = new (loadX509().X509Certificate)(toText(inputs["caCertPem"]));
+  return await signCertificate(inputs, {
+    key: createPrivateKey(toGenericPemHeader(toText(inputs["caPrivateKeyPem"]))),
+    subject: csr.subject,
+    publicKey: await csr.publicKey.export(webcrypto),
+    issuer: caCertificate.subject,
+    issuerKeyId: caCertificate.getExtension(loadX509().SubjectKeyIdentifierExtension)?.keyId,
   });
 }
 
-interface Certified {
+interface SigningInput {
   /** The issuer's private key, which signs the certificate. */
   readonly key: KeyObject;
   readonly subject: Name;
@@ -110,7 +110,7 @@ type X509 = typeof import("@peculiar/x509");
 type Name = ConstructorParameters<X509["Name"]>[0];
 
 /** The bits of KeyUsage and the object identifiers of ExtendedKeyUsage (RFC 5280), by their names in `allowedUses`. */
-const USES: Readonly<Record<string, { readonly flag?: number; readonly extended?: string }>> = {
+const KEY_USAGES: Readonly<Record<string, { readonly flag?: number; readonly extended?: string }>> = {
   digital_signature: { flag: 1 },
   key_encipherment: { flag: 4 },
   cert_signing: { flag: 32 },
@@ -118,19 +118,19 @@ const USES: Readonly<Record<string, { readonly flag?: number; readonly extended?
   client_auth: { extended: "1.3.6.1.5.5.7.3.2" },
 };
 
-async function certificate(inputs: PropertyMap, made: Certified): Promise<PropertyMap> {
-  const { X509CertificateGenerator, KeyUsagesExtension, ExtendedKeyUsageExtension, ...lib } = x509();
-  const uses = (inputs["allowedUses"] as readonly string[]).map((use) => USES[use] ?? unsupported(use));
+async function signCertificate(inputs: PropertyMap, signingInput: SigningInput): Promise<PropertyMap> {
+  const { X509CertificateGenerator, KeyUsagesExtension, ExtendedKeyUsageExtension, ...lib } = loadX509();
+  const uses = (inputs["allowedUses"] as readonly string[]).map((use) => KEY_USAGES[use] ?? throwUnknownUse(use));
   const now = new Date(Math.floor(Date.now() / 1000) * 1000);
   const signed = await X509CertificateGenerator.create(
     {
-      subject: made.subject,
-      issuer: made.issuer,
+      subject: signingInput.subject,
+      issuer: signingInput.issuer,
       notBefore: now,
       notAfter: new Date(now.getTime() + Number(inputs["validityPeriodHours"]) * 3600_000),
-      publicKey: made.publicKey,
-      signingKey: signing(made.key),
-      signingAlgorithm: algorithmOf(made.key),
+      publicKey: signingInput.publicKey,
+      signingKey: toSigningKey(signingInput.key),
+      signingAlgorithm: getSigningAlgorithm(signingInput.key),
       extensions: [
         new KeyUsagesExtension(
           uses.reduce((flags, { flag = 0 }) => flags | flag, 0),
@@ -138,8 +138,10 @@ async function certificate(inputs: PropertyMap, made: Certified): Promise<Proper
         ),
         new ExtendedKeyUsageExtension(uses.flatMap(({ extended }) => extended ?? [])),
         new lib.BasicConstraintsExtension(inputs["isCaCertificate"] === true, undefined, true),
-        await lib.SubjectKeyIdentifierExtension.create(made.publicKey, false, webcrypto),
-        ...(made.issuerKeyId === undefined ? [] : [new lib.AuthorityKeyIdentifierExtension(made.issuerKeyId)]),
+        await lib.SubjectKeyIdentifierExtension.create(signingInput.publicKey, false, webcrypto),
+        ...(signingInput.issuerKeyId === undefined
+          ? []
+          : [new lib.AuthorityKeyIdentifierExtension(signingInput.issuerKeyId)]),
       ],
     },
     webcrypto,
@@ -147,22 +149,22 @@ async function certificate(inputs: PropertyMap, made: Certified): Promise<Proper
   return { certPem: `${signed.toString("pem")}\n`, readyForRenewal: false };
 }
 
-function unsupported(use: string): never {
+function throwUnknownUse(use: string): never {
   throw new Error(`cli/offline/key-resource-model.ts: unknown certificate use "${use}"; add it`);
 }
 
-function textOf(value: PropertyValue | undefined): string {
+function toText(value: PropertyValue | undefined): string {
   return typeof value === "string" ? value : "";
 }
 
 /**
  * Gives an Ed25519 key the generic PEM header "PRIVATE KEY", because Node.js reads such keys only under that header.
  */
-function withKnownHeader(pem: string): string {
+function toGenericPemHeader(pem: string): string {
   return pem.replaceAll("ED25519 PRIVATE", "PRIVATE");
 }
 
-function subjectOf(value: PropertyValue | undefined): Name {
+function toSubjectName(value: PropertyValue | undefined): Name {
   const { organization, commonName, serialNumber } = (value ?? {}) as Readonly<Record<string, string>>;
   return [
     ...(organization === undefined ? [] : [{ O: [organization] }]),
@@ -171,22 +173,22 @@ function subjectOf(value: PropertyValue | undefined): Name {
   ];
 }
 
-function algorithmOf(key: KeyObject) {
+function getSigningAlgorithm(key: KeyObject) {
   return key.asymmetricKeyType === "ed25519"
     ? { name: "Ed25519" }
     : { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 }
 
-function signing(key: KeyObject): webcrypto.CryptoKey {
-  return key.toCryptoKey(algorithmOf(key), true, ["sign"]);
+function toSigningKey(key: KeyObject): webcrypto.CryptoKey {
+  return key.toCryptoKey(getSigningAlgorithm(key), true, ["sign"]);
 }
 
-function publicKeyOf(key: KeyObject): webcrypto.CryptoKey {
-  return createPublicKey(key).toCryptoKey(algorithmOf(key), true, ["verify"]);
+function toPublicKey(key: KeyObject): webcrypto.CryptoKey {
+  return createPublicKey(key).toCryptoKey(getSigningAlgorithm(key), true, ["verify"]);
 }
 
 /** Loads the X.509 library on first use. */
-function x509(): X509 {
+function loadX509(): X509 {
   require("reflect-metadata");
   return require("@peculiar/x509") as X509;
 }

@@ -6,7 +6,7 @@
 import Module from "node:module";
 
 /** The modules to load on first use, with paths as the SDK's main file would pass them to `require`. */
-const DEFERRED = [
+const DEFERRED_MODULES = [
   ...["./runtime/closure/serializeClosure", "./runtime/closure/codePaths", "./automation", "./provider"],
   ...["callback", "engine", "resource"].map((name) => `./proto/${name}_grpc_pb`),
   ...["@grpc/grpc-js", "@opentelemetry/api", "semver"],
@@ -15,7 +15,9 @@ const DEFERRED = [
 /** Loads `@pulumi/pulumi`, and defers each of `DEFERRED_MODULES` that isn't loaded yet until its first use. */
 export function loadSdk(): void {
   const fromSdk = Module.createRequire(require.resolve("@pulumi/pulumi"));
-  const files = DEFERRED.map((name) => fromSdk.resolve(name)).filter((file) => require.cache[file] === undefined);
+  const files = DEFERRED_MODULES.map((name) => fromSdk.resolve(name)).filter(
+    (file) => require.cache[file] === undefined,
+  );
   let isLoading = true;
   for (const file of files) {
     // While the SDK loads, it only re-exports functions of these modules, so it gets wrappers that load the module when

@@ -3,18 +3,18 @@
  * offline preview can't perform these reads, so each gets its result from the project's mock file, or is unknown.
  */
 import { isDeepStrictEqual } from "node:util";
-import { type Mock, nameMockFile } from "../../config/read/mock-file";
-import { visible } from "../../config/read/visible-text";
+import { getMockFileName, type OfflineMock } from "../../config/read/mock-file";
+import { escapeControlCharacters } from "../../config/read/visible-text";
 import type { PropertyMap } from "../../model/state";
-import { listResultFields } from "./declared-outputs";
-import { UNKNOWN } from "./deployment";
-import { inClear } from "./secret-marks";
+import { listFunctionResultFields } from "./declared-outputs";
+import { UNKNOWN_VALUE_MARKER } from "./deployment";
+import { unwrapSecrets } from "./secret-marks";
 
 /** Matches the text into which a template string or `JSON.stringify` turns the SDK's unknown value. */
 const UNKNOWN_AS_TEXT = /\[object Object\]|__pulumiUnknown/;
 
 /** Looks up the mocks for a program's reads from outside its stack, and keeps a list of those reads. */
-export class Reads {
+export class ExternalReads {
   /**
    * The names of the reads so far. Their arguments aren't kept, because the SDK passes secret arguments in plain text.
    */
@@ -26,9 +26,9 @@ export class Reads {
    * aren't listed.
    */
   readonly lookups = new Set<string>();
-  readonly #mocks: readonly Mock[];
+  readonly #mocks: readonly OfflineMock[];
 
-  constructor(mocks: readonly Mock[] = []) {
+  constructor(mocks: readonly OfflineMock[] = []) {
     this.#mocks = mocks;
   }
 
@@ -37,18 +37,23 @@ export class Reads {
    * running. Mocked reads are included, because a mock may be incomplete or out of date.
    */
   list(): readonly string[] {
-    const own = [...this.skipped].filter((type) => !this.#names.has(type) && !type.endsWith(":StackReference"));
-    return [...this.#names, ...own.map((type) => `outputs of ${type}`)].map(visible).sort();
+    const skippedTypes = [...this.skipped].filter(
+      (type) => !this.#names.has(type) && !type.endsWith(":StackReference"),
+    );
+    return [...this.#names, ...skippedTypes.map((type) => `outputs of ${type}`)].map(escapeControlCharacters).sort();
   }
 
   /**
    * Returns the outputs of the first mock that has this name and whose arguments are all among `readArgs`. The read is
    * added to the list, unless it has no mock and `hasBuiltInResult` is true.
    */
-  find(name: string, given: PropertyMap = {}, isAnswered = false): PropertyMap | undefined {
-    const isGiven = ([key, value]: [string, unknown]) => isDeepStrictEqual(inClear(given[key] ?? null), value);
-    const mock = this.#mocks.find(({ read, args = {} }) => read === name && Object.entries(args).every(isGiven));
-    if (mock !== undefined || !isAnswered) this.#names.add(mock === undefined ? name : `${name} (mocked)`);
+  find(name: string, readArgs: PropertyMap = {}, hasBuiltInResult = false): PropertyMap | undefined {
+    const matchesArgument = ([key, value]: [string, unknown]) =>
+      isDeepStrictEqual(unwrapSecrets(readArgs[key] ?? null), value);
+    const mock = this.#mocks.find(
+      ({ read, args = {} }) => read === name && Object.entries(args).every(matchesArgument),
+    );
+    if (mock !== undefined || !hasBuiltInResult) this.#names.add(mock === undefined ? name : `${name} (mocked)`);
     return mock?.outputs;
   }
 
@@ -62,7 +67,7 @@ export class Reads {
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
     if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
-    const fields = ["result", ...listResultFields(token)].map((field) => [field, UNKNOWN]);
+    const fields = ["result", ...listFunctionResultFields(token)].map((field) => [field, UNKNOWN_VALUE_MARKER]);
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };
   }
 
@@ -70,7 +75,7 @@ export class Reads {
   restoreUnknowns(inputs: PropertyMap): PropertyMap {
     if (this.#names.size === 0) return inputs;
     return JSON.parse(JSON.stringify(inputs), (_, value: unknown) =>
-      typeof value === "string" && UNKNOWN_AS_TEXT.test(value) ? UNKNOWN : value,
+      typeof value === "string" && UNKNOWN_AS_TEXT.test(value) ? UNKNOWN_VALUE_MARKER : value,
     );
   }
 
@@ -80,7 +85,7 @@ export class Reads {
    */
   explain(error: unknown, stack: string): unknown {
     if (this.#names.size > 0 && typeof error === "object" && error !== null && "message" in error) {
-      error.message += `\nNot read offline: ${this.list().join(", ")}. If the program needs their values, add them to ${nameMockFile(stack)}, as in: [{ read: NAME, outputs: { KEY: VALUE } }]`;
+      error.message += `\nNot read offline: ${this.list().join(", ")}. If the program needs their values, add them to ${getMockFileName(stack)}, as in: [{ read: NAME, outputs: { KEY: VALUE } }]`;
     }
     return error;
   }

@@ -16,18 +16,30 @@ import { fileURLToPath } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import type { Callback as Transform } from "@pulumi/pulumi/proto/callback_pb";
 import * as resourceProto from "@pulumi/pulumi/proto/resource_pb";
-import type { Mock } from "../../config/read/mock-file";
+import type { OfflineMock } from "../../config/read/mock-file";
 import { type PropertyMap, type PropertyValue, readProviderUrn } from "../../model/state";
-import { computedOutputs, invokeAnswer, NOWHERE, type Place, placeOf } from "./aws-resource-model";
-import { type Deployment, type DeploymentResource, UNKNOWN } from "./deployment";
-import { keyOutputs } from "./key-resource-model";
-import { Reads } from "./reads";
-import { withoutBookkeeping } from "./sdk-bookkeeping";
-import { inClear, marked, redacted } from "./secret-marks";
+import {
+  type AccountAndRegion,
+  FALLBACK_ACCOUNT_AND_REGION,
+  mockFunctionResult,
+  mockIdAndOutputs,
+  readProviderAccountAndRegion,
+} from "./aws-resource-model";
+import { type RecordedResource, type StackExport, UNKNOWN_VALUE_MARKER } from "./deployment";
+import { mockKeyResourceOutputs } from "./key-resource-model";
+import { ExternalReads } from "./reads";
+import { runWithPatchedSdk } from "./sdk-bookkeeping";
+import { markSecretOutputs, redactSecretProperties, unwrapSecrets } from "./secret-marks";
 import { ThrowAwayKeys } from "./throw-away-keys";
-import { createStruct, getStore, readStruct, transformInvoke, transformResource } from "./transforms";
+import {
+  applyInvokeTransforms,
+  applyResourceTransforms,
+  createProtobufStruct,
+  getSdkRuntimeState,
+  readProtobufStruct,
+} from "./transforms";
 
-export interface RecordOptions {
+export interface RecordingOptions {
   readonly project: string;
   readonly stack: string;
   /** The stack's configuration as the engine passes it, with full keys such as "palisade:network" and string values. */
@@ -46,19 +58,19 @@ export interface RecordOptions {
   /** The program's folder. If it is set, each recorded resource has the position in the source code that created it. */
   readonly sources?: string;
   /** The project's mocks for what the program reads from outside its stack. */
-  readonly mocks?: readonly Mock[];
+  readonly mocks?: readonly OfflineMock[];
 }
 
 export interface RecordedStack {
   /**
    * The recorded resources with their secrets redacted, except for user data. This is the variant to write to files.
    */
-  readonly deployment: Deployment;
+  readonly deployment: StackExport;
   /**
    * The recorded resources with their secrets in plain text, as the engine passes resources to a policy pack. Never
    * write or print this variant.
    */
-  readonly judged: Deployment;
+  readonly withSecrets: StackExport;
   /** The program's exports, with a redacted placeholder for each secret. */
   readonly outputs: PropertyMap;
   /** The number of recorded resources. */
@@ -69,28 +81,28 @@ export interface RecordedStack {
  * Runs `program` as the engine runs `index.ts`, and returns the resources in the order in which it registered them. If
  * the program fails, the promise rejects with the program's own error.
  */
-export async function record(options: RecordOptions, program: () => unknown): Promise<RecordedStack> {
+export async function recordResources(options: RecordingOptions, program: () => unknown): Promise<RecordedStack> {
   const monitor = new RecordingMonitor(options);
-  attach(monitor, options);
-  const guarded = guard(program);
+  attachMonitor(monitor, options);
+  const captured = captureProgramError(program);
   const onSkip = (types: readonly string[]): void => {
     for (const type of types) monitor.reads.skipped.add(type);
   };
   const onLookup = (token: string): void => void monitor.reads.lookups.add(token);
   try {
     await withRejectionsReported(() =>
-      withoutBookkeeping(
+      runWithPatchedSdk(
         async () => {
-          await pulumi.runtime.runInPulumiStack(guarded.run);
+          await pulumi.runtime.runInPulumiStack(captured.run);
           // The SDK's callback server must finish starting before the disconnect. If the server is stopped while it
           // starts, the SDK tries to connect forever.
-          await getStore().callbacks?._target;
+          await getSdkRuntimeState().callbacks?._target;
           await pulumi.runtime.disconnect();
         },
         { callSites: options.sources !== undefined, onLookup, ...(options.ids !== "unknown" && { onSkip }) },
       ),
     );
-    if (guarded.thrown !== undefined) throw guarded.thrown.error;
+    if (captured.thrown !== undefined) throw captured.thrown.error;
   } catch (error) {
     throw monitor.failure ?? monitor.reads.explain(error, options.stack);
   }
@@ -102,26 +114,26 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
  * Wraps the program so that its error is stored in `thrown`. If the error were thrown inside the SDK, it would reject a
  * promise that nothing awaits.
  */
-function guard(program: () => unknown) {
-  const guarded: { thrown?: { readonly error: unknown }; run: () => Promise<Record<string, unknown>> } = {
+function captureProgramError(program: () => unknown) {
+  const captured: { thrown?: { readonly error: unknown }; run: () => Promise<Record<string, unknown>> } = {
     run: async () => {
       try {
         const exported = await program();
         return ((typeof exported === "function" ? await exported() : exported) ?? {}) as Record<string, unknown>;
       } catch (error) {
-        guarded.thrown = { error };
+        captured.thrown = { error };
         return {};
       }
     },
   };
-  return guarded;
+  return captured;
 }
 
 /** Makes the SDK send its requests to `monitor` instead of the engine, and sets the stack's configuration. */
-function attach(monitor: RecordingMonitor, options: RecordOptions): void {
+function attachMonitor(monitor: RecordingMonitor, options: RecordingOptions): void {
   // The organization is called "organization", because an S3 backend has no other.
   pulumi.runtime.setMockOptions(monitor, options.project, options.stack, true, "organization");
-  getStore().settings.options.rootDirectory = process.cwd();
+  getSdkRuntimeState().settings.options.rootDirectory = process.cwd();
   pulumi.runtime.setAllConfig({ ...options.config }, [...(options.secretKeys ?? [])]);
 }
 
@@ -158,46 +170,46 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
  */
 class RecordingMonitor {
   /** The recorded resources as the program passed them, with secrets marked but in plain text. */
-  private readonly resources: Mutable<DeploymentResource>[] = [];
-  private readonly byUrn = new Map<string, Mutable<DeploymentResource>>();
-  private readonly options: RecordOptions;
+  private readonly resources: Mutable<RecordedResource>[] = [];
+  private readonly byUrn = new Map<string, Mutable<RecordedResource>>();
+  private readonly options: RecordingOptions;
   private readonly keys: ThrowAwayKeys;
-  private readonly turns = new Turns();
+  private readonly turns = new OrderedResults();
   /**
    * The resources that the program only reads, by URN. Those from `.get()` aren't recorded, because their settings are
    * unknown.
    */
-  private readonly external = new Map<string, Pick<DeploymentResource, "id" | "outputs">>();
+  private readonly external = new Map<string, Pick<RecordedResource, "id" | "outputs">>();
   /** The transforms of each resource, by URN. The resource's own transforms come before those of its ancestors. */
   private readonly transforms = new Map<string, readonly Transform[]>();
   private readonly stackTransforms: Transform[] = [];
   private readonly invokeTransforms: Transform[] = [];
-  readonly reads: Reads;
+  readonly reads: ExternalReads;
   /**
    * The first error of the recording. The request that caused it still gets a normal response, because a rejected
    * registration would reject every output of the resource, and the SDK doesn't handle those promises.
    */
   failure: Error | undefined;
 
-  constructor(options: RecordOptions) {
+  constructor(options: RecordingOptions) {
     this.options = options;
-    this.reads = new Reads(options.mocks);
+    this.reads = new ExternalReads(options.mocks);
     this.keys = options.keys ?? new ThrowAwayKeys();
   }
 
   recorded(): RecordedStack {
-    const resources = this.resources.map(withoutSecrets);
+    const resources = this.resources.map(redactResource);
     const stack = resources.find((resource) => resource.type === "pulumi:pulumi:Stack");
     return {
-      deployment: deploymentOf(resources, this.reads.list()),
-      judged: deploymentOf(this.resources, this.reads.list()),
+      deployment: toStackExport(resources, this.reads.list()),
+      withSecrets: toStackExport(this.resources, this.reads.list()),
       outputs: stack?.outputs ?? {},
       registrations: resources.length,
     };
   }
 
   async registerResource(request: resourceProto.RegisterResourceRequest, callback: Callback<RegisterResponse>) {
-    const urn = this.urnOf(request.getParent(), request.getType(), request.getName());
+    const urn = this.buildUrn(request.getParent(), request.getType(), request.getName());
     const fail = (error: Error) => this.fail(`${request.getName()}: ${error.message}`);
     // A resource inherits these three options from its parent, as in the engine's `inheritFromParent`.
     const parent = this.byUrn.get(request.getParent());
@@ -209,7 +221,7 @@ class RecordingMonitor {
     const transforms = [...inherited, ...this.stackTransforms];
     // The stack resource, which has no parent, isn't transformed, because the real engine registers it before the
     // program runs.
-    if (transforms.length > 0 && request.getParent()) await transformResource(request, transforms).catch(fail);
+    if (transforms.length > 0 && request.getParent()) await applyResourceTransforms(request, transforms).catch(fail);
     const { answer, later } = this.register(urn, request);
     const laterOutputs = later && (await this.turns.take(later).catch(fail));
     callback(null, answer(laterOutputs ?? {}));
@@ -217,26 +229,35 @@ class RecordingMonitor {
 
   registerResourceOutputs(request: resourceProto.RegisterResourceOutputsRequest, callback: Callback<object>): void {
     const resource = this.byUrn.get(request.getUrn());
-    if (resource) resource.outputs = readStruct(request.getOutputs());
+    if (resource) resource.outputs = readProtobufStruct(request.getOutputs());
     callback(null, {});
   }
 
   async invoke(request: resourceProto.ResourceInvokeRequest, callback: Callback<object>) {
     const token = request.getTok();
     if (this.invokeTransforms.length > 0) {
-      await transformInvoke(request, this.invokeTransforms).catch((error) => this.fail(`${token}: ${error.message}`));
+      await applyInvokeTransforms(request, this.invokeTransforms).catch((error) =>
+        this.fail(`${token}: ${error.message}`),
+      );
     }
-    const args = readStruct(request.getArgs());
+    const args = readProtobufStruct(request.getArgs());
     const answer =
       token === "pulumi:pulumi:getResource"
         ? this.getResource(String(args["urn"]))
-        : this.reads.call(token, args, invokeAnswer(token, args, this.placeOf(request.getProvider())));
-    callback(null, respondWith(createStruct(request.getArgs(), answer)));
+        : this.reads.call(
+            token,
+            args,
+            mockFunctionResult(token, args, this.getAccountAndRegion(request.getProvider())),
+          );
+    callback(null, respondWith(createProtobufStruct(request.getArgs(), answer)));
   }
 
   call(request: resourceProto.ResourceCallRequest, callback: Callback<object>): void {
     const args = request.getArgs();
-    callback(null, respondWith(createStruct(args, this.reads.call(request.getTok(), readStruct(args)))));
+    callback(
+      null,
+      respondWith(createProtobufStruct(args, this.reads.call(request.getTok(), readProtobufStruct(args)))),
+    );
   }
 
   /**
@@ -246,7 +267,7 @@ class RecordingMonitor {
   readResource(request: resourceProto.ReadResourceRequest, callback: Callback<object>): void {
     const type = request.getType();
     const id = request.getId();
-    const urn = this.urnOf(request.getParent(), type, request.getName());
+    const urn = this.buildUrn(request.getParent(), type, request.getName());
     const isStack = type === "pulumi:pulumi:StackReference";
     if (isStack) {
       // A stack reference is recorded, because a policy checks which stack it names.
@@ -254,10 +275,10 @@ class RecordingMonitor {
       const links = { parent: request.getParent(), dependencies: [], propertyDependencies: {} };
       this.resources.push({ urn, type, id, custom: true, external: true, inputs, outputs: inputs, ...links });
     }
-    const stackReadName = id === UNKNOWN ? type : id;
+    const stackReadName = id === UNKNOWN_VALUE_MARKER ? type : id;
     const outputs = isStack
-      ? { name: id, outputs: this.reads.find(stackReadName) ?? UNKNOWN }
-      : marked(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
+      ? { name: id, outputs: this.reads.find(stackReadName) ?? UNKNOWN_VALUE_MARKER }
+      : markSecretOutputs(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
     this.external.set(urn, { id, outputs });
     callback(null, { getUrn: () => urn, getProperties: () => ({ toJavaScript: () => outputs }) });
   }
@@ -325,18 +346,18 @@ class RecordingMonitor {
     const type = request.getType();
     const parent = request.getParent();
     if (this.byUrn.has(urn)) this.fail(`duplicate resource URN '${urn}'; give every resource a name of its own`);
-    const inputs = this.reads.restoreUnknowns(readStruct(request.getObject()));
+    const inputs = this.reads.restoreUnknowns(readProtobufStruct(request.getObject()));
     // The children of a remote component are missing offline, because a plugin creates them. The Kubernetes provider's
     // components are an exception, because the policies understand them.
     const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
-    const listManaged = (urns: readonly string[]) => urns.filter((one) => !this.external.has(one)).sort();
+    const listManaged = (urns: readonly string[]) => urns.filter((dependency) => !this.external.has(dependency)).sort();
     const custom = request.getCustom();
     const hasMockOutputs = custom && this.options.ids !== "unknown";
     const findComponentOutputs = (): PropertyMap | undefined => (isOpaque ? this.reads.find(type, inputs) : {});
     const computed = hasMockOutputs
-      ? computedOutputs(type, urn, inputs, this.placeOf(request.getProvider()))
+      ? mockIdAndOutputs(type, urn, inputs, this.getAccountAndRegion(request.getProvider()))
       : { id: "", outputs: findComponentOutputs() };
-    const resource: Mutable<DeploymentResource> = {
+    const resource: Mutable<RecordedResource> = {
       urn,
       custom,
       ...(custom && computed.id ? { id: computed.id } : {}),
@@ -353,12 +374,12 @@ class RecordingMonitor {
           .filter(([, urns]) => urns.length > 0),
       ),
       ...(request.getProvider() ? { provider: request.getProvider() } : {}),
-      ...sourcePosition(request, this.options.sources),
-      ...list("ignoreChanges", request.getIgnorechangesList()),
-      ...list("replaceOnChanges", request.getReplaceonchangesList()),
-      ...list("replaceWith", request.getReplaceWithList()),
-      ...list("additionalSecretOutputs", request.getAdditionalsecretoutputsList()),
-      ...list("aliases", this.aliasesOf(request)),
+      ...readSourcePosition(request, this.options.sources),
+      ...toOptionalList("ignoreChanges", request.getIgnorechangesList()),
+      ...toOptionalList("replaceOnChanges", request.getReplaceonchangesList()),
+      ...toOptionalList("replaceWith", request.getReplaceWithList()),
+      ...toOptionalList("additionalSecretOutputs", request.getAdditionalsecretoutputsList()),
+      ...toOptionalList("aliases", this.listAliasUrns(request)),
       ...(request.getImportid() ? { importID: request.getImportid() } : {}),
       ...(request.getDeletedwith() ? { deletedWith: request.getDeletedwith() } : {}),
       ...(request.getReplacementTrigger() === undefined
@@ -369,7 +390,7 @@ class RecordingMonitor {
     this.resources.push(resource);
     const secretOutputs = request.getAdditionalsecretoutputsList();
     const answer = (later: PropertyMap): RegisterResponse => {
-      const outputs: PropertyMap = { ...inputs, ...computed.outputs, ...marked(later, secretOutputs) };
+      const outputs: PropertyMap = { ...inputs, ...computed.outputs, ...markSecretOutputs(later, secretOutputs) };
       if (custom) resource.outputs = outputs;
       return {
         getUrn: () => urn,
@@ -380,21 +401,23 @@ class RecordingMonitor {
         getUnknown: () => false,
       };
     };
-    const later = hasMockOutputs ? keyOutputs(type, urn, inClear(inputs) as PropertyMap, this.keys) : undefined;
+    const later = hasMockOutputs
+      ? mockKeyResourceOutputs(type, urn, unwrapSecrets(inputs) as PropertyMap, this.keys)
+      : undefined;
     return { answer, later };
   }
 
   /**
    * Returns the URNs of the resource's aliases. A part that an alias doesn't specify is the same as in the current URN.
    */
-  private aliasesOf(request: resourceProto.RegisterResourceRequest): readonly string[] {
+  private listAliasUrns(request: resourceProto.RegisterResourceRequest): readonly string[] {
     return [
       ...request.getAliasurnsList(),
       ...request.getAliasesList().map((alias) => {
         const spec = alias.getSpec();
         if (spec === undefined) return alias.getUrn();
         const parent = spec.getNoparent() ? "" : spec.getParenturn() || request.getParent();
-        return this.urnOf(parent, spec.getType() || request.getType(), spec.getName() || request.getName());
+        return this.buildUrn(parent, spec.getType() || request.getType(), spec.getName() || request.getName());
       }),
     ];
   }
@@ -403,10 +426,12 @@ class RecordingMonitor {
    * Returns the account and region of a provider, which a resource references as "<urn>::<id>". The default provider is
    * assumed to use the cluster's account and region.
    */
-  private placeOf(provider: string): Place {
-    const made = this.byUrn.get(readProviderUrn(provider));
-    if (made !== undefined) return placeOf(made.inputs);
-    const { id = NOWHERE.account, region = NOWHERE.region } = readAccount(this.options.config?.["palisade:account"]);
+  private getAccountAndRegion(provider: string): AccountAndRegion {
+    const providerResource = this.byUrn.get(readProviderUrn(provider));
+    if (providerResource !== undefined) return readProviderAccountAndRegion(providerResource.inputs);
+    const { id = FALLBACK_ACCOUNT_AND_REGION.account, region = FALLBACK_ACCOUNT_AND_REGION.region } = readAccount(
+      this.options.config?.["palisade:account"],
+    );
     return { account: id, region };
   }
 
@@ -415,7 +440,7 @@ class RecordingMonitor {
   }
 
   /** Builds the URN of a resource. A URN contains the types of all ancestors below the stack, joined by "$". */
-  private urnOf(parent: string, type: string, name: string): string {
+  private buildUrn(parent: string, type: string, name: string): string {
     const parentType = parent.split("::")[2];
     const qualified = parentType && parentType !== "pulumi:pulumi:Stack" ? `${parentType}$${type}` : type;
     return `urn:pulumi:${this.options.stack}::${this.options.project}::${qualified}::${name}`;
@@ -427,10 +452,10 @@ function readAccount(text: string | undefined): { readonly id?: string; readonly
 }
 
 /** Returns `{ [key]: values }`, or an empty object if there are no values. */
-function list(
+function toOptionalList(
   key: "ignoreChanges" | "replaceOnChanges" | "replaceWith" | "additionalSecretOutputs" | "aliases",
   values: readonly string[],
-): Partial<DeploymentResource> {
+): Partial<RecordedResource> {
   return values.length > 0 ? { [key]: [...values] } : {};
 }
 
@@ -443,7 +468,7 @@ interface Registration {
   readonly later: Promise<PropertyMap> | undefined;
 }
 
-function deploymentOf(resources: readonly DeploymentResource[], reads: readonly string[]): Deployment {
+function toStackExport(resources: readonly RecordedResource[], reads: readonly string[]): StackExport {
   return {
     version: 3,
     ...(reads.length > 0 && { reads }),
@@ -451,18 +476,22 @@ function deploymentOf(resources: readonly DeploymentResource[], reads: readonly 
   };
 }
 
-function withoutSecrets(resource: DeploymentResource): DeploymentResource {
-  return { ...resource, inputs: redacted(resource.inputs), outputs: redacted(resource.outputs) };
+function redactResource(resource: RecordedResource): RecordedResource {
+  return {
+    ...resource,
+    inputs: redactSecretProperties(resource.inputs),
+    outputs: redactSecretProperties(resource.outputs),
+  };
 }
 
 /**
  * Returns the position in the program that creates a resource, in the engine's format, such as
  * "project:///components/network.ts#54,12". The result is empty if the program's `folder` is undefined.
  */
-function sourcePosition(
+function readSourcePosition(
   request: resourceProto.RegisterResourceRequest,
   folder: string | undefined,
-): Pick<DeploymentResource, "sourcePosition"> {
+): Pick<RecordedResource, "sourcePosition"> {
   if (folder === undefined) return {};
   const position = request.getSourceposition();
   if (position === undefined) return {};
@@ -474,7 +503,7 @@ function sourcePosition(
  * Delivers asynchronous results in the order of their requests, so that the order of a recording doesn't depend on how
  * long each key takes to generate.
  */
-class Turns {
+class OrderedResults {
   private last: Promise<unknown> = Promise.resolve();
 
   /**

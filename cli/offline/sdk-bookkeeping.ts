@@ -16,10 +16,10 @@ import { findSourceMap } from "node:module";
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
-import { AWS_TYPES } from "../../model/aws/services";
-import { OVERRIDES } from "./sdk-overrides";
+import { AWS_RESOURCE_TYPES } from "../../model/aws/services";
+import { SDK_OVERRIDES } from "./sdk-overrides";
 
-interface Options {
+interface SdkPatchOptions {
   /** Whether to keep the position in the source code that creates each resource. */
   readonly callSites?: boolean;
   /** Receives the types of the resources that an unknown value comes from, for each `apply` that doesn't run on it. */
@@ -34,19 +34,19 @@ interface Options {
 /**
  * Runs `work` with the Pulumi SDK patched for an offline preview, and restores the SDK afterwards, even after an error.
  */
-export async function withoutBookkeeping<T>(
+export async function runWithPatchedSdk<T>(
   work: () => Promise<T>,
-  { callSites, onSkip, onLookup }: Options = {},
+  { callSites, onSkip, onLookup }: SdkPatchOptions = {},
 ): Promise<T> {
   // `debuggablePromise` and `stackTrace` are internal to the SDK. The module is loaded with `require`, because an
   // `import` would be a copy that the SDK doesn't call.
   const restores = [
-    replace(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
-    replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
+    replaceProperty(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
+    replaceProperty(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
     ...(onSkip ? [watchApplies(onSkip)] : []),
-    ...OVERRIDES.map(({ owner, name, replacement }) => replace(owner, name, replacement)),
+    ...SDK_OVERRIDES.map(({ owner, name, replacement }) => replaceProperty(owner, name, replacement)),
     ...(onLookup ? (["invoke", "invokeOutput"] as const).map((name) => watchLookups(name, onLookup)) : []),
-    ...(process.env["PALISADE_DEBUG"] === undefined ? [replace(Error, "stackTraceLimit", 0)] : []),
+    ...(process.env["PALISADE_DEBUG"] === undefined ? [replaceProperty(Error, "stackTraceLimit", 0)] : []),
   ];
   try {
     return await work();
@@ -56,7 +56,7 @@ export async function withoutBookkeeping<T>(
 }
 
 /** Sets a property of `owner` to `value`, and returns a function that restores the original value. */
-function replace(owner: object, name: string, value: unknown): () => void {
+function replaceProperty(owner: object, name: string, value: unknown): () => void {
   const original: unknown = Reflect.get(owner, name);
   Reflect.set(owner, name, value);
   return () => Reflect.set(owner, name, original);
@@ -66,23 +66,27 @@ function replace(owner: object, name: string, value: unknown): () => void {
  * Wraps `Output.prototype.apply`, so that `onSkip` is called for each callback that doesn't run because its value is
  * unknown. The core SDK's own callbacks, such as that of `interpolate`, are ignored, because they create no resources.
  */
-function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
+function watchApplies(onSkip: NonNullable<SdkPatchOptions["onSkip"]>): () => void {
   const { prototype } = pulumi.Output as unknown as { prototype: pulumi.Output<unknown> };
   const { apply } = prototype;
-  return replace(prototype, "apply", function (this: Internals, callback: unknown, runsWithUnknowns?: boolean) {
-    const caller = runsWithUnknowns ? undefined : listCallSites(3)[2];
-    const isCalledBySdk = /@pulumi[\\/]pulumi/.test(caller?.getFileName() ?? "");
-    if (!runsWithUnknowns && !isCalledBySdk) {
-      const note = async (): Promise<void> => {
-        if (await this.isKnown) return;
-        const resources = [...(await this.allResources())];
-        onSkip(resources.map((resource) => resource.__pulumiType));
-      };
-      // An error can be ignored here, because the result of `apply` is rejected with the same error.
-      note().catch(() => undefined);
-    }
-    return Reflect.apply(apply, this, [callback, runsWithUnknowns]);
-  });
+  return replaceProperty(
+    prototype,
+    "apply",
+    function (this: OutputInternals, callback: unknown, runsWithUnknowns?: boolean) {
+      const caller = runsWithUnknowns ? undefined : listCallSites(3)[2];
+      const isCalledBySdk = /@pulumi[\\/]pulumi/.test(caller?.getFileName() ?? "");
+      if (!runsWithUnknowns && !isCalledBySdk) {
+        const reportIfUnknown = async (): Promise<void> => {
+          if (await this.isKnown) return;
+          const resources = [...(await this.allResources())];
+          onSkip(resources.map((resource) => resource.__pulumiType));
+        };
+        // An error can be ignored here, because the result of `apply` is rejected with the same error.
+        reportIfUnknown().catch(() => undefined);
+      }
+      return Reflect.apply(apply, this, [callback, runsWithUnknowns]);
+    },
+  );
 }
 
 /**
@@ -90,18 +94,18 @@ function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
  * function that model/aws mocks. The fields that such a mock lacks stay unset, because unknown values would stop
  * programs that ran with Palisade 0.3.0.
  */
-function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<Options["onLookup"]>): () => void {
+function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<SdkPatchOptions["onLookup"]>): () => void {
   const invoke = pulumi.runtime[name];
-  return replace(pulumi.runtime, name, (...call: Parameters<typeof pulumi.runtime.invoke>): unknown => {
+  return replaceProperty(pulumi.runtime, name, (...call: Parameters<typeof pulumi.runtime.invoke>): unknown => {
     const [token, , opts] = call;
     const isOwn = /^palisade:(?!index:)/.test(Reflect.get(opts?.parent ?? {}, "__pulumiType"));
-    if (!isOwn && AWS_TYPES[token]?.answer !== undefined) onLookup(token);
+    if (!isOwn && AWS_RESOURCE_TYPES[token]?.answer !== undefined) onLookup(token);
     return invoke(...call);
   });
 }
 
 /** The members of the SDK's `Output` class that its public types don't declare. */
-interface Internals {
+interface OutputInternals {
   readonly isKnown: Promise<boolean>;
   allResources(): Promise<ReadonlySet<{ readonly __pulumiType: string }>>;
 }
@@ -109,8 +113,8 @@ interface Internals {
 /** Returns up to `limit` frames of the current call stack. The first frame is that of this function. */
 function listCallSites(limit: number): readonly NodeJS.CallSite[] {
   const restores = [
-    replace(Error, "stackTraceLimit", limit),
-    replace(Error, "prepareStackTrace", (_: Error, sites: NodeJS.CallSite[]) => sites),
+    replaceProperty(Error, "stackTraceLimit", limit),
+    replaceProperty(Error, "prepareStackTrace", (_: Error, sites: NodeJS.CallSite[]) => sites),
   ];
   const sites = new Error().stack as unknown as NodeJS.CallSite[];
   for (const restore of restores) restore();

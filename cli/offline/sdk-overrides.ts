@@ -10,7 +10,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 
-interface Override {
+interface SdkOverride {
   /** The object whose property `name` is replaced. It must be the object through which the SDK calls the function. */
   readonly owner: object;
   readonly name: string;
@@ -21,13 +21,13 @@ interface Override {
  * Replaces `console.log`, `console.info` and `console.debug` with `console.error`. Without an engine, `pulumi.log.info`
  * prints to the console, but stdout is reserved for the command's result.
  */
-const LOGS = ["log", "info", "debug"].map((name) => ({ owner: console, name, replacement: console.error }));
+const LOGS_TO_STDERR = ["log", "info", "debug"].map((name) => ({ owner: console, name, replacement: console.error }));
 
 /**
  * Replaces `StackReference.readOutputValue`, so that `getOutputDetails` and the similar methods return an unknown value
  * for an unknown output. The SDK would return undefined, which policies would mistake for an unset input.
  */
-const AWAITED_OUTPUTS: Override = {
+const AWAITED_OUTPUTS: SdkOverride = {
   owner: pulumi.StackReference.prototype,
   name: "readOutputValue",
   async replacement(this: pulumi.StackReference, _caller, name, isRequired) {
@@ -41,7 +41,7 @@ const AWAITED_OUTPUTS: Override = {
  * Replaces `StackReference.getOutput`, so that an output that the mock lacks is unknown instead of undefined, because
  * it may exist in the real stack.
  */
-const MISSING_OUTPUTS: Override = {
+const MISSING_OUTPUTS: SdkOverride = {
   owner: pulumi.StackReference.prototype,
   name: "getOutput",
   replacement(this: pulumi.StackReference, name) {
@@ -55,7 +55,7 @@ const MISSING_OUTPUTS: Override = {
  * is unknown too, instead of undefined. Symbols and the members of `Object` are excepted, and so are `then`, `toJSON`
  * and names that start with `__`, from which the SDK detects the kind of a value.
  */
-const UNKNOWN_FIELDS: Override = {
+const UNKNOWN_FIELDS: SdkOverride = {
   owner: Object.getPrototypeOf(pulumi.unknown),
   name: "__proto__",
   replacement: new Proxy(
@@ -76,7 +76,7 @@ const { invoke } = pulumi.runtime;
  * The replacement converts unknown arguments to text, so that the call reaches the monitor. `ExternalReads` later marks
  * such text as unknown again.
  */
-const UNKNOWN_ARGUMENTS: Override = {
+const UNKNOWN_ARGUMENTS: SdkOverride = {
   owner: pulumi.runtime,
   name: "invoke",
   replacement(token, args, ...rest) {
@@ -87,8 +87,8 @@ const UNKNOWN_ARGUMENTS: Override = {
 };
 
 /** The replacements that `runWithPatchedSdk` installs for the duration of an offline preview. */
-export const OVERRIDES: readonly Override[] = [
-  ...LOGS,
+export const SDK_OVERRIDES: readonly SdkOverride[] = [
+  ...LOGS_TO_STDERR,
   AWAITED_OUTPUTS,
   MISSING_OUTPUTS,
   UNKNOWN_FIELDS,

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 const generate = promisify(generateKeyPair);
 
 /** The inputs of a `tls.PrivateKey` that select the kind of key. */
-export interface KeyRequest {
+export interface PrivateKeyRequest {
   readonly algorithm: "RSA" | "ECDSA" | "ED25519";
   readonly rsaBits?: number;
   /** The `tls` provider's name of the curve, such as "P256". */
@@ -20,7 +20,7 @@ export interface KeyRequest {
  * share one instance, so that a second recording generates no new keys.
  */
 export class ThrowAwayKeys {
-  private readonly made = new Map<string, Promise<string>>();
+  private readonly keysByRequest = new Map<string, Promise<string>>();
   private readonly prepared: { readonly rsaBits: number; readonly key: Promise<string> }[] = [];
 
   /**
@@ -28,7 +28,7 @@ export class ThrowAwayKeys {
    * second on another core, and sometimes two seconds.
    */
   prepare(rsaBits: number): void {
-    const key = pem({ algorithm: "RSA", rsaBits });
+    const key = generatePem({ algorithm: "RSA", rsaBits });
     // A failure is ignored here, because the caller of `privateKey` gets the rejection.
     key.catch(() => {});
     this.prepared.push({ rsaBits, key });
@@ -38,25 +38,25 @@ export class ThrowAwayKeys {
    * Returns the private key of a resource, as PEM in the formats of the `tls` provider: PKCS#1 for RSA, SEC 1 for
    * ECDSA, and PKCS#8 for Ed25519.
    */
-  privateKey(urn: string, request: KeyRequest): Promise<string> {
+  privateKey(urn: string, request: PrivateKeyRequest): Promise<string> {
     const { algorithm, rsaBits, ecdsaCurve } = request;
-    const asked = JSON.stringify([urn, algorithm, rsaBits, ecdsaCurve]);
-    const before = this.made.get(asked);
-    if (before !== undefined) return before;
-    const key = this.takePrepared(request) ?? pem(request);
-    this.made.set(asked, key);
+    const cacheKey = JSON.stringify([urn, algorithm, rsaBits, ecdsaCurve]);
+    const cached = this.keysByRequest.get(cacheKey);
+    if (cached !== undefined) return cached;
+    const key = this.takePrepared(request) ?? generatePem(request);
+    this.keysByRequest.set(cacheKey, key);
     return key;
   }
 
-  private takePrepared({ algorithm, rsaBits }: KeyRequest): Promise<string> | undefined {
-    const index = this.prepared.findIndex((one) => algorithm === "RSA" && one.rsaBits === rsaBits);
+  private takePrepared({ algorithm, rsaBits }: PrivateKeyRequest): Promise<string> | undefined {
+    const index = this.prepared.findIndex((candidate) => algorithm === "RSA" && candidate.rsaBits === rsaBits);
     return index < 0 ? undefined : this.prepared.splice(index, 1)[0]?.key;
   }
 }
 
 const CURVES: Readonly<Record<string, string>> = { P224: "P-224", P256: "P-256", P384: "P-384", P521: "P-521" };
 
-async function pem({ algorithm, rsaBits = 2048, ecdsaCurve = "P224" }: KeyRequest): Promise<string> {
+async function generatePem({ algorithm, rsaBits = 2048, ecdsaCurve = "P224" }: PrivateKeyRequest): Promise<string> {
   const publicKeyEncoding = { type: "spki", format: "pem" } as const;
   if (algorithm === "RSA") {
     const { privateKey } = await generate("rsa", {

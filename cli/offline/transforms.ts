@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Callback } from "@pulumi/pulumi/proto/callback_pb";
 import * as proto from "@pulumi/pulumi/proto/resource_pb";
 import type { PropertyMap } from "../../model/state";
-import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "./deployment";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "./deployment";
 
 type Struct = ReturnType<proto.RegisterResourceRequest["getObject"]>;
 
@@ -18,14 +18,14 @@ interface CallbackServer {
 }
 
 /** Returns the internal runtime state of the Pulumi SDK, with its settings and its callback server. */
-export const { getStore } = require("@pulumi/pulumi/runtime/state") as {
+export const { getStore: getSdkRuntimeState } = require("@pulumi/pulumi/runtime/state") as {
   getStore(): { callbacks?: CallbackServer; settings: { options: { rootDirectory: string } } };
 };
 
-const OUTPUT = { [SIGNATURE_KEY]: pulumi.runtime.specialOutputValueSig };
+const OUTPUT_MARKER = { [PULUMI_SIGNATURE_KEY]: pulumi.runtime.specialOutputValueSig };
 
 /** Converts a protobuf `Struct` to a plain object, which is empty if there is no `Struct`. */
-export function readStruct(struct: Struct): PropertyMap {
+export function readProtobufStruct(struct: Struct): PropertyMap {
   return (struct?.toJavaScript() ?? {}) as PropertyMap;
 }
 
@@ -33,24 +33,29 @@ export function readStruct(struct: Struct): PropertyMap {
  * Converts a plain object to a protobuf `Struct`. The class is taken from the existing struct `like`, because
  * google-protobuf is a dependency of the SDK and not of Palisade.
  */
-export function createStruct(like: Struct, values: PropertyMap): Struct {
+export function createProtobufStruct(like: Struct, values: PropertyMap): Struct {
   return Reflect.get(like?.constructor ?? {}, "fromJavaScript")(values);
 }
 
-async function run<Response>(callback: Callback, request: { serializeBinary(): Uint8Array }): Promise<Response> {
-  return (await getStore().callbacks?._callbacks.get(callback.getToken())?.(request.serializeBinary())) as Response;
+async function runCallback<Response>(
+  callback: Callback,
+  request: { serializeBinary(): Uint8Array },
+): Promise<Response> {
+  return (await getSdkRuntimeState().callbacks?._callbacks.get(callback.getToken())?.(
+    request.serializeBinary(),
+  )) as Response;
 }
 
 /**
  * Runs `transforms` on a resource registration. The request is changed in place: it gets the transformed inputs, and
  * those of the transformed options that a recording keeps.
  */
-export async function transformResource(
+export async function applyResourceTransforms(
   request: proto.RegisterResourceRequest,
   transforms: readonly Callback[],
 ): Promise<void> {
-  const hasOwn = request.getTransformsList().length > 0;
-  let properties = createStruct(request.getObject(), wrapInputsAsOutputs(request));
+  const hasOwnTransforms = request.getTransformsList().length > 0;
+  let properties = createProtobufStruct(request.getObject(), wrapInputsAsOutputs(request));
   let options = new proto.TransformResourceOptions()
     .setAdditionalSecretOutputsList(request.getAdditionalsecretoutputsList())
     .setAliasesList(request.getAliasesList())
@@ -68,24 +73,27 @@ export async function transformResource(
     .setCustomTimeouts(request.getCustomtimeouts())
     .setHooks(request.getHooks())
     .setVersion(request.getVersion());
-  const subject = new proto.TransformRequest()
+  const transformRequest = new proto.TransformRequest()
     .setType(request.getType())
     .setName(request.getName())
     .setCustom(request.getCustom())
     .setParent(request.getParent());
-  for (const one of transforms) {
-    const response = await run<proto.TransformResponse>(one, subject.setProperties(properties).setOptions(options));
+  for (const transform of transforms) {
+    const response = await runCallback<proto.TransformResponse>(
+      transform,
+      transformRequest.setProperties(properties).setOptions(options),
+    );
     properties = response.getProperties() ?? properties;
     options = response.getOptions() ?? options;
   }
   const plain = unwrapOutputs(properties);
   request
-    .setObject(createStruct(properties, plain))
+    .setObject(createProtobufStruct(properties, plain))
     .setAdditionalsecretoutputsList(options.getAdditionalSecretOutputsList())
     .setAliasesList(options.getAliasesList())
     .setDeletebeforereplace(options.getDeleteBeforeReplace() === true)
     .setDeletedwith(options.getDeletedWith())
-    .setDependenciesList(hasOwn ? options.getDependsOnList() : request.getDependenciesList())
+    .setDependenciesList(hasOwnTransforms ? options.getDependsOnList() : request.getDependenciesList())
     .setIgnorechangesList(options.getIgnoreChangesList())
     .setImportid(options.getImport())
     .setProtect(options.getProtect() === true)
@@ -101,34 +109,34 @@ export async function transformResource(
  * outputs. Before Pulumi 3.278, a resource without transforms of its own had those as plain values.
  */
 function wrapInputsAsOutputs(request: proto.RegisterResourceRequest): PropertyMap {
-  const inputs = JSON.parse(JSON.stringify(readStruct(request.getObject())), (_, value) => {
-    if (value?.[SIGNATURE_KEY] === SECRET_SIGNATURE) return { ...value, ...OUTPUT, secret: true };
-    return value === UNKNOWN ? OUTPUT : value;
+  const inputs = JSON.parse(JSON.stringify(readProtobufStruct(request.getObject())), (_, value) => {
+    if (value?.[PULUMI_SIGNATURE_KEY] === PULUMI_SECRET_SIGNATURE) return { ...value, ...OUTPUT_MARKER, secret: true };
+    return value === UNKNOWN_VALUE_MARKER ? OUTPUT_MARKER : value;
   });
   for (const [key, urns] of request.getPropertydependenciesMap().entries()) {
-    if (urns.getUrnsList().length > 0) inputs[key] = { ...OUTPUT, value: inputs[key] };
+    if (urns.getUrnsList().length > 0) inputs[key] = { ...OUTPUT_MARKER, value: inputs[key] };
   }
   return inputs;
 }
 
 /** Converts the outputs in a transform's result back to plain, secret and unknown values of the wire format. */
 function unwrapOutputs(properties: Struct): PropertyMap {
-  return JSON.parse(JSON.stringify(readStruct(properties)), (_, output) => {
-    if (output?.[SIGNATURE_KEY] !== OUTPUT[SIGNATURE_KEY]) return output;
-    const { value = UNKNOWN, secret } = output;
-    return secret ? { [SIGNATURE_KEY]: SECRET_SIGNATURE, value } : value;
+  return JSON.parse(JSON.stringify(readProtobufStruct(properties)), (_, output) => {
+    if (output?.[PULUMI_SIGNATURE_KEY] !== OUTPUT_MARKER[PULUMI_SIGNATURE_KEY]) return output;
+    const { value = UNKNOWN_VALUE_MARKER, secret } = output;
+    return secret ? { [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, value } : value;
   });
 }
 
 /** Runs `transforms` on a call of a provider function, and changes the request's arguments and provider in place. */
-export async function transformInvoke(
+export async function applyInvokeTransforms(
   request: proto.ResourceInvokeRequest,
   transforms: readonly Callback[],
 ): Promise<void> {
-  for (const one of transforms) {
+  for (const transform of transforms) {
     const options = new proto.TransformInvokeOptions().setProvider(request.getProvider());
-    const subject = new proto.TransformInvokeRequest().setToken(request.getTok()).setArgs(request.getArgs());
-    const response = await run<proto.TransformInvokeResponse>(one, subject.setOptions(options));
+    const transformRequest = new proto.TransformInvokeRequest().setToken(request.getTok()).setArgs(request.getArgs());
+    const response = await runCallback<proto.TransformInvokeResponse>(transform, transformRequest.setOptions(options));
     request.setArgs(response.getArgs()).setProvider((response.getOptions() ?? options).getProvider());
   }
 }

@@ -3,14 +3,14 @@ import * as ssm from "@pulumi/aws/ssm";
 import type * as pulumi from "@pulumi/pulumi";
 import type { BastionPlan } from "../../model/access";
 import { Component, planned, tagged } from "../component";
-import type { Foundation } from "../foundation";
-import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "../nodes/instance";
+import type { BaseInfrastructure } from "../foundation";
+import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "../nodes/instance";
 
 export interface BastionArgs {
   /** The bastion's plan, from `plan.access.bastion`. */
   readonly bastion: BastionPlan;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
-  readonly subnetIds: SubnetIds;
+  readonly subnetIds: SubnetIdsByTierAndZone;
   /** ID of the `admin` security group, which has no inbound rule. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
@@ -42,7 +42,7 @@ export class Bastion extends Component {
   constructor(name: string, args: BastionArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Bastion", name, opts);
     const { bastion } = args;
-    const ami = resolveImage(bastion.image, undefined, { parent: this });
+    const ami = resolveAmiId(bastion.image, undefined, { parent: this });
     const createInstance = (suffix: string, zoneKey: string, otherZoneKey = zoneKey): ec2.Instance => {
       // In a zone that is marked unavailable, EC2 may be unable to change or create an instance, and the Kubernetes
       // provider would wait for it. So an existing bastion there stays as it is, and a terminated one is created in the
@@ -54,11 +54,11 @@ export class Bastion extends Component {
         {
           ami,
           instanceType: bastion.instanceType,
-          subnetId: subnetOf(args.subnetIds, "management", isUnavailable ? otherZoneKey : zoneKey),
+          subnetId: getSubnetId(args.subnetIds, "management", isUnavailable ? otherZoneKey : zoneKey),
           vpcSecurityGroupIds: [args.securityGroupId],
           associatePublicIpAddress: false,
           iamInstanceProfile: args.instanceProfileName,
-          metadataOptions: INSTANCE_METADATA,
+          metadataOptions: INSTANCE_METADATA_OPTIONS,
           monitoring: true,
           rootBlockDevice: {
             volumeType: "gp3",
@@ -101,8 +101,8 @@ export class Bastion extends Component {
  * bastion's SSM agent reaches AWS when it starts.
  */
 export function createBastion(
-  { plan, network, securityGroups, roles, keyArns }: Foundation,
-  waysToAws: readonly pulumi.Resource[],
+  { plan, network, securityGroups, roles, keyArns }: BaseInfrastructure,
+  awsApiPaths: readonly pulumi.Resource[],
   opts: pulumi.ComponentResourceOptions,
 ): Bastion | undefined {
   const { bastion } = plan.access;
@@ -115,7 +115,7 @@ export function createBastion(
       securityGroupId: securityGroups.id("admin"),
       instanceProfileName: planned(roles.instanceProfileNames.bastion, "instance profile bastion"),
       volumesKeyArn: keyArns.volumes,
-      after: [...waysToAws, ...(roles.policies.bastion ?? [])],
+      after: [...awsApiPaths, ...(roles.policies.bastion ?? [])],
       tags: plan.tags,
     },
     opts,

@@ -1,11 +1,11 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as ec2clientvpn from "@pulumi/aws/ec2clientvpn";
 import type * as pulumi from "@pulumi/pulumi";
-import { type ClientVpnPlan, REVOCATION_WARNING_DAYS } from "../../model/access";
-import { spellDocs } from "../../policy/spelling";
+import { type ClientVpnPlan, REVOCATION_LIST_WARNING_DAYS } from "../../model/access";
+import { formatDocsPath } from "../../policy/spelling";
 import { Component, planned, tagged } from "../component";
-import type { Foundation } from "../foundation";
-import { type SubnetIds, subnetOf } from "../nodes/instance";
+import type { BaseInfrastructure } from "../foundation";
+import { getSubnetId, type SubnetIdsByTierAndZone } from "../nodes/instance";
 
 export interface ClientVpnArgs {
   /** The Client VPN's plan, from `plan.access.clientVpn`. */
@@ -13,7 +13,7 @@ export interface ClientVpnArgs {
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
-  readonly subnetIds: SubnetIds;
+  readonly subnetIds: SubnetIdsByTierAndZone;
   /** ID of the `admin` security group. It limits what VPN clients can reach, regardless of the authorization rules. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the CloudWatch log group for the connection log. */
@@ -35,14 +35,14 @@ export class ClientVpn extends Component {
   constructor(name: string, args: ClientVpnArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:ClientVpn", name, opts);
     const { clientVpn } = args;
-    this.endpointId = this.endpoint(args).id;
+    this.endpointId = this.createEndpoint(args).id;
     // The VPN endpoint is associated with a subnet in every zone, so that losing one zone locks nobody out.
     for (const zoneKey of clientVpn.zoneKeys) {
       new ec2clientvpn.NetworkAssociation(
         `${name}-${zoneKey}`,
         {
           clientVpnEndpointId: this.endpointId,
-          subnetId: subnetOf(args.subnetIds, "management", zoneKey),
+          subnetId: getSubnetId(args.subnetIds, "management", zoneKey),
         },
         this.child(),
       );
@@ -59,23 +59,27 @@ export class ClientVpn extends Component {
         this.child(),
       );
     }
-    this.watchRevocationList(args);
+    this.createRevocationListAlarm(args);
     this.registerOutputs({ endpointId: this.endpointId });
   }
 
-  private watchRevocationList({ clientVpn: { revocationAlarmName: name }, alarmTopicArn, tags }: ClientVpnArgs): void {
+  private createRevocationListAlarm({
+    clientVpn: { revocationAlarmName: name },
+    alarmTopicArn,
+    tags,
+  }: ClientVpnArgs): void {
     if (name === undefined || alarmTopicArn === undefined) return;
     new cloudwatch.MetricAlarm(
       `${this.name}-revocation-list`,
       {
         name,
-        alarmDescription: `Client VPN's revocation list expires within ${REVOCATION_WARNING_DAYS} days, and then nobody can connect. Runbook: ${spellDocs("docs/runbooks/offboarding.md#client-vpn")}`,
+        alarmDescription: `Client VPN's revocation list expires within ${REVOCATION_LIST_WARNING_DAYS} days, and then nobody can connect. Runbook: ${formatDocsPath("docs/runbooks/offboarding.md#client-vpn")}`,
         namespace: "AWS/ClientVPN",
         metricName: "CrlDaysToExpiry",
         dimensions: { Endpoint: this.endpointId },
         statistic: "Maximum",
         comparisonOperator: "LessThanThreshold",
-        threshold: REVOCATION_WARNING_DAYS,
+        threshold: REVOCATION_LIST_WARNING_DAYS,
         period: 3600,
         evaluationPeriods: 1,
         treatMissingData: "ignore",
@@ -86,7 +90,7 @@ export class ClientVpn extends Component {
     );
   }
 
-  private endpoint(args: ClientVpnArgs): ec2clientvpn.Endpoint {
+  private createEndpoint(args: ClientVpnArgs): ec2clientvpn.Endpoint {
     const { clientVpn } = args;
     const stream = new cloudwatch.LogStream(
       this.name,
@@ -130,7 +134,7 @@ export class ClientVpn extends Component {
 
 /** Creates the Client VPN, or returns undefined if the plan has none. */
 export function createClientVpn(
-  { plan, network, securityGroups, logGroups }: Foundation,
+  { plan, network, securityGroups, logGroups }: BaseInfrastructure,
   alarmTopicArn: pulumi.Input<string> | undefined,
   opts: pulumi.ComponentResourceOptions,
 ): ClientVpn | undefined {

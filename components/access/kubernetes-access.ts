@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 import { renderKubeconfig } from "../../model/kubeconfig";
-import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
+import { joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
 import { Component } from "../component";
 
 /** The number of hours for which a client certificate is valid. */
@@ -38,7 +38,7 @@ export class KubernetesAccess extends Component {
 
   constructor(name: string, args: KubernetesAccessArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:KubernetesAccess", name, opts);
-    const period = periodOf(args.now);
+    const period = formatRenewalPeriod(args.now);
     const key = new tls.PrivateKey(
       name,
       { algorithm: "ECDSA", ecdsaCurve: "P256" },
@@ -71,14 +71,16 @@ export class KubernetesAccess extends Component {
     this.kubeconfig = pulumi.secret(
       pulumi
         .all([args.bundle, certificate.certPem, key.privateKeyPem])
-        .apply(([bundle, crt, privateKey]) => kubeconfigOf(args, joinTrusted(bundle, "k8s"), crt, privateKey)),
+        .apply(([bundle, crt, privateKey]) =>
+          renderAdminKubeconfig(args, joinTrustedCaCertificates(bundle, "k8s"), crt, privateKey),
+        ),
     );
     this.registerOutputs({});
   }
 }
 
 /** Returns the start of the renewal period that contains `now`, in UTC, such as "2026-11-25T12". */
-function periodOf(now: Date): string {
+function formatRenewalPeriod(now: Date): string {
   const hour = now.getUTCHours() - (now.getUTCHours() % PERIOD_HOURS);
   return `${now.toISOString().slice(0, 10)}T${String(hour).padStart(2, "0")}`;
 }
@@ -87,14 +89,14 @@ function periodOf(now: Date): string {
  * Renders a kubeconfig with a client certificate. The result is JSON, which every client reads because it is valid
  * YAML.
  */
-function kubeconfigOf(
+function renderAdminKubeconfig(
   { cluster, endpoint }: KubernetesAccessArgs,
-  authority: string,
+  caCertificate: string,
   certificate: string,
   key: string,
 ): string {
-  const data = (pem: string) => Buffer.from(pem, "utf8").toString("base64");
-  const server = { server: endpoint, "certificate-authority-data": data(authority) };
-  const credentials = { "client-certificate-data": data(certificate), "client-key-data": data(key) };
+  const toBase64 = (pem: string) => Buffer.from(pem, "utf8").toString("base64");
+  const server = { server: endpoint, "certificate-authority-data": toBase64(caCertificate) };
+  const credentials = { "client-certificate-data": toBase64(certificate), "client-key-data": toBase64(key) };
   return renderKubeconfig(cluster, server, "palisade-deployment", credentials);
 }

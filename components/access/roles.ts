@@ -1,8 +1,8 @@
 import * as iam from "@pulumi/aws/iam";
 import type * as pulumi from "@pulumi/pulumi";
-import type { RoleKey } from "../../model/arns";
-import { defined } from "../../model/defined";
+import type { IamRoleKey } from "../../model/arns";
 import type { RolePlan } from "../../model/iam/roles";
+import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
 
@@ -26,27 +26,27 @@ export interface RolesArgs {
  */
 export class Roles extends Component {
   /** ARNs of the IAM roles, by key. Roles that aren't in the plan have no entry. */
-  readonly arns: Readonly<Partial<Record<RoleKey, pulumi.Output<string>>>>;
+  readonly arns: Readonly<Partial<Record<IamRoleKey, pulumi.Output<string>>>>;
   /** Names of the instance profiles, by role key. Only the roles that EC2 instances use have one. */
-  readonly instanceProfileNames: Readonly<Partial<Record<RoleKey, pulumi.Output<string>>>>;
+  readonly instanceProfileNames: Readonly<Partial<Record<IamRoleKey, pulumi.Output<string>>>>;
   /**
    * The inline IAM policies of each role, for `dependsOn`. They must exist before the role is passed to a service that
    * checks its permissions.
    */
-  readonly policies: Readonly<Partial<Record<RoleKey, readonly pulumi.Resource[]>>>;
+  readonly policies: Readonly<Partial<Record<IamRoleKey, readonly pulumi.Resource[]>>>;
   /** The environment's own Auto Scaling service-linked role. */
   readonly autoscalingServiceRole: iam.ServiceLinkedRole;
 
   constructor(name: string, args: RolesArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Roles", name, opts);
-    const arns: Partial<Record<RoleKey, pulumi.Output<string>>> = {};
-    const profiles: Partial<Record<RoleKey, pulumi.Output<string>>> = {};
-    const policies: Partial<Record<RoleKey, readonly pulumi.Resource[]>> = {};
+    const arns: Partial<Record<IamRoleKey, pulumi.Output<string>>> = {};
+    const profiles: Partial<Record<IamRoleKey, pulumi.Output<string>>> = {};
+    const policies: Partial<Record<IamRoleKey, readonly pulumi.Resource[]>> = {};
     for (const plan of args.roles) {
       const tags = tagged(args.tags, plan.name, { "palisade:role": plan.key });
-      const role = this.role(plan, tags);
+      const role = this.createRole(plan, tags);
       arns[plan.key] = role.arn;
-      policies[plan.key] = plan.policies.map((policy) => this.policy(plan, policy, role));
+      policies[plan.key] = plan.policies.map((policy) => this.createInlinePolicy(plan, policy, role));
       if (plan.instanceProfile !== undefined) {
         const inputs = { name: plan.instanceProfile, role: role.name, tags };
         profiles[plan.key] = new iam.InstanceProfile(`${name}-${plan.key}`, inputs, this.child()).name;
@@ -72,21 +72,21 @@ export class Roles extends Component {
     });
   }
 
-  private role(plan: RolePlan, tags: Record<string, string>): iam.Role {
+  private createRole(plan: RolePlan, tags: Record<string, string>): iam.Role {
     return new iam.Role(
       `${this.name}-${plan.key}`,
       {
         name: plan.name,
         description: plan.description,
         assumeRolePolicy: JSON.stringify(plan.trust),
-        ...defined({ permissionsBoundary: plan.permissionsBoundary }),
+        ...omitUndefined({ permissionsBoundary: plan.permissionsBoundary }),
         tags,
       },
       this.child(),
     );
   }
 
-  private policy(plan: RolePlan, policy: RolePlan["policies"][number], role: iam.Role): iam.RolePolicy {
+  private createInlinePolicy(plan: RolePlan, policy: RolePlan["policies"][number], role: iam.Role): iam.RolePolicy {
     return new iam.RolePolicy(
       `${this.name}-${plan.key}-${policy.name}`,
       { name: policy.name, role: role.name, policy: JSON.stringify(policy.document) },
@@ -95,7 +95,7 @@ export class Roles extends Component {
   }
 }
 
-export function createRoles(plan: Plan, opts: pulumi.ComponentResourceOptions): Roles {
+export function createIamRoles(plan: Plan, opts: pulumi.ComponentResourceOptions): Roles {
   const { roles, autoscalingRoleSuffix, tags } = plan;
   return new Roles("roles", { roles, autoscalingRoleSuffix, tags, protect: plan.storage.protect }, opts);
 }

@@ -1,11 +1,15 @@
 import * as kms from "@pulumi/aws/kms";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { SIGNING } from "../../model/talos-access";
-import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
+import { SIGNING_KEY_TAGS } from "../../model/talos-access";
+import { createIntermediateCaCertificate, extractCaPublicData, getCaFingerprints } from "../../pki/issuer";
 import { Component, tagged } from "../component";
-import { buildJobArgs, Job, type JobSurroundings } from "../functions/job";
-import { buildFunctionSetting, functionInputs } from "../functions/management-function";
+import { buildLambdaFunctionSettings, toLambdaFunctionArgs } from "../functions/management-function";
+import {
+  buildScheduledLambdaJobArgs,
+  ScheduledLambdaJob,
+  type ScheduledLambdaJobContext,
+} from "../functions/scheduled-job";
 import type { Machines } from "../nodes/machines";
 
 /**
@@ -13,12 +17,17 @@ import type { Machines } from "../nodes/machines";
  * certificates, and the daily certificate check.
  */
 export class TalosAccess extends Component {
-  constructor(name: string, base: JobSurroundings, machines: Machines, opts?: pulumi.ComponentResourceOptions) {
+  constructor(
+    name: string,
+    base: ScheduledLambdaJobContext,
+    machines: Machines,
+    opts?: pulumi.ComponentResourceOptions,
+  ) {
     super("palisade:talos:TalosAccess", name, opts);
     const { bundle, bundleSecretArn } = machines;
     const access = base.plan.talosAccess;
-    const issuer = buildFunctionSetting(base, "talosconfig");
-    const monitor = buildJobArgs(base, access.monitor);
+    const issuer = buildLambdaFunctionSettings(base, "talosconfig");
+    const monitor = buildScheduledLambdaJobArgs(base, access.monitor);
     const key = new kms.Key(
       name,
       {
@@ -27,23 +36,25 @@ export class TalosAccess extends Component {
         keyUsage: "SIGN_VERIFY",
         policy: JSON.stringify(access.keyPolicy),
         deletionWindowInDays: 30,
-        tags: tagged(issuer.tags, access.name, SIGNING),
+        tags: tagged(issuer.tags, access.name, SIGNING_KEY_TAGS),
       },
       this.child({ protect: access.protect }),
     );
     const { publicKey } = kms.getPublicKeyOutput({ keyId: key.arn }, { parent: this });
-    const authorities = pulumi.unsecret(bundle.apply(authoritiesOf));
+    const caCertificates = pulumi.unsecret(bundle.apply(extractCaPublicData));
     const variables = {
       SIGNER_ARN: key.arn,
       ISSUER: pulumi.unsecret(
-        pulumi.all([bundle, publicKey]).apply(([{ certs }, half]) => issuerCertificate(certs.os, half)),
+        pulumi
+          .all([bundle, publicKey])
+          .apply(([{ certs }, signerPublicKey]) => createIntermediateCaCertificate(certs.os, signerPublicKey)),
       ),
-      AUTHORITIES: pulumi.jsonStringify(authorities),
+      AUTHORITIES: pulumi.jsonStringify(caCertificates),
     };
     new lambda.Function(
       name,
       {
-        ...functionInputs(issuer),
+        ...toLambdaFunctionArgs(issuer),
         name: access.name,
         description: "Issues short-lived certificates for talosctl and kubectl",
         handler: "index.talosconfig",
@@ -56,8 +67,14 @@ export class TalosAccess extends Component {
       },
       this.child({ dependsOn: [...issuer.rolePolicies] }),
     );
-    const CA_FINGERPRINTS = authorities.apply((known) => Object.values(fingerprintsOf(known)).join(","));
-    new Job(`${name}-monitor`, { ...monitor, variables: { ...variables, CA_FINGERPRINTS } }, { parent: this });
+    const CA_FINGERPRINTS = caCertificates.apply((certificates) =>
+      Object.values(getCaFingerprints(certificates)).join(","),
+    );
+    new ScheduledLambdaJob(
+      `${name}-monitor`,
+      { ...monitor, variables: { ...variables, CA_FINGERPRINTS } },
+      { parent: this },
+    );
     this.registerOutputs({});
   }
 }

@@ -2,13 +2,13 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import type { FunctionKey } from "../../model/arns";
-import type { TriggerPlan } from "../../model/control-plane/reconcile";
+import type { LambdaFunctionKey } from "../../model/arns";
+import type { ReconcileTriggerPlan } from "../../model/control-plane/reconcile";
 import { planned, tagged } from "../component";
-import type { Foundation } from "../foundation";
+import type { BaseInfrastructure } from "../foundation";
 
 /** The code, network placement, IAM role and logging of a Lambda function in the management tier. */
-export interface FunctionSetting {
+export interface LambdaFunctionSettings {
   /** The Lambda function's archive, which contains the bundled code as `index.js`. */
   readonly code: pulumi.asset.Archive;
   /** IDs of the subnets in the management tier, one per zone. */
@@ -29,35 +29,39 @@ export interface FunctionSetting {
 }
 
 /** Returns the `lambda.Function` inputs that all of Palisade's Lambda functions share. */
-export function functionInputs(setting: FunctionSetting): lambda.FunctionArgs {
+export function toLambdaFunctionArgs(settings: LambdaFunctionSettings): lambda.FunctionArgs {
   return {
     runtime: "nodejs24.x",
     architectures: ["arm64"],
-    code: setting.code,
-    role: setting.roleArn,
-    vpcConfig: { subnetIds: [...setting.subnetIds], securityGroupIds: [setting.securityGroupId] },
-    kmsKeyArn: setting.keyArn,
-    loggingConfig: { logFormat: "JSON", logGroup: setting.logGroupName },
+    code: settings.code,
+    role: settings.roleArn,
+    vpcConfig: { subnetIds: [...settings.subnetIds], securityGroupIds: [settings.securityGroupId] },
+    kmsKeyArn: settings.keyArn,
+    loggingConfig: { logFormat: "JSON", logGroup: settings.logGroupName },
   };
 }
 
-interface Call {
-  readonly rule: Omit<TriggerPlan, "key">;
+interface TriggerArgs {
+  readonly rule: Omit<ReconcileTriggerPlan, "key">;
   readonly target: lambda.Function;
   readonly targetId: string;
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** Creates an EventBridge rule that invokes a Lambda function, with its target and its invoke permission. */
-export function callOnEvents(logicalName: string, call: Call, opts: pulumi.CustomResourceOptions): void {
-  const { name, arn, description, when } = call.rule;
+export function createEventBridgeTrigger(
+  logicalName: string,
+  trigger: TriggerArgs,
+  opts: pulumi.CustomResourceOptions,
+): void {
+  const { name, arn, description, when } = trigger.rule;
   const rule = new cloudwatch.EventRule(
     logicalName,
     {
       name,
       description,
       ...("eventPattern" in when ? { eventPattern: JSON.stringify(when.eventPattern) } : when),
-      tags: tagged(call.tags, name),
+      tags: tagged(trigger.tags, name),
     },
     opts,
   );
@@ -66,7 +70,7 @@ export function callOnEvents(logicalName: string, call: Call, opts: pulumi.Custo
     {
       statementId: name,
       action: "lambda:InvokeFunction",
-      function: call.target.name,
+      function: trigger.target.name,
       principal: "events.amazonaws.com",
       sourceArn: arn,
     },
@@ -74,7 +78,7 @@ export function callOnEvents(logicalName: string, call: Call, opts: pulumi.Custo
   );
   new cloudwatch.EventTarget(
     logicalName,
-    { rule: rule.name, targetId: call.targetId, arn: call.target.arn },
+    { rule: rule.name, targetId: trigger.targetId, arn: trigger.target.arn },
     { ...opts, dependsOn: [permission] },
   );
 }
@@ -83,11 +87,11 @@ export function callOnEvents(logicalName: string, call: Call, opts: pulumi.Custo
  * Collects the settings of the Lambda function `key` from the environment's base infrastructure. `files` are added to
  * the function's archive, beside the bundled code.
  */
-export function buildFunctionSetting(
-  base: Foundation,
-  key: FunctionKey,
+export function buildLambdaFunctionSettings(
+  base: BaseInfrastructure,
+  key: LambdaFunctionKey,
   files: pulumi.asset.AssetMap = {},
-): FunctionSetting {
+): LambdaFunctionSettings {
   const { plan, network, roles } = base;
   const role = key === "reconcile" ? "provisioning" : key;
   return {

@@ -1,12 +1,12 @@
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
-import type { ReconcilePlan } from "../../model/control-plane/reconcile";
+import { CLUSTER_TARGET_ENV_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
+import type { ReconcileLambdaPlan } from "../../model/control-plane/reconcile";
 import { Component, planned, tagged } from "../component";
-import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
+import { createEventBridgeTrigger, type LambdaFunctionSettings, toLambdaFunctionArgs } from "./management-function";
 
-export interface ReconcileFunctionArgs extends FunctionSetting {
-  readonly reconcile: ReconcilePlan;
+export interface ReconcileFunctionArgs extends LambdaFunctionSettings {
+  readonly reconcile: ReconcileLambdaPlan;
   /** ARNs of the secrets that contain the machine configurations, by control plane node identity. */
   readonly configArns: Readonly<Record<string, pulumi.Input<string>>>;
 }
@@ -36,20 +36,20 @@ export class ReconcileFunction extends Component {
     this.function = new lambda.Function(
       name,
       {
-        ...functionInputs(args),
+        ...toLambdaFunctionArgs(args),
         name: reconcile.name,
         description: reconcile.description,
         handler: "index.handler",
         memorySize: MEMORY_MIB,
         timeout: TIMEOUT_SECONDS,
-        environment: { variables: { [CLUSTER_TARGET_VARIABLE]: pulumi.jsonStringify(targetOf(args)) } },
+        environment: { variables: { [CLUSTER_TARGET_ENV_VARIABLE]: pulumi.jsonStringify(buildClusterTarget(args)) } },
         tags: tagged(tags, reconcile.name),
       },
       this.child({ dependsOn: [...args.rolePolicies, ...(args.networkRules ?? [])] }),
     );
     for (const rule of reconcile.triggers) {
-      const call = { rule, target: this.function, targetId: "reconcile", tags };
-      callOnEvents(`${name}-${rule.key.replace(/^reconcile-/, "")}`, call, this.child());
+      const trigger = { rule, target: this.function, targetId: "reconcile", tags };
+      createEventBridgeTrigger(`${name}-${rule.key.replace(/^reconcile-/, "")}`, trigger, this.child());
     }
     this.registerOutputs({ functionArn: this.function.arn });
   }
@@ -58,11 +58,11 @@ export class ReconcileFunction extends Component {
 /**
  * Returns the plan's description of the cluster, with the ARN of each control plane node's configuration secret added.
  */
-function targetOf({ reconcile, configArns }: ReconcileFunctionArgs): pulumi.Output<ClusterTarget> {
+function buildClusterTarget({ reconcile, configArns }: ReconcileFunctionArgs): pulumi.Output<ClusterTarget> {
   const { target } = reconcile;
   const controlPlanes = target.controlPlanes.map((node) => ({
     ...node,
     configSecret: planned(configArns[node.identity], `machine configuration of control plane ${node.identity}`),
   }));
-  return pulumi.output(controlPlanes).apply((known) => ({ ...target, controlPlanes: known }));
+  return pulumi.output(controlPlanes).apply((resolvedNodes) => ({ ...target, controlPlanes: resolvedNodes }));
 }

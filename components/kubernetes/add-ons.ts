@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 // chart, which would slow every preview.
 import { Release } from "@pulumi/kubernetes/helm/v3/release";
 import * as pulumi from "@pulumi/pulumi";
-import { type AddOnsPlan, isRelease } from "../../model/add-ons/plan";
-import { type ChartValues, chartFile, type ReleasePlan } from "../../model/add-ons/release";
-import { getResourceKind, type KubernetesObject } from "../../model/kubernetes/object";
+import { type AddOnsPlan, isHelmRelease } from "../../model/add-ons/plan";
+import { type ChartValues, getLocalChartPath, type HelmReleasePlan } from "../../model/add-ons/release";
+import { getPulumiResourceKind, type KubernetesObject } from "../../model/kubernetes/object";
 import { Component, planned } from "../component";
-import type { Nodes } from "../nodes/nodes";
+import type { NodeComponents } from "../nodes/nodes";
 import { whenResolved } from "../when-resolved";
 import { CertificateApprover } from "./certificate-approver";
 import type { KubernetesProvider } from "./kubernetes-provider";
@@ -52,21 +52,23 @@ export class AddOns extends Component {
       { plan: addOns.certificateApprover, options },
       { parent: this },
     );
-    const made = new Map<string, readonly pulumi.Resource[]>([
+    const resourcesByAddOn = new Map<string, readonly pulumi.Resource[]>([
       [addOns.certificateApprover.name, [approver.deployment]],
     ]);
     for (const part of addOns.parts) {
-      const after = part.after.flatMap((other) => planned(made.get(other), `add-on ${other} before ${part.name}`));
+      const after = part.after.flatMap((other) =>
+        planned(resourcesByAddOn.get(other), `add-on ${other} before ${part.name}`),
+      );
       const opts = this.child({ ...options, dependsOn: after });
       const resourceName = `${name}-${part.name}`;
-      if (isRelease(part)) {
-        made.set(part.name, [installChart(resourceName, part, opts)]);
+      if (isHelmRelease(part)) {
+        resourcesByAddOn.set(part.name, [installHelmChart(resourceName, part, opts)]);
       } else {
         const objectOpts = { ...opts, ...(part.retainOnDelete && { retainOnDelete: true }) };
-        made.set(part.name, makeObjects(resourceName, part.objects, objectOpts));
+        resourcesByAddOn.set(part.name, createKubernetesObjects(resourceName, part.objects, objectOpts));
       }
     }
-    this.prerequisites = WORKLOAD_PREREQUISITES.flatMap((part) => made.get(part) ?? []);
+    this.prerequisites = WORKLOAD_PREREQUISITES.flatMap((part) => resourcesByAddOn.get(part) ?? []);
     this.registerOutputs({});
   }
 }
@@ -75,25 +77,29 @@ export class AddOns extends Component {
  * Creates a Pulumi resource for each Kubernetes object. An object depends on its Namespace, and a DaemonSet on the
  * ConfigMaps, if those come earlier in the list.
  */
-export function makeObjects(
+export function createKubernetesObjects(
   prefix: string,
   objects: readonly KubernetesObject[],
   opts: pulumi.CustomResourceOptions,
 ): readonly pulumi.Resource[] {
   const after = [opts.dependsOn ?? []].flat() as readonly pulumi.Resource[];
   const namespaces = new Map<string, pulumi.Resource>();
-  const podInputs: pulumi.Resource[] = [];
+  const configMaps: pulumi.Resource[] = [];
   return objects.map((object) => {
     const { name, namespace = "" } = object.metadata;
-    const home = namespaces.get(namespace);
+    const namespaceResource = namespaces.get(namespace);
     const resource = new ClusterObject(object, `${prefix}-${name.replaceAll(":", "-")}`, {
       ...opts,
-      dependsOn: [...after, ...(home === undefined ? [] : [home]), ...(object.kind === "DaemonSet" ? podInputs : [])],
+      dependsOn: [
+        ...after,
+        ...(namespaceResource === undefined ? [] : [namespaceResource]),
+        ...(object.kind === "DaemonSet" ? configMaps : []),
+      ],
     });
     if (object.kind === "Namespace") namespaces.set(name, resource);
     // DaemonSets wait for ConfigMaps, because a pod that starts before its ConfigMap has changed keeps the old
     // settings.
-    if (object.kind === "ConfigMap") podInputs.push(resource);
+    if (object.kind === "ConfigMap") configMaps.push(resource);
     return resource;
   });
 }
@@ -106,7 +112,7 @@ class ClusterObject extends pulumi.CustomResource {
   constructor(object: KubernetesObject, name: string, opts: pulumi.CustomResourceOptions) {
     const { apiVersion } = object;
     const groupVersion = apiVersion.includes("/") ? apiVersion : `core/${apiVersion}`;
-    super(`kubernetes:${groupVersion}:${getResourceKind(object)}`, name, { ...object }, opts);
+    super(`kubernetes:${groupVersion}:${getPulumiResourceKind(object)}`, name, { ...object }, opts);
   }
 }
 
@@ -114,23 +120,23 @@ class ClusterObject extends pulumi.CustomResource {
  * The minimum timeout of a Helm release. It is long because all nodes of a new cluster pull the images at the same
  * time.
  */
-const SECONDS = 900;
+const MIN_RELEASE_TIMEOUT_SECONDS = 900;
 
 /**
  * Returns a chart's Helm values with a digest of the chart and the values added as `global.palisadeDigest`. A Pulumi
  * refresh merges the cluster's values over the state's, so it misses a key that a restored release lacks, but it does
  * see a different digest. The digest goes into `global`, because charts with a strict schema still allow any key there.
  */
-export function stampValues({ chart, values }: Pick<ReleasePlan, "chart" | "values">): ChartValues {
+export function addDigestToChartValues({ chart, values }: Pick<HelmReleasePlan, "chart" | "values">): ChartValues {
   const digest = createHash("sha256").update(chart.digest).update(JSON.stringify(values)).digest("hex");
   const palisadeDigest = `sha256-${digest.slice(0, 16)}`;
   return { ...values, global: { ...(values["global"] as ChartValues | undefined), palisadeDigest } };
 }
 
 /** Installs a third-party chart as a Helm release. The resource is complete when the chart's pods are ready. */
-export function installChart(
+export function installHelmChart(
   resourceName: string,
-  { name, namespace, chart, values, rolloutSeconds = 0 }: ReleasePlan,
+  { name, namespace, chart, values, rolloutSeconds = 0 }: HelmReleasePlan,
   opts: pulumi.CustomResourceOptions,
 ): Release {
   return new Release(
@@ -138,10 +144,10 @@ export function installChart(
     {
       name,
       namespace,
-      chart: chartFile(chart),
+      chart: getLocalChartPath(chart),
       version: chart.version,
-      values: stampValues({ chart, values }),
-      timeout: Math.max(SECONDS, rolloutSeconds),
+      values: addDigestToChartValues({ chart, values }),
+      timeout: Math.max(MIN_RELEASE_TIMEOUT_SECONDS, rolloutSeconds),
       // Helm stores each revision as a Secret in the cluster, and without a limit they would stay forever.
       maxHistory: 5,
     },
@@ -150,16 +156,16 @@ export function installChart(
 }
 
 /** The cluster's control plane, its `reconcile` Lambda function and its add-ons. */
-export interface InstalledCluster extends Pick<Nodes, "controlPlane" | "reconcile"> {
+export interface ClusterWithAddOns extends Pick<NodeComponents, "controlPlane" | "reconcile"> {
   readonly addOns: AddOns;
 }
 
 /** Creates the add-ons as soon as it is known which Kubernetes version the API servers will run after this run. */
 export function createAddOns(
-  nodes: Nodes | Promise<Nodes>,
+  nodes: NodeComponents | Promise<NodeComponents>,
   { provider }: KubernetesProvider,
   opts: pulumi.ComponentResourceOptions,
-): InstalledCluster | Promise<InstalledCluster> {
+): ClusterWithAddOns | Promise<ClusterWithAddOns> {
   return whenResolved(nodes, (created) =>
     whenResolved(created.addOns, (addOns) => ({
       ...created,

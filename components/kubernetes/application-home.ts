@@ -1,20 +1,20 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { PodLimits } from "../../model/iam/pod-role-problems";
-import type { Surroundings } from "../../model/kubernetes/allowed-traffic";
+import type { PodRoleRestrictions } from "../../model/iam/pod-role-problems";
+import type { NamespaceContext } from "../../model/kubernetes/allowed-traffic";
 
 /**
  * The providers and cluster settings that `ApplicationNamespace` and `PodRole` need. The result of `deploy()`
  * implements this interface.
  */
-export interface ApplicationHome {
+export interface ApplicationClusterContext {
   readonly aws: pulumi.ProviderResource;
   readonly kubernetes: {
     readonly provider: pulumi.ProviderResource;
     readonly deletedWith: pulumi.Resource;
     readonly dependsOn?: pulumi.Resource[];
   };
-  readonly applications: PodLimits & {
-    readonly surroundings: Surroundings;
+  readonly applications: PodRoleRestrictions & {
+    readonly surroundings: NamespaceContext;
     readonly region: string;
     /** The name prefix of the IAM roles for pods. The deploy role may create pod roles only with this prefix. */
     readonly rolePrefix: string;

@@ -1,21 +1,25 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Allowed } from "../../config/schema/allow";
 import type { Quota } from "../../config/schema/quota-schema";
-import { resolveAllow } from "../../model/kubernetes/ambiguous-allow";
-import { checkNamespace, namespaceObjects, warnOfNamespace } from "../../model/kubernetes/namespace";
+import { resolveAmbiguousAllowEntries } from "../../model/kubernetes/ambiguous-allow";
+import {
+  buildNamespaceObjects,
+  listNamespaceWarnings,
+  validateNamespaceOptions,
+} from "../../model/kubernetes/namespace";
 import { describeNamespaceAccess } from "../../model/kubernetes/namespace-access";
 import { Component } from "../component";
 import { PalisadeError } from "../palisade-error";
 import { reportWarnings } from "../warnings";
-import { makeObjects } from "./add-ons";
-import type { ApplicationHome } from "./application-home";
+import { createKubernetesObjects } from "./add-ons";
+import type { ApplicationClusterContext } from "./application-home";
 
-const NO_INTERNET =
+const NO_INTERNET_WARNING =
   'to: "internet" is blocked by the routes of the workers\' subnets, because network.mode is isolated. It reaches only the VPC\'s endpoints; write to: "aws" for those';
 
 export interface ApplicationNamespaceArgs {
   /** The cluster that `deploy()` returned. */
-  readonly cluster: ApplicationHome;
+  readonly cluster: ApplicationClusterContext;
   /**
    * The traffic to allow in spite of the namespace's default deny. Each entry has a name, and becomes a network policy.
    * @default only the cluster's DNS
@@ -67,11 +71,14 @@ export interface ApplicationNamespaceArgs {
 export class ApplicationNamespace extends Component {
   constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:ApplicationNamespace", name, opts);
-    const { cluster, ...given } = args;
+    const { cluster, ...settings } = args;
     const { surroundings } = cluster.applications;
-    const allow = resolveAllow(given.allow, { namespace: name, destinations: surroundings.destinations ?? [] });
-    const options = { name, ...given, allow: allow.value };
-    const problems = checkNamespace(options, surroundings);
+    const allow = resolveAmbiguousAllowEntries(settings.allow, {
+      namespace: name,
+      destinations: surroundings.destinations ?? [],
+    });
+    const options = { name, ...settings, allow: allow.value };
+    const problems = validateNamespaceOptions(options, surroundings);
     if (problems !== undefined) throw new PalisadeError(problems);
     // `to: "internet"` in an isolated cluster is only a warning, because before `to: "aws"` existed, it was how pods of
     // such a cluster reached the VPC's endpoints.
@@ -79,13 +86,13 @@ export class ApplicationNamespace extends Component {
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
     const warnings = [
       ...allow.warnings,
-      ...(lacksInternet ? [NO_INTERNET] : []),
-      ...warnOfNamespace(options, surroundings),
+      ...(lacksInternet ? [NO_INTERNET_WARNING] : []),
+      ...listNamespaceWarnings(options, surroundings),
     ];
-    makeObjects(name, namespaceObjects(options, surroundings), this.child({ ...cluster.kubernetes }));
+    createKubernetesObjects(name, buildNamespaceObjects(options, surroundings), this.child({ ...cluster.kubernetes }));
     this.registerOutputs({
       access: describeNamespaceAccess(options, surroundings),
-      warnings: reportWarnings(warnings.map((one) => `ApplicationNamespace ${name}: ${one}`)),
+      warnings: reportWarnings(warnings.map((warning) => `ApplicationNamespace ${name}: ${warning}`)),
     });
   }
 }

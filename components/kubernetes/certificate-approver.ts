@@ -2,18 +2,18 @@ import { Deployment } from "@pulumi/kubernetes/apps/v1";
 import { ServiceAccount } from "@pulumi/kubernetes/core/v1";
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from "@pulumi/kubernetes/rbac/v1";
 import type * as pulumi from "@pulumi/pulumi";
-import { APPROVER_REQUESTS, type CertificateApproverPlan } from "../../model/add-ons/certificate-approver";
+import { APPROVER_RESOURCE_REQUESTS, type CertificateApproverPlan } from "../../model/add-ons/certificate-approver";
 import {
-  API_ON_LOOPBACK,
-  FROM_THE_START,
-  ON_CONTROL_PLANES,
-  RESTRICTED_CONTAINER,
+  CONTROL_PLANE_NODE_SELECTOR,
+  KUBE_PRISM_ENV_VARIABLES,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  STARTUP_TAINT_TOLERATIONS,
 } from "../../model/add-ons/placement";
-import { RBAC } from "../../model/kubernetes/object";
+import { RBAC_API_GROUP } from "../../model/kubernetes/object";
 import { Component } from "../component";
 
 /** The address of the approver's health endpoint, which listens only on the node's loopback interface. */
-const HEALTH = { host: "127.0.0.1", port: 8081 } as const;
+const HEALTH_ADDRESS = { host: "127.0.0.1", port: 8081 } as const;
 
 /**
  * Deploys the controller that approves the serving certificates of kubelets. Its pods run on the host network, because
@@ -33,13 +33,13 @@ export class CertificateApprover extends Component {
     super("palisade:kubernetes:CertificateApprover", name, opts);
     this.plan = args.plan;
     this.options = this.child(args.options);
-    const account = new ServiceAccount(name, { metadata: this.metadata() }, this.options);
-    const rights = [...this.approval(), ...this.election()];
-    this.deployment = this.pods({ ...this.options, dependsOn: [account, ...rights] });
+    const account = new ServiceAccount(name, { metadata: this.buildMetadata() }, this.options);
+    const permissions = [...this.createApprovalRbac(), ...this.createLeaderElectionRbac()];
+    this.deployment = this.createDeployment({ ...this.options, dependsOn: [account, ...permissions] });
     this.registerOutputs({});
   }
 
-  private metadata(): { readonly name: string; readonly namespace: string } {
+  private buildMetadata(): { readonly name: string; readonly namespace: string } {
     const { name, namespace } = this.plan;
     return { name, namespace };
   }
@@ -48,7 +48,7 @@ export class CertificateApprover extends Component {
    * Creates the ClusterRole and binding that let the approver approve kubelet serving certificates. The API server
    * rejects its approval for any other signer.
    */
-  private approval(): readonly pulumi.Resource[] {
+  private createApprovalRbac(): readonly pulumi.Resource[] {
     const { name } = this.plan;
     const group = "certificates.k8s.io";
     const role = new ClusterRole(
@@ -68,18 +68,21 @@ export class CertificateApprover extends Component {
       },
       this.options,
     );
-    return [role, new ClusterRoleBinding(this.name, { metadata: { name }, ...this.bind("ClusterRole") }, this.options)];
+    return [
+      role,
+      new ClusterRoleBinding(this.name, { metadata: { name }, ...this.buildBinding("ClusterRole") }, this.options),
+    ];
   }
 
   /**
    * Creates the Role and binding for leader election. The approver's replicas elect a leader with a Lease, and only the
    * leader works.
    */
-  private election(): readonly pulumi.Resource[] {
+  private createLeaderElectionRbac(): readonly pulumi.Resource[] {
     const role = new Role(
       this.name,
       {
-        metadata: this.metadata(),
+        metadata: this.buildMetadata(),
         rules: [
           { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["create", "get", "update"] },
           { apiGroups: [""], resources: ["events"], verbs: ["create", "patch"] },
@@ -87,21 +90,27 @@ export class CertificateApprover extends Component {
       },
       this.options,
     );
-    return [role, new RoleBinding(this.name, { metadata: this.metadata(), ...this.bind("Role") }, this.options)];
+    return [
+      role,
+      new RoleBinding(this.name, { metadata: this.buildMetadata(), ...this.buildBinding("Role") }, this.options),
+    ];
   }
 
-  private bind(kind: "ClusterRole" | "Role") {
+  private buildBinding(kind: "ClusterRole" | "Role") {
     const { name, namespace } = this.plan;
-    return { roleRef: { apiGroup: RBAC, kind, name }, subjects: [{ kind: "ServiceAccount", name, namespace }] };
+    return {
+      roleRef: { apiGroup: RBAC_API_GROUP, kind, name },
+      subjects: [{ kind: "ServiceAccount", name, namespace }],
+    };
   }
 
-  private pods(options: pulumi.CustomResourceOptions): Deployment {
+  private createDeployment(options: pulumi.CustomResourceOptions): Deployment {
     const { name, image, names, networks, replicas } = this.plan;
     const labels = { "app.kubernetes.io/name": name };
     return new Deployment(
       this.name,
       {
-        metadata: { ...this.metadata(), labels },
+        metadata: { ...this.buildMetadata(), labels },
         spec: {
           replicas,
           selector: { matchLabels: labels },
@@ -117,8 +126,8 @@ export class CertificateApprover extends Component {
               dnsPolicy: "Default",
               priorityClassName: "system-cluster-critical",
               serviceAccountName: name,
-              nodeSelector: ON_CONTROL_PLANES,
-              tolerations: [...FROM_THE_START],
+              nodeSelector: CONTROL_PLANE_NODE_SELECTOR,
+              tolerations: [...STARTUP_TAINT_TOLERATIONS],
               affinity: {
                 podAntiAffinity: {
                   requiredDuringSchedulingIgnoredDuringExecution: [
@@ -133,7 +142,7 @@ export class CertificateApprover extends Component {
                   image,
                   args: [
                     "-leader-election",
-                    `-health-probe-bind-address=${HEALTH.host}:${HEALTH.port}`,
+                    `-health-probe-bind-address=${HEALTH_ADDRESS.host}:${HEALTH_ADDRESS.port}`,
                     "-metrics-bind-address=0",
                     `-provider-regex=${names}`,
                     `-provider-ip-prefixes=${networks.join(",")}`,
@@ -141,11 +150,11 @@ export class CertificateApprover extends Component {
                     // Lambda function.
                     "-skip-deny-step",
                   ],
-                  env: [...API_ON_LOOPBACK],
-                  livenessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
-                  readinessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
-                  resources: { requests: { ...APPROVER_REQUESTS }, limits: { memory: "128Mi" } },
-                  securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } },
+                  env: [...KUBE_PRISM_ENV_VARIABLES],
+                  livenessProbe: { httpGet: { path: "/healthz", ...HEALTH_ADDRESS } },
+                  readinessProbe: { httpGet: { path: "/healthz", ...HEALTH_ADDRESS } },
+                  resources: { requests: { ...APPROVER_RESOURCE_REQUESTS }, limits: { memory: "128Mi" } },
+                  securityContext: { ...RESTRICTED_CONTAINER_SECURITY_CONTEXT, capabilities: { drop: ["ALL"] } },
                 },
               ],
             },

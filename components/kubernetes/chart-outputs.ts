@@ -3,7 +3,7 @@ import { Component } from "../component";
 
 const HELM_TYPES = ["kubernetes:helm.sh/v3:Release", "kubernetes:helm.sh/v4:Chart"];
 
-type Path = readonly string[];
+type ValuePath = readonly string[];
 
 /**
  * A component that records which values of a team's Helm chart are Pulumi outputs, as every secret is. The engine gives
@@ -11,7 +11,7 @@ type Path = readonly string[];
  * (policy/kubernetes/helm-render.ts).
  */
 class ChartOutputs extends Component {
-  constructor(name: string, paths: readonly Path[], opts: pulumi.ComponentResourceOptions) {
+  constructor(name: string, paths: readonly ValuePath[], opts: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:ChartOutputs", name, opts);
     this.registerOutputs({ paths });
   }
@@ -26,7 +26,7 @@ export function recordChartOutputs({ type, name, props, opts }: pulumi.ResourceT
   // The provider merges `valueYamlFiles` into the values. So if one of the files is an output, any value may be a
   // secret, and the root path is recorded.
   const hasOutputFile = [props["valueYamlFiles"]].flat().some(isOutput);
-  const paths = hasOutputFile ? [[]] : listOutputs(props["values"], []);
+  const paths = hasOutputFile ? [[]] : listOutputPaths(props["values"], []);
   const { parent } = opts;
   new ChartOutputs(`${name}-${type.split(":").at(-1)}`, paths, { ...(parent && { parent }), protect: false });
 }
@@ -36,8 +36,8 @@ function isOutput(value: unknown): boolean {
 }
 
 /** Returns the path of each output, promise or resource inside `value`. Each result starts with `path`. */
-function listOutputs(value: unknown, path: Path): readonly Path[] {
+function listOutputPaths(value: unknown, path: ValuePath): readonly ValuePath[] {
   if (isOutput(value) || pulumi.Resource.isInstance(value)) return [path];
   if (typeof value !== "object" || value === null) return [];
-  return Object.entries(value).flatMap(([key, child]) => listOutputs(child, [...path, key]));
+  return Object.entries(value).flatMap(([key, child]) => listOutputPaths(child, [...path, key]));
 }

@@ -1,13 +1,13 @@
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesAccessPlan } from "../../model/access";
-import { defined } from "../../model/defined";
-import { credentialCommand, kubeconfig, unreachableKubeconfig } from "../../model/kubeconfig";
+import { buildCredentialCommand, renderExecKubeconfig, renderUnreachableKubeconfig } from "../../model/kubeconfig";
+import { omitUndefined } from "../../model/optional-properties";
 import type { Bastion } from "../access/bastion";
 import { Component } from "../component";
-import type { Foundation } from "../foundation";
+import type { BaseInfrastructure } from "../foundation";
 import type { Machines } from "../nodes/machines";
-import { alwaysKnown } from "../when-resolved";
+import { withFallbackIfUnknown } from "../when-resolved";
 
 export interface KubernetesProviderArgs {
   readonly environment: string;
@@ -54,14 +54,14 @@ export class KubernetesProvider extends Component {
   constructor(name: string, args: KubernetesProviderArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:Provider", name, opts);
     const { environment, cluster, access } = args;
-    const credential = credentialCommand(environment, args.commands);
-    const known = pulumi
+    const credential = buildCredentialCommand(environment, args.commands);
+    const clusterKubeconfig = pulumi
       .unsecret(args.authority)
-      .apply((authority) => kubeconfig({ cluster, access, authority, credential }));
+      .apply((caCertificate) => renderExecKubeconfig({ cluster, access, caCertificate, credential }));
     this.kubeconfig = pulumi.runtime.isDryRun()
-      ? alwaysKnown(known, unreachableKubeconfig(cluster), args.vpcId)
-      : known.apply(async (text) => {
-          await Promise.all(args.ready.map(settled));
+      ? withFallbackIfUnknown(clusterKubeconfig, renderUnreachableKubeconfig(cluster), args.vpcId)
+      : clusterKubeconfig.apply(async (text) => {
+          await Promise.all(args.ready.map(waitForOutput));
           await args.reach?.();
           return text;
         });
@@ -83,13 +83,13 @@ export class KubernetesProvider extends Component {
  * Waits until an output has a value, without recording a dependency in the state. A recorded dependency would differ
  * from those of a preview, which can't wait.
  */
-function settled(output: pulumi.Output<unknown>): Promise<void> {
+function waitForOutput(output: pulumi.Output<unknown>): Promise<void> {
   return new Promise((resolve) => {
     output.apply(() => resolve());
   });
 }
 
-interface Connection {
+interface ClusterConnectionArgs {
   readonly machines: Machines;
   readonly bastion: Bastion | undefined;
   readonly clusterReady: Promise<void>;
@@ -98,8 +98,8 @@ interface Connection {
 }
 
 export function createKubernetesProvider(
-  { plan, network }: Foundation,
-  { machines, bastion, clusterReady, reachKubernetes, commands }: Connection,
+  { plan, network }: BaseInfrastructure,
+  { machines, bastion, clusterReady, reachKubernetes, commands }: ClusterConnectionArgs,
   opts: pulumi.ComponentResourceOptions,
 ): KubernetesProvider {
   return new KubernetesProvider(
@@ -114,7 +114,7 @@ export function createKubernetesProvider(
       // first.
       through: bastion === undefined ? [] : [bastion],
       ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
-      ...defined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),
+      ...omitUndefined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),
     },
     opts,
   );

@@ -1,21 +1,25 @@
 import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
-import { defined } from "../../model/defined";
 import { IAM_LIMITS } from "../../model/iam/iam-document";
-import { describeMissingEntries, findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
-import { AWS_ROLE } from "../../model/kubernetes/admission";
-import { type PodIdentity, podIdentityFor } from "../../model/kubernetes/aws-identity";
-import { OURS } from "../../model/kubernetes/object";
+import {
+  describeMissingStackFileEntries,
+  findPodRoleProblems,
+  findPodRoleWarnings,
+} from "../../model/iam/pod-role-problems";
+import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
+import { buildPodAwsIdentity, type PodAwsIdentity } from "../../model/kubernetes/aws-identity";
+import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
+import { omitUndefined } from "../../model/optional-properties";
 import { Component, tagged } from "../component";
-import { refusal } from "../nodes/imported-secrets";
+import { createRunError } from "../nodes/imported-secrets";
 import { PalisadeError } from "../palisade-error";
 import { reportWarnings } from "../warnings";
-import { makeObjects } from "./add-ons";
-import type { ApplicationHome } from "./application-home";
+import { createKubernetesObjects } from "./add-ons";
+import type { ApplicationClusterContext } from "./application-home";
 
 export interface PodRoleArgs {
   /** The cluster that `deploy()` returned. */
-  readonly cluster: ApplicationHome;
+  readonly cluster: ApplicationClusterContext;
   /** The namespace of the pods. It must already exist, so name its component in `dependsOn`. */
   readonly namespace: string;
   /** Name of the service account that the component creates. Pods set it as `serviceAccountName`. */
@@ -53,7 +57,7 @@ export class PodRole extends Component {
    * The `env`, `volumes` and `volumeMounts` with which a pod assumes the role. Before Kubernetes 1.36, add them to each
    * pod that uses the role.
    */
-  readonly identity: PodIdentity;
+  readonly identity: PodAwsIdentity;
 
   constructor(name: string, args: PodRoleArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:PodRole", name, opts);
@@ -65,26 +69,26 @@ export class PodRole extends Component {
         `PodRole ${name}: IAM allows role names of ${IAM_LIMITS.roleName} characters, got ${roleName}; use a name of at most ${IAM_LIMITS.roleName - rolePrefix.length}`,
       );
     }
-    const check = (given: string | object, isSecret: boolean): string => {
-      const text = toText(given);
+    const validatePolicy = (resolvedPolicy: string | object, isSecret: boolean): string => {
+      const text = toText(resolvedPolicy);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
       if (problems.length === 0) return text;
-      const entries = isSecret ? [] : describeMissingEntries(text, cluster.applications);
-      throw refusal([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
+      const entries = isSecret ? [] : describeMissingStackFileEntries(text, cluster.applications);
+      throw createRunError([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
     // An IAM policy that contains no output is validated at once, before the role is registered.
-    if (isPlain(policy)) check(policy, false);
-    const inAws = this.child({ provider: cluster.aws });
+    if (isFreeOfOutputs(policy)) validatePolicy(policy, false);
+    const awsOptions = this.child({ provider: cluster.aws });
     const role = new iam.Role(
       name,
       {
         name: roleName,
         description: `Pods of ${serviceAccount} in ${namespace}`,
         assumeRolePolicy: JSON.stringify(trust(namespace, serviceAccount)),
-        ...defined({ permissionsBoundary }),
+        ...omitUndefined({ permissionsBoundary }),
         tags: tagged(tags, roleName),
       },
-      inAws,
+      awsOptions,
     );
     const document = pulumi.output<string | object>(policy);
     new iam.RolePolicy(
@@ -92,30 +96,40 @@ export class PodRole extends Component {
       {
         name: "permissions",
         role: role.name,
-        policy: document.apply(async (given) => check(given, await pulumi.isSecret(document))),
+        policy: document.apply(async (resolvedPolicy) =>
+          validatePolicy(resolvedPolicy, await pulumi.isSecret(document)),
+        ),
       },
-      inAws,
+      awsOptions,
     );
     this.roleArn = roleArn(roleName);
-    this.identity = podIdentityFor(this.roleArn, region);
-    const metadata = { name: serviceAccount, namespace, labels: OURS };
-    const inCluster = this.child({ ...cluster.kubernetes });
+    this.identity = buildPodAwsIdentity(this.roleArn, region);
+    const metadata = { name: serviceAccount, namespace, labels: MANAGED_BY_PALISADE_LABEL };
+    const kubernetesOptions = this.child({ ...cluster.kubernetes });
     const roleSettings = {
       apiVersion: "v1",
       kind: "ConfigMap",
-      metadata: { ...metadata, name: `aws-role-${serviceAccount}`, labels: { ...OURS, ...AWS_ROLE } },
+      metadata: {
+        ...metadata,
+        name: `aws-role-${serviceAccount}`,
+        labels: { ...MANAGED_BY_PALISADE_LABEL, ...AWS_ROLE_CONFIG_MAP_LABEL },
+      },
       data: { serviceAccount, roleArn: this.roleArn, region },
     };
-    const settings = makeObjects(name, addsRoles ? [roleSettings] : [], inCluster);
+    const settings = createKubernetesObjects(name, addsRoles ? [roleSettings] : [], kubernetesOptions);
     // The service account's API token isn't mounted, because pods get a separate token for AWS. Only programs that call
     // the Kubernetes API need the API token.
     const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
     // The service account waits for the role's ConfigMap, because pending pods are admitted as soon as the service
     // account exists, and they get their role only at admission.
-    makeObjects(name, [account], pulumi.mergeOptions(inCluster, { dependsOn: [...settings] }));
-    const warnings = document.apply(async (given) => {
-      const found = findPodRoleWarnings(toText(given), await pulumi.isSecret(document), cluster.applications);
-      return reportWarnings(found.map((warning) => `PodRole ${name}: ${warning}`));
+    createKubernetesObjects(name, [account], pulumi.mergeOptions(kubernetesOptions, { dependsOn: [...settings] }));
+    const warnings = document.apply(async (resolvedPolicy) => {
+      const messages = findPodRoleWarnings(
+        toText(resolvedPolicy),
+        await pulumi.isSecret(document),
+        cluster.applications,
+      );
+      return reportWarnings(messages.map((warning) => `PodRole ${name}: ${warning}`));
     });
     this.registerOutputs({ roleArn: this.roleArn, warnings: pulumi.unsecret(warnings) });
   }
@@ -126,7 +140,7 @@ function toText(policy: string | object): string {
 }
 
 /** Returns whether a value contains no Pulumi output or promise at any depth. */
-function isPlain(value: unknown): boolean {
+function isFreeOfOutputs(value: unknown): boolean {
   if (pulumi.Output.isInstance(value) || value instanceof Promise) return false;
-  return typeof value !== "object" || value === null || Object.values(value).every(isPlain);
+  return typeof value !== "object" || value === null || Object.values(value).every(isFreeOfOutputs);
 }

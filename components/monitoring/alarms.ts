@@ -1,9 +1,9 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as sns from "@pulumi/aws/sns";
 import type * as pulumi from "@pulumi/pulumi";
-import { defined } from "../../model/defined";
 import type { AuditPlan } from "../../model/monitoring/audit";
 import type { EventForwardingPlan, EventRulePlan } from "../../model/monitoring/event-rules";
+import { omitUndefined } from "../../model/optional-properties";
 import { Component, tagged } from "../component";
 
 export interface AlarmsArgs {
@@ -39,20 +39,25 @@ export class Alarms extends Component {
     );
     new sns.TopicPolicy(name, { arn: topic.arn, policy: JSON.stringify(args.topic.policy) }, this.child());
     this.topicArn = topic.arn;
-    this.subscribe(args);
+    this.createSubscriptions(args);
     for (const rule of args.rules) {
-      const { name: ruleName } = this.rule(rule, args.tags);
+      const { name: ruleName } = this.createEventRule(rule, args.tags);
       new cloudwatch.EventTarget(
         `${name}-${rule.key}`,
-        { rule: ruleName, targetId: "alarm-topic", arn: topic.arn, ...defined({ inputTransformer: rule.message }) },
+        {
+          rule: ruleName,
+          targetId: "alarm-topic",
+          arn: topic.arn,
+          ...omitUndefined({ inputTransformer: rule.message }),
+        },
         this.child(),
       );
     }
-    for (const forwarding of args.forwardings) this.forward(forwarding, args);
+    for (const forwarding of args.forwardings) this.createForwarding(forwarding, args);
     this.registerOutputs({ topicArn: this.topicArn });
   }
 
-  private subscribe(args: AlarmsArgs): void {
+  private createSubscriptions(args: AlarmsArgs): void {
     for (const email of args.topic.emails) {
       new sns.TopicSubscription(
         `${this.name}-${email}`,
@@ -68,7 +73,11 @@ export class Alarms extends Component {
     );
   }
 
-  private rule(rule: EventRulePlan, tags: Readonly<Record<string, string>>, region?: string): cloudwatch.EventRule {
+  private createEventRule(
+    rule: EventRulePlan,
+    tags: Readonly<Record<string, string>>,
+    region?: string,
+  ): cloudwatch.EventRule {
     return new cloudwatch.EventRule(
       region === undefined ? `${this.name}-${rule.key}` : `${this.name}-${rule.key}-${region}`,
       {
@@ -76,18 +85,18 @@ export class Alarms extends Component {
         description: rule.description,
         eventPattern: JSON.stringify(rule.pattern),
         state: rule.state,
-        ...defined({ region }),
+        ...omitUndefined({ region }),
         tags: tagged(tags, rule.name),
       },
       this.child(),
     );
   }
 
-  private forward(plan: EventForwardingPlan, { forwardingRoleArn, tags }: AlarmsArgs): void {
+  private createForwarding(plan: EventForwardingPlan, { forwardingRoleArn, tags }: AlarmsArgs): void {
     if (forwardingRoleArn === undefined)
       throw new Error("alarms: forwarding needs the ARN of the event-forwarding role");
     const { region } = plan;
-    const rule = this.rule(plan.rule, tags, region);
+    const rule = this.createEventRule(plan.rule, tags, region);
     new cloudwatch.EventTarget(
       `${this.name}-${plan.rule.key}-${region}`,
       { rule: rule.name, targetId: "home-bus", arn: plan.targetBusArn, roleArn: forwardingRoleArn, region },

@@ -1,17 +1,17 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
-import type { BackupAlarmPlan, OverdueAlarmPlan } from "../../model/backups/backup-alarms";
+import type { BackupAlarmPlan, OverdueSnapshotAlarmPlan } from "../../model/backups/backup-alarms";
 import { Component, tagged } from "../component";
 
 export interface BackupAlarmsArgs {
   readonly alarms: readonly BackupAlarmPlan<pulumi.Input<string>>[];
-  readonly overdue?: readonly OverdueAlarmPlan<pulumi.Input<string>>[];
+  readonly overdue?: readonly OverdueSnapshotAlarmPlan<pulumi.Input<string>>[];
   readonly topicArn: pulumi.Input<string>;
   readonly prefix: string;
   readonly tags: Readonly<Record<string, string>>;
 }
 
-const HOUR = 3600;
+const HOUR_SECONDS = 3600;
 
 /**
  * CloudWatch alarms on backup failures and on overdue volume snapshots. Missing data raises no alarm, because AWS
@@ -24,7 +24,7 @@ export class BackupAlarms extends Component {
     opts?: pulumi.ComponentResourceOptions,
   ) {
     super("palisade:aws:BackupAlarms", name, opts);
-    const create = (key: string, condition: Omit<cloudwatch.MetricAlarmArgs, "name">): cloudwatch.MetricAlarm =>
+    const createAlarm = (key: string, condition: Omit<cloudwatch.MetricAlarmArgs, "name">): cloudwatch.MetricAlarm =>
       new cloudwatch.MetricAlarm(
         `${name}-${key}`,
         {
@@ -39,12 +39,15 @@ export class BackupAlarms extends Component {
         this.child(),
       );
     for (const { key, ...metric } of alarms) {
-      create(key, { ...metric, statistic: "Sum", period: HOUR, evaluationPeriods: 1 });
+      createAlarm(key, { ...metric, statistic: "Sum", period: HOUR_SECONDS, evaluationPeriods: 1 });
     }
     for (const { key, alarmDescription, hours, expression, metrics } of overdue) {
-      const inputs = Object.entries(metrics).map(([id, metric]) => ({ id, metric: { ...metric, period: HOUR } }));
+      const inputs = Object.entries(metrics).map(([id, metric]) => ({
+        id,
+        metric: { ...metric, period: HOUR_SECONDS },
+      }));
       const metricQueries = [{ id: "overdue", expression, returnData: true }, ...inputs];
-      create(key, { alarmDescription, metricQueries, evaluationPeriods: hours });
+      createAlarm(key, { alarmDescription, metricQueries, evaluationPeriods: hours });
     }
     this.registerOutputs({});
   }

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Plan } from "../../model/plan";
-import type { InstalledCluster } from "../kubernetes/add-ons";
+import type { ClusterWithAddOns } from "../kubernetes/add-ons";
 import { VolumeGuard } from "../kubernetes/volume-guard";
 import { HealthAlarms, type HealthAlarmsArgs } from "./health-alarms";
 import { LogAlarms } from "./log-alarms";
@@ -9,9 +9,9 @@ import { LogAlarms } from "./log-alarms";
  * Creates the log and health alarms of a running cluster, and the guard that stops a destroy while volumes of PVCs
  * remain.
  */
-export function createClusterChecks(
+export function createClusterAlarmsAndVolumeGuard(
   plan: Plan,
-  { controlPlane, reconcile, addOns }: InstalledCluster,
+  { controlPlane, reconcile, addOns }: ClusterWithAddOns,
   { topicArn, web }: Required<Pick<HealthAlarmsArgs, "web">> & { readonly topicArn: pulumi.Input<string> | undefined },
   opts: pulumi.ComponentResourceOptions,
 ): void {

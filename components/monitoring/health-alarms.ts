@@ -2,15 +2,15 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import {
   HEALTH_ALARMS,
-  HEALTH_NAMESPACE,
+  HEALTH_METRICS_NAMESPACE,
   type HealthAlarm,
-  planAcmAlarms,
   planGatewayAlarms,
+  planVpnCertificateAlarms,
 } from "../../model/monitoring/health";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
 import type { WebLoadBalancer } from "../network/web-load-balancer";
-import { alarmOnSilence } from "./silence-alarm";
+import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
 
 export interface HealthAlarmsArgs {
   readonly plan: Pick<Plan, "access" | "environment" | "prefix" | "tags">;
@@ -23,15 +23,15 @@ export interface HealthAlarmsArgs {
   readonly after: readonly pulumi.Resource[];
 }
 
-type Subject = Pick<HealthAlarm, "key" | "text" | "runbook">;
-type Condition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
+type AlarmDescription = Pick<HealthAlarm, "key" | "text" | "runbook">;
+type AlarmCondition = Omit<cloudwatch.MetricAlarmArgs, "name" | "alarmDescription" | "alarmActions" | "tags">;
 
 /**
  * The settings of the `FailedChecks` alarm, which also fires when the health check stops reporting. It has fewer
  * evaluation periods than the other health alarms, because CloudWatch looks back some more periods before it treats
  * data as missing.
  */
-const HEARTBEAT = { evaluationPeriods: 2, ...alarmOnSilence(10) } as const;
+const HEARTBEAT_CONDITION = { evaluationPeriods: 2, ...buildMissingDataAlarmArgs(10) } as const;
 
 /**
  * The alarm conditions for the number of healthy and unhealthy load balancer targets. Each node of a load balancer
@@ -54,7 +54,7 @@ export class HealthAlarms extends Component {
     opts?: pulumi.ComponentResourceOptions,
   ) {
     super("palisade:aws:HealthAlarms", name, opts);
-    const create = ({ key, text, runbook }: Subject, condition: Condition): cloudwatch.MetricAlarm =>
+    const createAlarm = ({ key, text, runbook }: AlarmDescription, condition: AlarmCondition): cloudwatch.MetricAlarm =>
       new cloudwatch.MetricAlarm(
         `${name}-${key}`,
         {
@@ -69,20 +69,22 @@ export class HealthAlarms extends Component {
       );
     for (const alarm of HEALTH_ALARMS) {
       const { metric, threshold, minutes = 3 } = alarm;
-      create(alarm, {
-        namespace: HEALTH_NAMESPACE,
+      createAlarm(alarm, {
+        namespace: HEALTH_METRICS_NAMESPACE,
         metricName: metric,
         dimensions: { Environment: plan.environment },
         comparisonOperator: "GreaterThanOrEqualToThreshold",
         threshold,
         period: 60,
-        ...(metric === "FailedChecks" ? HEARTBEAT : { evaluationPeriods: minutes, treatMissingData: "missing" }),
+        ...(metric === "FailedChecks"
+          ? HEARTBEAT_CONDITION
+          : { evaluationPeriods: minutes, treatMissingData: "missing" }),
       });
     }
     for (const { kind, metricDimensions: dimensions } of web) {
       for (const alarm of planGatewayAlarms(kind)) {
         const metric = { namespace: "AWS/NetworkELB", metricName: alarm.metric, dimensions };
-        create(alarm, {
+        createAlarm(alarm, {
           ...metric,
           threshold: 1,
           period: 60,
@@ -91,8 +93,8 @@ export class HealthAlarms extends Component {
         });
       }
     }
-    for (const alarm of planAcmAlarms(plan.access)) {
-      create(alarm, {
+    for (const alarm of planVpnCertificateAlarms(plan.access)) {
+      createAlarm(alarm, {
         namespace: "AWS/CertificateManager",
         metricName: "DaysToExpiry",
         dimensions: { CertificateArn: alarm.certificateArn },

@@ -2,7 +2,7 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import type { LogAlarmPlan } from "../../model/monitoring/log-alarms";
 import { Component, tagged } from "../component";
-import { alarmOnSilence } from "./silence-alarm";
+import { buildMissingDataAlarmArgs } from "./missing-data-alarm";
 
 export interface LogAlarmsArgs {
   readonly alarms: readonly LogAlarmPlan[];
@@ -14,11 +14,15 @@ export interface LogAlarmsArgs {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-const ANY_LINE = { comparisonOperator: "GreaterThanThreshold", period: 300, treatMissingData: "notBreaching" } as const;
-const NO_LINE = {
+const ANY_EVENT_CONDITION = {
+  comparisonOperator: "GreaterThanThreshold",
+  period: 300,
+  treatMissingData: "notBreaching",
+} as const;
+const NO_EVENT_CONDITION = {
   comparisonOperator: "LessThanOrEqualToThreshold",
   period: 3600,
-  ...alarmOnSilence(60),
+  ...buildMissingDataAlarmArgs(60),
 } as const;
 
 /** CloudWatch alarms on the number of events that reach a log group. CloudWatch publishes that metric by itself. */
@@ -41,7 +45,7 @@ export class LogAlarms extends Component {
           statistic: "Sum",
           threshold: 0,
           evaluationPeriods: 1,
-          ...(alarm.key === "alert-silence" ? NO_LINE : ANY_LINE),
+          ...(alarm.key === "alert-silence" ? NO_EVENT_CONDITION : ANY_EVENT_CONDITION),
           alarmActions: [topicArn],
           tags: tagged(tags, alarm.name),
         },

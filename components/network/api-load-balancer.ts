@@ -2,9 +2,9 @@ import * as lb from "@pulumi/aws/lb";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiLoadBalancerPlan } from "../../model/network/api-load-balancer";
 import { Component, tagged } from "../component";
-import type { Foundation } from "../foundation";
+import type { BaseInfrastructure } from "../foundation";
 import { Dns } from "./dns";
-import { createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
+import { createNetworkLoadBalancer, createTcpListener, getLoadBalancerPlacement } from "./network-load-balancer";
 
 export interface ApiLoadBalancerArgs {
   /** The load balancer's plan, which is an entry of `plan.apiLoadBalancers`. */
@@ -41,15 +41,15 @@ export class ApiLoadBalancer extends Component {
     const tags = tagged(args.tags, plan.name, { "palisade:role": plan.role });
     // The load balancer has no access logs, because TCP listeners write none. The API server's audit log records the
     // callers, and the VPC flow log records the connections.
-    const balancer = createBalancer(name, { ...args, plan, crossZone: plan.crossZone, tags }, this.child());
-    const targets = this.targetGroup(args, tags);
+    const balancer = createNetworkLoadBalancer(name, { ...args, plan, crossZone: plan.crossZone, tags }, this.child());
+    const targets = this.createTargetGroup(args, tags);
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
     this.dnsName = balancer.dnsName;
     this.zoneId = balancer.zoneId;
     this.registerOutputs({ dnsName: this.dnsName, zoneId: this.zoneId });
   }
 
-  private targetGroup(args: ApiLoadBalancerArgs, tags: Record<string, string>): lb.TargetGroup {
+  private createTargetGroup(args: ApiLoadBalancerArgs, tags: Record<string, string>): lb.TargetGroup {
     const { loadBalancer: plan } = args;
     const group = new lb.TargetGroup(
       this.name,
@@ -98,14 +98,14 @@ export class ApiLoadBalancer extends Component {
  * balancers' DNS names by key.
  */
 export function createApiLoadBalancers(
-  base: Foundation,
+  base: BaseInfrastructure,
   opts: pulumi.ComponentResourceOptions,
 ): Readonly<Record<string, pulumi.Output<string>>> {
   const { apiLoadBalancers, controlPlane, dns, tags } = base.plan;
   const names: Record<string, pulumi.Output<string>> = {};
   const targets = { targets: controlPlane.nodes, targetSubnetIds: base.network.subnetIdsOf("control-plane") };
   for (const loadBalancer of apiLoadBalancers) {
-    const args = { loadBalancer, ...placeBalancer(base, loadBalancer), ...targets, tags };
+    const args = { loadBalancer, ...getLoadBalancerPlacement(base, loadBalancer), ...targets, tags };
     const created = new ApiLoadBalancer(`api-load-balancer-${loadBalancer.key}`, args, opts);
     names[loadBalancer.key] = created.dnsName;
     if (loadBalancer.key === "internal") new Dns("dns", { dns, vpcId: args.vpcId, loadBalancer: created, tags }, opts);

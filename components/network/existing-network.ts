@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import { type SegmentName, type SubnetPlan, toSubnetKey } from "../../model/network/segments";
+import { type SubnetPlan, type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
 import type { Plan } from "../../model/plan";
 import { Component } from "../component";
 
@@ -16,7 +16,7 @@ export interface ClusterNetwork extends pulumi.ComponentResource {
    */
   readonly internetGateway: readonly pulumi.Resource[];
   readonly s3PrefixListId: pulumi.Output<string>;
-  subnetIdsOf(segment: SegmentName): pulumi.Output<string>[];
+  subnetIdsOf(segment: SubnetTier): pulumi.Output<string>[];
 }
 
 /**
@@ -36,8 +36,10 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     const { account, endpoints, network } = plan;
     this.#subnets = network.segments.flatMap(({ subnets }) => subnets);
     this.vpcId = pulumi.output(vpcId);
-    this.subnetIds = Object.fromEntries(this.#subnets.map((one) => [toSubnetKey(one), readId(one)]));
-    this.provisioningSubnetIds = network.provisioning.subnets.map(readId);
+    this.subnetIds = Object.fromEntries(
+      this.#subnets.map((subnet) => [toSubnetKey(subnet), getExistingSubnetId(subnet)]),
+    );
+    this.provisioningSubnetIds = network.provisioning.subnets.map(getExistingSubnetId);
     this.s3PrefixListId = ec2.getPrefixListOutput({ name: endpoints.s3.serviceName }, { parent: this }).id;
     // The VPC's details are registered as outputs, because `up` compares them with the stack file, and no resource in
     // the state shows them.
@@ -45,12 +47,12 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     this.registerOutputs({ ...declared, s3PrefixListId: this.s3PrefixListId });
   }
 
-  subnetIdsOf(segment: SegmentName): pulumi.Output<string>[] {
-    return this.#subnets.filter((subnet) => subnet.segment === segment).map(readId);
+  subnetIdsOf(tier: SubnetTier): pulumi.Output<string>[] {
+    return this.#subnets.filter((subnet) => subnet.segment === tier).map(getExistingSubnetId);
   }
 }
 
-function readId({ id, segment, zone }: SubnetPlan): pulumi.Output<string> {
+function getExistingSubnetId({ id, segment, zone }: SubnetPlan): pulumi.Output<string> {
   if (id === undefined) throw new Error(`network: the plan has no ID for the ${segment} subnet in ${zone}`);
   return pulumi.output(id);
 }

@@ -2,7 +2,7 @@ import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { InterfaceEndpointPlan } from "../../model/network/endpoints";
 import { Component, tagged } from "../component";
-import type { Foundation } from "../foundation";
+import type { BaseInfrastructure } from "../foundation";
 
 export interface InterfaceEndpointsArgs {
   /** The plans of the interface endpoints, from `plan.endpoints`. */
@@ -57,8 +57,8 @@ export class InterfaceEndpoints extends Component {
  * Creates the VPC interface endpoints, and returns the resources through which the VPC reaches AWS APIs: the endpoints,
  * or the network itself if the plan has no endpoints.
  */
-export function createEndpoints(
-  { plan, network, securityGroups }: Foundation,
+export function createInterfaceEndpoints(
+  { plan, network, securityGroups }: BaseInfrastructure,
   opts: pulumi.ComponentResourceOptions,
 ): readonly pulumi.Resource[] {
   if (plan.endpoints.interfaces.length === 0) return [network];

@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import { type NetworkAclEntry, type NetworkAclPlan, PATH_MTU_RULE } from "../../model/network/network-acl";
-import type { SegmentName } from "../../model/network/segments";
+import type { SubnetTier } from "../../model/network/subnet-tiers";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
 import type { ClusterNetwork } from "./existing-network";
@@ -12,7 +12,7 @@ export interface NetworkAclsArgs {
   /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Returns the IDs of a tier's subnets, one per zone. */
-  readonly subnetIdsOf: (segment: SegmentName) => pulumi.Input<string>[];
+  readonly subnetIdsOf: (segment: SubnetTier) => pulumi.Input<string>[];
   /** The prefix of the resources' `Name` tags, which is `palisade-<environment>`. */
   readonly prefix: string;
   /** Tags for every resource: `plan.tags`. */
@@ -33,7 +33,7 @@ export class NetworkAcls extends Component {
         },
         this.child(),
       );
-      for (const entry of plan.entries) this.rule(plan, entry, acl);
+      for (const entry of plan.entries) this.createRule(plan, entry, acl);
       for (const direction of plan.pathMtu) {
         new ec2.NetworkAclRule(
           `${name}-${plan.segment}-${direction}-path-mtu`,
@@ -49,7 +49,7 @@ export class NetworkAcls extends Component {
    * Creates one rule of a network ACL. Each rule is a separate resource, so that a change to one network changes one
    * rule, and a preview shows which.
    */
-  private rule(plan: NetworkAclPlan, entry: NetworkAclEntry, acl: ec2.NetworkAcl): void {
+  private createRule(plan: NetworkAclPlan, entry: NetworkAclEntry, acl: ec2.NetworkAcl): void {
     new ec2.NetworkAclRule(
       `${this.name}-${plan.segment}-${entry.direction}-${entry.key}`,
       {
@@ -77,9 +77,9 @@ export function createNetworkAcls(
     {
       acls: plan.networkAcls,
       vpcId: network.vpcId,
-      subnetIdsOf: (segment) => [
-        ...network.subnetIdsOf(segment),
-        ...(segment === "management" ? network.provisioningSubnetIds : []),
+      subnetIdsOf: (tier) => [
+        ...network.subnetIdsOf(tier),
+        ...(tier === "management" ? network.provisioningSubnetIds : []),
       ],
       prefix: plan.prefix,
       tags: plan.tags,

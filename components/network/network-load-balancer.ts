@@ -2,14 +2,14 @@
 import * as lb from "@pulumi/aws/lb";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ApiLoadBalancerPlan } from "../../model/network/api-load-balancer";
-import type { GroupRole } from "../../model/network/security-groups";
-import type { SegmentName } from "../../model/network/segments";
-import type { Foundation } from "../foundation";
+import type { SecurityGroupOwner } from "../../model/network/security-groups";
+import type { SubnetTier } from "../../model/network/subnet-tiers";
+import type { BaseInfrastructure } from "../foundation";
 
 type Tags = Readonly<Record<string, string>>;
 
 /** The VPC, subnets and security group of a load balancer, and the resources that it must wait for. */
-export interface Placement {
+export interface LoadBalancerPlacement {
   readonly vpcId: pulumi.Input<string>;
   /** IDs of the subnets in the load balancer's tier, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
@@ -18,7 +18,7 @@ export interface Placement {
   readonly after: readonly pulumi.Resource[];
 }
 
-interface BalancerArgs extends Placement {
+interface BalancerArgs extends LoadBalancerPlacement {
   readonly plan: Pick<ApiLoadBalancerPlan, "name" | "internal" | "deletionProtection">;
   readonly crossZone: boolean;
   readonly tags: Tags;
@@ -31,10 +31,10 @@ interface ListenerArgs {
   readonly tags: Tags;
 }
 
-export function placeBalancer(
-  { network, securityGroups }: Foundation,
-  plan: { readonly segment: SegmentName; readonly role: GroupRole; readonly internal: boolean },
-): Placement {
+export function getLoadBalancerPlacement(
+  { network, securityGroups }: BaseInfrastructure,
+  plan: { readonly segment: SubnetTier; readonly role: SecurityGroupOwner; readonly internal: boolean },
+): LoadBalancerPlacement {
   return {
     vpcId: network.vpcId,
     subnetIds: network.subnetIdsOf(plan.segment),
@@ -43,7 +43,11 @@ export function placeBalancer(
   };
 }
 
-export function createBalancer(name: string, args: BalancerArgs, opts: pulumi.CustomResourceOptions): lb.LoadBalancer {
+export function createNetworkLoadBalancer(
+  name: string,
+  args: BalancerArgs,
+  opts: pulumi.CustomResourceOptions,
+): lb.LoadBalancer {
   const { plan } = args;
   return new lb.LoadBalancer(
     name,

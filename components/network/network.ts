@@ -2,9 +2,9 @@ import * as ec2 from "@pulumi/aws/ec2";
 import * as ec2transitgateway from "@pulumi/aws/ec2transitgateway";
 import type * as pulumi from "@pulumi/pulumi";
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { cidrKey } from "../../model/network/cidr";
+import { toCidrResourceKey } from "../../model/network/cidr";
 import type { NetworkPlan, RoutePlan, RouteTablePlan } from "../../model/network/network";
-import { type SegmentName, type SubnetPlan, toSubnetKey } from "../../model/network/segments";
+import { type SubnetPlan, type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
 import type { Plan } from "../../model/plan";
 import type { Roles } from "../access/roles";
 import { Component, planned, tagged } from "../component";
@@ -28,7 +28,7 @@ export interface NetworkArgs {
   readonly clusterTags?: Readonly<Record<string, string>>;
 }
 
-const BALANCER_ROLES: Readonly<Partial<Record<SegmentName, "elb" | "internal-elb">>> = {
+const BALANCER_ROLES: Readonly<Partial<Record<SubnetTier, "elb" | "internal-elb">>> = {
   public: "elb",
   endpoints: "internal-elb",
 };
@@ -59,26 +59,26 @@ export class Network extends Component {
   constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Network", name, opts);
     this.args = args;
-    const vpc = this.vpc();
+    const vpc = this.createVpc();
     this.vpcId = vpc.id;
     this.lockDefaults(vpc);
-    this.flowLog();
-    this.subnetIds = this.subnets();
-    const routeTables = this.routeTables();
+    this.createFlowLog();
+    this.subnetIds = this.createSubnets();
+    const routeTables = this.createRouteTables();
     this.provisioningSubnetIds = args.network.provisioning.subnets.map(
       (plan) => this.createProvisioningSubnet(plan, routeTables).id,
     );
-    this.internetGateway = this.gateway();
-    this.routes(routeTables);
-    this.s3PrefixListId = this.s3Gateway(routeTables).prefixListId;
+    this.internetGateway = this.createInternetGateway();
+    this.createRoutes(routeTables);
+    this.s3PrefixListId = this.createS3Endpoint(routeTables).prefixListId;
     this.registerOutputs({ vpcId: this.vpcId, subnetIds: this.subnetIds, s3PrefixListId: this.s3PrefixListId });
   }
 
-  private tags(key: string, extra: Readonly<Record<string, string>> = {}): Record<string, string> {
+  private buildTags(key: string, extra: Readonly<Record<string, string>> = {}): Record<string, string> {
     return tagged(this.args.tags, `${this.args.prefix}-${key}`, extra);
   }
 
-  private vpc(): ec2.Vpc {
+  private createVpc(): ec2.Vpc {
     return new ec2.Vpc(
       this.name,
       {
@@ -86,7 +86,7 @@ export class Network extends Component {
         // Private DNS for interface endpoints and the private hosted zone need both DNS support and DNS hostnames.
         enableDnsSupport: true,
         enableDnsHostnames: true,
-        tags: this.tags("vpc"),
+        tags: this.buildTags("vpc"),
       },
       this.child(),
     );
@@ -99,7 +99,7 @@ export class Network extends Component {
   private lockDefaults(vpc: ec2.Vpc): void {
     new ec2.DefaultSecurityGroup(
       `${this.name}-default`,
-      { vpcId: vpc.id, ingress: [], egress: [], tags: this.tags("default-locked") },
+      { vpcId: vpc.id, ingress: [], egress: [], tags: this.buildTags("default-locked") },
       this.child(),
     );
     new ec2.DefaultNetworkAcl(
@@ -108,7 +108,7 @@ export class Network extends Component {
         defaultNetworkAclId: vpc.defaultNetworkAclId,
         ingress: [],
         egress: [],
-        tags: this.tags("default-locked"),
+        tags: this.buildTags("default-locked"),
       },
       // Changes to `subnetIds` are ignored, because AWS associates a subnet that loses its own ACL with the default
       // ACL, and this program should not undo that.
@@ -116,12 +116,12 @@ export class Network extends Component {
     );
     new ec2.DefaultRouteTable(
       `${this.name}-default`,
-      { defaultRouteTableId: vpc.defaultRouteTableId, routes: [], tags: this.tags("default-locked") },
+      { defaultRouteTableId: vpc.defaultRouteTableId, routes: [], tags: this.buildTags("default-locked") },
       this.child(),
     );
   }
 
-  private flowLog(): void {
+  private createFlowLog(): void {
     new ec2.FlowLog(
       this.name,
       {
@@ -131,18 +131,18 @@ export class Network extends Component {
         logDestinationType: "cloud-watch-logs",
         logDestination: this.args.flowLogGroupArn,
         iamRoleArn: this.args.flowLogRoleArn,
-        tags: this.tags("flow-log"),
+        tags: this.buildTags("flow-log"),
       },
       this.child(),
     );
   }
 
-  private subnets(): Network["subnetIds"] {
+  private createSubnets(): Network["subnetIds"] {
     const planned = this.args.network.segments.flatMap((segment) => segment.subnets);
     return Object.fromEntries(
       planned.map((subnet) => [
         toSubnetKey(subnet),
-        this.createSubnet(toSubnetKey(subnet), subnet, this.balancerTags(subnet)).id,
+        this.createSubnet(toSubnetKey(subnet), subnet, this.buildLoadBalancerTags(subnet)).id,
       ]),
     );
   }
@@ -155,24 +155,24 @@ export class Network extends Component {
         cidrBlock: subnet.cidr,
         availabilityZone: subnet.zone,
         mapPublicIpOnLaunch: false,
-        tags: this.tags(key, { "palisade:segment": subnet.segment, ...tags }),
+        tags: this.buildTags(key, { "palisade:segment": subnet.segment, ...tags }),
       },
       this.child(),
     );
   }
 
-  private createProvisioningSubnet(planned: SubnetPlan, routeTables: readonly MadeRouteTable[]): ec2.Subnet {
+  private createProvisioningSubnet(planned: SubnetPlan, routeTables: readonly CreatedRouteTable[]): ec2.Subnet {
     const key = `provisioning-${planned.zoneKey}`;
     const subnet = this.createSubnet(key, planned, { "palisade:role": "provisioning" });
     const routes = routeTables.find(
       ({ plan }) => plan.segment === planned.segment && plan.zoneKeys.includes(planned.zoneKey),
     );
     if (routes === undefined) throw new Error(`network: the plan has no route table for ${key}`);
-    this.associate(key, routes.table.id, subnet.id);
+    this.associateRouteTable(key, routes.table.id, subnet.id);
     return subnet;
   }
 
-  private associate(key: string, routeTableId: pulumi.Input<string>, subnetId: pulumi.Input<string>): void {
+  private associateRouteTable(key: string, routeTableId: pulumi.Input<string>, subnetId: pulumi.Input<string>): void {
     new ec2.RouteTableAssociation(`${this.name}-${key}`, { routeTableId, subnetId }, this.child());
   }
 
@@ -180,34 +180,34 @@ export class Network extends Component {
    * Returns the tags that mark a subnet for the load balancers that the AWS cloud controller manager creates for
    * Services. They go into the same subnets as the Kubernetes API's load balancers.
    */
-  private balancerTags({ segment }: SubnetPlan): Readonly<Record<string, string>> {
+  private buildLoadBalancerTags({ segment }: SubnetPlan): Readonly<Record<string, string>> {
     const role = BALANCER_ROLES[segment];
     return role === undefined ? {} : { ...this.args.clusterTags, [`kubernetes.io/role/${role}`]: "1" };
   }
 
-  private routeTables(): readonly MadeRouteTable[] {
+  private createRouteTables(): readonly CreatedRouteTable[] {
     return this.args.network.routeTables.map((plan) => {
       const table = new ec2.RouteTable(
         `${this.name}-${plan.key}`,
-        { vpcId: this.vpcId, tags: this.tags(plan.key, { "palisade:segment": plan.segment }) },
+        { vpcId: this.vpcId, tags: this.buildTags(plan.key, { "palisade:segment": plan.segment }) },
         this.child(),
       );
       for (const zoneKey of plan.zoneKeys) {
         const key = toSubnetKey({ segment: plan.segment, zoneKey });
-        this.associate(key, table.id, of(this.subnetIds, key));
+        this.associateRouteTable(key, table.id, getCreatedResource(this.subnetIds, key));
       }
       return { plan, table };
     });
   }
 
-  private routes(routeTables: readonly MadeRouteTable[]): void {
+  private createRoutes(routeTables: readonly CreatedRouteTable[]): void {
     const [gateway] = this.internetGateway;
-    const nat = gateway === undefined ? {} : this.natGateways(gateway);
+    const nat = gateway === undefined ? {} : this.createNatGateways(gateway);
     const attachment = this.attachTransitGateway();
     for (const { plan, table } of routeTables) {
       for (const route of plan.routes) {
         new ec2.Route(
-          `${this.name}-${plan.key}-${cidrKey(route.cidr)}`,
+          `${this.name}-${plan.key}-${toCidrResourceKey(route.cidr)}`,
           { routeTableId: table.id, destinationCidrBlock: route.cidr, ...this.resolveTarget(route, nat) },
           // A route to the transit gateway waits for the VPC attachment, which it needs but doesn't refer to.
           this.child({ dependsOn: route.target.kind === "transit-gateway" ? attachment : [] }),
@@ -224,7 +224,7 @@ export class Network extends Component {
       vpcId: this.vpcId,
       subnetIds: this.subnetIdsOf(transitGateway.segment),
       dnsSupport: "enable",
-      tags: this.tags("transit"),
+      tags: this.buildTags("transit"),
     };
     return [new ec2transitgateway.VpcAttachment(`${this.name}-transit`, inputs, this.child())];
   }
@@ -237,7 +237,7 @@ export class Network extends Component {
           throw new Error("network: a route needs an internet gateway, which the plan does not have");
         return { gatewayId: gateway.id };
       case "nat-gateway":
-        return { natGatewayId: of(nat, target.zoneKey).id };
+        return { natGatewayId: getCreatedResource(nat, target.zoneKey).id };
       case "transit-gateway":
         return { transitGatewayId: target.id };
       case "existing":
@@ -247,33 +247,33 @@ export class Network extends Component {
     }
   }
 
-  private gateway(): readonly ec2.InternetGateway[] {
+  private createInternetGateway(): readonly ec2.InternetGateway[] {
     if (!this.args.network.internetGateway) return [];
-    return [new ec2.InternetGateway(this.name, { vpcId: this.vpcId, tags: this.tags("internet") }, this.child())];
+    return [new ec2.InternetGateway(this.name, { vpcId: this.vpcId, tags: this.buildTags("internet") }, this.child())];
   }
 
-  private natGateways(gateway: ec2.InternetGateway): Readonly<Record<string, ec2.NatGateway>> {
-    const make = (zoneKey: string) => {
+  private createNatGateways(gateway: ec2.InternetGateway): Readonly<Record<string, ec2.NatGateway>> {
+    const createNatGateway = (zoneKey: string) => {
       const key = `nat-${zoneKey}`;
       // The Elastic IP and the NAT gateway wait for the internet gateway. Neither refers to it, but AWS rejects both in
       // a VPC without one.
       const afterGateway = this.child({ dependsOn: [gateway] });
-      const address = new ec2.Eip(`${this.name}-${key}`, { domain: "vpc", tags: this.tags(key) }, afterGateway);
+      const address = new ec2.Eip(`${this.name}-${key}`, { domain: "vpc", tags: this.buildTags(key) }, afterGateway);
       return new ec2.NatGateway(
         `${this.name}-${key}`,
         {
           connectivityType: "public",
           allocationId: address.allocationId,
-          subnetId: of(this.subnetIds, `public-${zoneKey}`),
-          tags: this.tags(key),
+          subnetId: getCreatedResource(this.subnetIds, `public-${zoneKey}`),
+          tags: this.buildTags(key),
         },
         afterGateway,
       );
     };
-    return Object.fromEntries(this.args.network.natZoneKeys.map((zoneKey) => [zoneKey, make(zoneKey)]));
+    return Object.fromEntries(this.args.network.natZoneKeys.map((zoneKey) => [zoneKey, createNatGateway(zoneKey)]));
   }
 
-  private s3Gateway(routeTables: readonly MadeRouteTable[]): ec2.VpcEndpoint {
+  private createS3Endpoint(routeTables: readonly CreatedRouteTable[]): ec2.VpcEndpoint {
     return new ec2.VpcEndpoint(
       `${this.name}-s3`,
       {
@@ -282,29 +282,31 @@ export class Network extends Component {
         serviceName: this.args.s3.serviceName,
         policy: JSON.stringify(this.args.s3.policy),
         routeTableIds: routeTables.filter(({ plan }) => plan.s3Gateway).map(({ table }) => table.id),
-        tags: this.tags("s3"),
+        tags: this.buildTags("s3"),
       },
       this.child(),
     );
   }
 
   /** Returns the IDs of a tier's subnets, one per zone. The list is empty if the network doesn't have the tier. */
-  subnetIdsOf(segment: SegmentName): pulumi.Output<string>[] {
+  subnetIdsOf(segment: SubnetTier): pulumi.Output<string>[] {
     return this.args.network.segments
       .filter((candidate) => candidate.name === segment)
-      .flatMap((candidate) => candidate.subnets.map((subnet) => of(this.subnetIds, toSubnetKey(subnet))));
+      .flatMap((candidate) =>
+        candidate.subnets.map((subnet) => getCreatedResource(this.subnetIds, toSubnetKey(subnet))),
+      );
   }
 }
 
-interface MadeRouteTable {
+interface CreatedRouteTable {
   readonly plan: RouteTablePlan;
   readonly table: ec2.RouteTable;
 }
 
-function of<T>(made: Readonly<Record<string, T>>, key: string): T {
-  const found = made[key];
-  if (found === undefined) throw new Error(`network: the plan refers to ${key}, which does not exist`);
-  return found;
+function getCreatedResource<T>(resourcesByKey: Readonly<Record<string, T>>, key: string): T {
+  const resource = resourcesByKey[key];
+  if (resource === undefined) throw new Error(`network: the plan refers to ${key}, which does not exist`);
+  return resource;
 }
 
 /** Creates the VPC, or a component that only refers to it if the stack file names an existing VPC. */

@@ -1,13 +1,13 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as vpc from "@pulumi/aws/vpc";
 import type * as pulumi from "@pulumi/pulumi";
-import { isDestination } from "../../model/network/peers";
+import { isDestinationPeer } from "../../model/network/peers";
 import {
-  type GroupRole,
-  type RulePeer,
+  type SecurityGroupOwner,
   type SecurityGroupPlan,
+  type SecurityGroupRulePeer,
   type SecurityGroupRulePlan,
-  toGroupKey,
+  toSecurityGroupKey,
 } from "../../model/network/security-groups";
 import type { Plan } from "../../model/plan";
 import { Component, tagged } from "../component";
@@ -30,20 +30,20 @@ export interface SecurityGroupsArgs {
  * The roles whose security groups get the cluster's tags. The AWS cloud controller manager opens these groups for the
  * load balancers that it creates.
  */
-const NODE_ROLES: readonly GroupRole[] = ["control-plane", "worker"];
+const NODE_ROLES: readonly SecurityGroupOwner[] = ["control-plane", "worker"];
 
 /**
  * Creates one security group for each role, and one rule resource for each flow and peer. No rule is inline, because
  * inline rules and rule resources overwrite each other.
  */
 export class SecurityGroups extends Component {
-  private readonly groups: ReadonlyMap<GroupRole, ec2.SecurityGroup>;
+  private readonly groups: ReadonlyMap<SecurityGroupOwner, ec2.SecurityGroup>;
 
   constructor(name: string, args: SecurityGroupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:SecurityGroups", name, opts);
-    this.groups = new Map(args.groups.map((plan) => [plan.role, this.group(plan, args)]));
+    this.groups = new Map(args.groups.map((plan) => [plan.role, this.createGroup(plan, args)]));
     for (const plan of args.groups) {
-      for (const rule of plan.rules) this.rule(plan, rule, args);
+      for (const rule of plan.rules) this.createRule(plan, rule, args);
     }
     this.registerOutputs({
       ids: Object.fromEntries([...this.groups].map(([role, group]) => [role, group.id])),
@@ -51,7 +51,7 @@ export class SecurityGroups extends Component {
   }
 
   /** Returns the ID of a role's security group. Throws an error if the plan has no such role. */
-  id(role: GroupRole): pulumi.Output<string> {
+  id(role: SecurityGroupOwner): pulumi.Output<string> {
     const group = this.groups.get(role);
     if (group === undefined) throw new Error(`security groups: the plan has none for ${role}`);
     return group.id;
@@ -61,14 +61,14 @@ export class SecurityGroups extends Component {
   listDestinations(): Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>> {
     return Object.fromEntries(
       [...this.groups]
-        .filter(([role]) => isDestination(role))
+        .filter(([role]) => isDestinationPeer(role))
         .map(([role, { id }]) => [role.slice(role.indexOf(":") + 1), { securityGroupId: id }]),
     );
   }
 
-  private group(plan: SecurityGroupPlan, args: SecurityGroupsArgs): ec2.SecurityGroup {
+  private createGroup(plan: SecurityGroupPlan, args: SecurityGroupsArgs): ec2.SecurityGroup {
     return new ec2.SecurityGroup(
-      `${this.name}-${toGroupKey(plan.role)}`,
+      `${this.name}-${toSecurityGroupKey(plan.role)}`,
       {
         name: plan.name,
         description: plan.description,
@@ -82,22 +82,25 @@ export class SecurityGroups extends Component {
     );
   }
 
-  private rule(plan: SecurityGroupPlan, rule: SecurityGroupRulePlan, args: SecurityGroupsArgs): void {
+  private createRule(plan: SecurityGroupPlan, rule: SecurityGroupRulePlan, args: SecurityGroupsArgs): void {
     const inputs = {
       securityGroupId: this.id(plan.role),
       description: rule.description,
       ipProtocol: rule.protocol,
       fromPort: rule.fromPort,
       toPort: rule.toPort,
-      ...this.peer(rule.peer, args),
+      ...this.toPeerInputs(rule.peer, args),
       tags: tagged(args.tags, `${plan.name}-${rule.direction}-${rule.key}`),
     };
-    const logicalName = `${this.name}-${toGroupKey(plan.role)}-${rule.direction}-${rule.key}`;
+    const logicalName = `${this.name}-${toSecurityGroupKey(plan.role)}-${rule.direction}-${rule.key}`;
     if (rule.direction === "ingress") new vpc.SecurityGroupIngressRule(logicalName, inputs, this.child());
     else new vpc.SecurityGroupEgressRule(logicalName, inputs, this.child());
   }
 
-  private peer(peer: RulePeer, args: SecurityGroupsArgs): Partial<vpc.SecurityGroupIngressRuleArgs> {
+  private toPeerInputs(
+    peer: SecurityGroupRulePeer,
+    args: SecurityGroupsArgs,
+  ): Partial<vpc.SecurityGroupIngressRuleArgs> {
     switch (peer.kind) {
       case "security-group":
         return { referencedSecurityGroupId: this.id(peer.role) };

@@ -1,15 +1,20 @@
 import * as lb from "@pulumi/aws/lb";
 import * as route53 from "@pulumi/aws/route53";
 import type * as pulumi from "@pulumi/pulumi";
-import { GATEWAY_TARGETS, type GatewayPlan } from "../../model/applications";
+import { GATEWAY_TARGET_GROUP_SETTINGS, type GatewayPlan } from "../../model/applications";
 import { Component, tagged } from "../component";
-import type { Foundation } from "../foundation";
-import { createBalancer, createTcpListener, type Placement, placeBalancer } from "./network-load-balancer";
+import type { BaseInfrastructure } from "../foundation";
+import {
+  createNetworkLoadBalancer,
+  createTcpListener,
+  getLoadBalancerPlacement,
+  type LoadBalancerPlacement,
+} from "./network-load-balancer";
 
 /** The DNS name, hosted zone ID and ARN of a gateway's load balancer. */
-export type GatewayOutputs = Readonly<Record<"dnsName" | "zoneId" | "arn", pulumi.Output<string>>>;
+export type GatewayLoadBalancerOutputs = Readonly<Record<"dnsName" | "zoneId" | "arn", pulumi.Output<string>>>;
 
-export interface WebLoadBalancerArgs extends Placement {
+export interface WebLoadBalancerArgs extends LoadBalancerPlacement {
   readonly applications: GatewayPlan;
   readonly tags: Readonly<Record<string, string>>;
 }
@@ -20,7 +25,7 @@ export interface WebLoadBalancerArgs extends Placement {
  */
 export class WebLoadBalancer extends Component {
   readonly kind: GatewayPlan["kind"];
-  readonly outputs: GatewayOutputs;
+  readonly outputs: GatewayLoadBalancerOutputs;
   /** ARN of the target group in which the pool's Auto Scaling groups register their nodes. */
   readonly targetGroupArn: pulumi.Output<string>;
   /** The dimensions of the target group's metrics in CloudWatch. */
@@ -31,7 +36,7 @@ export class WebLoadBalancer extends Component {
     const { applications } = args;
     const { loadBalancer: plan } = applications;
     const tags = tagged(args.tags, plan.name, { "palisade:role": plan.role });
-    const balancer = createBalancer(name, { ...args, plan, crossZone: true, tags }, this.child());
+    const balancer = createNetworkLoadBalancer(name, { ...args, plan, crossZone: true, tags }, this.child());
     const targets = new lb.TargetGroup(
       name,
       {
@@ -44,8 +49,8 @@ export class WebLoadBalancer extends Component {
         // only from the load balancer's subnet tier, and not from any address.
         preserveClientIp: "false",
         proxyProtocolV2: true,
-        deregistrationDelay: GATEWAY_TARGETS.deregistrationDelay,
-        healthCheck: { ...GATEWAY_TARGETS.healthCheck, port: String(applications.gatewayPort) },
+        deregistrationDelay: GATEWAY_TARGET_GROUP_SETTINGS.deregistrationDelay,
+        healthCheck: { ...GATEWAY_TARGET_GROUP_SETTINGS.healthCheck, port: String(applications.gatewayPort) },
         tags,
       },
       // The target group depends on the load balancer. A change of the gateway's exposure renames both, and the
@@ -92,12 +97,16 @@ export class WebLoadBalancer extends Component {
 }
 
 export function createWebLoadBalancers(
-  base: Foundation,
+  base: BaseInfrastructure,
   opts: pulumi.ComponentResourceOptions,
 ): readonly WebLoadBalancer[] {
   const { gateways, tags } = base.plan;
   return gateways.map((applications) => {
     const name = applications.isFirst ? "web-load-balancer" : "second-web-load-balancer";
-    return new WebLoadBalancer(name, { applications, ...placeBalancer(base, applications.loadBalancer), tags }, opts);
+    return new WebLoadBalancer(
+      name,
+      { applications, ...getLoadBalancerPlacement(base, applications.loadBalancer), tags },
+      opts,
+    );
   });
 }

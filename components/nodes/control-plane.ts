@@ -1,13 +1,13 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import { CONFIGURATION_TAG } from "../../model/control-plane/cluster-target";
-import { defined } from "../../model/defined";
+import { CONFIGURATION_DIGEST_TAG } from "../../model/control-plane/cluster-target";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import type { ControlPlaneNodePlan, ControlPlanePlan } from "../../model/nodes";
-import { encodeUserData, renderCanonical } from "../../model/user-data";
+import { omitUndefined } from "../../model/optional-properties";
+import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import { Component, planned, tagged } from "../component";
-import { compareVolume, describeHeldChanges } from "./held-changes";
-import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
+import { describeHeldBackChanges, pairDeployedAndPlannedVolume } from "./held-changes";
+import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 export interface ControlPlaneArgs {
   /** The plan of the control plane, from `plan.controlPlane`. */
@@ -18,7 +18,7 @@ export interface ControlPlaneArgs {
    */
   readonly bootFirewall: readonly HostFirewallDocument[];
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
-  readonly subnetIds: SubnetIds;
+  readonly subnetIds: SubnetIdsByTierAndZone;
   /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
@@ -30,7 +30,9 @@ export interface ControlPlaneArgs {
    * also be a function that stores the configuration once the previous node's update is over, and returns the resources
    * that the instance waits for.
    */
-  readonly configs: Readonly<Record<string, pulumi.Resource | ((after: readonly Turn[]) => readonly Turn[])>>;
+  readonly configs: Readonly<
+    Record<string, pulumi.Resource | ((after: readonly NodeUpdateDependency[]) => readonly NodeUpdateDependency[])>
+  >;
   /**
    * Digests of the machine configurations, by identity. A changed digest replaces the instance, because Talos is
    * configured only when it starts.
@@ -44,11 +46,11 @@ export interface ControlPlaneArgs {
    * Controls the rolling update of the nodes. If it is omitted, a node changes as soon as EC2 reports the previous one
    * as running, which is safe only for a cluster that doesn't exist yet.
    */
-  readonly turns?: Turns;
+  readonly turns?: RollingUpdateControls;
 }
 
 /** Controls which control plane nodes change in this run and when, so that etcd keeps its quorum. */
-export interface Turns {
+export interface RollingUpdateControls {
   /** Identities of the control plane nodes that must not be replaced or stopped in this run. */
   readonly held: ReadonlySet<string>;
   /** The order in which nodes are updated, by identity. Defaults to the plan's order. */
@@ -59,7 +61,7 @@ export interface Turns {
    */
   readonly inPlace?: boolean;
   /** The resources that the first control plane node waits for. */
-  readonly first?: readonly Turn[];
+  readonly first?: readonly NodeUpdateDependency[];
   /** Returns whether a node is known to have no EC2 instance, not even a stopped one. */
   isAbsent?(identity: string): boolean;
   /** Returns the digest of the machine configuration that a control plane node runs now. */
@@ -68,15 +70,15 @@ export interface Turns {
    * Returns the dependency for everything that changes after this node. It covers the node's instance and, in a running
    * cluster, the node becoming a voting etcd member.
    */
-  after(identity: string, instance: pulumi.Resource): Turn;
+  after(identity: string, instance: pulumi.Resource): NodeUpdateDependency;
 }
 
 /** A resource, or a promise of one, that the next step of a rolling update must depend on. */
-export type Turn = pulumi.Resource | Promise<pulumi.Resource>;
+export type NodeUpdateDependency = pulumi.Resource | Promise<pulumi.Resource>;
 
-const DIGEST = `tags["${CONFIGURATION_TAG}"]`;
+const DIGEST_TAG_PATH = `tags["${CONFIGURATION_DIGEST_TAG}"]`;
 
-const AT_ONCE: Turns = { held: new Set(), after: (_, instance) => instance };
+const UNGUARDED_UPDATE: RollingUpdateControls = { held: new Set(), after: (_, instance) => instance };
 
 /** The instance inputs that can change while the instance runs. A change to any other input replaces or stops it. */
 const CHANGED_IN_PLACE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
@@ -92,36 +94,36 @@ export class ControlPlane extends Component {
   /** The EC2 instances. */
   readonly instances: readonly ec2.Instance[];
   /** The dependencies for resources that must change after the control plane nodes, such as workers. */
-  readonly changed: readonly Turn[];
+  readonly changed: readonly NodeUpdateDependency[];
   /** Descriptions of the planned changes that were not applied, because this run holds their nodes back. */
   readonly heldChanges: pulumi.Output<string[]>[] = [];
 
   constructor(name: string, args: ControlPlaneArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:ControlPlane", name, opts);
     const { controlPlane } = args;
-    const shared: Shared = {
-      ami: resolveImage(controlPlane.image, controlPlane.architecture, { parent: this }),
-      userData: encodeUserData(renderCanonical(args.bootFirewall), "controlPlane"),
+    const shared: SharedInstanceInputs = {
+      ami: resolveAmiId(controlPlane.image, controlPlane.architecture, { parent: this }),
+      userData: encodeUserData(renderCanonicalDocuments(args.bootFirewall), "controlPlane"),
     };
     const instances: Record<string, ec2.Instance> = {};
-    const changed: Turn[] = [];
+    const changed: NodeUpdateDependency[] = [];
     const order = args.turns?.order ?? [];
     const nodesInOrder = controlPlane.nodes.toSorted((a, b) => order.indexOf(a.identity) - order.indexOf(b.identity));
     for (const node of nodesInOrder) {
       // Nodes change one at a time, so that etcd keeps its quorum while one member is away. The network interface waits
       // for the previous node too, because replacing the interface replaces its instance.
       const before = changed.length === 0 ? (args.turns?.first ?? []) : changed.slice(-1);
-      const networkInterface = this.networkInterface(node, args, before);
+      const networkInterface = this.createNetworkInterface(node, args, before);
       const config = planned(args.configs[node.identity], `machine configuration of control plane ${node.identity}`);
       const configured = typeof config === "function" ? config(before) : [config];
       // A node without an instance in an unavailable zone is skipped, because EC2 would fail to create it, and workers
       // and add-ons would wait for that.
       if (node.isUnavailable && args.turns?.isAbsent?.(node.identity)) continue;
-      const instance = this.instance(node, networkInterface, args, shared, [...before, ...configured]);
+      const instance = this.createInstance(node, networkInterface, args, shared, [...before, ...configured]);
       instances[node.identity] = instance;
       if (isHeld(node, args) && !args.turns?.inPlace)
-        this.heldChanges.push(compareHeld(node, instance, networkInterface, args, shared));
-      changed.push((args.turns ?? AT_ONCE).after(node.identity, instance));
+        this.heldChanges.push(describeHeldNodeChanges(node, instance, networkInterface, args, shared));
+      changed.push((args.turns ?? UNGUARDED_UPDATE).after(node.identity, instance));
     }
     this.instances = Object.values(instances);
     this.changed = changed;
@@ -129,22 +131,22 @@ export class ControlPlane extends Component {
     this.registerOutputs({ instanceIds: this.instanceIds });
   }
 
-  private networkInterface(
+  private createNetworkInterface(
     node: ControlPlaneNodePlan,
     args: ControlPlaneArgs,
-    before: readonly Turn[],
+    before: readonly NodeUpdateDependency[],
   ): ec2.NetworkInterface {
     return new ec2.NetworkInterface(
       `${this.name}-${node.identity}`,
       {
         description: `Control plane ${node.identity}`,
-        subnetId: subnetOf(args.subnetIds, "control-plane", node.zoneKey),
+        subnetId: getSubnetId(args.subnetIds, "control-plane", node.zoneKey),
         privateIps: [node.address],
         securityGroups: [args.securityGroupId],
         // The source/destination check stays on, because pod traffic between nodes goes through an overlay, so every
         // packet leaves a node with the node's own address.
         sourceDestCheck: true,
-        tags: this.tags(node, args),
+        tags: this.buildTags(node, args),
       },
       // Only one network interface can have the node's IP address. So if the subnet or a similar setting changes, the
       // old interface must be deleted first.
@@ -156,14 +158,14 @@ export class ControlPlane extends Component {
     );
   }
 
-  private instance(
+  private createInstance(
     node: ControlPlaneNodePlan,
     networkInterface: ec2.NetworkInterface,
     args: ControlPlaneArgs,
-    shared: Shared,
-    before: readonly Turn[],
+    shared: SharedInstanceInputs,
+    before: readonly NodeUpdateDependency[],
   ): ec2.Instance {
-    const inputs = this.instanceInputs(node, networkInterface, args, shared);
+    const inputs = this.buildInstanceInputs(node, networkInterface, args, shared);
     return new ec2.Instance(
       `${this.name}-${node.identity}`,
       inputs,
@@ -171,16 +173,16 @@ export class ControlPlane extends Component {
         // The old instance is deleted first, because a network interface can be attached to only one instance.
         deleteBeforeReplace: true,
         dependsOn: [...before],
-        ...selectChanges(node, args, Object.keys(inputs)),
+        ...selectChangeOptions(node, args, Object.keys(inputs)),
       }),
     );
   }
 
-  private instanceInputs(
+  private buildInstanceInputs(
     node: ControlPlaneNodePlan,
     networkInterface: ec2.NetworkInterface,
     args: ControlPlaneArgs,
-    shared: Shared,
+    shared: SharedInstanceInputs,
   ): ec2.InstanceArgs {
     const { instanceType, volume, terminationProtection, liftsProtection } = args.controlPlane;
     return {
@@ -190,7 +192,7 @@ export class ControlPlane extends Component {
       // the instance.
       primaryNetworkInterface: { networkInterfaceId: networkInterface.id },
       iamInstanceProfile: args.instanceProfileName,
-      metadataOptions: INSTANCE_METADATA,
+      metadataOptions: INSTANCE_METADATA_OPTIONS,
       disableApiTermination: terminationProtection,
       ...(liftsProtection ? { forceDestroy: true } : {}),
       monitoring: true,
@@ -208,17 +210,17 @@ export class ControlPlane extends Component {
         deleteOnTermination: true,
         // The root volume is tagged here instead of with `volumeTags`, which would also take over the volumes that the
         // cluster attaches later.
-        tags: this.tags(node, args),
+        tags: this.buildTags(node, args),
       },
       tags: {
-        ...this.tags(node, args),
+        ...this.buildTags(node, args),
         ...args.clusterTags,
-        ...defined({ [CONFIGURATION_TAG]: args.digests?.[node.identity] }),
+        ...omitUndefined({ [CONFIGURATION_DIGEST_TAG]: args.digests?.[node.identity] }),
       },
     };
   }
 
-  private tags(node: ControlPlaneNodePlan, args: ControlPlaneArgs): Record<string, string> {
+  private buildTags(node: ControlPlaneNodePlan, args: ControlPlaneArgs): Record<string, string> {
     return tagged(args.tags, node.name, { "palisade:role": "control-plane", "palisade:identity": node.identity });
   }
 }
@@ -227,7 +229,7 @@ export class ControlPlane extends Component {
  * Returns the resource options that decide which changes an instance ignores in this run, and which changes replace it.
  * `inputs` are the names of the instance's inputs.
  */
-function selectChanges(
+function selectChangeOptions(
   node: ControlPlaneNodePlan,
   args: ControlPlaneArgs,
   inputs: readonly string[],
@@ -239,31 +241,31 @@ function selectChanges(
   }
   const running = args.turns?.running?.(node.identity);
   return {
-    ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST] } : {}),
+    ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST_TAG_PATH] } : {}),
     // The digest tag also triggers a replacement, because a run in which the `reconcile` Lambda function doesn't answer
     // drops `replacementTrigger`, but keeps the tag.
-    ...(running === undefined ? {} : { replaceOnChanges: [DIGEST] }),
+    ...(running === undefined ? {} : { replaceOnChanges: [DIGEST_TAG_PATH] }),
     // The Pulumi engine replaces nothing when a `replacementTrigger` appears or disappears, so stacks of older releases
     // keep their instances.
-    ...defined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
+    ...omitUndefined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
   };
 }
 
 /** Describes the planned changes that a control plane node doesn't get, because this run holds it back. */
-function compareHeld(
+function describeHeldNodeChanges(
   { identity, zoneKey }: ControlPlaneNodePlan,
   instance: ec2.Instance,
   { subnetId }: ec2.NetworkInterface,
   args: ControlPlaneArgs,
-  shared: Shared,
+  shared: SharedInstanceInputs,
 ): pulumi.Output<string[]> {
   const { instanceType, nodes, volume } = args.controlPlane;
-  const running = args.turns?.running?.(identity) ?? instance.tags.apply((tags) => tags?.[CONFIGURATION_TAG]);
-  return describeHeldChanges(`control plane node ${identity}`, {
+  const running = args.turns?.running?.(identity) ?? instance.tags.apply((tags) => tags?.[CONFIGURATION_DIGEST_TAG]);
+  return describeHeldBackChanges(`control plane node ${identity}`, {
     "machine configuration": [running, args.digests?.[identity]],
     "instance type": [instance.instanceType, instanceType],
-    ...compareVolume(instance.rootBlockDevice, volume),
-    subnet: [subnetId, subnetOf(args.subnetIds, "control-plane", zoneKey)],
+    ...pairDeployedAndPlannedVolume(instance.rootBlockDevice, volume),
+    subnet: [subnetId, getSubnetId(args.subnetIds, "control-plane", zoneKey)],
     // The AMI and the user data are compared only if there are several nodes, because a single control plane node keeps
     // both permanently.
     ...(nodes.length > 1 && {
@@ -282,7 +284,7 @@ function isHeld({ identity, isUnavailable }: ControlPlaneNodePlan, { turns }: Co
 }
 
 /** The instance inputs that all control plane nodes have in common. */
-interface Shared {
+interface SharedInstanceInputs {
   readonly ami: pulumi.Input<string>;
   readonly userData: string;
 }

@@ -9,7 +9,10 @@ type Volume = Partial<Record<"volumeSize" | "iops" | "throughput", number | unde
  * Returns the deployed and the planned size, IOPS and throughput of an EBS volume, as pairs for
  * `describeHeldBackChanges`.
  */
-export function compareVolume(deployed: pulumi.Output<Volume | undefined>, planned: ControlPlanePlan["volume"]) {
+export function pairDeployedAndPlannedVolume(
+  deployed: pulumi.Output<Volume | undefined>,
+  planned: ControlPlanePlan["volume"],
+) {
   return {
     "volume size": [deployed.apply((volume) => volume?.volumeSize), planned.sizeGiB],
     IOPS: [deployed.apply((volume) => volume?.iops), planned.iops],
@@ -22,15 +25,19 @@ export function compareVolume(deployed: pulumi.Output<Volume | undefined>, plann
  * sentence, or an empty list. The deployed values are the resource's outputs, which `ignoreChanges` leaves as they are.
  * Unlike the exported state, the outputs include secrets, such as the user data of workers.
  */
-export function describeHeldChanges(
-  subject: string,
+export function describeHeldBackChanges(
+  resourceLabel: string,
   properties: Readonly<Record<string, readonly [deployed: Value, planned: Value]>>,
 ): pulumi.Output<string[]> {
   const changed = Object.entries(properties).map(([name, [deployed, planned]]) =>
-    pulumi.all([deployed, planned]).apply(([old, now]) => (old && now && old !== now ? [name] : [])),
+    pulumi
+      .all([deployed, planned])
+      .apply(([deployedValue, plannedValue]) =>
+        deployedValue && plannedValue && deployedValue !== plannedValue ? [name] : [],
+      ),
   );
   return pulumi.all(changed).apply((namesByProperty) => {
     const names = namesByProperty.flat();
-    return names.length === 0 ? [] : [`${subject} keeps its earlier ${names.join(", ")}`];
+    return names.length === 0 ? [] : [`${resourceLabel} keeps its earlier ${names.join(", ")}`];
   });
 }

@@ -1,17 +1,17 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Image } from "../../config/schema/schema";
-import { type SegmentName, toSubnetKey } from "../../model/network/segments";
+import type { AmiSelector } from "../../config/schema/schema";
+import { type SubnetTier, toSubnetKey } from "../../model/network/subnet-tiers";
 
 /** Subnet IDs by tier and zone letter, such as `worker-a`. */
-export type SubnetIds = Readonly<Record<string, pulumi.Input<string>>>;
+export type SubnetIdsByTierAndZone = Readonly<Record<string, pulumi.Input<string>>>;
 
 /**
  * The instance metadata service settings of every EC2 instance. They require session tokens (IMDSv2) and allow one
  * network hop, so that pods with their own network namespace can't reach the service. Pods on the host network still
  * can, so the instance roles have almost no permissions.
  */
-export const INSTANCE_METADATA = {
+export const INSTANCE_METADATA_OPTIONS = {
   httpEndpoint: "enabled",
   httpTokens: "required",
   httpPutResponseHopLimit: 1,
@@ -20,7 +20,11 @@ export const INSTANCE_METADATA = {
 } as const;
 
 /** Returns the ID of a tier's subnet in one zone. Throws an error if the plan has no such subnet. */
-export function subnetOf(subnetIds: SubnetIds, segment: SegmentName, zoneKey: string): pulumi.Input<string> {
+export function getSubnetId(
+  subnetIds: SubnetIdsByTierAndZone,
+  segment: SubnetTier,
+  zoneKey: string,
+): pulumi.Input<string> {
   const id = subnetIds[toSubnetKey({ segment, zoneKey })];
   if (id === undefined) throw new Error(`subnets: the plan has none for ${segment}-${zoneKey}`);
   return id;
@@ -34,29 +38,29 @@ const EC2_ARCHITECTURE = { amd64: "x86_64", arm64: "arm64" } as const;
  * of the given owner account, and the lookup fails unless it finds exactly one. If `architecture` is undefined, it
  * isn't checked here, and EC2 rejects an image that doesn't fit the instance type.
  */
-export function resolveImage(
-  image: Image,
+export function resolveAmiId(
+  image: AmiSelector,
   architecture: keyof typeof EC2_ARCHITECTURE | undefined,
   opts: pulumi.InvokeOptions,
 ): pulumi.Input<string> {
   if ("id" in image) return image.id;
-  return ec2.getAmiOutput(describeImage(image, architecture), opts).id;
+  return ec2.getAmiOutput(buildAmiQuery(image, architecture), opts).id;
 }
 
 /**
  * Returns the AMI ID of a pinned image as a promise instead of an output, for checks that run before the nodes are
  * registered.
  */
-export async function findImage(
-  image: Image,
+export async function fetchAmiId(
+  image: AmiSelector,
   architecture: keyof typeof EC2_ARCHITECTURE,
   opts: pulumi.InvokeOptions,
 ): Promise<string> {
-  return "id" in image ? image.id : (await ec2.getAmi(describeImage(image, architecture), opts)).id;
+  return "id" in image ? image.id : (await ec2.getAmi(buildAmiQuery(image, architecture), opts)).id;
 }
 
-function describeImage(
-  image: Exclude<Image, { readonly id: string }>,
+function buildAmiQuery(
+  image: Exclude<AmiSelector, { readonly id: string }>,
   architecture: keyof typeof EC2_ARCHITECTURE | undefined,
 ): ec2.GetAmiArgs {
   return {

@@ -1,16 +1,21 @@
 import { createHash, createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
-import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
-import { allMachines, configurationKey, type MachineNodePlan, type MachinePlan } from "../../model/machine/plan";
-import { mapSecrets, NAMED_SECRETS } from "../../model/machine/redaction";
-import { insertPasswords } from "../../model/machine/registries";
-import { encodeUserData, renderCanonical } from "../../model/user-data";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../model/machine/documents";
+import {
+  getMachineConfigCacheKey,
+  listAllMachinePlans,
+  type MachineNodePlan,
+  type MachinePlan,
+} from "../../model/machine/plan";
+import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
+import { insertRegistryPasswords } from "../../model/machine/registries";
+import { encodeUserData, renderCanonicalDocuments } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
-import { separateTokens } from "../../pki/join-tokens";
+import { renderConfigWithControlPlaneToken } from "../../pki/join-tokens";
 import { Component } from "../component";
 
-export { configurationDigests } from "../../model/machine/digests";
+export { computeControlPlaneConfigDigests } from "../../model/machine/digests";
 
 export interface MachineConfigsArgs {
   /** The plan of the machine configurations, from `plan.machines`. */
@@ -52,62 +57,68 @@ export class MachineConfigs extends Component {
     super("palisade:talos:MachineConfigs", name, opts);
     const { machines, bundle } = args;
     const { cluster } = machines;
-    const complete = pulumi
+    const allSecrets = pulumi
       .all([bundle, args.registryPasswords ?? "{}"])
       .apply(([secrets, passwords]) => ({ secrets, passwords }));
     this.controlPlanes = Object.fromEntries(
       machines.controlPlanes.map((node) => [
         node.identity,
-        complete.apply(({ secrets, passwords }) =>
-          separateTokens(secrets, (own) => renderMachineConfig(insertPasswords(cluster, passwords), node, own)),
+        allSecrets.apply(({ secrets, passwords }) =>
+          renderConfigWithControlPlaneToken(secrets, (nodeBundle) =>
+            renderMachineConfig(insertRegistryPasswords(cluster, passwords), node, nodeBundle),
+          ),
         ),
       ]),
     );
-    this.workers = this.userData(machines, complete);
+    this.workers = this.buildWorkerUserData(machines, allSecrets);
     const key = new random.RandomBytes(`${name}-digest-key`, { length: 32 }, this.child()).base64;
     // The redacted configurations need not be secret. The digest key stays secret, and without it nobody can learn
     // anything about a value from its digest.
     this.redacted = pulumi.unsecret(
       pulumi.all([bundle, key]).apply(([secrets, digestKey]) => {
-        const digests = mapSecrets(secrets, (path, text) => digestOf(path, text, digestKey));
-        return texts(machines, (node) => renderMachineConfig(cluster, node, digests));
+        const digests = mapSecrets(secrets, (path, text) => toRedactedDigest(path, text, digestKey));
+        return renderAllConfigurations(machines, (node) => renderMachineConfig(cluster, node, digests));
       }),
     );
     this.registerOutputs({
-      documents: texts(machines, (node) => renderMachineConfig(cluster, node, NAMED_SECRETS)),
+      documents: renderAllConfigurations(machines, (node) =>
+        renderMachineConfig(cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
+      ),
       redacted: this.redacted,
     });
   }
 
-  private userData(
+  private buildWorkerUserData(
     machines: MachinePlan,
-    complete: pulumi.Output<NodeSecrets>,
+    allSecrets: pulumi.Output<NodeSecrets>,
   ): Readonly<Record<string, pulumi.Output<string>>> {
-    const userDataOf = oncePerConfiguration((node) =>
-      complete.apply(({ secrets, passwords }) =>
+    const renderUserData = oncePerConfiguration((node) =>
+      allSecrets.apply(({ secrets, passwords }) =>
         encodeUserData(
-          renderCanonical(machineDocuments(insertPasswords(machines.cluster, passwords), node, secrets)),
+          renderCanonicalDocuments(
+            buildMachineConfigDocuments(insertRegistryPasswords(machines.cluster, passwords), node, secrets),
+          ),
           node.name,
         ),
       ),
     );
-    return Object.fromEntries(machines.workers.map((node) => [node.pool, userDataOf(node)]));
+    return Object.fromEntries(machines.workers.map((node) => [node.pool, renderUserData(node)]));
   }
 }
 
 /** Renders every machine configuration with `render`, and returns the results by configuration name. */
-function texts(machines: MachinePlan, textOf: (node: MachineNodePlan) => string): MachineConfigTexts {
-  const once = oncePerConfiguration(textOf);
-  return Object.fromEntries(allMachines(machines).map((node) => [node.name, once(node)]));
+function renderAllConfigurations(machines: MachinePlan, render: (node: MachineNodePlan) => string): MachineConfigTexts {
+  const renderOnce = oncePerConfiguration(render);
+  return Object.fromEntries(listAllMachinePlans(machines).map((node) => [node.name, renderOnce(node)]));
 }
 
 /** Memoizes `compute`, so that it is called only once for nodes with the same machine configuration. */
-function oncePerConfiguration<T>(make: (node: MachineNodePlan) => T): (node: MachineNodePlan) => T {
-  const made = new Map<string, T>();
+function oncePerConfiguration<T>(compute: (node: MachineNodePlan) => T): (node: MachineNodePlan) => T {
+  const cache = new Map<string, T>();
   return (node) => {
-    const key = configurationKey(node);
-    const value = made.get(key) ?? make(node);
-    made.set(key, value);
+    const key = getMachineConfigCacheKey(node);
+    const value = cache.get(key) ?? compute(node);
+    cache.set(key, value);
     return value;
   };
 }
@@ -117,7 +128,7 @@ function oncePerConfiguration<T>(make: (node: MachineNodePlan) => T): (node: Mac
  * gets a plain digest. A secret gets an HMAC that covers its path too, so that two secrets with the same value don't
  * look alike.
  */
-function digestOf(path: string, text: string, key: string): string {
+function toRedactedDigest(path: string, text: string, key: string): string {
   const hex = (digest: string) => digest.slice(0, 32);
   return path.endsWith(".crt")
     ? `certificate:sha256:${hex(createHash("sha256").update(text).digest("hex"))}`

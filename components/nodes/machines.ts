@@ -1,15 +1,15 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { KeyPurpose } from "../../model/arns";
-import { defined } from "../../model/defined";
+import type { KmsKeyPurpose } from "../../model/arns";
 import type { MachinePlan } from "../../model/machine/plan";
+import { omitUndefined } from "../../model/optional-properties";
 import type { SecretsPlan } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { KubernetesAccess, type KubernetesAccessArgs } from "../access/kubernetes-access";
 import { Component } from "../component";
-import type { Foundation } from "../foundation";
+import type { BaseInfrastructure } from "../foundation";
 import type { ClusterWatch } from "../run/cluster-watch";
-import { createClusterKeys, type TalosAuthority } from "./cluster-keys";
-import type { ImportedBundle } from "./imported-secrets";
+import { createClusterKeys, type TalosCaInputs } from "./cluster-keys";
+import type { ImportedSecretsBundle } from "./imported-secrets";
 import { MachineConfigs, type MachineConfigTexts } from "./machine-configs";
 import { NodeSecrets } from "./node-secrets";
 
@@ -19,15 +19,15 @@ export interface MachinesArgs {
   /** The plan of the Secrets Manager secrets, from `plan.secrets`. */
   readonly secrets: SecretsPlan;
   /** The Talos secrets bundle of an existing cluster. If it is omitted, a new bundle is created. */
-  readonly imported?: Omit<ImportedBundle, "now">;
+  readonly imported?: Omit<ImportedSecretsBundle, "now">;
   /**
    * A Talos CA that replaces the CA in the secrets bundle, and the running cluster's keys to compare the result with.
    */
-  readonly talosAuthority?: TalosAuthority;
+  readonly talosAuthority?: TalosCaInputs;
   /** The value of the secret setting `registryPasswords`, as JSON. */
   readonly registryPasswords?: pulumi.Output<string>;
   /** ARNs of the KMS keys, by purpose. */
-  readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  readonly keyArns: Readonly<Record<KmsKeyPurpose, pulumi.Input<string>>>;
   /** The time against which the validity of certificates is checked. */
   readonly now: Date;
   /** Tags for every resource: `plan.tags`. */
@@ -71,16 +71,16 @@ export class Machines extends Component {
   constructor(name: string, args: MachinesArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:Machines", name, opts);
     const { machines, secrets, now, registryPasswords } = args;
-    const part = { parent: this };
+    const childOptions = { parent: this };
     const { bundle, kubernetesAuthority } = createClusterKeys(
       machines.cluster,
       { ...args, protect: secrets.protect },
-      part,
+      childOptions,
     );
     const configs = new MachineConfigs(
       "machine-configs",
-      { machines, bundle, ...defined({ registryPasswords }) },
-      part,
+      { machines, bundle, ...omitUndefined({ registryPasswords }) },
+      childOptions,
     );
     const nodeSecrets = new NodeSecrets(
       "node-secrets",
@@ -92,13 +92,13 @@ export class Machines extends Component {
         tags: args.tags,
         isStoredInTurns: args.isStoredInTurns === true,
       },
-      part,
+      childOptions,
     );
     this.bundle = bundle;
     this.kubernetesAuthority = kubernetesAuthority;
     this.tokenSigningKey = bundle.certs.k8sServiceAccount.key;
     this.controlPlaneConfigs = nodeSecrets.machineConfigs;
-    this.storeConfiguration = (identity, turn) => nodeSecrets.storeConfiguration(identity, turn);
+    this.storeConfiguration = (identity, storeOptions) => nodeSecrets.storeConfiguration(identity, storeOptions);
     this.controlPlaneConfigArns = nodeSecrets.machineConfigArns;
     this.bundleSecretArn = nodeSecrets.bundleArn;
     this.workerUserData = configs.workers;
@@ -123,8 +123,8 @@ interface SecretSources extends Pick<MachinesArgs, "now" | "registryPasswords"> 
   readonly watch: ClusterWatch | Promise<ClusterWatch>;
 }
 
-export function createMachines(
-  { plan, keyArns }: Foundation,
+export function createMachineConfigsAndSecrets(
+  { plan, keyArns }: BaseInfrastructure,
   { imported, now, registryPasswords, talosAuthority, watch }: SecretSources,
   opts: pulumi.ComponentResourceOptions,
 ): Machines {
@@ -134,8 +134,8 @@ export function createMachines(
     {
       machines: plan.machines,
       secrets: plan.secrets,
-      ...defined({ imported, registryPasswords }),
-      talosAuthority: defined({
+      ...omitUndefined({ imported, registryPasswords }),
+      talosAuthority: omitUndefined({
         text: talosAuthority,
         running: running.then((status) => status?.authority),
         runningKeys: running.then((status) => status?.keys),

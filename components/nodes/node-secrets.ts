@@ -1,6 +1,6 @@
 import * as secretsmanager from "@pulumi/aws/secretsmanager";
 import type * as pulumi from "@pulumi/pulumi";
-import type { KeyPurpose } from "../../model/arns";
+import type { KmsKeyPurpose } from "../../model/arns";
 import type { SecretPlan, SecretsPlan } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
@@ -14,7 +14,7 @@ export interface NodeSecretsArgs {
   /** The complete machine configuration of each control plane node, by identity. */
   readonly controlPlanes: Readonly<Record<string, pulumi.Output<string>>>;
   /** ARNs of the KMS keys, by purpose. */
-  readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  readonly keyArns: Readonly<Record<KmsKeyPurpose, pulumi.Input<string>>>;
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /**
@@ -49,28 +49,28 @@ export class NodeSecrets extends Component {
     super("palisade:talos:NodeSecrets", name, opts);
     this.args = args;
     const { bundle, protect, machineConfigs } = args.secrets;
-    const bundleSecret = this.secret("bundle", bundle, { protect });
+    const bundleSecret = this.createSecret("bundle", bundle, { protect });
     bundleSecret.store(args.bundle.apply(renderBundle));
     this.bundleArn = bundleSecret.arn;
-    const made = Object.entries(machineConfigs).map(
-      ([identity, plan]) => [identity, this.secret(`machine-config-${identity}`, plan)] as const,
+    const configSecrets = Object.entries(machineConfigs).map(
+      ([identity, plan]) => [identity, this.createSecret(`machine-config-${identity}`, plan)] as const,
     );
-    this.secrets = Object.fromEntries(made);
-    this.machineConfigArns = Object.fromEntries(made.map(([identity, { arn }]) => [identity, arn]));
+    this.secrets = Object.fromEntries(configSecrets);
+    this.machineConfigArns = Object.fromEntries(configSecrets.map(([identity, { arn }]) => [identity, arn]));
     this.machineConfigs = this.versions;
-    if (args.isStoredInTurns !== true) for (const [identity] of made) this.storeConfiguration(identity);
+    if (args.isStoredInTurns !== true) for (const [identity] of configSecrets) this.storeConfiguration(identity);
     this.registerOutputs({ machineConfigArns: this.machineConfigArns });
   }
 
   /** Stores the machine configuration of one control plane node in its secret, and returns the secret version. */
-  storeConfiguration(identity: string, turn?: StoreOptions): secretsmanager.SecretVersion {
-    const what = `machine configuration of control plane ${identity}`;
-    const value = planned(this.args.controlPlanes[identity], what);
-    this.versions[identity] ??= planned(this.secrets[identity], what).store(value, turn);
+  storeConfiguration(identity: string, turn?: StoreSecretOptions): secretsmanager.SecretVersion {
+    const label = `machine configuration of control plane ${identity}`;
+    const value = planned(this.args.controlPlanes[identity], label);
+    this.versions[identity] ??= planned(this.secrets[identity], label).store(value, turn);
     return this.versions[identity];
   }
 
-  private secret(part: string, plan: SecretPlan, opts: pulumi.CustomResourceOptions = {}): EmptySecret {
+  private createSecret(part: string, plan: SecretPlan, opts: pulumi.CustomResourceOptions = {}): EmptySecret {
     const { args } = this;
     const secret = new secretsmanager.Secret(
       `${this.name}-${part}`,
@@ -102,7 +102,7 @@ export class NodeSecrets extends Component {
   }
 }
 
-export interface StoreOptions {
+export interface StoreSecretOptions {
   readonly after?: readonly pulumi.Input<pulumi.Resource>[];
   /** If true, a value that is already stored in the secret stays unchanged. */
   readonly isHeld?: boolean;
@@ -110,5 +110,5 @@ export interface StoreOptions {
 
 interface EmptySecret {
   readonly arn: pulumi.Output<string>;
-  store(value: pulumi.Output<string>, options?: StoreOptions): secretsmanager.SecretVersion;
+  store(value: pulumi.Output<string>, options?: StoreSecretOptions): secretsmanager.SecretVersion;
 }

@@ -1,37 +1,37 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
-import type { KeyPurpose, RoleKey } from "../../model/arns";
+import type { IamRoleKey, KmsKeyPurpose } from "../../model/arns";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import { defined } from "../../model/defined";
+import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
 import type { Roles } from "../access/roles";
 import { planned } from "../component";
-import type { Foundation } from "../foundation";
-import { buildFunctionSetting, type FunctionSetting } from "../functions/management-function";
+import type { BaseInfrastructure } from "../foundation";
+import { buildLambdaFunctionSettings, type LambdaFunctionSettings } from "../functions/management-function";
 import { ReconcileFunction } from "../functions/reconcile-function";
 import type { ClusterNetwork } from "../network/existing-network";
 import type { SecurityGroups } from "../network/security-groups";
 import type { WebLoadBalancer } from "../network/web-load-balancer";
 import type { ClusterWatch } from "../run/cluster-watch";
 import { whenResolved } from "../when-resolved";
-import { ControlPlane, type Turn, type Turns } from "./control-plane";
-import { configurationDigests } from "./machine-configs";
+import { ControlPlane, type NodeUpdateDependency, type RollingUpdateControls } from "./control-plane";
+import { computeControlPlaneConfigDigests } from "./machine-configs";
 import type { Machines } from "./machines";
-import { MemberGuard } from "./member-guard";
+import { EtcdMemberGuard } from "./member-guard";
 import { Workers } from "./workers";
 
-export interface NodesArgs {
+export interface NodeComponentsArgs {
   readonly plan: Plan;
   readonly machines: Machines;
   readonly network: ClusterNetwork;
   readonly securityGroups: SecurityGroups;
-  readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  readonly keyArns: Readonly<Record<KmsKeyPurpose, pulumi.Input<string>>>;
   readonly roles: Roles;
   /**
    * The settings of the `reconcile` Lambda function, which configures control plane nodes. If they are omitted, the
    * nodes stay in maintenance mode until someone configures them.
    */
-  readonly reconcileSetting?: FunctionSetting;
+  readonly reconcileSetting?: LambdaFunctionSettings;
   /** ARNs of the target groups of the gateways' load balancers. */
   readonly targetGroupArns?: pulumi.Input<string>[];
   /**
@@ -46,7 +46,7 @@ export interface NodesArgs {
   readonly backupFunction: Promise<pulumi.Resource | undefined>;
 }
 
-export interface Nodes {
+export interface NodeComponents {
   readonly controlPlane: ControlPlane;
   readonly reconcile?: ReconcileFunction;
   /**
@@ -62,9 +62,10 @@ export interface Nodes {
  * Creates the control plane, the workers and the `reconcile` Lambda function that manages them. Each is a direct child
  * of the environment.
  */
-export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions): Nodes {
+export function createNodeComponents(args: NodeComponentsArgs, opts: pulumi.ComponentResourceOptions): NodeComponents {
   const { machines, network, plan, roles, securityGroups, watch } = args;
-  const profile = (key: RoleKey) => planned(roles.instanceProfileNames[key], `instance profile ${key}`);
+  const getInstanceProfileName = (key: IamRoleKey) =>
+    planned(roles.instanceProfileNames[key], `instance profile ${key}`);
   const shared = {
     subnetIds: network.subnetIds,
     volumesKeyArn: args.keyArns.volumes,
@@ -78,11 +79,11 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
       { ...args.reconcileSetting, reconcile: plan.reconcile, configArns: machines.controlPlaneConfigArns },
       opts,
     );
-  const digests = configurationDigests(plan.machines);
-  const turns = watch && reconcile && turnsOf(watch, reconcile, args);
-  const storeInTurn =
+  const digests = computeControlPlaneConfigDigests(plan.machines);
+  const turns = watch && reconcile && buildRollingUpdateControls(watch, reconcile, args);
+  const storeBeforeUpdate =
     (identity: string) =>
-    (after: readonly Turn[]): readonly Turn[] => {
+    (after: readonly NodeUpdateDependency[]): readonly NodeUpdateDependency[] => {
       const isHeld = watch?.roll.heldConfigurations.has(identity) === true;
       const stored = machines.storeConfiguration(identity, { after, isHeld });
       return reconcile && watch?.single ? [stored, watch.single.change(reconcile.function, [stored])] : [stored];
@@ -94,18 +95,20 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
       controlPlane: plan.controlPlane,
       bootFirewall: plan.bootFirewall,
       securityGroupId: securityGroups.id("control-plane"),
-      instanceProfileName: profile("control-plane"),
-      configs: Object.fromEntries(plan.controlPlane.nodes.map(({ identity }) => [identity, storeInTurn(identity)])),
+      instanceProfileName: getInstanceProfileName("control-plane"),
+      configs: Object.fromEntries(
+        plan.controlPlane.nodes.map(({ identity }) => [identity, storeBeforeUpdate(identity)]),
+      ),
       digests,
-      ...defined({ turns }),
+      ...omitUndefined({ turns }),
     },
     opts,
   );
   if (reconcile !== undefined) {
     const functionName = plan.reconcile.name;
-    new MemberGuard("member-guard", { controlPlane, reconcile: reconcile.function, functionName }, opts);
+    new EtcdMemberGuard("member-guard", { controlPlane, reconcile: reconcile.function, functionName }, opts);
   }
-  const workersTurn = watch && reconcile ? [watch.turnOfWorkers(controlPlane.changed, reconcile.function)] : [];
+  const workerDependencies = watch && reconcile ? [watch.turnOfWorkers(controlPlane.changed, reconcile.function)] : [];
   const workers = new Workers(
     "workers",
     {
@@ -116,24 +119,28 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
         : { targetGroupArns: { [plan.applications.pool]: args.targetGroupArns } }),
       userData: machines.workerUserData,
       securityGroupId: securityGroups.id("worker"),
-      instanceProfileName: profile("worker"),
+      instanceProfileName: getInstanceProfileName("worker"),
       serviceLinkedRoleArn: roles.autoscalingServiceRole.arn,
-      after: [...controlPlane.changed, ...workersTurn],
+      after: [...controlPlane.changed, ...workerDependencies],
       disposable: plan.facts.disposable,
       waitsForReady: reconcile !== undefined,
       held: watch?.roll.reason !== undefined,
-      ...defined({ deployed: watch?.deployed?.workerGroups }),
+      ...omitUndefined({ deployed: watch?.deployed?.workerGroups }),
     },
     opts,
   );
   watch?.failIfHeld([...controlPlane.heldChanges, ...workers.heldChanges]);
   const watched = watch && reconcile && watch.asPlanned(controlPlane.instances, reconcile.function);
   const ready = watched ?? Promise.resolve(undefined);
-  return { controlPlane, ...defined({ reconcile }), ready, addOns: watch?.selectAddOns(ready) ?? plan.addOns };
+  return { controlPlane, ...omitUndefined({ reconcile }), ready, addOns: watch?.selectAddOns(ready) ?? plan.addOns };
 }
 
 /** Builds the controls for the control plane's rolling update from the cluster's status at the start of the run. */
-function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesArgs): Turns {
+function buildRollingUpdateControls(
+  watch: ClusterWatch,
+  reconcile: ReconcileFunction,
+  args: NodeComponentsArgs,
+): RollingUpdateControls {
   const backup = args.backupFunction.then((created) => created ?? reconcile.function);
   return {
     held: watch.roll.held,
@@ -151,18 +158,23 @@ function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesA
   };
 }
 
-interface NodeSources extends Pick<NodesArgs, "machines" | "backupFunction"> {
+interface NodeSources extends Pick<NodeComponentsArgs, "machines" | "backupFunction"> {
   readonly web: readonly WebLoadBalancer[];
   readonly watch: ClusterWatch | Promise<ClusterWatch>;
 }
 
 /** Calls `createNodeComponents` as soon as the status of the running cluster is known. */
-export function createNodes(
-  base: Foundation,
+export function createNodesAfterClusterCheck(
+  base: BaseInfrastructure,
   { web, watch, ...sources }: NodeSources,
   opts: pulumi.ComponentResourceOptions,
-): Nodes | Promise<Nodes> {
-  const reconcileSetting = buildFunctionSetting(base, "reconcile");
-  const args = { ...base, ...sources, reconcileSetting, targetGroupArns: web.map((one) => one.targetGroupArn) };
-  return whenResolved(watch, (known) => makeNodes({ ...args, watch: known }, opts));
+): NodeComponents | Promise<NodeComponents> {
+  const reconcileSetting = buildLambdaFunctionSettings(base, "reconcile");
+  const args = {
+    ...base,
+    ...sources,
+    reconcileSetting,
+    targetGroupArns: web.map((loadBalancer) => loadBalancer.targetGroupArn),
+  };
+  return whenResolved(watch, (resolvedWatch) => createNodeComponents({ ...args, watch: resolvedWatch }, opts));
 }

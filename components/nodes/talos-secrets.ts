@@ -1,7 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 import * as tls from "@pulumi/tls";
-import { CA_HOURS, type CertificateAndKey, SERVICE_ACCOUNT_BITS, type SecretsBundle } from "../../pki/bundle";
+import {
+  CA_LIFETIME_HOURS,
+  type CertificateAndKey,
+  SERVICE_ACCOUNT_KEY_BITS,
+  type SecretsBundle,
+} from "../../pki/bundle";
 import { Component } from "../component";
 
 export interface TalosSecretsArgs {
@@ -37,23 +42,28 @@ export class TalosSecrets extends Component {
     super("palisade:talos:Secrets", name, opts);
     this.args = args;
     this.options = this.child({ protect: args.protect });
-    const bytes = (part: string) => new random.RandomBytes(`${name}-${part}`, { length: 32 }, this.options).base64;
+    const createRandomBytes = (part: string) =>
+      new random.RandomBytes(`${name}-${part}`, { length: 32 }, this.options).base64;
     this.bundle = pulumi.secret(
       pulumi
         .output({
-          cluster: { id: bytes("cluster-id").apply(urlSafe), secret: bytes("cluster-secret") },
-          bootstrapToken: this.token("bootstrap-token"),
-          secretboxEncryptionSecret: bytes("secretbox"),
-          trustdToken: this.token("trustd-token"),
+          cluster: {
+            id: createRandomBytes("cluster-id").apply(toUrlSafeBase64),
+            secret: createRandomBytes("cluster-secret"),
+          },
+          bootstrapToken: this.createToken("bootstrap-token"),
+          secretboxEncryptionSecret: createRandomBytes("secretbox"),
+          trustdToken: this.createToken("trustd-token"),
           certs: {
-            etcd: this.authority("etcd", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "etcd"),
-            k8s: this.authority("kubernetes", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "kubernetes"),
+            etcd: this.createCa("etcd", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "etcd"),
+            k8s: this.createCa("kubernetes", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "kubernetes"),
             // Talos gives the aggregator CA no subject, but the TLS provider rejects a CA without one.
-            k8sAggregator: this.authority("aggregator", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "aggregator"),
+            k8sAggregator: this.createCa("aggregator", { algorithm: "ECDSA", ecdsaCurve: "P256" }, "aggregator"),
             k8sServiceAccount: {
-              key: this.key("service-account", { algorithm: "RSA", rsaBits: SERVICE_ACCOUNT_BITS }).privateKeyPem,
+              key: this.createPrivateKey("service-account", { algorithm: "RSA", rsaBits: SERVICE_ACCOUNT_KEY_BITS })
+                .privateKeyPem,
             },
-            os: this.authority("talos", { algorithm: "ED25519" }, "talos"),
+            os: this.createCa("talos", { algorithm: "ED25519" }, "talos"),
           },
         })
         .apply((bundle): SecretsBundle => bundle),
@@ -61,20 +71,20 @@ export class TalosSecrets extends Component {
     this.registerOutputs({});
   }
 
-  private key(part: string, args: tls.PrivateKeyArgs): tls.PrivateKey {
+  private createPrivateKey(part: string, args: tls.PrivateKeyArgs): tls.PrivateKey {
     return new tls.PrivateKey(`${this.name}-${part}`, args, this.options);
   }
 
-  private authority(part: string, keyArgs: tls.PrivateKeyArgs, organization: string): pulumi.Output<CertificateAndKey> {
+  private createCa(part: string, keyArgs: tls.PrivateKeyArgs, organization: string): pulumi.Output<CertificateAndKey> {
     const { generation, mayExpire } = this.args;
-    const key = this.key(part, keyArgs);
+    const key = this.createPrivateKey(part, keyArgs);
     const certificate = new tls.SelfSignedCert(
       `${this.name}-${part}`,
       {
         privateKeyPem: key.privateKeyPem,
         subject: { organization: generation ? `${organization}-${generation}` : organization },
         isCaCertificate: true,
-        validityPeriodHours: CA_HOURS,
+        validityPeriodHours: CA_LIFETIME_HOURS,
         allowedUses: ["cert_signing", "digital_signature", "server_auth", "client_auth"],
         setSubjectKeyId: true,
       },
@@ -88,18 +98,18 @@ export class TalosSecrets extends Component {
    * Creates a token of 6 and 16 lowercase letters and digits, joined by a dot. It uses RandomPassword, because the
    * result of a RandomString isn't secret.
    */
-  private token(part: string): pulumi.Output<string> {
-    const word = (half: string, length: number) =>
+  private createToken(part: string): pulumi.Output<string> {
+    const createRandomWord = (half: string, length: number) =>
       new random.RandomPassword(
         `${this.name}-${part}-${half}`,
         { length, lower: true, numeric: true, upper: false, special: false },
         this.options,
       ).result;
-    return pulumi.interpolate`${word("id", 6)}.${word("secret", 16)}`;
+    return pulumi.interpolate`${createRandomWord("id", 6)}.${createRandomWord("secret", 16)}`;
   }
 }
 
 /** Converts base64 to URL-safe base64 with padding, which is the form that Talos expects for the cluster ID. */
-function urlSafe(base64: string): string {
+function toUrlSafeBase64(base64: string): string {
   return base64.replaceAll("+", "-").replaceAll("/", "_");
 }

@@ -1,12 +1,12 @@
 import * as iam from "@pulumi/aws/iam";
 import * as s3 from "@pulumi/aws/s3";
 import * as pulumi from "@pulumi/pulumi";
-import { ISSUER_FILES } from "../../model/iam/bucket-policies";
-import { issuerConfiguration } from "../../model/iam/pod-identity";
-import { TOKEN_AUDIENCE } from "../../model/kubernetes/aws-identity";
+import { OIDC_ISSUER_FILE_PATHS } from "../../model/iam/bucket-policies";
+import { renderOidcDiscoveryDocument } from "../../model/iam/pod-identity";
+import { AWS_TOKEN_AUDIENCE } from "../../model/kubernetes/aws-identity";
 import type { Plan } from "../../model/plan";
-import { listKeySets } from "../../pki/bundle";
-import { jsonWebKeys } from "../../pki/json-web-keys";
+import { listTrustedKeySets } from "../../pki/bundle";
+import { renderJsonWebKeySet } from "../../pki/json-web-keys";
 import { Component, tagged } from "../component";
 import type { Storage } from "../storage/storage";
 import type { Machines } from "./machines";
@@ -31,14 +31,14 @@ export class TokenIssuer extends Component {
   constructor(name: string, args: TokenIssuerArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:TokenIssuer", name, opts);
     const { issuer, bucket, tags } = args;
-    const file = (part: keyof typeof ISSUER_FILES, content: pulumi.Input<string>) =>
+    const createFile = (part: keyof typeof OIDC_ISSUER_FILE_PATHS, content: pulumi.Input<string>) =>
       // The files use `BucketObjectv2`, because `BucketObject` would send the ACL "private" to a bucket that has ACLs
       // disabled.
       new s3.BucketObjectv2(
         `${name}-${part}`,
         {
           bucket,
-          key: ISSUER_FILES[part],
+          key: OIDC_ISSUER_FILE_PATHS[part],
           content,
           contentType: "application/json",
           // The provider's default tags are left out, because an S3 object can have only 10 tags, and there may be more
@@ -50,12 +50,12 @@ export class TokenIssuer extends Component {
         this.child({ aliases: [{ type: "aws:s3/bucketObject:BucketObject" }] }),
       );
     const files = [
-      file("configuration", issuerConfiguration(issuer)),
-      file("keys", pulumi.unsecret(args.signingKeys.apply((keys) => jsonWebKeys(...keys)))),
+      createFile("configuration", renderOidcDiscoveryDocument(issuer)),
+      createFile("keys", pulumi.unsecret(args.signingKeys.apply((keys) => renderJsonWebKeySet(...keys)))),
     ];
     new iam.OpenIdConnectProvider(
       name,
-      { url: issuer, clientIdLists: [TOKEN_AUDIENCE], tags: tagged(tags, issuer.replace("https://", "")) },
+      { url: issuer, clientIdLists: [AWS_TOKEN_AUDIENCE], tags: tagged(tags, issuer.replace("https://", "")) },
       // The OIDC provider waits for the issuer's files, because AWS contacts the issuer's URL when the provider is
       // created.
       this.child({ dependsOn: files }),
@@ -70,6 +70,8 @@ export function createTokenIssuer(
   { bundle }: Machines,
   opts: pulumi.ComponentResourceOptions,
 ): void {
-  const signingKeys = bundle.apply((all) => listKeySets(all).map(({ certs }) => certs.k8sServiceAccount.key));
+  const signingKeys = bundle.apply((secretsBundle) =>
+    listTrustedKeySets(secretsBundle).map(({ certs }) => certs.k8sServiceAccount.key),
+  );
   new TokenIssuer("token-issuer", { issuer: plan.machines.cluster.issuer, bucket, signingKeys, tags: plan.tags }, opts);
 }

@@ -1,13 +1,13 @@
 import * as autoscaling from "@pulumi/aws/autoscaling";
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import type { DeployedGroup } from "../../model/change/deployed";
-import { arrivalHookOf } from "../../model/control-plane/cluster-target";
-import { ARRIVAL_SECONDS, DRAIN_SECONDS } from "../../model/control-plane/reconcile";
+import type { DeployedWorkerGroup } from "../../model/change/deployed";
+import { getLaunchLifecycleHookName } from "../../model/control-plane/cluster-target";
+import { DRAIN_HOOK_TIMEOUT_SECONDS, WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import { Component, planned, tagged } from "../component";
-import { compareVolume, describeHeldChanges } from "./held-changes";
-import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
+import { describeHeldBackChanges, pairDeployedAndPlannedVolume } from "./held-changes";
+import { getSubnetId, INSTANCE_METADATA_OPTIONS, resolveAmiId, type SubnetIdsByTierAndZone } from "./instance";
 
 type Tags = Readonly<Record<string, string>>;
 
@@ -22,7 +22,7 @@ export interface WorkersArgs {
   /** ARNs of the load balancer target groups that the nodes register in, by pool. */
   readonly targetGroupArns?: Readonly<Record<string, pulumi.Input<string> | pulumi.Input<string>[]>>;
   /** Subnet IDs by tier and zone letter, such as `worker-a`. */
-  readonly subnetIds: SubnetIds;
+  readonly subnetIds: SubnetIdsByTierAndZone;
   /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Name of the instances' IAM instance profile. */
@@ -45,7 +45,7 @@ export interface WorkersArgs {
    * What the stack's state records about each Auto Scaling group, by name. A group that is held back keeps its launch
    * template version, even if a failed run of an earlier release has stored a newer one.
    */
-  readonly deployed?: Readonly<Record<string, DeployedGroup>>;
+  readonly deployed?: Readonly<Record<string, DeployedWorkerGroup>>;
   /** Whether a new node goes into service only after the `reconcile` Lambda function has seen it become Ready. */
   readonly waitsForReady?: boolean;
   /**
@@ -88,9 +88,9 @@ export class Workers extends Component {
     this.args = args;
     const groups = args.workers.map((plan) => {
       const userData = planned(args.userData[plan.pool], `user data of pool ${plan.pool}`);
-      const template = this.launchTemplate(plan, userData);
-      const group = this.group(plan, template);
-      if (args.held === true) this.heldChanges.push(this.compareHeld(plan, template, userData));
+      const template = this.createLaunchTemplate(plan, userData);
+      const group = this.createGroup(plan, template);
+      if (args.held === true) this.heldChanges.push(this.describeHeldTemplateChanges(plan, template, userData));
       new autoscaling.LifecycleHook(
         `${name}-${plan.key}`,
         {
@@ -99,7 +99,8 @@ export class Workers extends Component {
           name: plan.name,
           autoscalingGroupName: group.name,
           lifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING",
-          heartbeatTimeout: args.disposable === true ? DRAIN_SECONDS.disposable : DRAIN_SECONDS.protected,
+          heartbeatTimeout:
+            args.disposable === true ? DRAIN_HOOK_TIMEOUT_SECONDS.disposable : DRAIN_HOOK_TIMEOUT_SECONDS.protected,
           // If nothing reports that the node has been drained, it terminates anyway when the hook times out.
           defaultResult: "CONTINUE",
         },
@@ -107,7 +108,7 @@ export class Workers extends Component {
         // terminate without being drained.
         this.child({ deletedWith: group }),
       );
-      if (args.waitsForReady === true) this.arrivalHook(plan, group);
+      if (args.waitsForReady === true) this.createLaunchHook(plan, group);
       return [plan.key, group.name] as const;
     });
     this.groupNames = Object.fromEntries(groups);
@@ -118,12 +119,16 @@ export class Workers extends Component {
    * Describes the planned changes that a launch template doesn't get, because this run holds it back. The instance type
    * isn't compared, because the Auto Scaling group overrides it.
    */
-  private compareHeld(plan: WorkerGroupPlan, template: ec2.LaunchTemplate, userData: pulumi.Input<string>) {
-    return describeHeldChanges(`pool ${plan.pool}`, {
+  private describeHeldTemplateChanges(
+    plan: WorkerGroupPlan,
+    template: ec2.LaunchTemplate,
+    userData: pulumi.Input<string>,
+  ) {
+    return describeHeldBackChanges(`pool ${plan.pool}`, {
       "machine configuration": [template.userData, userData],
-      AMI: [template.imageId, this.image(plan)],
-      ...compareVolume(
-        template.blockDeviceMappings.apply((all) => all?.[0]?.ebs),
+      AMI: [template.imageId, this.getAmiId(plan)],
+      ...pairDeployedAndPlannedVolume(
+        template.blockDeviceMappings.apply((mappings) => mappings?.[0]?.ebs),
         plan.volume,
       ),
       "launch template version": [this.selectVersion(plan, template), template.latestVersion.apply(String)],
@@ -131,14 +136,14 @@ export class Workers extends Component {
   }
 
   /** Creates the lifecycle hook that keeps a new node out of service until it is Ready in Kubernetes. */
-  private arrivalHook(plan: WorkerGroupPlan, group: autoscaling.Group): void {
+  private createLaunchHook(plan: WorkerGroupPlan, group: autoscaling.Group): void {
     new autoscaling.LifecycleHook(
       `${this.name}-${plan.key}-ready`,
       {
-        name: arrivalHookOf(plan.name),
+        name: getLaunchLifecycleHookName(plan.name),
         autoscalingGroupName: group.name,
         lifecycleTransition: "autoscaling:EC2_INSTANCE_LAUNCHING",
-        heartbeatTimeout: ARRIVAL_SECONDS,
+        heartbeatTimeout: WORKER_READY_TIMEOUT_SECONDS,
         // A new node that never becomes Ready is terminated, and the node that it should replace stays.
         defaultResult: "ABANDON",
       },
@@ -147,17 +152,17 @@ export class Workers extends Component {
   }
 
   /** Returns the AMI ID of a worker group. Groups with the same image and architecture share one lookup. */
-  private image({ image, architecture }: WorkerGroupPlan): pulumi.Input<string> {
+  private getAmiId({ image, architecture }: WorkerGroupPlan): pulumi.Input<string> {
     const key = JSON.stringify([image, architecture]);
-    const ami = this.images.get(key) ?? resolveImage(image, architecture, { parent: this });
+    const ami = this.images.get(key) ?? resolveAmiId(image, architecture, { parent: this });
     this.images.set(key, ami);
     return ami;
   }
 
-  private launchTemplate(plan: WorkerGroupPlan, userData: pulumi.Input<string>): ec2.LaunchTemplate {
+  private createLaunchTemplate(plan: WorkerGroupPlan, userData: pulumi.Input<string>): ec2.LaunchTemplate {
     const { args } = this;
-    const tags = this.tags(plan);
-    const imageId = this.image(plan);
+    const tags = this.buildTags(plan);
+    const imageId = this.getAmiId(plan);
     const inputs: ec2.LaunchTemplateArgs = {
       name: plan.name,
       // The default version follows the latest, so that someone who launches an instance from the template manually
@@ -166,7 +171,7 @@ export class Workers extends Component {
       imageId,
       instanceType: plan.instanceType,
       iamInstanceProfile: { name: args.instanceProfileName },
-      metadataOptions: INSTANCE_METADATA,
+      metadataOptions: INSTANCE_METADATA_OPTIONS,
       monitoring: { enabled: true },
       ebsOptimized: "true",
       userData,
@@ -221,8 +226,8 @@ export class Workers extends Component {
   private selectLaunchTags(plan: WorkerGroupPlan, image: pulumi.Input<string>): pulumi.Input<Tags> {
     // The environment's `palisade:` and `kubernetes.io/` tags are left out, because the IAM permissions of the deploy
     // role and of the EBS driver depend on these prefixes, and so do volume snapshots.
-    const ofTeam = Object.entries(this.args.tags).filter(([key]) => !/^(?:palisade:|kubernetes\.io\/)/i.test(key));
-    const wanted = { ...Object.fromEntries(ofTeam), Name: plan.name, ...roleTags(plan) };
+    const teamTags = Object.entries(this.args.tags).filter(([key]) => !/^(?:palisade:|kubernetes\.io\/)/i.test(key));
+    const wanted = { ...Object.fromEntries(teamTags), Name: plan.name, ...buildRoleTags(plan) };
     const { launchTags, imageId, instanceType } = this.args.deployed?.[plan.name] ?? {};
     const changesInstanceType = (instanceType ?? plan.instanceType) !== plan.instanceType;
     if (launchTags === undefined || changesInstanceType) return wanted;
@@ -232,7 +237,7 @@ export class Workers extends Component {
     });
   }
 
-  private group(plan: WorkerGroupPlan, template: ec2.LaunchTemplate): autoscaling.Group {
+  private createGroup(plan: WorkerGroupPlan, template: ec2.LaunchTemplate): autoscaling.Group {
     const { args } = this;
     const targetGroups = args.targetGroupArns?.[plan.pool] ?? [];
     return new autoscaling.Group(
@@ -261,7 +266,7 @@ export class Workers extends Component {
         // Capacity rebalancing launches a replacement when a Spot Instance is at risk of interruption. The old node
         // then drains in the termination hook.
         ...(plan.spotPercent > 0 ? { capacityRebalance: true } : {}),
-        vpcZoneIdentifiers: [subnetOf(args.subnetIds, "worker", plan.zoneKey)],
+        vpcZoneIdentifiers: [getSubnetId(args.subnetIds, "worker", plan.zoneKey)],
         minSize: plan.min,
         maxSize: plan.max,
         desiredCapacity: plan.size,
@@ -294,11 +299,13 @@ export class Workers extends Component {
         waitForCapacityTimeout: "0",
         forceDelete: false,
         // Instances get their tags from the Auto Scaling group, so that a changed tag replaces no node.
-        tags: Object.entries({ ...this.tags(plan), ...args.clusterTags, ...futureNode(plan) }).map(([key, value]) => ({
-          key,
-          value,
-          propagateAtLaunch: !key.startsWith(NODE_TEMPLATE),
-        })),
+        tags: Object.entries({ ...this.buildTags(plan), ...args.clusterTags, ...buildNodeTemplateTags(plan) }).map(
+          ([key, value]) => ({
+            key,
+            value,
+            propagateAtLaunch: !key.startsWith(NODE_TEMPLATE_TAG_PREFIX),
+          }),
+        ),
       },
       // Changes of `desiredCapacity` are ignored, because the planned size is only the initial one, and later runs must
       // not undo scaling by an autoscaler or a user. `min` and `max` still apply.
@@ -323,8 +330,8 @@ export class Workers extends Component {
     });
   }
 
-  private tags(plan: WorkerGroupPlan): Record<string, string> {
-    return tagged(this.args.tags, plan.name, roleTags(plan));
+  private buildTags(plan: WorkerGroupPlan): Record<string, string> {
+    return tagged(this.args.tags, plan.name, buildRoleTags(plan));
   }
 }
 
@@ -332,7 +339,7 @@ export class Workers extends Component {
  * The prefix of the tags that describe a group's nodes to the cluster autoscaler, which needs them while the group is
  * empty.
  */
-const NODE_TEMPLATE = "k8s.io/cluster-autoscaler/node-template/";
+const NODE_TEMPLATE_TAG_PREFIX = "k8s.io/cluster-autoscaler/node-template/";
 
 /**
  * Estimates the allocatable ephemeral storage of a node, for the cluster autoscaler's node template tag. Talos' other
@@ -347,15 +354,15 @@ function estimateEphemeralGiB(volumeGiB: number): number {
  * Returns the tags that describe a group's storage, labels and taints to the cluster autoscaler. A group of fixed size
  * gets none.
  */
-function futureNode({ labels, min, max, taints, volume }: WorkerGroupPlan): Record<string, string> {
+function buildNodeTemplateTags({ labels, min, max, taints, volume }: WorkerGroupPlan): Record<string, string> {
   if (min === max) return {};
   return Object.fromEntries([
-    [`${NODE_TEMPLATE}resources/ephemeral-storage`, `${estimateEphemeralGiB(volume.sizeGiB)}Gi`],
-    ...Object.entries(labels).map(([name, value]) => [`${NODE_TEMPLATE}label/${name}`, value]),
-    ...taints.map(({ key, value, effect }) => [`${NODE_TEMPLATE}taint/${key}`, `${value}:${effect}`]),
+    [`${NODE_TEMPLATE_TAG_PREFIX}resources/ephemeral-storage`, `${estimateEphemeralGiB(volume.sizeGiB)}Gi`],
+    ...Object.entries(labels).map(([name, value]) => [`${NODE_TEMPLATE_TAG_PREFIX}label/${name}`, value]),
+    ...taints.map(({ key, value, effect }) => [`${NODE_TEMPLATE_TAG_PREFIX}taint/${key}`, `${value}:${effect}`]),
   ]);
 }
 
-function roleTags(plan: WorkerGroupPlan): Record<string, string> {
+function buildRoleTags(plan: WorkerGroupPlan): Record<string, string> {
   return { "palisade:role": "worker", "palisade:pool": plan.pool };
 }

@@ -6,20 +6,20 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { Chart } from "../../model/add-ons/release";
+import type { PinnedChart } from "../../model/add-ons/release";
 
 /**
  * The path of the CLI's entry point, which is the same in a checkout and in the installed package. The file must stay
  * where it is, because the kubeconfig in every cluster's state names it.
  */
-const START = join(__dirname, "..", "..", "cli", "start.mjs");
+const CLI_ENTRY_FILE = join(__dirname, "..", "..", "cli", "start.mjs");
 
 /**
  * Returns the path of the CLI's entry point relative to the project's folder, so that the state has the same path
  * whoever deploys.
  */
-export function startFile(): string {
-  const path = relative(process.cwd(), START).replaceAll("\\", "/");
+export function getCliEntryPath(): string {
+  const path = relative(process.cwd(), CLI_ENTRY_FILE).replaceAll("\\", "/");
   // With pnpm, the link in node_modules is preferred to the store's folder, which has the version in its name and is
   // gone after an upgrade.
   const linked = path.replace(/node_modules\/\.pnpm\/[^/]+\//, "");
@@ -33,25 +33,25 @@ export function startFile(): string {
  * that waits for the API.
  */
 export function checkClusterAccess(environment: string): Promise<void> {
-  return run("cluster-access", "check", environment);
+  return runCommand("cluster-access", "check", environment);
 }
 
 /** Waits until the Kubernetes API is ready and this machine can reach it, and logs what it is waiting for. */
-export function waitForCluster(environment: string): Promise<void> {
-  return run("cluster-access", "wait", environment);
+export function waitForKubernetesApi(environment: string): Promise<void> {
+  return runCommand("cluster-access", "wait", environment);
 }
 
 /** Downloads the Helm charts of add-ons, because the Kubernetes provider reads them as files, in previews too. */
-export function getCharts(charts: readonly Chart[]): Promise<void> {
-  return run("charts", "--planned", JSON.stringify(charts));
+export function downloadHelmCharts(charts: readonly PinnedChart[]): Promise<void> {
+  return runCommand("charts", "--planned", JSON.stringify(charts));
 }
 
 /**
  * Runs a Palisade command, and logs its standard output as it arrives. If the command fails, its standard error becomes
  * the error's message.
  */
-function run(...words: readonly string[]): Promise<void> {
-  const child = spawn(process.execPath, [START, ...words], {
+function runCommand(...args: readonly string[]): Promise<void> {
+  const child = spawn(process.execPath, [CLI_ENTRY_FILE, ...args], {
     stdio: ["ignore", "pipe", "pipe"],
     // This makes Node.js use the proxy environment variables, as the Pulumi CLI and the providers, which are written in
     // Go, do by default.

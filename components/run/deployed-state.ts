@@ -4,41 +4,48 @@
  */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { listOutages, listRejections } from "../../model/change/compare";
-import { type Configuration, describePlan, resolveImage } from "../../model/change/configuration";
-import { type Deployed, readDeployed } from "../../model/change/deployed";
-import { SKIP_BACKUP } from "../../model/change/instance-effects";
+import { listOutageWarnings, listRejectedChanges } from "../../model/change/compare";
+import {
+  buildSnapshotFromPlan,
+  type ConfigSnapshot,
+  withResolvedControlPlaneAmi,
+} from "../../model/change/config-snapshot";
+import { type DeployedEnvironment, readDeployedEnvironment } from "../../model/change/deployed";
+import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
-import { ExportError, exportState } from "../../operations/state";
-import { spellDocs } from "../../policy/spelling";
+import { exportState, StateExportError } from "../../operations/state";
+import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * The environment variable that lists, separated by commas, the stack file keys whose changes the run accepts. It is
  * for keys where the state is wrong about the AWS account, such as after a manual repair.
  */
-export const ACCEPT_CHANGES = "PALISADE_ACCEPT_CHANGES";
+export const ACCEPT_CHANGES_VARIABLE = "PALISADE_ACCEPT_CHANGES";
 
 /**
  * Exports the stack's state and returns what it records as deployed. Secrets stay encrypted. Returns undefined, with a
  * warning, if the Pulumi CLI is not on PATH, as with the Automation API.
  */
-export async function readDeployedState(): Promise<Deployed | undefined> {
+export async function readDeployedState(): Promise<DeployedEnvironment | undefined> {
   const organization = pulumi.getOrganization();
   const stack = pulumi.getStack();
   const root = pulumi.getRootDirectory();
   // In a self-managed backend, the organization of every stack is "organization".
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
-  if (process.env[ACCEPT_CHANGES]) {
-    await pulumi.log.warn(`${ACCEPT_CHANGES} is set: this run doesn't reject a change of ${readAccepted().join(", ")}`);
+  if (process.env[ACCEPT_CHANGES_VARIABLE]) {
+    await pulumi.log.warn(
+      `${ACCEPT_CHANGES_VARIABLE} is set: this run doesn't reject a change of ${readAcceptedKeys().join(", ")}`,
+    );
   }
   try {
     const { deployment } = await exportState({ stack: name, cwd: isAbsolute(root) ? root : undefined });
-    return readDeployed(deployment.resources ?? []);
+    return readDeployedEnvironment(deployment.resources ?? []);
   } catch (error) {
-    const { message, reason } = error instanceof ExportError ? error : new ExportError("its state cannot be read");
-    if (reason !== undefined && !readAccepted().includes("state")) {
+    const { message, reason } =
+      error instanceof StateExportError ? error : new StateExportError("its state cannot be read");
+    if (reason !== undefined && !readAcceptedKeys().includes("state")) {
       throw new pulumi.RunError(
-        `nothing was changed: ${message}; run up again, or set ${ACCEPT_CHANGES}=state to deploy without comparing the change with the state`,
+        `nothing was changed: ${message}; run up again, or set ${ACCEPT_CHANGES_VARIABLE}=state to deploy without comparing the change with the state`,
       );
     }
     await pulumi.log.warn(`The change is not compared with what is deployed, because ${message}`);
@@ -50,22 +57,26 @@ export async function readDeployedState(): Promise<Deployed | undefined> {
  * Returns the reasons why the change from the deployed configuration to the plan must be rejected. `ami` is the planned
  * AMI of the control plane nodes, once a provider exists that can look it up.
  */
-export function listUndeployable(
-  configuration: Configuration,
+export function listUndeployableChanges(
+  configuration: ConfigSnapshot,
   plan: Plan,
   hasSecretsBundle = false,
   ami?: string,
 ): readonly string[] {
-  const accepted = [...readAccepted(), ...(process.env[SKIP_BACKUP] === "true" ? ["backups"] : [])];
-  return listRejections(configuration, resolveImage(describePlan(plan, hasSecretsBundle), ami), accepted);
+  const accepted = [...readAcceptedKeys(), ...(process.env[SKIP_BACKUP_ENV_VAR] === "true" ? ["backups"] : [])];
+  return listRejectedChanges(
+    configuration,
+    withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, hasSecretsBundle), ami),
+    accepted,
+  );
 }
 
 /**
  * Warns about the outages that the change will cause. It runs in the preview, so that the user reads the warnings
  * before confirming, and again in the update.
  */
-export async function warnOfOutages({ configuration }: Deployed, plan: Plan): Promise<void> {
-  for (const outage of listOutages(configuration, describePlan(plan, false))) {
+export async function warnAboutOutages({ configuration }: DeployedEnvironment, plan: Plan): Promise<void> {
+  for (const outage of listOutageWarnings(configuration, buildSnapshotFromPlan(plan, false))) {
     await pulumi.log.warn(`Outage: ${outage}`);
   }
 }
@@ -74,13 +85,13 @@ export async function warnOfOutages({ configuration }: Deployed, plan: Plan): Pr
  * Returns the reason to reject a run whose cluster exists although the state has none of its resources, because the run
  * would create them a second time. The list is empty if the user has accepted a change of `account.stateBucket`.
  */
-export function rejectEmptyState(): readonly string[] {
-  if (readAccepted().includes("account.stateBucket")) return [];
+export function listEmptyStateRejections(): readonly string[] {
+  if (readAcceptedKeys().includes("account.stateBucket")) return [];
   return [
-    `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${spellDocs("docs/runbooks/lost-region.md")}`,
+    `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${formatDocsPath("docs/runbooks/lost-region.md")}`,
   ];
 }
 
-function readAccepted(): readonly string[] {
-  return (process.env[ACCEPT_CHANGES] ?? "").split(",").map((key) => key.trim().replace(/^palisade:/, ""));
+function readAcceptedKeys(): readonly string[] {
+  return (process.env[ACCEPT_CHANGES_VARIABLE] ?? "").split(",").map((key) => key.trim().replace(/^palisade:/, ""));
 }

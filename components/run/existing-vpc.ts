@@ -4,9 +4,9 @@ import { formatProblem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 import { createClient } from "../../operations/aws-client";
-import { requireCaller } from "../../operations/aws-identity";
+import { requireCallerInAccount } from "../../operations/aws-identity";
 import { ExpectedError } from "../../operations/expected-error";
-import { rejectChanges } from "./cluster-watch";
+import { throwIfRejected } from "./cluster-watch";
 
 /**
  * The environment variable that skips the check of the existing VPC, for a repair that can't wait for the VPC's owner.
@@ -22,17 +22,17 @@ export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise
   if (process.env[SKIP_VPC_CHECK] === "true") return await pulumi.log.warn(`${unchecked}: ${SKIP_VPC_CHECK} is set`);
   // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
-  const { checkVpc } =
+  const { checkVpcAgainstStackFile } =
     require("../../operations/network/check-vpc") as typeof import("../../operations/network/check-vpc");
   const client = createClient(EC2, config.account);
   try {
     // The caller's account is checked first, because in another account the VPC would seem to be missing. The AWS
     // provider rejects such credentials itself.
-    await requireCaller(config.account);
-    const { problems, warnings } = await checkVpc(client, config, plan);
+    await requireCallerInAccount(config.account);
+    const { problems, warnings } = await checkVpcAgainstStackFile(client, config, plan);
     for (const warning of warnings) await pulumi.log.warn(formatProblem(warning));
     if (problems.length === 0) return;
-    rejectChanges([...problems.map(formatProblem), `For a repair that can't wait, set ${SKIP_VPC_CHECK}=true.`]);
+    throwIfRejected([...problems.map(formatProblem), `For a repair that can't wait, set ${SKIP_VPC_CHECK}=true.`]);
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     await pulumi.log.warn(`${unchecked}: ${error.message}`);

@@ -1,23 +1,33 @@
 import * as pulumi from "@pulumi/pulumi";
-import { describePlan, resolveImage } from "../../model/change/configuration";
-import { listSteps } from "../../model/change/instance-effects";
+import { buildSnapshotFromPlan, withResolvedControlPlaneAmi } from "../../model/change/config-snapshot";
+import { listInstanceActions } from "../../model/change/instance-effects";
 import type { Plan } from "../../model/plan";
-import { createClient, PATIENT } from "../../operations/aws-client";
-import { findImage } from "../nodes/instance";
-import { type ClusterWatch, rejectChanges } from "./cluster-watch";
+import { createClient, SLOW_CALL_OPTIONS } from "../../operations/aws-client";
+import { fetchAmiId } from "../nodes/instance";
+import { type ClusterWatch, throwIfRejected } from "./cluster-watch";
 
-const SKIP = "PALISADE_SKIP_LAUNCH_CHECK";
+const SKIP_LAUNCH_CHECK_VARIABLE = "PALISADE_SKIP_LAUNCH_CHECK";
 
 /**
  * Rejects a run that would stop or terminate a control plane node that then can't launch as planned. If the check can't
  * run, it only warns.
  */
-export async function checkLaunch(plan: Plan, watch: ClusterWatch, opts: pulumi.InvokeOptions): Promise<void> {
+export async function checkControlPlaneCanLaunch(
+  plan: Plan,
+  watch: ClusterWatch,
+  opts: pulumi.InvokeOptions,
+): Promise<void> {
   const deployed = watch.deployed?.configuration.controlPlane;
-  if (deployed === undefined || !watch.roll.clusterExists || watch.single || process.env[SKIP] === "true") return;
-  const ami = await findImage(plan.controlPlane.image, plan.controlPlane.architecture, opts);
-  const plannedNodes = resolveImage(describePlan(plan, false), ami).controlPlane ?? [];
-  const [instance] = listSteps("control-plane", deployed, plannedNodes)
+  if (
+    deployed === undefined ||
+    !watch.roll.clusterExists ||
+    watch.single ||
+    process.env[SKIP_LAUNCH_CHECK_VARIABLE] === "true"
+  )
+    return;
+  const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
+  const plannedNodes = withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, false), ami).controlPlane ?? [];
+  const [instance] = listInstanceActions("control-plane", deployed, plannedNodes)
     .filter(({ action }) => action === "replaced" || action === "restarted")
     .map(({ name }) => name.replace("control-plane-", ""))
     .filter((identity) => !watch.roll.held.has(identity))
@@ -26,10 +36,11 @@ export async function checkLaunch(plan: Plan, watch: ClusterWatch, opts: pulumi.
   // The EC2 client is loaded only when it is needed, because it is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const trial = require("../../operations/trial-launch") as typeof import("../../operations/trial-launch");
-  const client = createClient(EC2, plan.account, PATIENT);
+  const client = createClient(EC2, plan.account, SLOW_CALL_OPTIONS);
   const problem = await trial
     .findLaunchProblem(client, plan, ami, instance)
     .catch((error: Error) => pulumi.log.warn(`The launch of control plane nodes is not checked: ${error.message}`))
     .finally(() => client.destroy());
-  if (typeof problem === "string") rejectChanges([problem, `To skip this check, set ${SKIP}=true.`]);
+  if (typeof problem === "string")
+    throwIfRejected([problem, `To skip this check, set ${SKIP_LAUNCH_CHECK_VARIABLE}=true.`]);
 }

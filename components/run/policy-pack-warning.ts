@@ -6,38 +6,38 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 
 /**
  * The number of ancestor processes to search for the Pulumi CLI. Between the CLI and the program are the language host,
  * and perhaps a version manager's wrappers of Node.js.
  */
-const MOST_ANCESTORS = 4;
+const MAX_ANCESTORS = 4;
 /**
  * The organization name of every stack in a self-managed backend. Only those stacks are checked, because Pulumi Cloud
  * can require policy packs that no command line option names.
  */
-const OWN_BACKEND = "organization";
+const SELF_MANAGED_ORGANIZATION = "organization";
 
-const CLI = /^(?:\S*\/)?pulumi /;
+const PULUMI_CLI_PATTERN = /^(?:\S*\/)?pulumi /;
 /**
  * Matches a Pulumi command line whose command is `up`, `update` or `watch`. The command is the first word that is
  * neither a global option nor its value.
  */
-const DEPLOYS = /^\S+(?: -\S+(?: (?!preview|refresh|destroy)[^-\s]\S*)?)* (?:up|update|watch)(?: |$)/;
+const DEPLOY_COMMAND_PATTERN = /^\S+(?: -\S+(?: (?!preview|refresh|destroy)[^-\s]\S*)?)* (?:up|update|watch)(?: |$)/;
 
 export async function warnWithoutPolicyPack(environment: string): Promise<void> {
-  if (pulumi.getOrganization() !== OWN_BACKEND) return;
+  if (pulumi.getOrganization() !== SELF_MANAGED_ORGANIZATION) return;
   const commandLine = await findCommandLine();
-  if (commandLine === undefined || !deploysWithoutPack(commandLine, process.env)) return;
+  if (commandLine === undefined || !isDeployingWithoutPolicyPack(commandLine, process.env)) return;
   await pulumi.log.warn(
-    `No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with ${spellCommand("up", environment)}`,
+    `No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with ${formatCliCommand("up", environment)}`,
   );
 }
 
-export function deploysWithoutPack(commandLine: string, variables: NodeJS.ProcessEnv): boolean {
+export function isDeployingWithoutPolicyPack(commandLine: string, variables: NodeJS.ProcessEnv): boolean {
   const hasPack = / --policy-pack[ =]/.test(commandLine) || Boolean(variables["PULUMI_OPTION_POLICY_PACK"]);
-  return DEPLOYS.test(commandLine) && !hasPack;
+  return DEPLOY_COMMAND_PATTERN.test(commandLine) && !hasPack;
 }
 
 /**
@@ -46,13 +46,13 @@ export function deploysWithoutPack(commandLine: string, variables: NodeJS.Proces
  */
 async function findCommandLine(): Promise<string | undefined> {
   let id = String(process.ppid);
-  for (let level = 0; level < MOST_ANCESTORS; level++) {
+  for (let level = 0; level < MAX_ANCESTORS; level++) {
     const { stdout } = await promisify(execFile)("ps", ["-ww", "-o", "ppid=", "-o", "args=", "-p", id]).catch(() => ({
       stdout: "",
     }));
     const [, parent, commandLine = ""] = /^(\d+)\s+(.*)$/s.exec(stdout.trim()) ?? [];
     if (parent === undefined) return undefined;
-    if (CLI.test(commandLine)) return commandLine;
+    if (PULUMI_CLI_PATTERN.test(commandLine)) return commandLine;
     id = parent;
   }
   return undefined;

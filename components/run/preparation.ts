@@ -4,25 +4,30 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
-import type { Deployed } from "../../model/change/deployed";
-import { defined } from "../../model/defined";
+import type { DeployedEnvironment } from "../../model/change/deployed";
 import { listDownloads } from "../../model/downloads";
+import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
-import { functionsBundleFile } from "../../operations/bundle-file";
-import { isIntact } from "../../operations/downloads";
-import { refusal } from "../nodes/imported-secrets";
-import { findImage } from "../nodes/instance";
-import { ClusterWatch, rejectChanges, SKIP_CHECK } from "./cluster-watch";
-import { checkClusterAccess, getCharts, startFile, waitForCluster } from "./commands";
-import { listUndeployable, readDeployedState, rejectEmptyState, warnOfOutages } from "./deployed-state";
+import { getLambdaBundlePath } from "../../operations/bundle-file";
+import { isChartIntact } from "../../operations/downloads";
+import { createRunError } from "../nodes/imported-secrets";
+import { fetchAmiId } from "../nodes/instance";
+import { ClusterWatch, SKIP_CLUSTER_CHECK_VARIABLE, throwIfRejected } from "./cluster-watch";
+import { checkClusterAccess, downloadHelmCharts, getCliEntryPath, waitForKubernetesApi } from "./commands";
+import {
+  listEmptyStateRejections,
+  listUndeployableChanges,
+  readDeployedState,
+  warnAboutOutages,
+} from "./deployed-state";
 import { checkExistingVpc } from "./existing-vpc";
-import { warnOfKeptImages } from "./kept-images";
-import { checkLaunch } from "./launch-check";
+import { checkControlPlaneCanLaunch } from "./launch-check";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
-import { refuseSampleRecipients } from "./sample-recipients";
-import { SingleNode, SKIP_BACKUP } from "./single-node";
+import { rejectSampleBackupRecipients } from "./sample-recipients";
+import { SingleNodeUpdater, SKIP_BACKUP_ENV_VAR } from "./single-node";
+import { warnAboutUnchangedAmis } from "./unchanged-amis";
 import { failIfUnfinished } from "./unfinished";
-import { checkUnknownTypes } from "./unknown-types";
+import { checkUnknownInstanceTypes } from "./unknown-instance-types";
 
 const STANDBY_NEEDS_DEPLOY =
   "palisade:standby: only deploy() holds the program's workloads back, and this program creates Environment itself; call deploy(), or remove the section";
@@ -31,57 +36,59 @@ const STANDBY_NEEDS_DEPLOY =
  * Downloads missing and altered Helm charts, and returns what the stack's state records as deployed. Fails if the
  * deployment could not succeed from this machine.
  */
-export async function prepareDeployment(plan: Plan): Promise<Deployed | undefined> {
+export async function prepareDeployment(plan: Plan): Promise<DeployedEnvironment | undefined> {
   // Pulumi sets this variable for a program that it runs. An offline preview and tests with mocks have no engine, and
   // read no chart.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
-  const missing = hasEngine ? listDownloads(plan).filter((chart) => !isIntact(chart)) : [];
-  if (hasEngine) refuseSampleRecipients(plan);
+  const missingCharts = hasEngine ? listDownloads(plan).filter((chart) => !isChartIntact(chart)) : [];
+  if (hasEngine) rejectSampleBackupRecipients(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && plan.network.vpcId !== undefined) {
     // The configuration is loaded again, because the plan lacks the stack file keys that the check's messages name. The
     // plan's own limits were checked when it was built.
     await checkExistingVpc(loadConfig(pulumiConfigSource(), () => []).config, plan);
   }
-  if (hasEngine) await checkUnknownTypes(plan);
-  if (missing.length > 0) await getCharts(missing);
+  if (hasEngine) await checkUnknownInstanceTypes(plan);
+  if (missingCharts.length > 0) await downloadHelmCharts(missingCharts);
   const deployed = hasEngine ? await readDeployedState() : undefined;
   if (deployed?.hasCluster) {
     // A change of the account or region is rejected before the AWS provider is registered, because the new value would
     // already replace the provider in the state.
-    const place = Object.entries(deployed.configuration.settings).filter(([key]) => /^account\.(id|region)$/.test(key));
-    rejectChanges(listUndeployable({ settings: Object.fromEntries(place) }, plan));
-    await warnOfOutages(deployed, plan);
+    const accountSettings = Object.entries(deployed.configuration.settings).filter(([key]) =>
+      /^account\.(id|region)$/.test(key),
+    );
+    throwIfRejected(listUndeployableChanges({ settings: Object.fromEntries(accountSettings) }, plan));
+    await warnAboutOutages(deployed, plan);
   }
   if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
   return deployed;
 }
 
 /** Starts the `ClusterWatch` of this run. Fails if the change can't be deployed to the running cluster. */
-export async function watchCluster(
+export async function startClusterWatch(
   plan: Plan,
   opts: pulumi.InvokeOptions,
-  deployed?: Deployed,
+  deployed?: DeployedEnvironment,
   hasSecretsBundle = false,
 ): Promise<ClusterWatch> {
   const watch = await ClusterWatch.begin(plan, opts, {
     deployed,
     listUndeployable: async (clusterExists) => {
       if (deployed === undefined || !(clusterExists || deployed.hasCluster)) return [];
-      if (deployed.isEmpty) return rejectEmptyState();
-      await warnOfKeptImages(deployed.images, plan, opts);
-      const ami = await findImage(plan.controlPlane.image, plan.controlPlane.architecture, opts);
-      return listUndeployable(deployed.configuration, plan, hasSecretsBundle, ami);
+      if (deployed.isEmpty) return listEmptyStateRejections();
+      await warnAboutUnchangedAmis(deployed.images, plan, opts);
+      const ami = await fetchAmiId(plan.controlPlane.image, plan.controlPlane.architecture, opts);
+      return listUndeployableChanges(deployed.configuration, plan, hasSecretsBundle, ami);
     },
-    skipCheck: process.env[SKIP_CHECK] === "true",
-    openSingle: (status) => SingleNode.open(plan, status, opts, process.env[SKIP_BACKUP] === "true"),
+    skipCheck: process.env[SKIP_CLUSTER_CHECK_VARIABLE] === "true",
+    openSingle: (status) => SingleNodeUpdater.open(plan, status, opts, process.env[SKIP_BACKUP_ENV_VAR] === "true"),
   });
-  await checkLaunch(plan, watch, opts);
+  await checkControlPlaneCanLaunch(plan, watch, opts);
   return watch;
 }
 
 /** The arguments of `Environment` that `addDefaultEnvironmentArgs` reads. */
-interface GivenArgs {
+interface PartialEnvironmentArgs {
   readonly plan: Plan;
   readonly imported?: object | undefined;
   readonly functionCode?: pulumi.asset.Asset;
@@ -93,27 +100,27 @@ interface GivenArgs {
  * itself, as those written for Palisade 0.1.0 (commit 27aa7bf) do, gets the same Lambda functions and safeguards as one
  * that calls `deploy()`.
  */
-export function completeArgs<Args extends GivenArgs>(
+export function addDefaultEnvironmentArgs<Args extends PartialEnvironmentArgs>(
   args: Args,
   getInvokeOptions: () => pulumi.InvokeOptions,
-): Args & Required<Pick<GivenArgs, "functionCode" | "watch">> {
+): Args & Required<Pick<PartialEnvironmentArgs, "functionCode" | "watch">> {
   const { plan } = args;
   const config = new pulumi.Config("palisade");
   return {
-    ...defined({
+    ...omitUndefined({
       talosAuthority: config.getSecret("talosAuthority"),
       registryPasswords: config.getSecret("registryPasswords"),
     }),
-    reachKubernetes: () => waitForCluster(plan.environment),
-    commands: startFile(),
+    reachKubernetes: () => waitForKubernetesApi(plan.environment),
+    commands: getCliEntryPath(),
     ...args,
-    functionCode: args.functionCode ?? new pulumi.asset.FileAsset(functionsBundleFile()),
+    functionCode: args.functionCode ?? new pulumi.asset.FileAsset(getLambdaBundlePath()),
     watch:
       args.watch ??
       failIfUnfinished(async () => {
-        if (plan.standby?.stage === "waiting") throw refusal(STANDBY_NEEDS_DEPLOY);
+        if (plan.standby?.stage === "waiting") throw createRunError(STANDBY_NEEDS_DEPLOY);
         const deployed = await prepareDeployment(plan);
-        return await watchCluster(plan, getInvokeOptions(), deployed, args.imported !== undefined);
+        return await startClusterWatch(plan, getInvokeOptions(), deployed, args.imported !== undefined);
       }),
   };
 }

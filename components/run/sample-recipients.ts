@@ -2,11 +2,11 @@
  * Stops a deployment that would encrypt its backups to the age recipients of the sample stack files, because nobody
  * could decrypt those backups.
  */
-import { describeSampleRecipients } from "../../model/backups/sample-recipients";
+import { findSampleRecipientsProblem } from "../../model/backups/sample-recipients";
 import type { Plan } from "../../model/plan";
 import { PalisadeError } from "../palisade-error";
 
-export function refuseSampleRecipients(plan: Pick<Plan, "account" | "backups">): void {
-  const problem = describeSampleRecipients(plan);
+export function rejectSampleBackupRecipients(plan: Pick<Plan, "account" | "backups">): void {
+  const problem = findSampleRecipientsProblem(plan);
   if (problem !== undefined) throw new PalisadeError(problem);
 }

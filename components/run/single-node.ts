@@ -6,41 +6,45 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { listRejections } from "../../model/change/compare";
-import { describePlan, type Instance, resolveImage } from "../../model/change/configuration";
-import { SKIP_BACKUP } from "../../model/change/instance-effects";
+import { listRejectedChanges } from "../../model/change/compare";
+import {
+  buildSnapshotFromPlan,
+  type InstanceSnapshot,
+  withResolvedControlPlaneAmi,
+} from "../../model/change/config-snapshot";
+import { SKIP_BACKUP_ENV_VAR } from "../../model/change/instance-effects";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
-import { problemText } from "../../model/control-plane/roll";
-import { type NodeReport, nodeReportSchema } from "../../model/control-plane/single-node";
-import { defined } from "../../model/defined";
+import { formatClusterProblem } from "../../model/control-plane/rolling-update";
+import { type SingleNodeReport, singleNodeReportSchema } from "../../model/control-plane/single-node";
+import { omitUndefined } from "../../model/optional-properties";
 import type { Plan } from "../../model/plan";
-import { spellDocs } from "../../policy/spelling";
-import { refusal } from "../nodes/imported-secrets";
-import { findImage } from "../nodes/instance";
-import { configurationDigests } from "../nodes/machine-configs";
+import { formatDocsPath } from "../../policy/spelling";
+import { createRunError } from "../nodes/imported-secrets";
+import { fetchAmiId } from "../nodes/instance";
+import { computeControlPlaneConfigDigests } from "../nodes/machine-configs";
 
 /** The environment variable that skips the backup, for a change that repairs a node which can't be backed up. */
-export { SKIP_BACKUP };
+export { SKIP_BACKUP_ENV_VAR };
 
-const PAUSE_MILLISECONDS = 5_000;
+const POLL_INTERVAL_MILLISECONDS = 5_000;
 /**
  * How long a failing step is retried. This covers the delay until new IAM permissions of the Lambda function apply, and
  * a node that is just starting.
  */
-const PATIENCE_MINUTES = 3;
+const STEP_TIMEOUT_MINUTES = 3;
 /**
  * How long the run waits for the node to come back from a reboot. EC2 forces a reboot after four minutes, and the node
  * may have to pull images.
  */
-const REBOOT_MINUTES = 15;
-const UNCHANGED = "the control plane node was not changed";
+const REBOOT_TIMEOUT_MINUTES = 15;
+const UNCHANGED_OUTCOME = "the control plane node was not changed";
 
-type Step = "inspect" | "backup" | "apply";
+type SingleNodeStep = "inspect" | "backup" | "apply";
 
-interface Start {
+interface InitialNodeState {
   readonly plan: Plan;
   readonly opts: pulumi.InvokeOptions;
-  readonly running: Instance;
+  readonly running: InstanceSnapshot;
   readonly talos: string | undefined;
   readonly ami: string;
   readonly hasNewDigest: boolean;
@@ -48,10 +52,10 @@ interface Start {
 }
 
 /** Updates a cluster's only control plane node in place, through the `reconcile` Lambda function. */
-export class SingleNode {
-  private readonly start: Start;
+export class SingleNodeUpdater {
+  private readonly start: InitialNodeState;
 
-  private constructor(start: Start) {
+  private constructor(start: InitialNodeState) {
     this.start = start;
   }
 
@@ -64,14 +68,14 @@ export class SingleNode {
     status: ClusterStatus,
     opts: pulumi.InvokeOptions,
     skipBackup = false,
-  ): Promise<SingleNode | undefined> {
+  ): Promise<SingleNodeUpdater | undefined> {
     const { controlPlane } = plan;
     const [node, ...others] = status.controlPlanes;
     if (controlPlane.nodes.length > 1 || others.length + status.extraMembers.length > 0) return undefined;
     if (node?.instance === undefined) return undefined;
     const [instance, ami] = await Promise.all([
       ec2.getInstance({ instanceId: node.instance }, opts),
-      findImage(controlPlane.image, controlPlane.architecture, opts),
+      fetchAmiId(controlPlane.image, controlPlane.architecture, opts),
     ]);
     const running = {
       name: `control-plane-${node.identity}`,
@@ -80,12 +84,12 @@ export class SingleNode {
       instanceType: instance.instanceType,
       volumeGiB: instance.rootBlockDevices[0]?.volumeSize,
     };
-    const hasNewDigest = node.configuration !== configurationDigests(plan.machines)[node.identity];
-    const single = new SingleNode({ plan, opts, running, talos: status.talos, ami, hasNewDigest, skipBackup });
+    const hasNewDigest = node.configuration !== computeControlPlaneConfigDigests(plan.machines)[node.identity];
+    const single = new SingleNodeUpdater({ plan, opts, running, talos: status.talos, ami, hasNewDigest, skipBackup });
     // A failed inspection is tolerated here, because the Lambda function of Palisade 0.1.0 (commit 27369fb) rejects the
     // request. `change` checks again after the Lambda function has been updated.
-    const report = await single.ask("inspect");
-    single.check(typeof report === "string" ? undefined : report, "nothing was changed");
+    const report = await single.invokeStep("inspect");
+    single.assertChangeIsPossible(typeof report === "string" ? undefined : report, "nothing was changed");
     // A node in maintenance mode needs no update in place, because it gets the stored configuration from the `rebuild`
     // command.
     return node.state === "waiting" ? undefined : single;
@@ -98,41 +102,41 @@ export class SingleNode {
   async change(reconcile: pulumi.Resource, configs: readonly pulumi.Resource[]): Promise<pulumi.Resource> {
     await Promise.all([reconcile, ...configs].map(({ urn }) => new Promise((resolve) => urn.apply(resolve))));
     const { hasNewDigest } = this.start;
-    const report = await this.repeat("inspect", UNCHANGED, PATIENCE_MINUTES, ({ configuration }) =>
+    const report = await this.retryStep("inspect", UNCHANGED_OUTCOME, STEP_TIMEOUT_MINUTES, ({ configuration }) =>
       hasNewDigest && configuration === "unknown"
         ? "Talos does not answer; start the instance, or change only controlPlane.instanceType"
         : undefined,
     );
-    this.check(report, UNCHANGED);
+    this.assertChangeIsPossible(report, UNCHANGED_OUTCOME);
     if (this.needsBackup(report)) {
       await pulumi.log.info("backing up etcd before the only control plane node restarts");
-      await this.repeat(
+      await this.retryStep(
         "backup",
-        `${UNCHANGED}, because the backup failed (${SKIP_BACKUP}=true skips it)`,
-        PATIENCE_MINUTES,
+        `${UNCHANGED_OUTCOME}, because the backup failed (${SKIP_BACKUP_ENV_VAR}=true skips it)`,
+        STEP_TIMEOUT_MINUTES,
       );
     }
     if (!hasNewDigest && report.configuration !== "outdated") return reconcile;
     await pulumi.log.info("applying the machine configuration; the Kubernetes API is down while the node reboots");
-    await this.repeat("apply", "the machine configuration was not applied", PATIENCE_MINUTES);
-    await this.repeat(
+    await this.retryStep("apply", "the machine configuration was not applied", STEP_TIMEOUT_MINUTES);
+    await this.retryStep(
       "inspect",
-      `the control plane node did not come back (${spellDocs("docs/guides/upgrades.md#a-single-node")})`,
-      REBOOT_MINUTES,
+      `the control plane node did not come back (${formatDocsPath("docs/guides/upgrades.md#a-single-node")})`,
+      REBOOT_TIMEOUT_MINUTES,
       describeWait,
     );
     return reconcile;
   }
 
-  private needsBackup(report: NodeReport | undefined): boolean {
+  private needsBackup(report: SingleNodeReport | undefined): boolean {
     const { hasNewDigest, plan, running } = this.start;
     const hasNewType = running.instanceType !== plan.controlPlane.instanceType;
     return (hasNewDigest || hasNewType || report?.configuration === "outdated") && !this.start.skipBackup;
   }
 
-  private check(report: NodeReport | undefined, outcome: string): void {
+  private assertChangeIsPossible(report: SingleNodeReport | undefined, outcome: string): void {
     const { ami, hasNewDigest, plan, running, skipBackup, talos } = this.start;
-    const settings = defined({
+    const settings = omitUndefined({
       ...report?.fixed,
       "talos.version": talos,
       "talos.image": running.image,
@@ -140,29 +144,29 @@ export class SingleNode {
     });
     const configuration = hasNewDigest || report?.configuration === "outdated" ? "outdated" : undefined;
     const deployed = { settings, controlPlane: [{ ...running, configuration }] };
-    const planned = resolveImage(describePlan(plan, false), ami);
-    const problems = listRejections(deployed, planned, skipBackup ? ["backups"] : []);
-    if (problems.length > 0) throw refusal([`${outcome}:`, ...problems].join("\n  "));
+    const planned = withResolvedControlPlaneAmi(buildSnapshotFromPlan(plan, false), ami);
+    const problems = listRejectedChanges(deployed, planned, skipBackup ? ["backups"] : []);
+    if (problems.length > 0) throw createRunError([`${outcome}:`, ...problems].join("\n  "));
   }
 
   /**
    * Repeats a step until it succeeds and `findProblem` finds no problem. After `minutes`, throws an error that starts
    * with `outcome`.
    */
-  private async repeat(
-    step: Step,
+  private async retryStep(
+    step: SingleNodeStep,
     outcome: string,
     minutes: number,
-    findProblem?: (report: NodeReport) => string | undefined,
-  ): Promise<NodeReport> {
+    findProblem?: (report: SingleNodeReport) => string | undefined,
+  ): Promise<SingleNodeReport> {
     const end = Date.now() + minutes * 60_000;
     for (;;) {
-      const answer = await this.ask(step);
+      const answer = await this.invokeStep(step);
       const problem = typeof answer === "string" ? answer : findProblem?.(answer);
       if (typeof answer !== "string" && problem === undefined) return answer;
-      if (Date.now() >= end) throw refusal(`${outcome}: ${problem}`);
+      if (Date.now() >= end) throw createRunError(`${outcome}: ${problem}`);
       await pulumi.log.info(`waiting for the control plane node: ${problem}`, undefined, undefined, true);
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLISECONDS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MILLISECONDS));
     }
   }
 
@@ -170,15 +174,15 @@ export class SingleNode {
    * Runs one step in the `reconcile` Lambda function. Returns its report on the node, or a string with the reason for a
    * failure.
    */
-  private async ask(step: Step): Promise<NodeReport | string> {
+  private async invokeStep(step: SingleNodeStep): Promise<SingleNodeReport | string> {
     const { plan, opts } = this.start;
     const input = JSON.stringify({ request: "single-node", step });
     try {
       const { result } = await lambda.getInvocation({ functionName: plan.reconcile.name, input }, opts);
-      const report = nodeReportSchema.safeParse(JSON.parse(result));
+      const report = singleNodeReportSchema.safeParse(JSON.parse(result));
       if (report.success) return report.data;
       const { problem } = parseClusterStatus(result);
-      return problem === undefined ? "the function did not report on the node" : problemText(problem);
+      return problem === undefined ? "the function did not report on the node" : formatClusterProblem(problem);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message.includes("Resource monitor is terminating")) throw error;
@@ -187,7 +191,7 @@ export class SingleNode {
   }
 }
 
-function describeWait({ configuration, apiReady }: NodeReport): string | undefined {
+function describeWait({ configuration, apiReady }: SingleNodeReport): string | undefined {
   if (configuration === "unknown") return "Talos does not answer";
   if (configuration === "outdated") return "it has not rebooted";
   return apiReady ? undefined : "its API server is not ready";

@@ -1,9 +1,9 @@
 /** Keeps the program of a standby environment from starting workloads before their volumes are restored. */
 import * as pulumi from "@pulumi/pulumi";
 import type { StackConfig } from "../../config/schema/schema";
-import { getStage } from "../../config/schema/standby-schema";
-import { describeWaiting } from "../../model/standby";
-import { refusal } from "../nodes/imported-secrets";
+import { getStandbyStage } from "../../config/schema/standby-schema";
+import { describeIdleStandby } from "../../model/standby";
+import { createRunError } from "../nodes/imported-secrets";
 
 /**
  * Stops the update of a standby that waits for its failover, by throwing an error as soon as `last` is registered.
@@ -11,8 +11,8 @@ import { refusal } from "../nodes/imported-secrets";
  * success the engine would delete those that exist. A preview continues, so that the policies evaluate everything that
  * a failover would create.
  */
-export async function holdStandby(config: StackConfig, last: pulumi.Resource): Promise<void> {
-  if (getStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;
+export async function stopIfStandbyAwaitsFailover(config: StackConfig, last: pulumi.Resource): Promise<void> {
+  if (getStandbyStage(config) !== "waiting" || pulumi.runtime.isDryRun()) return;
   await new Promise((resolve) => last.urn.apply(resolve));
-  throw refusal(describeWaiting(config.environment));
+  throw createRunError(describeIdleStandby(config.environment));
 }

@@ -1,16 +1,20 @@
 import * as dlm from "@pulumi/aws/dlm";
 import * as kms from "@pulumi/aws/kms";
 import * as pulumi from "@pulumi/pulumi";
-import { chartFile } from "../../model/add-ons/release";
-import { planOverdueAlarms, planVolumeAlarms } from "../../model/backups/backup-alarms";
+import { getLocalChartPath } from "../../model/add-ons/release";
+import { planOverdueSnapshotAlarms, planSnapshotFailureAlarms } from "../../model/backups/backup-alarms";
 import type { BackupsPlan } from "../../model/backups/backups";
 import { Component, tagged } from "../component";
-import { buildJobArgs, Job, type JobSurroundings } from "../functions/job";
+import {
+  buildScheduledLambdaJobArgs,
+  ScheduledLambdaJob,
+  type ScheduledLambdaJobContext,
+} from "../functions/scheduled-job";
 import { BackupAlarms } from "../monitoring/backup-alarms";
 import type { Machines } from "../nodes/machines";
 import { keyArgs } from "./keys";
 
-export interface BackupsArgs extends JobSurroundings {
+export interface BackupsArgs extends ScheduledLambdaJobContext {
   readonly backups: BackupsPlan;
   readonly machines: Machines;
 }
@@ -26,9 +30,13 @@ export class Backups extends Component {
     super("palisade:aws:Backups", name, opts);
     const { backup, restoreTest, volumes } = args.backups;
     const variables = { BUNDLE_ARN: args.machines.bundleSecretArn };
-    this.function = new Job(`${name}-etcd`, { ...buildJobArgs(args, backup), variables }, { parent: this }).function;
-    const etcd = new pulumi.asset.FileArchive(chartFile(args.backups.etcd));
-    new Job(`${name}-test`, buildJobArgs(args, restoreTest, { etcd }), { parent: this });
+    this.function = new ScheduledLambdaJob(
+      `${name}-etcd`,
+      { ...buildScheduledLambdaJobArgs(args, backup), variables },
+      { parent: this },
+    ).function;
+    const etcd = new pulumi.asset.FileArchive(getLocalChartPath(args.backups.etcd));
+    new ScheduledLambdaJob(`${name}-test`, buildScheduledLambdaJobArgs(args, restoreTest, { etcd }), { parent: this });
     const { tags } = args.plan;
     const { prefix, protect } = volumes;
     const retainRule = { interval: volumes.keepDays, intervalUnit: "DAYS" };
@@ -68,8 +76,8 @@ export class Backups extends Component {
       },
       this.child(),
     );
-    const alarms = planVolumeAlarms(schedule.id, hasCopies);
-    const overdue = planOverdueAlarms(schedule.id, args.plan.environment, volumes);
+    const alarms = planSnapshotFailureAlarms(schedule.id, hasCopies);
+    const overdue = planOverdueSnapshotAlarms(schedule.id, args.plan.environment, volumes);
     const topicArn = args.alarmTopicArn;
     if (topicArn === undefined) return;
     new BackupAlarms(`${name}-alarms`, { alarms, overdue, topicArn, prefix, tags }, { parent: this });

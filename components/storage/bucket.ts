@@ -55,16 +55,16 @@ export class Bucket extends Component {
       this.child({ protect: args.protect }),
     );
     this.arn = bucket.arn;
-    const at = { bucket: bucket.bucket, region: plan.region };
-    this.guardedName = this.access(plan, at);
+    const location = { bucket: bucket.bucket, region: plan.region };
+    this.guardedName = this.configureAccess(plan, location);
     this.versioning = new s3.BucketVersioning(
       name,
-      { ...at, versioningConfiguration: { status: "Enabled" } },
+      { ...location, versioningConfiguration: { status: "Enabled" } },
       this.child(),
     );
     this.versionedName = this.versioning.bucket;
-    this.encryption(plan, args.keyArn, at);
-    this.retention(plan);
+    this.configureEncryption(plan, args.keyArn, location);
+    this.configureRetention(plan);
     this.registerOutputs({ arn: this.arn, name: this.guardedName });
   }
 
@@ -72,11 +72,11 @@ export class Bucket extends Component {
    * Creates the public access block, the ownership controls and the bucket policy. Returns the bucket's name as an
    * output of the bucket policy.
    */
-  private access(plan: BucketPlan, at: Place): pulumi.Output<string> {
+  private configureAccess(plan: BucketPlan, location: BucketLocation): pulumi.Output<string> {
     const block = new s3.BucketPublicAccessBlock(
       this.name,
       {
-        ...at,
+        ...location,
         blockPublicAcls: true,
         ignorePublicAcls: true,
         blockPublicPolicy: plan.isPublic !== true,
@@ -86,12 +86,12 @@ export class Bucket extends Component {
     );
     new s3.BucketOwnershipControls(
       this.name,
-      { ...at, rule: { objectOwnership: "BucketOwnerEnforced" } },
+      { ...location, rule: { objectOwnership: "BucketOwnerEnforced" } },
       this.child(),
     );
     const policy = new s3.BucketPolicy(
       this.name,
-      { ...at, policy: JSON.stringify(plan.policy) },
+      { ...location, policy: JSON.stringify(plan.policy) },
       // The bucket policy waits for the public access block, because S3 rejects two configuration calls on one bucket
       // at the same time, and because the policy should never be in place without the block.
       this.child({ dependsOn: [block] }),
@@ -99,11 +99,15 @@ export class Bucket extends Component {
     return policy.bucket;
   }
 
-  private encryption(plan: BucketPlan, keyArn: pulumi.Input<string> | undefined, at: Place): void {
+  private configureEncryption(
+    plan: BucketPlan,
+    keyArn: pulumi.Input<string> | undefined,
+    location: BucketLocation,
+  ): void {
     new s3.BucketServerSideEncryptionConfiguration(
       this.name,
       {
-        ...at,
+        ...location,
         rules: [
           {
             applyServerSideEncryptionByDefault:
@@ -120,12 +124,12 @@ export class Bucket extends Component {
    * Creates the bucket's Object Lock and lifecycle configurations. Both need versioning, so they take the bucket's name
    * from the versioning resource.
    */
-  private retention(plan: BucketPlan): void {
-    const at = { bucket: this.versionedName, region: plan.region };
+  private configureRetention(plan: BucketPlan): void {
+    const location = { bucket: this.versionedName, region: plan.region };
     if (plan.lockDays !== undefined) {
       new s3.BucketObjectLockConfiguration(
         this.name,
-        { ...at, rule: { defaultRetention: { mode: "GOVERNANCE", days: plan.lockDays } } },
+        { ...location, rule: { defaultRetention: { mode: "GOVERNANCE", days: plan.lockDays } } },
         this.child(),
       );
     }
@@ -134,7 +138,7 @@ export class Bucket extends Component {
     new s3.BucketLifecycleConfiguration(
       this.name,
       {
-        ...at,
+        ...location,
         rules: [
           {
             id: "uploads",
@@ -163,7 +167,7 @@ export class Bucket extends Component {
   }
 }
 
-interface Place {
+interface BucketLocation {
   readonly bucket: pulumi.Input<string>;
   readonly region: string;
 }

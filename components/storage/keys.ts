@@ -1,14 +1,14 @@
 import * as kms from "@pulumi/aws/kms";
 import type * as pulumi from "@pulumi/pulumi";
-import { KEY_PURPOSES, type KeyPurpose } from "../../model/arns";
-import type { KeyPlan } from "../../model/keys";
+import { KMS_KEY_PURPOSES, type KmsKeyPurpose } from "../../model/arns";
+import type { KmsKeyPlan } from "../../model/keys";
 import type { Plan } from "../../model/plan";
 import type { Roles } from "../access/roles";
 import { Component, tagged } from "../component";
 
 export interface KeysArgs {
   /** The plans of the KMS keys, one for each purpose. */
-  readonly keys: readonly KeyPlan[];
+  readonly keys: readonly KmsKeyPlan[];
   /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /**
@@ -25,16 +25,18 @@ export interface KeysArgs {
 /** The customer managed KMS keys in the environment's home region, with their aliases. */
 export class Keys extends Component {
   /** ARNs of the KMS keys, by purpose. */
-  readonly arns: Readonly<Record<KeyPurpose, pulumi.Output<string>>>;
+  readonly arns: Readonly<Record<KmsKeyPurpose, pulumi.Output<string>>>;
 
   constructor(name: string, args: KeysArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Keys", name, opts);
-    const make = (purpose: KeyPurpose) => this.key(planOf(args.keys, purpose), args);
-    this.arns = Object.fromEntries(KEY_PURPOSES.map((purpose) => [purpose, make(purpose)])) as Keys["arns"];
+    const createForPurpose = (purpose: KmsKeyPurpose) => this.createKey(getKeyPlan(args.keys, purpose), args);
+    this.arns = Object.fromEntries(
+      KMS_KEY_PURPOSES.map((purpose) => [purpose, createForPurpose(purpose)]),
+    ) as Keys["arns"];
     this.registerOutputs({ arns: this.arns });
   }
 
-  private key(plan: KeyPlan, args: KeysArgs): pulumi.Output<string> {
+  private createKey(plan: KmsKeyPlan, args: KeysArgs): pulumi.Output<string> {
     const dependsOn = plan.purpose === "volumes" ? [args.autoscalingServiceRole] : [];
     const key = new kms.Key(
       `${this.name}-${plan.purpose}`,
@@ -47,7 +49,7 @@ export class Keys extends Component {
 }
 
 /** Returns the `kms.Key` inputs for a planned key. They are the same in every region. */
-export function keyArgs(plan: KeyPlan, tags: Readonly<Record<string, string>>): kms.KeyArgs {
+export function keyArgs(plan: KmsKeyPlan, tags: Readonly<Record<string, string>>): kms.KeyArgs {
   return {
     description: plan.description,
     policy: JSON.stringify(plan.policy),
@@ -57,13 +59,13 @@ export function keyArgs(plan: KeyPlan, tags: Readonly<Record<string, string>>): 
   };
 }
 
-function planOf(keys: readonly KeyPlan[], purpose: KeyPurpose): KeyPlan {
+function getKeyPlan(keys: readonly KmsKeyPlan[], purpose: KmsKeyPurpose): KmsKeyPlan {
   const plan = keys.find((key) => key.purpose === purpose);
   if (plan === undefined) throw new Error(`keys: the plan has none for ${purpose}`);
   return plan;
 }
 
-export function createKeys(
+export function createKmsKeys(
   { keys, storage, tags }: Plan,
   { autoscalingServiceRole }: Roles,
   opts: pulumi.ComponentResourceOptions,

@@ -1,8 +1,8 @@
 import * as s3 from "@pulumi/aws/s3";
 import type * as pulumi from "@pulumi/pulumi";
-import type { KeyPurpose } from "../../model/arns";
-import { SECOND_ACCOUNT } from "../../model/backups/second-account";
-import { defined } from "../../model/defined";
+import type { KmsKeyPurpose } from "../../model/arns";
+import { SECOND_ACCOUNT_REPLICATION_RULE_ID } from "../../model/backups/second-account";
+import { omitUndefined } from "../../model/optional-properties";
 import type { BucketPlan, StoragePlan } from "../../model/storage";
 import { Component } from "../component";
 import { BackupReplica } from "./backup-replica";
@@ -12,7 +12,7 @@ export interface StorageArgs {
   /** The plan of the buckets and their replicas, from `plan.storage`. */
   readonly storage: StoragePlan;
   /** ARNs of the KMS keys, by purpose. */
-  readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  readonly keyArns: Readonly<Record<KmsKeyPurpose, pulumi.Input<string>>>;
   /** ARN of the `backup-replication` IAM role. It is required if the plan has replicas. */
   readonly replicationRoleArn?: pulumi.Input<string>;
   /** Tags for every resource: `plan.tags`. */
@@ -42,30 +42,30 @@ export class Storage extends Component {
     const audit = storage.buckets.find((bucket) => bucket.key === "audit");
     const backups = storage.buckets.find((bucket) => bucket.key === "backups");
     if (backups === undefined) throw new Error("storage: the plan has no backups bucket");
-    if (audit !== undefined) this.auditBucket = this.bucket(audit, args.keyArns.logs, args).guardedName;
-    const home = this.bucket(backups, args.keyArns.backups, args);
-    this.backupsBucket = home.guardedName;
-    this.backupsBucketArn = home.arn;
+    if (audit !== undefined) this.auditBucket = this.createBucket(audit, args.keyArns.logs, args).guardedName;
+    const sourceBucket = this.createBucket(backups, args.keyArns.backups, args);
+    this.backupsBucket = sourceBucket.guardedName;
+    this.backupsBucketArn = sourceBucket.arn;
     const issuer = storage.buckets.find((bucket) => bucket.key === "issuer");
     if (issuer === undefined) throw new Error("storage: the plan has no issuer bucket");
-    this.issuerBucket = this.bucket(issuer, undefined, args).guardedName;
-    if (storage.replicas.length > 0 || storage.secondAccount !== undefined) this.replicate(home, args);
+    this.issuerBucket = this.createBucket(issuer, undefined, args).guardedName;
+    if (storage.replicas.length > 0 || storage.secondAccount !== undefined) this.replicate(sourceBucket, args);
     this.registerOutputs({
-      ...defined({ auditBucket: this.auditBucket }),
+      ...omitUndefined({ auditBucket: this.auditBucket }),
       backupsBucket: this.backupsBucket,
     });
   }
 
-  private bucket(bucket: BucketPlan, keyArn: pulumi.Input<string> | undefined, args: StorageArgs): Bucket {
+  private createBucket(bucket: BucketPlan, keyArn: pulumi.Input<string> | undefined, args: StorageArgs): Bucket {
     const { tags, storage } = args;
     return new Bucket(
       `${this.name}-${bucket.key}`,
-      { bucket, ...defined({ keyArn }), tags, protect: storage.protect },
+      { bucket, ...omitUndefined({ keyArn }), tags, protect: storage.protect },
       { parent: this },
     );
   }
 
-  private replicate(home: Bucket, args: StorageArgs): void {
+  private replicate(sourceBucket: Bucket, args: StorageArgs): void {
     const { storage, tags, replicationRoleArn } = args;
     if (replicationRoleArn === undefined)
       throw new Error("storage: replicas need the ARN of the backup-replication role");
@@ -81,7 +81,7 @@ export class Storage extends Component {
     const secondAccountRules = second
       ? [
           {
-            id: SECOND_ACCOUNT,
+            id: SECOND_ACCOUNT_REPLICATION_RULE_ID,
             priority: replicas.length + 1,
             keyArn: second.keyArn,
             to: { bucket: second.bucket.arn, account: second.id },
@@ -92,7 +92,7 @@ export class Storage extends Component {
     new s3.BucketReplicationConfig(
       `${this.name}-backups`,
       {
-        bucket: home.versionedName,
+        bucket: sourceBucket.versionedName,
         role: replicationRoleArn,
         rules: rules.map(({ id, priority, keyArn, to }) => ({
           id,

@@ -3,7 +3,7 @@
  * creates its own provider.
  */
 import { z } from "zod";
-import { readText } from "./json-text";
+import { parseConfigValue } from "./json-text";
 
 const ignoreTagsSchema = z.strictObject({
   keys: z.array(z.string()).default([]),
@@ -11,11 +11,11 @@ const ignoreTagsSchema = z.strictObject({
 });
 
 /** The value of `aws:ignoreTags`: the tag keys and key prefixes that the AWS provider ignores. */
-export type IgnoreTags = z.infer<typeof ignoreTagsSchema>;
+export type AwsIgnoreTags = z.infer<typeof ignoreTagsSchema>;
 
 /** The stack's `aws:` keys, split into the one that Palisade uses and those that it doesn't use. */
 export interface AwsSettings {
-  readonly ignoreTags?: IgnoreTags;
+  readonly ignoreTags?: AwsIgnoreTags;
   /**
    * The names of the `aws:` keys that Palisade doesn't use, sorted and without the `aws:` prefix. The list includes
    * `ignoreTags` if its value is invalid or a secret.
@@ -37,8 +37,8 @@ export function readAwsSettings(
     .sort();
   if (names.length === 0) return undefined;
   const text = isSecret("aws:ignoreTags") ? undefined : values["aws:ignoreTags"];
-  const read = text === undefined ? undefined : readText(text);
-  const value = read !== undefined && "value" in read ? read.value : undefined;
+  const parsed = text === undefined ? undefined : parseConfigValue(text);
+  const value = parsed !== undefined && "value" in parsed ? parsed.value : undefined;
   const { data } = ignoreTagsSchema.safeParse(value);
   return data === undefined
     ? { unused: names }

@@ -4,11 +4,11 @@
  */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import type { Fault } from "../schema/key";
+import type { ValidationFault } from "../schema/key-declaration";
 
-const LARGEST = 1024 * 1024;
+const MAX_FILE_BYTES = 1024 * 1024;
 
-function faultOf(error: unknown, noun: string): Fault {
+function describeReadError(error: unknown, noun: string): ValidationFault {
   const code = typeof error === "object" && error !== null && "code" in error ? String(error.code) : "unknown error";
   const wrong = `cannot be read (${code})`;
   if (code === "ENOENT") return { wrong, fix: `name an existing ${noun}` };
@@ -25,18 +25,18 @@ export function readFileText(
   file: string,
   noun = "stack file",
   directory = "",
-): { readonly text: string } | { readonly fault: Fault } {
+): { readonly text: string } | { readonly fault: ValidationFault } {
   const path = resolve(directory, file);
   let bytes: Buffer;
   try {
     const status = statSync(path);
     if (!status.isFile())
       return { fault: { wrong: "is not a regular file", fix: `put a ${noun} there, or name another` } };
-    if (status.size > LARGEST)
+    if (status.size > MAX_FILE_BYTES)
       return { fault: { wrong: "is larger than 1 MiB", fix: `use a ${noun}, which has a few kilobytes` } };
     bytes = readFileSync(path);
   } catch (error) {
-    return { fault: faultOf(error, noun) };
+    return { fault: describeReadError(error, noun) };
   }
   try {
     return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };

@@ -1,23 +1,23 @@
 /** Parses a value of Pulumi's flat configuration map, in which maps and lists are JSON text. */
-import { spellDocs } from "../../policy/spelling";
+import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * The maximum nesting depth of a configuration value. The limit keeps recursive functions from overflowing the call
  * stack. Valid sections have at most six levels.
  */
-export const DEEPEST = 32;
+export const MAX_NESTING_DEPTH = 32;
 
 /** A mistake in a JSON value: what is wrong, how to fix it, and its path inside the value. */
-export interface TextFault {
+export interface JsonValueFault {
   readonly wrong: string;
   readonly fix: string;
   readonly at: readonly PropertyKey[];
 }
 
 /** The message and the fix for a value that is nested too deeply. */
-export const TOO_DEEP = {
-  wrong: `is nested deeper than ${DEEPEST} levels`,
-  fix: `${spellDocs("docs/reference/configuration.md")} describes its keys`,
+export const NESTED_TOO_DEEP_FAULT = {
+  wrong: `is nested deeper than ${MAX_NESTING_DEPTH} levels`,
+  fix: `${formatDocsPath("docs/reference/configuration.md")} describes its keys`,
 } as const;
 
 interface Container {
@@ -30,20 +30,20 @@ interface Container {
 /**
  * Finds a duplicate key or too deep nesting in valid JSON. `JSON.parse` would silently keep the last of two equal keys.
  */
-function faultOf(json: string): TextFault | undefined {
+function findJsonFault(json: string): JsonValueFault | undefined {
   const open: Container[] = [];
   for (const [token, text] of json.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")\s*:|"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],]/gs)) {
-    const here = open.at(-1);
+    const container = open.at(-1);
     if (token === "{" || token === "[") {
-      if (open.length === DEEPEST) return { ...TOO_DEEP, at: [] };
+      if (open.length === MAX_NESTING_DEPTH) return { ...NESTED_TOO_DEEP_FAULT, at: [] };
       open.push(token === "{" ? { names: new Set(), part: "" } : { names: undefined, part: 0 });
     } else if (token === "}" || token === "]") open.pop();
-    else if (token === "," && typeof here?.part === "number") here.part += 1;
-    else if (text !== undefined && here?.names !== undefined) {
-      here.part = String(JSON.parse(text));
-      if (here.names.has(here.part))
+    else if (token === "," && typeof container?.part === "number") container.part += 1;
+    else if (text !== undefined && container?.names !== undefined) {
+      container.part = String(JSON.parse(text));
+      if (container.names.has(container.part))
         return { wrong: "is given twice", fix: "keep one of them", at: open.map(({ part }) => part) };
-      here.names.add(here.part);
+      container.names.add(container.part);
     }
   }
   return undefined;
@@ -53,7 +53,7 @@ function faultOf(json: string): TextFault | undefined {
  * Parses a configuration value that is a JSON map or list, and returns any other text unchanged. Returns a fault for a
  * duplicate key or too deep nesting.
  */
-export function readText(text: string): { readonly value: unknown } | { readonly fault: TextFault } {
+export function parseConfigValue(text: string): { readonly value: unknown } | { readonly fault: JsonValueFault } {
   if (!/^\s*[[{]/.test(text)) return { value: text };
   let value: unknown;
   try {
@@ -61,6 +61,6 @@ export function readText(text: string): { readonly value: unknown } | { readonly
   } catch {
     return { value: text };
   }
-  const fault = faultOf(text);
+  const fault = findJsonFault(text);
   return fault === undefined ? { value } : { fault };
 }

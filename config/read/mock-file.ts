@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { z } from "zod";
 import { ConfigError } from "../error";
 import { readFileText } from "./file-text";
-import { renderBelow } from "./secret-text";
+import { formatPathBelowKey } from "./redacted-text";
 import { readStackYaml } from "./stack-yaml";
 
-const VALUES = z.record(z.string(), z.json(), "must be a map");
-const MOCK = z.strictObject(
-  { read: z.string("must be a name"), args: VALUES.optional(), outputs: VALUES },
+const mockValuesSchema = z.record(z.string(), z.json(), "must be a map");
+const mockSchema = z.strictObject(
+  { read: z.string("must be a name"), args: mockValuesSchema.optional(), outputs: mockValuesSchema },
   "must be a map with only read, args and outputs",
 );
 
@@ -20,9 +20,9 @@ const MOCK = z.strictObject(
  * One entry of a mock file: the outputs that an offline command returns for a stack reference, a `.get()` call or a
  * provider function.
  */
-export type Mock = z.infer<typeof MOCK>;
+export type OfflineMock = z.infer<typeof mockSchema>;
 
-export function nameMockFile(environment: string): string {
+export function getMockFileName(environment: string): string {
   return `mocks.${environment}.yaml`;
 }
 
@@ -30,15 +30,16 @@ export function nameMockFile(environment: string): string {
  * Returns the mocks of an environment, or an empty list if it has no mock file. Throws a `ConfigError` if the file is
  * invalid. Schema errors quote no value, because another stack's outputs may contain secrets.
  */
-export function readMockFile(directory: string, environment: string): readonly Mock[] {
-  const name = nameMockFile(environment);
+export function readMockFile(directory: string, environment: string): readonly OfflineMock[] {
+  const name = getMockFileName(environment);
   if (!existsSync(join(directory, name))) return [];
   const read = readFileText(name, "mock file", directory);
   if ("fault" in read) throw new ConfigError(name, [{ path: name, message: read.fault.wrong, fix: read.fault.fix }]);
-  const { value, problems } = readStackYaml(name, read.text, (path) => renderBelow(name, path));
-  const { data, error } = z.array(MOCK, "must be a list").safeParse(value ?? []);
+  const { value, problems } = readStackYaml(name, read.text, (path) => formatPathBelowKey(name, path));
+  const { data, error } = z.array(mockSchema, "must be a list").safeParse(value ?? []);
   if (data !== undefined && problems.length === 0) return data;
   const fix = "write each mock as - { read: NAME, outputs: { KEY: VALUE } }";
-  const issues = error?.issues.map(({ path, message }) => ({ path: renderBelow(name, path), message, fix })) ?? [];
+  const issues =
+    error?.issues.map(({ path, message }) => ({ path: formatPathBelowKey(name, path), message, fix })) ?? [];
   throw new ConfigError(name, [...problems, ...issues]);
 }

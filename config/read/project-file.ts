@@ -4,15 +4,15 @@ import { join, resolve } from "node:path";
 import { parse, YAMLError } from "yaml";
 import { ConfigError, type Problem } from "../error";
 import { readFileText } from "./file-text";
-import { NAMESPACE } from "./namespace";
+import { CONFIG_NAMESPACE } from "./namespace";
+import { formatRedactedName, formatRedactedValue } from "./redacted-text";
 import { isObject } from "./schema-walk";
-import { render, renderName } from "./secret-text";
-import { normalizeLineEnds, readStackYaml, syntaxProblems } from "./stack-yaml";
+import { normalizeLineEnds, readStackYaml, toYamlSyntaxProblems } from "./stack-yaml";
 
-export const PROJECT_FILE = "Pulumi.yaml";
+export const PROJECT_FILE_NAME = "Pulumi.yaml";
 
 /** The parts of `Pulumi.yaml` that Palisade uses. */
-export interface Project {
+export interface PulumiProject {
   /**
    * The project's name. It is part of every URN, and the namespace of configuration keys that are written without one.
    */
@@ -40,17 +40,22 @@ export interface ProjectSetting {
 }
 
 /** The project that is assumed for a folder without a project file. */
-export const DEFAULT_PROJECT: Project = { name: NAMESPACE, main: ".", stackConfigDir: ".", settings: [] };
+export const DEFAULT_PULUMI_PROJECT: PulumiProject = {
+  name: CONFIG_NAMESPACE,
+  main: ".",
+  stackConfigDir: ".",
+  settings: [],
+};
 
-const ATTRIBUTES = ["value", "default", "type", "items", "description", "secret"];
+const CONFIG_ENTRY_ATTRIBUTES = ["value", "default", "type", "items", "description", "secret"];
 /** The Pulumi runtimes that run the project's `main` as JavaScript or TypeScript. */
-const RUNTIMES: readonly unknown[] = ["nodejs", "bun"];
+const SUPPORTED_RUNTIMES: readonly unknown[] = ["nodejs", "bun"];
 
 /**
  * Returns a configuration key as `namespace:name`. A key without a namespace belongs to the project, and Pulumi also
  * accepts `aws:config:region` for `aws:region`.
  */
-export function qualifyKey(name: string, project: string): string {
+export function qualifyConfigKey(name: string, project: string): string {
   return name.includes(":") ? name.replace(/^([^:]+):config:/, "$1:") : `${project}:${name}`;
 }
 
@@ -58,32 +63,34 @@ export function qualifyKey(name: string, project: string): string {
  * Reads the `Pulumi.yaml` of a folder, or returns the default project if the folder has no project file. Throws a
  * `ConfigError` if the file is invalid, or if the Pulumi CLI would read `Pulumi.json` or `Pulumi.yml` instead.
  */
-export function readProjectFile(directory: string): Project {
-  const file = join(directory, PROJECT_FILE);
+export function readProjectFile(directory: string): PulumiProject {
+  const file = join(directory, PROJECT_FILE_NAME);
   // The Pulumi CLI uses the first project file that exists, in this order, and then reads only stack files with the
   // same extension.
-  const other = ["Pulumi.json", PROJECT_FILE, "Pulumi.yml"].find((name) => existsSync(join(directory, name)));
-  if (other === undefined) return DEFAULT_PROJECT;
-  if (other !== PROJECT_FILE) {
-    const message = `makes Pulumi read ${other.replace(".", ".<environment>.")}, but Palisade reads .yaml files`;
+  const existingName = ["Pulumi.json", PROJECT_FILE_NAME, "Pulumi.yml"].find((name) =>
+    existsSync(join(directory, name)),
+  );
+  if (existingName === undefined) return DEFAULT_PULUMI_PROJECT;
+  if (existingName !== PROJECT_FILE_NAME) {
+    const message = `makes Pulumi read ${existingName.replace(".", ".<environment>.")}, but Palisade reads .yaml files`;
     const fix = existsSync(file) ? "delete it" : "give it and the stack files the ending .yaml";
-    throw new ConfigError("the project", [{ path: other, message, fix }]);
+    throw new ConfigError("the project", [{ path: existingName, message, fix }]);
   }
   const read = readFileText(file);
   if ("text" in read) return parseProjectFile(read.text);
-  throw new ConfigError("the project", [{ path: PROJECT_FILE, message: read.fault.wrong, fix: read.fault.fix }]);
+  throw new ConfigError("the project", [{ path: PROJECT_FILE_NAME, message: read.fault.wrong, fix: read.fault.fix }]);
 }
 
 /** Parses the text of `Pulumi.yaml`. Throws a `ConfigError` that lists every problem. */
-export function parseProjectFile(text: string): Project {
+export function parseProjectFile(text: string): PulumiProject {
   const { name, main, runtime, stackConfigDir, config, backend } = parseRoot(text);
-  const project = typeof name === "string" ? name : NAMESPACE;
+  const project = typeof name === "string" ? name : CONFIG_NAMESPACE;
   const entries = Object.entries(isObject(config) ? config : {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const problems = [
     ...checkRuntime(isObject(runtime) ? runtime["name"] : runtime),
     ...entries.flatMap(([key, entry]) => checkEntry(key, entry, project)),
   ];
-  if (problems.length > 0) throw new ConfigError(PROJECT_FILE, problems);
+  if (problems.length > 0) throw new ConfigError(PROJECT_FILE_NAME, problems);
   // A string as the value of `config` is the older form of `stackConfigDir`.
   const folder = [stackConfigDir, config].find((value) => typeof value === "string");
   return {
@@ -93,15 +100,15 @@ export function parseProjectFile(text: string): Project {
     ...(isObject(runtime) && isObject(runtime["options"]) && { runtime: readRuntimeOptions(runtime["options"]) }),
     stackConfigDir: folder ?? ".",
     settings: entries.flatMap(([written, entry]) => {
-      const key = qualifyKey(written, project);
+      const key = qualifyConfigKey(written, project);
       const value = isObject(entry) ? (entry["default"] ?? entry["value"]) : entry;
       if (value === undefined || value === null) return [];
-      return { key, value, problems: key.startsWith(`${NAMESPACE}:`) ? findAmbiguities(text, written) : [] };
+      return { key, value, problems: key.startsWith(`${CONFIG_NAMESPACE}:`) ? findAmbiguities(text, written) : [] };
     }),
   };
 }
 
-function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNullable<Project["runtime"]> {
+function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNullable<PulumiProject["runtime"]> {
   const { typescript, tsconfig, nodeargs } = options;
   return {
     ...(typeof typescript === "boolean" && { typescript }),
@@ -114,19 +121,19 @@ function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNull
  * Throws a `ConfigError` if `stackConfigDir` makes the Pulumi CLI read a different stack file than the one beside
  * `Pulumi.yaml`, which Palisade reads.
  */
-export function checkStackConfigDir(directory: string, { stackConfigDir }: Project, environment: string): void {
+export function checkStackConfigDir(directory: string, { stackConfigDir }: PulumiProject, environment: string): void {
   const name = `Pulumi.${environment}.yaml`;
   if (resolve(directory, stackConfigDir) === resolve(directory)) return;
   const palisadeFile = readFileText(join(directory, name));
   const pulumiFile = readFileText(join(directory, stackConfigDir, name));
   // Two stack files with the same text are accepted: one is a link to the other, or an up-to-date copy.
   if ("text" in palisadeFile && "text" in pulumiFile && palisadeFile.text === pulumiFile.text) return;
-  throw new ConfigError(PROJECT_FILE, [
+  throw new ConfigError(PROJECT_FILE_NAME, [
     {
-      path: `${PROJECT_FILE}: stackConfigDir`,
-      message: `makes Pulumi read another ${renderName(name)} than Palisade does`,
-      got: render(stackConfigDir),
-      fix: `remove it (or a text below config, its older spelling), and keep the stack files beside ${PROJECT_FILE}`,
+      path: `${PROJECT_FILE_NAME}: stackConfigDir`,
+      message: `makes Pulumi read another ${formatRedactedName(name)} than Palisade does`,
+      got: formatRedactedValue(stackConfigDir),
+      fix: `remove it (or a text below config, its older spelling), and keep the stack files beside ${PROJECT_FILE_NAME}`,
     },
   ]);
 }
@@ -135,33 +142,39 @@ export function checkStackConfigDir(directory: string, { stackConfigDir }: Proje
  * Parses the YAML of `Pulumi.yaml`. It is more lenient than the parser of stack files, because most of this file
  * concerns only the Pulumi CLI.
  */
-function parseRoot(given: string): Readonly<Record<string, unknown>> {
-  const text = normalizeLineEnds(given);
+function parseRoot(rawText: string): Readonly<Record<string, unknown>> {
+  const text = normalizeLineEnds(rawText);
   try {
     const root: unknown = parse(text, { merge: true, logLevel: "error", prettyErrors: false });
     return isObject(root) ? root : {};
   } catch (error) {
-    const position = (offset: number): string => `${PROJECT_FILE}:${text.slice(0, offset).split("\n").length}`;
+    const position = (offset: number): string => `${PROJECT_FILE_NAME}:${text.slice(0, offset).split("\n").length}`;
     throw new ConfigError(
-      PROJECT_FILE,
+      PROJECT_FILE_NAME,
       error instanceof YAMLError
-        ? syntaxProblems([error], { position })
-        : [{ path: PROJECT_FILE, message: "has YAML aliases that cannot be followed", fix: "write the values out" }],
+        ? toYamlSyntaxProblems([error], { position })
+        : [
+            {
+              path: PROJECT_FILE_NAME,
+              message: "has YAML aliases that cannot be followed",
+              fix: "write the values out",
+            },
+          ],
     );
   }
 }
 
 /** Finds the parts of one setting that the Pulumi CLI may read differently than Palisade does. */
 function findAmbiguities(text: string, key: string): readonly Problem[] {
-  const place = `${PROJECT_FILE}: ${renderName(key)}`;
-  const locate = ([first, second]: readonly PropertyKey[]) => (first === "config" && second === key ? place : "");
-  return readStackYaml(PROJECT_FILE, text, locate).problems.filter(({ path }) => path === place);
+  const settingPath = `${PROJECT_FILE_NAME}: ${formatRedactedName(key)}`;
+  const locate = ([first, second]: readonly PropertyKey[]) => (first === "config" && second === key ? settingPath : "");
+  return readStackYaml(PROJECT_FILE_NAME, text, locate).problems.filter(({ path }) => path === settingPath);
 }
 
 function checkRuntime(runtime: unknown): readonly Problem[] {
-  if (runtime === undefined || RUNTIMES.includes(runtime)) return [];
+  if (runtime === undefined || SUPPORTED_RUNTIMES.includes(runtime)) return [];
   const message = "makes Pulumi run another program than Palisade evaluates";
-  return [{ path: `${PROJECT_FILE}: runtime`, message, got: render(runtime), fix: "use nodejs" }];
+  return [{ path: `${PROJECT_FILE_NAME}: runtime`, message, got: formatRedactedValue(runtime), fix: "use nodejs" }];
 }
 
 /**
@@ -170,14 +183,14 @@ function checkRuntime(runtime: unknown): readonly Problem[] {
  */
 function checkEntry(key: string, entry: unknown, project: string): readonly Problem[] {
   if (!isObject(entry)) return [];
-  const path = `${PROJECT_FILE}: ${renderName(key)}`;
-  if (Object.keys(entry).some((name) => !ATTRIBUTES.includes(name))) {
+  const path = `${PROJECT_FILE_NAME}: ${formatRedactedName(key)}`;
+  if (Object.keys(entry).some((name) => !CONFIG_ENTRY_ATTRIBUTES.includes(name))) {
     return [{ path, message: "is a map, which Pulumi accepts only below value", fix: "indent it below value:" }];
   }
   const hasDefault = (entry["default"] ?? null) !== null;
   const hasValue = (entry["value"] ?? null) !== null;
   if (!hasDefault) return [];
   if (hasValue) return [{ path, message: "has both value and default", fix: "keep value" }];
-  if (qualifyKey(key, project).startsWith(`${project}:`)) return [];
+  if (qualifyConfigKey(key, project).startsWith(`${project}:`)) return [];
   return [{ path, message: "has a default, which only the project's own keys may have", fix: "write value instead" }];
 }

@@ -1,10 +1,10 @@
 /** Adds the settings of `Pulumi.yaml` to those of a stack file, as `mergeConfig` of the Pulumi CLI does. */
 import type { Problem } from "../error";
-import { PROJECT_FILE, type ProjectSetting } from "./project-file";
+import { PROJECT_FILE_NAME, type ProjectSetting } from "./project-file";
+import { formatPathBelowKey, formatRedactedName } from "./redacted-text";
 import { isObject } from "./schema-walk";
-import { renderBelow, renderName } from "./secret-text";
 
-type Step = string | number;
+type PathPart = string | number;
 
 /** A stack's configuration values after the settings of `Pulumi.yaml` have been added. */
 export interface MergedSettings {
@@ -16,9 +16,9 @@ export interface MergedSettings {
 }
 
 /** Matches one part of a Pulumi property path: `name`, `.name`, `[0]` or `["any name"]`. */
-const STEP = /(?:^|\.)([^.[]+)|\[(\d+)\]|\["((?:\\"|[^"])*)"\]/gy;
+const PATH_PART = /(?:^|\.)([^.[]+)|\[(\d+)\]|\["((?:\\"|[^"])*)"\]/gy;
 /** The largest list index in a property path. It is limited because the Pulumi CLI allocates a list up to the index. */
-const LARGEST_INDEX = 1000;
+const MAX_LIST_INDEX = 1000;
 
 /**
  * Adds the project's settings to a stack's values. If the stack already has a setting's key or path, it keeps its own
@@ -33,7 +33,7 @@ export function mergeProjectSettings(
   const problems: Problem[] = [];
   for (const { key, value, problems: ambiguities } of settings) {
     const reject = (message: string, fix: string) =>
-      problems.push({ path: `${PROJECT_FILE}: ${renderName(key)}`, message, fix });
+      problems.push({ path: `${PROJECT_FILE_NAME}: ${formatRedactedName(key)}`, message, fix });
     const namespace = key.slice(0, key.indexOf(":") + 1);
     const [name, ...path] = parsePath(key.slice(namespace.length));
     if (typeof name !== "string") {
@@ -48,46 +48,46 @@ export function mergeProjectSettings(
     const after = setPath(before, path, path.length === 0 ? value : coerce(value));
     if (after === undefined) reject("does not fit the value that the stack has there", "correct the path");
     else values.set(root, after);
-    inherited.push(renderBelow(root, path));
+    inherited.push(formatPathBelowKey(root, path));
   }
   return { values, inherited, problems };
 }
 
 /** Splits a Pulumi property path into names and indexes. Returns an empty list if the text is not a valid path. */
-function parsePath(text: string): readonly Step[] {
-  const matches = [...text.matchAll(STEP)];
+function parsePath(text: string): readonly PathPart[] {
+  const matches = [...text.matchAll(PATH_PART)];
   if (text.startsWith(".") || matches.map(([match]) => match).join("") !== text) return [];
-  const steps = matches.map(([, name, index, quoted = ""]) =>
+  const parts = matches.map(([, name, index, quoted = ""]) =>
     index === undefined ? (name ?? quoted.replaceAll('\\"', '"')) : Number(index),
   );
-  return steps.some((step) => typeof step === "number" && step > LARGEST_INDEX) ? [] : steps;
+  return parts.some((part) => typeof part === "number" && part > MAX_LIST_INDEX) ? [] : parts;
 }
 
-function hasPath(value: unknown, [step, ...rest]: readonly Step[]): boolean {
-  if (step === undefined) return true;
-  if (typeof step === "number") return Array.isArray(value) && step < value.length && hasPath(value[step], rest);
-  return isObject(value) && Object.hasOwn(value, step) && hasPath(value[step], rest);
+function hasPath(value: unknown, [part, ...rest]: readonly PathPart[]): boolean {
+  if (part === undefined) return true;
+  if (typeof part === "number") return Array.isArray(value) && part < value.length && hasPath(value[part], rest);
+  return isObject(value) && Object.hasOwn(value, part) && hasPath(value[part], rest);
 }
 
-function createContainer(step: Step | undefined): unknown {
-  return typeof step === "number" ? Array<null>(step + 1).fill(null) : {};
+function createContainer(part: PathPart | undefined): unknown {
+  return typeof part === "number" ? Array<null>(part + 1).fill(null) : {};
 }
 
 /**
  * Returns a copy of a map or list with the value set at the path. Returns undefined if the path doesn't fit the
  * existing value, in which case the Pulumi CLI fails too.
  */
-function setPath(given: unknown, [step, ...rest]: readonly Step[], value: unknown): unknown {
-  if (step === undefined) return value;
-  const container = given ?? createContainer(step);
-  if (typeof step === "number") {
-    if (!Array.isArray(container) || step > container.length) return undefined;
-    const child = setPath(container[step], rest, value);
-    return child === undefined ? undefined : container.toSpliced(step, 1, child);
+function setPath(existing: unknown, [part, ...rest]: readonly PathPart[], value: unknown): unknown {
+  if (part === undefined) return value;
+  const container = existing ?? createContainer(part);
+  if (typeof part === "number") {
+    if (!Array.isArray(container) || part > container.length) return undefined;
+    const child = setPath(container[part], rest, value);
+    return child === undefined ? undefined : container.toSpliced(part, 1, child);
   }
   if (!isObject(container)) return undefined;
-  const child = setPath(Object.hasOwn(container, step) ? container[step] : undefined, rest, value);
-  return child === undefined ? undefined : { ...container, [step]: child };
+  const child = setPath(Object.hasOwn(container, part) ? container[part] : undefined, rest, value);
+  return child === undefined ? undefined : { ...container, [part]: child };
 }
 
 /**

@@ -8,14 +8,14 @@ import { isObject } from "./schema-walk";
 /**
  * The maximum length of a registry password. It is limited because a worker's entire user data must fit into 16 KiB.
  */
-const LONGEST_PASSWORD = 2048;
+const MAX_PASSWORD_LENGTH = 2048;
 
 function suggestCommand(registry: string): string {
   return `run pulumi config set --secret --path 'palisade:registryPasswords["${registry}"]'`;
 }
 
 /** Parses the JSON map from registries to passwords. Returns undefined if the text is not such a map. */
-export function parsePasswords(text: string): Readonly<Record<string, string>> | undefined {
+export function parseRegistryPasswords(text: string): Readonly<Record<string, string>> | undefined {
   try {
     const value: unknown = JSON.parse(text);
     const isMap = isObject(value) && Object.values(value).every((password) => typeof password === "string");
@@ -36,7 +36,7 @@ export function findPasswordProblems(
 ): readonly Problem[] {
   const path = "palisade:registryPasswords";
   const registries = logins.flatMap((login) => login?.registry ?? []);
-  const passwords = parsePasswords(text ?? "{}");
+  const passwords = parseRegistryPasswords(text ?? "{}");
   if (passwords === undefined) {
     const fix = `remove it, and ${suggestCommand(registries[0] ?? "REGISTRY")}`;
     return [{ path, message: "must be a map from registries to passwords", fix }];
@@ -45,8 +45,8 @@ export function findPasswordProblems(
     const password = Object.hasOwn(passwords, registry) ? passwords[registry] : undefined;
     const fix = suggestCommand(registry);
     if (!password) return [{ path, message: `has no password for ${registry}`, fix }];
-    const message = `must have one line of at most ${LONGEST_PASSWORD} characters for ${registry}`;
-    return password.length > LONGEST_PASSWORD || /\p{Cc}/u.test(password) ? [{ path, message, fix }] : [];
+    const message = `must have one line of at most ${MAX_PASSWORD_LENGTH} characters for ${registry}`;
+    return password.length > MAX_PASSWORD_LENGTH || /\p{Cc}/u.test(password) ? [{ path, message, fix }] : [];
   });
   const hasUnused =
     registries.length === logins.length && Object.keys(passwords).some((name) => !registries.includes(name));

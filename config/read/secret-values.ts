@@ -1,11 +1,11 @@
 /** Validates the values of Palisade's secret configuration keys. The messages never contain those values. */
 
 import { isAgeFile } from "../../pki/age";
-import { readAuthority } from "../../pki/authority-text";
-import { readBundle } from "../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import { parseCaText } from "../../pki/ca-text";
 import type { Problem } from "../error";
-import { SECRET_KEYS, type SecretKey } from "../schema/schema";
-import { renderPath } from "./secret-text";
+import { SECRET_CONFIG_KEYS, type SecretConfigKey } from "../schema/schema";
+import { formatConfigPath } from "./redacted-text";
 
 /** The text that replaces the value of a secret that can't be decrypted, as in an offline preview. */
 export const SECRET_PLACEHOLDER = "[secret]";
@@ -20,28 +20,28 @@ export interface SecretValue {
 }
 
 /** The values of the secret keys that a stack has set, by key name. */
-export type SecretValues = ReadonlyMap<SecretKey, SecretValue>;
+export type SecretValues = ReadonlyMap<SecretConfigKey, SecretValue>;
 
 type Fault = Omit<Problem, "path" | "got">;
 
 /** Returns whether a key name, without its namespace, is one of Palisade's secret keys. */
-export function isSecretKey(name: string): name is SecretKey {
-  return SECRET_KEYS.some((secretKey) => secretKey === name);
+export function isSecretKey(name: string): name is SecretConfigKey {
+  return SECRET_CONFIG_KEYS.some((secretKey) => secretKey === name);
 }
 
 /**
  * Validates the values of the secret keys, and returns every problem.
  * @param now The time at which certificates must be valid. It is required if a secrets bundle has its real value.
  */
-export function secretValueProblems(values: SecretValues, now: Date | undefined): readonly Problem[] {
+export function validateSecretValues(values: SecretValues, now: Date | undefined): readonly Problem[] {
   return [...values].flatMap(([name, value]) => {
-    const path = renderPath([name]);
-    return faultsOf(name, value, values, now, path).map((fault) => ({ path, ...fault }));
+    const path = formatConfigPath([name]);
+    return checkSecretValue(name, value, values, now, path).map((fault) => ({ path, ...fault }));
   });
 }
 
-function faultsOf(
-  name: SecretKey,
+function checkSecretValue(
+  name: SecretConfigKey,
   { text, secret }: SecretValue,
   values: SecretValues,
   now: Date | undefined,
@@ -57,12 +57,12 @@ function faultsOf(
       },
     ];
   }
-  return FORMS[name](text, values, now);
+  return FORMAT_CHECKS[name](text, values, now);
 }
 
 /** The function that validates the format of each secret key's value. */
-const FORMS: Readonly<
-  Record<SecretKey, (text: string, values: SecretValues, now: Date | undefined) => readonly Fault[]>
+const FORMAT_CHECKS: Readonly<
+  Record<SecretConfigKey, (text: string, values: SecretValues, now: Date | undefined) => readonly Fault[]>
 > = {
   alarmWebhook: (text) =>
     text === SECRET_PLACEHOLDER || /^https:\/\/\S+$/.test(text)
@@ -75,15 +75,15 @@ const FORMS: Readonly<
         ],
   // The passwords are validated together with the registry logins, in registry-passwords.ts.
   registryPasswords: () => [],
-  secretsBundle: bundleFaults,
-  secretsBundleIdentity: identityFaults,
+  secretsBundle: checkSecretsBundle,
+  secretsBundleIdentity: checkAgeIdentity,
   talosAuthority: (text) =>
-    text === SECRET_PLACEHOLDER || readAuthority(text) !== undefined
+    text === SECRET_PLACEHOLDER || parseCaText(text) !== undefined
       ? []
       : [{ message: "is not a CA with its key", fix: "set what the command revoke --print-authority prints" }],
 };
 
-function bundleFaults(text: string, values: SecretValues, now: Date | undefined): readonly Fault[] {
+function checkSecretsBundle(text: string, values: SecretValues, now: Date | undefined): readonly Fault[] {
   if (text === SECRET_PLACEHOLDER) return [];
   if (isAgeFile(Buffer.from(text, "utf8"))) {
     return values.has("secretsBundleIdentity")
@@ -96,7 +96,7 @@ function bundleFaults(text: string, values: SecretValues, now: Date | undefined)
         ];
   }
   if (now === undefined) throw new Error("the current time is needed to check a secrets bundle");
-  const read = readBundle(text, now, values.get("secretsBundle")?.mayBeExpired);
+  const read = parseSecretsBundle(text, now, values.get("secretsBundle")?.mayBeExpired);
   if ("bundle" in read) return [];
   return read.problems.map(({ path, message, got, fix }) => ({
     message: `${path} ${message}${got === undefined ? "" : ` (${got})`}`,
@@ -104,7 +104,7 @@ function bundleFaults(text: string, values: SecretValues, now: Date | undefined)
   }));
 }
 
-function identityFaults(text: string, values: SecretValues): readonly Fault[] {
+function checkAgeIdentity(text: string, values: SecretValues): readonly Fault[] {
   const bundle = values.get("secretsBundle")?.text;
   if (bundle === undefined) return [{ message: "has no secretsBundle to decrypt", fix: "set that too, or remove it" }];
   if (bundle !== SECRET_PLACEHOLDER && !isAgeFile(Buffer.from(bundle, "utf8")))

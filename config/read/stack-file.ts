@@ -3,25 +3,25 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { ConfigError, type Problem } from "../error";
-import { configSchema, SECRET_KEYS } from "../schema/schema";
-import { environmentProblems, NAMESPACE } from "./check";
+import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../schema/schema";
+import { CONFIG_NAMESPACE, validateEnvironmentName } from "./check";
 import { readFileText } from "./file-text";
 import {
   checkStackConfigDir,
-  DEFAULT_PROJECT,
-  PROJECT_FILE,
-  type Project,
+  DEFAULT_PULUMI_PROJECT,
+  PROJECT_FILE_NAME,
   type ProjectSetting,
-  qualifyKey,
+  type PulumiProject,
+  qualifyConfigKey,
   readProjectFile,
 } from "./project-file";
 import { mergeProjectSettings } from "./project-settings";
-import { isObject, shapeOf } from "./schema-walk";
-import { holdsKnownSecret, isCiphertext } from "./secret-form";
-import { render, renderBelow, renderName, secretPaths } from "./secret-text";
+import { findSecretPaths, formatPathBelowKey, formatRedactedName, formatRedactedValue } from "./redacted-text";
+import { getObjectShape, isObject } from "./schema-walk";
+import { containsKnownSecretFormat, isPulumiCiphertext } from "./secret-detection";
 import { SECRET_PLACEHOLDER } from "./secret-values";
 import { readStackYaml } from "./stack-yaml";
-import { unknownNameFix } from "./suggestion";
+import { suggestFixForUnknownKey } from "./suggestion";
 
 /** A parsed stack file with the settings of `Pulumi.yaml` added. Its secrets are not decrypted. */
 export interface StackFile {
@@ -49,11 +49,11 @@ export interface StackFile {
 const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "secretsprovider"] as const;
 
 /** Returns the sorted names of the environments that have a stack file in the folder. */
-export function environmentsIn(directory: string): readonly string[] {
+export function listEnvironmentsInFolder(directory: string): readonly string[] {
   return readdirSync(directory, { withFileTypes: true })
     .filter((entry) => !entry.isDirectory())
     .map((entry) => /^Pulumi\.(.+)\.yaml$/.exec(entry.name)?.[1])
-    .filter((name) => name !== undefined && environmentProblems(name).length === 0)
+    .filter((name) => name !== undefined && validateEnvironmentName(name).length === 0)
     .map(String)
     .sort();
 }
@@ -68,32 +68,32 @@ function isSecure(value: unknown): value is { readonly secure: string } {
  * names are readable, and each password is encrypted.
  */
 function isPasswordMap(key: string, value: unknown): value is Readonly<Record<string, unknown>> {
-  return key === `${NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
+  return key === `${CONFIG_NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
 }
 
 function countsAsSecret(key: string, value: unknown): boolean {
   if (isPasswordMap(key, value)) return true;
-  return isSecretKey(key) ? isSecure(value) : holdsSecure(value);
+  return isQualifiedSecretKey(key) ? isSecure(value) : containsSecure(value);
 }
 
 function maskSecrets(key: string, value: unknown): string {
   if (isPasswordMap(key, value))
     return JSON.stringify(Object.fromEntries(Object.keys(value).map((name) => [name, SECRET_PLACEHOLDER])));
-  return holdsSecure(value) ? SECRET_PLACEHOLDER : valueText(value);
+  return containsSecure(value) ? SECRET_PLACEHOLDER : toConfigText(value);
 }
 
-function holdsSecure(value: unknown): boolean {
+function containsSecure(value: unknown): boolean {
   if (isSecure(value)) return true;
-  return typeof value === "object" && value !== null && Object.values(value).some(holdsSecure);
+  return typeof value === "object" && value !== null && Object.values(value).some(containsSecure);
 }
 
-function valueText(value: unknown): string {
+function toConfigText(value: unknown): string {
   if (value === null || value === undefined) return "";
   return typeof value === "object" ? JSON.stringify(value) : String(value);
 }
 
-function problem(path: string, message: string, fix: string, got?: unknown): Problem {
-  return { path, message, ...(got === undefined ? {} : { got: render(got) }), fix };
+function createProblem(path: string, message: string, fix: string, got?: unknown): Problem {
+  return { path, message, ...(got === undefined ? {} : { got: formatRedactedValue(got) }), fix };
 }
 
 /**
@@ -101,25 +101,29 @@ function problem(path: string, message: string, fix: string, got?: unknown): Pro
  * stack file.
  */
 export function readStackFile(directory: string, environment: string): StackFile {
-  const wrongName = environmentProblems(environment);
-  if (wrongName.length > 0) throw new ConfigError(`stack ${render(environment)}`, wrongName);
+  const nameProblems = validateEnvironmentName(environment);
+  if (nameProblems.length > 0) throw new ConfigError(`stack ${formatRedactedValue(environment)}`, nameProblems);
   const project = readProjectFile(directory);
   checkStackConfigDir(directory, project, environment);
   const name = `Pulumi.${environment}.yaml`;
   const file = join(directory, name);
   if (!existsSync(file)) {
     const fix = suggestFixForMissingFile(directory, name);
-    throw new ConfigError(`stack ${render(environment)}`, [problem(name, "there is no such stack file", fix)]);
+    throw new ConfigError(`stack ${formatRedactedValue(environment)}`, [
+      createProblem(name, "there is no such stack file", fix),
+    ]);
   }
   const read = readFileText(file);
   if ("text" in read) return parseStackFile(name, environment, read.text, project);
-  throw new ConfigError(`stack ${render(environment)}`, [problem(name, read.fault.wrong, read.fault.fix)]);
+  throw new ConfigError(`stack ${formatRedactedValue(environment)}`, [
+    createProblem(name, read.fault.wrong, read.fault.fix),
+  ]);
 }
 
 function suggestFixForMissingFile(directory: string, name: string): string {
-  const environments = environmentsIn(directory);
-  const misnamedFile = readdirSync(directory).find((file) => isNearly(file, name));
-  if (misnamedFile !== undefined) return `rename ${renderName(misnamedFile)}`;
+  const environments = listEnvironmentsInFolder(directory);
+  const misnamedFile = readdirSync(directory).find((file) => isMisnamedStackFile(file, name));
+  if (misnamedFile !== undefined) return `rename ${formatRedactedName(misnamedFile)}`;
   if (environments.length === 0) return `create ${name}`;
   return `use one of ${environments.join(", ")}, or create ${name}`;
 }
@@ -128,7 +132,7 @@ function suggestFixForMissingFile(directory: string, name: string): string {
  * Returns whether a file name differs from the expected stack file name only in letter case or extension (`.yml`,
  * `.yaml.txt`). Users and editors produce such names, but the Pulumi CLI looks only for the exact name.
  */
-function isNearly(file: string, name: string): boolean {
+function isMisnamedStackFile(file: string, name: string): boolean {
   return file.toLowerCase().replace(/\.(?:yml|yaml\.txt|yml\.txt)$/, ".yaml") === name.toLowerCase();
 }
 
@@ -137,26 +141,26 @@ export function parseStackFile(
   file: string,
   environment: string,
   text: string,
-  project: Project = DEFAULT_PROJECT,
+  project: PulumiProject = DEFAULT_PULUMI_PROJECT,
 ): StackFile {
-  const name = renderName(file);
-  const fullKey = (key: string): string => qualifyKey(key, project.name);
-  const pathOf = ([first, second, ...rest]: readonly PropertyKey[]): string => {
+  const name = formatRedactedName(file);
+  const fullKey = (key: string): string => qualifyConfigKey(key, project.name);
+  const formatPath = ([first, second, ...rest]: readonly PropertyKey[]): string => {
     if (first === undefined) return name;
     if (first !== "config" || second === undefined)
-      return `${name}: ${renderBelow(String(first), second === undefined ? [] : [second, ...rest])}`;
-    return renderBelow(fullKey(String(second)), rest);
+      return `${name}: ${formatPathBelowKey(String(first), second === undefined ? [] : [second, ...rest])}`;
+    return formatPathBelowKey(fullKey(String(second)), rest);
   };
-  const { value: root, problems: yamlProblems } = readStackYaml(name, text, pathOf);
+  const { value: root, problems: yamlProblems } = readStackYaml(name, text, formatPath);
   if (!isObject(root))
     throw new ConfigError(name, [
       ...yamlProblems,
-      problem(name, "must be a map with the key config", "write the settings below config:"),
+      createProblem(name, "must be a map with the key config", "write the settings below config:"),
     ]);
   const settings = root["config"];
-  const problems = [...yamlProblems, ...fileKeyProblems(name, root)];
+  const problems = [...yamlProblems, ...checkTopLevelKeys(name, root)];
   if (!isObject(settings) && !hasSettingsAtTop(root))
-    problems.push(problem(`${name}: config`, "must be a map of settings", "write the settings below config:"));
+    problems.push(createProblem(`${name}: config`, "must be a map of settings", "write the settings below config:"));
   const writtenEntries = Object.entries(isObject(settings) ? settings : {});
   const names = writtenEntries.map(([key]) => key);
   const entries = writtenEntries.map(([key, value]) => [fullKey(key), value] as const);
@@ -166,15 +170,15 @@ export function parseStackFile(
     problems: mergeProblems,
   } = mergeProjectSettings(new Map(entries), project.settings.map(rejectSecure));
   problems.push(
-    ...spellingProblems(names, project.name),
-    ...entries.flatMap(([key, value]) => secureProblems(key, value)),
+    ...findDuplicateKeyForms(names, project.name),
+    ...entries.flatMap(([key, value]) => checkSecureValues(key, value)),
     ...mergeProblems,
   );
   if (problems.length > 0) throw new ConfigError(name, problems);
   const encrypted = [
-    ...[...values].filter(([, value]) => holdsSecure(value)),
+    ...[...values].filter(([, value]) => containsSecure(value)),
     ...Object.entries(root).filter(([key]) => key === "secretsprovider" || key === "encryptedkey"),
-  ].map(([key, value]) => [key, createHash("sha256").update(valueText(value)).digest("hex").slice(0, 8)]);
+  ].map(([key, value]) => [key, createHash("sha256").update(toConfigText(value)).digest("hex").slice(0, 8)]);
   return {
     environment,
     values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
@@ -190,20 +194,23 @@ export function parseStackFile(
  */
 function rejectSecure(setting: ProjectSetting): ProjectSetting {
   const { key, value, problems } = setting;
-  if (!key.startsWith(`${NAMESPACE}:`) || !holdsSecure(value)) return setting;
+  if (!key.startsWith(`${CONFIG_NAMESPACE}:`) || !containsSecure(value)) return setting;
   const fix = "remove it, and set secrets for each stack with pulumi config set --secret";
-  return { ...setting, problems: [...problems, problem(`${PROJECT_FILE}: ${renderName(key)}`, "is encrypted", fix)] };
+  return {
+    ...setting,
+    problems: [...problems, createProblem(`${PROJECT_FILE_NAME}: ${formatRedactedName(key)}`, "is encrypted", fix)],
+  };
 }
 
 /**
  * Returns whether a key, with its namespace, is one of Palisade's secret keys. The entire value of such a key must be a
  * secret, not just one part of it.
  */
-function isSecretKey(key: string): boolean {
-  return SECRET_KEYS.some((name) => key === `${NAMESPACE}:${name}`);
+function isQualifiedSecretKey(key: string): boolean {
+  return SECRET_CONFIG_KEYS.some((name) => key === `${CONFIG_NAMESPACE}:${name}`);
 }
 
-const SECTIONS = shapeOf(configSchema);
+const SECTIONS = getObjectShape(stackConfigSchema);
 
 /** Returns whether a top-level key of the stack file is a setting, which belongs below `config`. */
 function isSetting(key: string): boolean {
@@ -215,91 +222,99 @@ function hasSettingsAtTop(root: Readonly<Record<string, unknown>>): boolean {
 }
 
 /** Checks the top-level keys of a stack file. */
-function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>): readonly Problem[] {
+function checkTopLevelKeys(name: string, root: Readonly<Record<string, unknown>>): readonly Problem[] {
   const atTop = hasSettingsAtTop(root)
-    ? [problem(name, "has its settings at the top", "put config: above them, and indent them below it")]
+    ? [createProblem(name, "has its settings at the top", "put config: above them, and indent them below it")]
     : [];
   const others = Object.entries(root).flatMap(([key, value]) => {
-    const path = `${name}: ${renderName(key)}`;
+    const path = `${name}: ${formatRedactedName(key)}`;
     if (key === "config") return [];
     if (isSetting(key))
       return atTop.length > 0
         ? []
-        : [problem(path, "is beside config, not below it", "indent it like the other settings")];
+        : [createProblem(path, "is beside config, not below it", "indent it like the other settings")];
     if (key === "environment")
       return [
-        problem(
+        createProblem(
           path,
           "imports Pulumi ESC environments, which cannot be read offline",
           "write the settings below config:",
         ),
       ];
     if (!FILE_KEYS.some((known) => known === key))
-      return [problem(path, "is not a key of a stack file", unknownNameFix(key, FILE_KEYS))];
+      return [createProblem(path, "is not a key of a stack file", suggestFixForUnknownKey(key, FILE_KEYS))];
     // A salt or an encrypted key can be any base64, so only text in a known secret format is reported.
-    if (typeof value === "string" && !holdsKnownSecret(value)) return [];
+    if (typeof value === "string" && !containsKnownSecretFormat(value)) return [];
     return typeof value === "string"
-      ? [problem(path, "is a secret in plain text", `${EXPOSED}: anyone who can read the stack file knows it`)]
-      : [problem(path, "must be a text", "restore what the Pulumi CLI wrote there")];
+      ? [
+          createProblem(
+            path,
+            "is a secret in plain text",
+            `${EXPOSED_SECRET_FIX}: anyone who can read the stack file knows it`,
+          ),
+        ]
+      : [createProblem(path, "must be a text", "restore what the Pulumi CLI wrote there")];
   });
   return [...atTop, ...others];
 }
 
-const EXPOSED = "remove it, and replace the secret";
+const EXPOSED_SECRET_FIX = "remove it, and replace the secret";
 
 /**
  * Finds keys that are written twice in different forms, such as with and without their namespace. Pulumi would silently
  * use only one of the values.
  */
-function spellingProblems(names: readonly string[], project: string): readonly Problem[] {
+function findDuplicateKeyForms(names: readonly string[], project: string): readonly Problem[] {
   const first = new Map<string, string>();
   return names.flatMap((name) => {
-    const key = qualifyKey(name, project);
+    const key = qualifyConfigKey(name, project);
     const other = first.get(key);
     first.set(key, other ?? name);
     return other === undefined
       ? []
       : [
-          problem(
-            renderBelow(key, []),
+          createProblem(
+            formatPathBelowKey(key, []),
             "is given twice, in two spellings",
-            `keep one of ${renderName(other)} and ${renderName(name)}`,
+            `keep one of ${formatRedactedName(other)} and ${formatRedactedName(name)}`,
           ),
         ];
   });
 }
 
 /** Finds values below `secure` that Pulumi did not encrypt, and plain-text secrets beside encrypted ones. */
-function secureProblems(key: string, value: unknown): readonly Problem[] {
-  const own = key.startsWith(`${NAMESPACE}:`) && !isSecretKey(key);
-  const action = own ? "remove it" : `run pulumi config set --secret ${renderBelow(key, [])}`;
-  const clear = securePaths(value).map((path) =>
-    problem(
-      renderBelow(key, path),
+function checkSecureValues(key: string, value: unknown): readonly Problem[] {
+  const isPlainSection = key.startsWith(`${CONFIG_NAMESPACE}:`) && !isQualifiedSecretKey(key);
+  const action = isPlainSection ? "remove it" : `run pulumi config set --secret ${formatPathBelowKey(key, [])}`;
+  const unencrypted = findUnencryptedPaths(value).map((path) =>
+    createProblem(
+      formatPathBelowKey(key, path),
       "has a text below secure that is not encrypted",
       `${action}, and replace the secret if the file was shared`,
     ),
   );
-  if (!holdsSecure(value) || isSecure(value)) return clear;
-  const beside = secretPaths(withoutSecure(value)).map((path) =>
-    problem(
-      renderBelow(key, path),
+  if (!containsSecure(value) || isSecure(value)) return unencrypted;
+  const beside = findSecretPaths(removeSecureValues(value)).map((path) =>
+    createProblem(
+      formatPathBelowKey(key, path),
       "is a secret in plain text",
-      `${EXPOSED}: anyone who can read the stack file knows it`,
+      `${EXPOSED_SECRET_FIX}: anyone who can read the stack file knows it`,
     ),
   );
-  return [...clear, ...beside];
+  return [...unencrypted, ...beside];
 }
 
-function securePaths(value: unknown, path: readonly PropertyKey[] = []): readonly (readonly PropertyKey[])[] {
-  if (isSecure(value)) return isCiphertext(value.secure) ? [] : [path];
-  if (Array.isArray(value)) return value.flatMap((child, index) => securePaths(child, [...path, index]));
-  return isObject(value) ? Object.entries(value).flatMap(([name, child]) => securePaths(child, [...path, name])) : [];
+function findUnencryptedPaths(value: unknown, path: readonly PropertyKey[] = []): readonly (readonly PropertyKey[])[] {
+  if (isSecure(value)) return isPulumiCiphertext(value.secure) ? [] : [path];
+  if (Array.isArray(value)) return value.flatMap((child, index) => findUnencryptedPaths(child, [...path, index]));
+  return isObject(value)
+    ? Object.entries(value).flatMap(([name, child]) => findUnencryptedPaths(child, [...path, name]))
+    : [];
 }
 
-function withoutSecure(value: unknown): unknown {
+function removeSecureValues(value: unknown): unknown {
   if (isSecure(value)) return null;
-  if (Array.isArray(value)) return value.map(withoutSecure);
+  if (Array.isArray(value)) return value.map(removeSecureValues);
   if (!isObject(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, withoutSecure(child)]));
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, removeSecureValues(child)]));
 }

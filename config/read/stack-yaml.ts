@@ -16,14 +16,14 @@ import {
   type YAMLError,
 } from "yaml";
 import { ConfigError, type Problem } from "../error";
-import { DEEPEST, TOO_DEEP } from "./json-text";
-import { holdsKnownSecret, withoutPlaceholders } from "./secret-form";
-import { renderName } from "./secret-text";
+import { MAX_NESTING_DEPTH, NESTED_TOO_DEEP_FAULT } from "./json-text";
+import { formatRedactedName } from "./redacted-text";
+import { containsKnownSecretFormat, removeSecretPlaceholders } from "./secret-detection";
 
 type Path = readonly PropertyKey[];
 
 /** Formats locations in a YAML file for messages. */
-interface Places {
+interface YamlLocations {
   /** The name of the file. */
   readonly name: string;
   position(offset: number): string;
@@ -31,7 +31,7 @@ interface Places {
 }
 
 /** The parsed value of a YAML file, and the problems of the values that may be read in an unexpected way. */
-export interface StackYaml {
+export interface ParsedStackYaml {
   readonly value: unknown;
   readonly problems: readonly Problem[];
 }
@@ -40,13 +40,13 @@ export interface StackYaml {
  * The maximum number of nodes that YAML aliases may repeat. It is more than any stack file needs, but too few to
  * exhaust the memory.
  */
-const MOST_REPEATED = 10_000;
+const MAX_REPEATED_NODES = 10_000;
 
 /**
  * A description of each error code of the `yaml` library. The library's own messages aren't used, because they quote
  * the line, which may contain a secret.
  */
-const YAML_CODES: Readonly<Record<ErrorCode, string>> = {
+const YAML_ERROR_DESCRIPTIONS: Readonly<Record<ErrorCode, string>> = {
   ALIAS_PROPS: "an alias with an anchor or a tag",
   BAD_ALIAS: "an alias without a name",
   BAD_COLLECTION_TYPE: "a tag that does not fit",
@@ -79,13 +79,13 @@ const CORE_TAGS = ["str", "int", "float", "bool", "null", "map", "seq"].map((nam
  * The result's `problems` are the values that YAML may read in an unexpected way.
  * @param pathOf Formats the path of a value for messages.
  */
-export function readStackYaml(name: string, given: string, pathOf: (path: Path) => string): StackYaml {
-  const text = normalizeLineEnds(given);
-  const problems = commentProblems(text, name);
-  const textProblems = findTextProblems(text, (line) => `${name}:${line}`);
+export function readStackYaml(name: string, rawText: string, pathOf: (path: Path) => string): ParsedStackYaml {
+  const text = normalizeLineEnds(rawText);
+  const problems = findSecretsInComments(text, name);
+  const textProblems = findStrayCharacterProblems(text, (line) => `${name}:${line}`);
   if (textProblems.length > 0) throw new ConfigError(name, [...textProblems, ...problems]);
   const lineCounter = new LineCounter();
-  const places: Places = {
+  const locations: YamlLocations = {
     name,
     path: pathOf,
     position(offset) {
@@ -98,15 +98,15 @@ export function readStackYaml(name: string, given: string, pathOf: (path: Path) 
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0 || problems.length > 0)
-    throw new ConfigError(name, [...syntaxProblems(errors, places), ...problems]);
-  const walk = new Walk(document, places);
-  const value = walk.value(document.contents, []);
-  if (walk.syntax.length > 0) throw new ConfigError(name, walk.syntax);
-  return { value, problems: walk.problems };
+    throw new ConfigError(name, [...toYamlSyntaxProblems(errors, locations), ...problems]);
+  const reader = new YamlValueReader(document, locations);
+  const value = reader.value(document.contents, []);
+  if (reader.syntax.length > 0) throw new ConfigError(name, reader.syntax);
+  return { value, problems: reader.problems };
 }
 
 /** The fix for each YAML error code that indicates wrong indentation. */
-const INDENTATION: Readonly<Partial<Record<ErrorCode, string>>> = {
+const INDENTATION_FIXES: Readonly<Partial<Record<ErrorCode, string>>> = {
   TAB_AS_INDENT: "indent with spaces",
   BAD_INDENT: "indent all keys of a section equally",
   BLOCK_AS_IMPLICIT_KEY: "indent all keys of a section equally, and put text with a colon in quotes",
@@ -116,17 +116,25 @@ const INDENTATION: Readonly<Partial<Record<ErrorCode, string>>> = {
  * Converts YAML syntax errors into problems, at most one for each line. An indentation error is returned alone, because
  * it causes errors in all lines after it.
  */
-export function syntaxProblems(errors: readonly YAMLError[], places: Pick<Places, "position">): readonly Problem[] {
+export function toYamlSyntaxProblems(
+  errors: readonly YAMLError[],
+  locations: Pick<YamlLocations, "position">,
+): readonly Problem[] {
   const indented = errors.find(({ code }) => code === "TAB_AS_INDENT") ?? errors[0];
-  const fix = indented === undefined ? undefined : INDENTATION[indented.code];
+  const fix = indented === undefined ? undefined : INDENTATION_FIXES[indented.code];
   if (indented !== undefined && fix !== undefined)
-    return [{ ...invalid(places.position(indented.pos[0]), YAML_CODES[indented.code]), fix }];
+    return [
+      { ...createSyntaxProblem(locations.position(indented.pos[0]), YAML_ERROR_DESCRIPTIONS[indented.code]), fix },
+    ];
   const lines = new Map<string, Problem>();
   for (const { pos, code } of errors) {
-    const path = places.position(pos[0]);
+    const path = locations.position(pos[0]);
     const line = path.replace(/:\d+$/, "");
     if (!lines.has(line))
-      lines.set(line, { ...invalid(path, YAML_CODES[code]), ...(code === "BAD_SCALAR_START" ? IN_QUOTES : {}) });
+      lines.set(line, {
+        ...createSyntaxProblem(path, YAML_ERROR_DESCRIPTIONS[code]),
+        ...(code === "BAD_SCALAR_START" ? ADD_QUOTES_FIX : {}),
+      });
   }
   return [...lines.values()];
 }
@@ -135,9 +143,9 @@ export function syntaxProblems(errors: readonly YAMLError[], places: Pick<Places
  * The fix for a YAML value that begins with a reserved character, which is most often the `@` before a patch file's
  * name.
  */
-const IN_QUOTES = { fix: "put the value in quotes" } as const;
+const ADD_QUOTES_FIX = { fix: "put the value in quotes" } as const;
 
-function invalid(path: string, what: string): Problem {
+function createSyntaxProblem(path: string, what: string): Problem {
   return { path, message: `is not valid YAML (${what})`, fix: "correct the line or the one above it" };
 }
 
@@ -168,7 +176,7 @@ const TEXT_FAULTS: readonly (readonly [form: RegExp, message: string, fix: strin
  * Finds control characters, Markdown code fences and misplaced no-break spaces, and reports the first line with each.
  * @param locate Formats a line number, counted from 1, for messages.
  */
-export function findTextProblems(text: string, locate: (line: number) => string): readonly Problem[] {
+export function findStrayCharacterProblems(text: string, locate: (line: number) => string): readonly Problem[] {
   const lines = text.split("\n");
   return TEXT_FAULTS.flatMap(([form, message, fix]) => {
     const index = lines.findIndex((line) => form.test(line));
@@ -177,10 +185,10 @@ export function findTextProblems(text: string, locate: (line: number) => string)
 }
 
 /** Finds secrets in YAML comments, where they are as exposed as in any other line. */
-function commentProblems(text: string, name: string): readonly Problem[] {
+function findSecretsInComments(text: string, name: string): readonly Problem[] {
   return text.split("\n").flatMap((line, index) => {
     const start = line.indexOf("#");
-    if (start < 0 || !holdsKnownSecret(withoutPlaceholders(line.slice(start)))) return [];
+    if (start < 0 || !containsKnownSecretFormat(removeSecretPlaceholders(line.slice(start)))) return [];
     return [
       {
         path: `${name}:${index + 1}`,
@@ -195,7 +203,7 @@ function commentProblems(text: string, name: string): readonly Problem[] {
  * Returns the end of a fix that suggests another way to write a number. It is empty for digits with a leading zero,
  * because they are an identifier and only need quotes.
  */
-function otherWay(value: number, source: string): string {
+function suggestOtherNotation(value: number, source: string): string {
   if (/^[-+]?0\d/.test(source)) return "";
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? `, or write ${value}` : ", or write a number with fewer digits";
 }
@@ -204,16 +212,16 @@ function otherWay(value: number, source: string): string {
  * The patterns of unquoted text that the Pulumi CLI reads as a number or a date, because it uses an older version of
  * YAML.
  */
-const OTHER_READINGS: readonly (readonly [form: RegExp, reading: string])[] = [
+const AMBIGUOUS_SCALARS: readonly (readonly [form: RegExp, reading: string])[] = [
   [/^[-+]?(?:0b[01_]+|\d[\d_]*_[\d_]*(?:\.\d*)?)$/i, "number"],
   [/^\d{4}-\d\d?-\d\d?(?:[Tt ].*)?$/, "date"],
 ];
 
 /** Converts a parsed YAML document into plain values, and collects the problems that it finds on the way. */
-class Walk {
+class YamlValueReader {
   readonly problems: Problem[] = [];
   readonly syntax: Problem[] = [];
-  readonly #places: Places;
+  readonly #locations: YamlLocations;
   /** The most recent YAML node with each anchor name. */
   readonly #anchors = new Map<string, Node>();
   /** The maps and lists that are still being read. An alias of one of them would be a cycle. */
@@ -222,16 +230,16 @@ class Walk {
   #aliases = 0;
   #repeated = 0;
 
-  constructor(document: Document.Parsed, places: Places) {
-    this.#places = places;
+  constructor(document: Document.Parsed, locations: YamlLocations) {
+    this.#locations = locations;
     this.#aliasProblem = {
-      path: places.name,
+      path: locations.name,
       message: "has YAML aliases that cannot be followed",
       fix: "write the values out",
     };
     if (document.directives?.yaml.explicit === true)
       this.problems.push({
-        path: places.name,
+        path: locations.name,
         message: "has a %YAML directive, which changes what values mean",
         fix: "remove the line",
       });
@@ -239,12 +247,13 @@ class Walk {
 
   value(node: ParsedNode | null, path: Path): unknown {
     if (node === null) return null;
-    if (this.#aliases > 0 && ++this.#repeated > MOST_REPEATED) return this.#badAlias();
-    if (path.length > DEEPEST) return this.#tell(path, TOO_DEEP.wrong, TOO_DEEP.fix);
+    if (this.#aliases > 0 && ++this.#repeated > MAX_REPEATED_NODES) return this.#badAlias();
+    if (path.length > MAX_NESTING_DEPTH)
+      return this.#report(path, NESTED_TOO_DEEP_FAULT.wrong, NESTED_TOO_DEEP_FAULT.fix);
     if (isAlias(node)) return this.#alias(node, path);
     if (node.anchor !== undefined && this.#aliases === 0) this.#anchors.set(node.anchor, node);
     if (node.tag !== undefined && !CORE_TAGS.includes(node.tag))
-      return this.#tell(path, "has a YAML tag, which has no meaning here", "write the plain value", node.tag);
+      return this.#report(path, "has a YAML tag, which has no meaning here", "write the plain value", node.tag);
     if (isScalar(node)) return this.#scalar(node, path);
     this.#open.add(node);
     const value = isSeq(node)
@@ -260,11 +269,11 @@ class Walk {
     for (const { key, value } of node.items) {
       if (!isScalar(key) || typeof key.value !== "string") {
         const got = isScalar(key) && key.source !== "" ? key.source : undefined;
-        this.#tell(path, "has a key that is not text", "write a plain name, or put it in quotes", got);
+        this.#report(path, "has a key that is not text", "write a plain name, or put it in quotes", got);
         continue;
       }
       if (key.value === "<<" && key.type === "PLAIN") {
-        this.#tell(
+        this.#report(
           path,
           "has a YAML merge key",
           "write the values out: the Pulumi CLI would merge them, but an offline preview does not",
@@ -272,7 +281,9 @@ class Walk {
         continue;
       }
       if (entries.has(key.value))
-        this.syntax.push(invalid(this.#places.position(key.range?.[0] ?? 0), YAML_CODES.DUPLICATE_KEY));
+        this.syntax.push(
+          createSyntaxProblem(this.#locations.position(key.range?.[0] ?? 0), YAML_ERROR_DESCRIPTIONS.DUPLICATE_KEY),
+        );
       entries.set(key.value, this.value(value, [...path, key.value]));
     }
     return Object.fromEntries(entries);
@@ -281,12 +292,17 @@ class Walk {
   #scalar(node: Scalar, path: Path): unknown {
     const { value, source } = node;
     if (typeof value === "string" && node.type === "PLAIN") {
-      const other = OTHER_READINGS.find(([form]) => form.test(value))?.[1];
+      const other = AMBIGUOUS_SCALARS.find(([form]) => form.test(value))?.[1];
       if (other !== undefined)
-        return this.#tell(path, `may be read as a ${other} by the Pulumi CLI`, "put it in quotes", value);
+        return this.#report(path, `may be read as a ${other} by the Pulumi CLI`, "put it in quotes", value);
     }
     if (typeof value !== "number" || source === undefined || String(value) === source) return value;
-    return this.#tell(path, `is read as the number ${value}`, `put it in quotes${otherWay(value, source)}`, source);
+    return this.#report(
+      path,
+      `is read as the number ${value}`,
+      `put it in quotes${suggestOtherNotation(value, source)}`,
+      source,
+    );
   }
 
   #alias(node: Extract<ParsedNode, { source: string }>, path: Path): unknown {
@@ -303,11 +319,11 @@ class Walk {
     return undefined;
   }
 
-  #tell(path: Path, message: string, fix: string, source?: string): undefined {
+  #report(path: Path, message: string, fix: string, source?: string): undefined {
     this.problems.push({
-      path: this.#places.path(path),
+      path: this.#locations.path(path),
       message,
-      ...(source === undefined ? {} : { got: renderName(source) }),
+      ...(source === undefined ? {} : { got: formatRedactedName(source) }),
       fix,
     });
     return undefined;

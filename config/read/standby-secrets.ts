@@ -3,29 +3,29 @@
  * each stack encrypts with its own key.
  */
 import { ConfigError } from "../error";
-import type { SecretKey } from "../schema/schema";
-import { readText } from "./json-text";
-import { NAMESPACE } from "./namespace";
-import { partOf } from "./schema-walk";
+import type { SecretConfigKey } from "../schema/schema";
+import { parseConfigValue } from "./json-text";
+import { CONFIG_NAMESPACE } from "./namespace";
+import { getOwnProperty } from "./schema-walk";
 import { readStackFile, type StackFile } from "./stack-file";
 
-const CLUSTER_SECRETS: readonly SecretKey[] = ["secretsBundle", "secretsBundleIdentity", "talosAuthority"];
+const CLUSTER_SECRETS: readonly SecretConfigKey[] = ["secretsBundle", "secretsBundleIdentity", "talosAuthority"];
 
 /**
  * Returns whether a configuration key, with its namespace, stores the cluster's own keys, such as the secrets bundle. A
  * standby doesn't share these with its primary, but creates its own.
  */
-export function isClusterSecret(key: string): boolean {
-  return CLUSTER_SECRETS.some((name) => key === `${NAMESPACE}:${name}`);
+export function isClusterSpecificSecret(key: string): boolean {
+  return CLUSTER_SECRETS.some((name) => key === `${CONFIG_NAMESPACE}:${name}`);
 }
 
 /**
  * Returns the stack file of the primary environment that `standby.of` names. Returns undefined if that key isn't set,
  * or if the file is missing or invalid.
  */
-export function readPrimaryFile({ values }: StackFile, directory: string): StackFile | undefined {
-  const section = readText(values[`${NAMESPACE}:standby`] ?? "{}");
-  const name = "value" in section ? partOf(section.value, "of") : undefined;
+export function readPrimaryStackFile({ values }: StackFile, directory: string): StackFile | undefined {
+  const section = parseConfigValue(values[`${CONFIG_NAMESPACE}:standby`] ?? "{}");
+  const name = "value" in section ? getOwnProperty(section.value, "of") : undefined;
   try {
     return typeof name === "string" ? readStackFile(directory, name) : undefined;
   } catch (error) {
@@ -39,7 +39,7 @@ export function readPrimaryFile({ values }: StackFile, directory: string): Stack
  * `addPrimarySecretPlaceholders` has no digest, so it counts as not set.
  */
 export function listMissingSecrets(standby: StackFile, primary: StackFile): readonly string[] {
-  return primary.secretKeys.filter((key) => !isClusterSecret(key) && standby.digests?.[key] === undefined);
+  return primary.secretKeys.filter((key) => !isClusterSpecificSecret(key) && standby.digests?.[key] === undefined);
 }
 
 /**
@@ -47,10 +47,10 @@ export function listMissingSecrets(standby: StackFile, primary: StackFile): read
  * program that requires those secrets. It does so only until `bootstrap` has created the stack's KMS key, because the
  * stack can't store a secret before that.
  */
-export function assumePrimarySecrets(stackFile: StackFile, directory: string): StackFile {
+export function addPrimarySecretPlaceholders(stackFile: StackFile, directory: string): StackFile {
   const hasSecretsProvider = stackFile.digests?.["secretsprovider"] !== undefined;
   if (hasSecretsProvider) return stackFile;
-  const primary = readPrimaryFile(stackFile, directory);
+  const primary = readPrimaryStackFile(stackFile, directory);
   if (primary === undefined) return stackFile;
   const missing = listMissingSecrets(stackFile, primary);
   if (missing.length === 0) return stackFile;

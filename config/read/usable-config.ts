@@ -4,10 +4,10 @@
  */
 import { z } from "zod";
 import { ConfigError } from "../error";
-import { configSchema, type StackConfig } from "../schema/schema";
-import { type ConfigValues, environmentProblems, readSections } from "./check";
-import { childOf, listChildren, partOf, unwrapped } from "./schema-walk";
-import { renderPath } from "./secret-text";
+import { type StackConfig, stackConfigSchema } from "../schema/schema";
+import { type ConfigValues, readUnvalidatedSections, validateEnvironmentName } from "./check";
+import { formatConfigPath } from "./redacted-text";
+import { getChildSchema, getOwnProperty, listChildSchemas, unwrapSchema } from "./schema-walk";
 
 type Path = readonly PropertyKey[];
 
@@ -18,31 +18,33 @@ type Path = readonly PropertyKey[];
  * cluster may be running with it.
  * @param error The error that `checkConfig` threw.
  */
-export function readUsableConfig(source: ConfigValues, error: ConfigError): StackConfig {
-  if (environmentProblems(source.environment).length > 0) throw error;
-  const input = readSections(source);
-  const { issues = [] } = configSchema.safeParse(input).error ?? {};
-  const listProblems = (path: Path) => error.problems.filter((one) => one.path.startsWith(renderPath(path)));
+export function readConfigDespiteProblems(source: ConfigValues, error: ConfigError): StackConfig {
+  if (validateEnvironmentName(source.environment).length > 0) throw error;
+  const input = readUnvalidatedSections(source);
+  const { issues = [] } = stackConfigSchema.safeParse(input).error ?? {};
+  const listProblems = (path: Path) =>
+    error.problems.filter((problem) => problem.path.startsWith(formatConfigPath(path)));
   const reject = (path: Path): never => {
     const problems = listProblems(path);
     throw new ConfigError(error.subject, problems.length > 0 ? problems : error.problems);
   };
   const read = (schema: z.ZodType, value: unknown, path: Path): unknown => {
-    const below = issues.filter((issue) => path.every((part, index) => issue.path[index] === part));
+    const issuesBelow = issues.filter((issue) => path.every((part, index) => issue.path[index] === part));
     // The `account` section decides where a command acts, so it must pass its validation rules as well as the schema.
-    const isMisplaced = path[0] === "account" && listProblems(path).length > 0;
-    if (below.length === 0 && !isMisplaced && path.length > 0) return schema.parse(value);
-    const inner = unwrapped(schema);
-    const own = below.filter((issue) => issue.path.length === path.length);
-    const hasParts = inner instanceof z.ZodObject || (inner instanceof z.ZodArray && !isMisplaced);
-    if (!hasParts || own.some(({ code }) => code !== "unrecognized_keys")) return reject(path);
+    const hasAccountProblem = path[0] === "account" && listProblems(path).length > 0;
+    if (issuesBelow.length === 0 && !hasAccountProblem && path.length > 0) return schema.parse(value);
+    const inner = unwrapSchema(schema);
+    const ownIssues = issuesBelow.filter((issue) => issue.path.length === path.length);
+    const hasParts = inner instanceof z.ZodObject || (inner instanceof z.ZodArray && !hasAccountProblem);
+    if (!hasParts || ownIssues.some(({ code }) => code !== "unrecognized_keys")) return reject(path);
     const result = Array.isArray(value) ? [] : {};
-    const names = Array.isArray(value) ? value.keys() : listChildren(inner).keys();
+    const names = Array.isArray(value) ? value.keys() : listChildSchemas(inner).keys();
     for (const name of names) {
-      const child = childOf(inner, name, value) ?? z.never();
-      const given = partOf(value, name);
-      const at = [...path, name];
-      const get = () => (given === undefined && own.length > 0 ? reject(path) : read(child, given, at));
+      const child = getChildSchema(inner, name, value) ?? z.never();
+      const childValue = getOwnProperty(value, name);
+      const childPath = [...path, name];
+      const get = () =>
+        childValue === undefined && ownIssues.length > 0 ? reject(path) : read(child, childValue, childPath);
       Object.defineProperty(result, name, { get, enumerable: true });
     }
     return result;
@@ -50,7 +52,7 @@ export function readUsableConfig(source: ConfigValues, error: ConfigError): Stac
   // Reading `patches` or `aws` throws, because only a deployment needs these two properties.
   const unread = { get: () => reject([]) };
   const environment = { value: source.environment, enumerable: true };
-  return Object.defineProperties(read(configSchema, input, []) as StackConfig, {
+  return Object.defineProperties(read(stackConfigSchema, input, []) as StackConfig, {
     environment,
     patches: unread,
     aws: unread,

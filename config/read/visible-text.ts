@@ -3,11 +3,11 @@
  * direction.
  */
 
-const HIDDEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Zl}\p{Zp}]/gu;
+const INVISIBLE_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Zl}\p{Zp}]/gu;
 
 /** Escapes control, formatting and text direction characters as `\uXXXX`. */
-export function visible(text: string): string {
-  return text.replace(HIDDEN, (character) =>
+export function escapeControlCharacters(text: string): string {
+  return text.replace(INVISIBLE_CHARACTERS, (character) =>
     Array.from(
       { length: character.length },
       (_, index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`,

@@ -1,12 +1,12 @@
 /** Validates that the access methods in a stack file are complete and fit the network. */
-import { architectureOf } from "../schema/instance-type";
-import { destinations, isBehindTransitGateway } from "./destinations";
-import { usesTransitGateway } from "./egress";
-import { type Rule, when } from "./rule";
+import { getInstanceArchitecture } from "../schema/instance-type";
+import { isBehindTransitGateway, listCollectorAndMirrorCidrs } from "./collector-and-mirrors";
+import { hasTransitGatewayDestination } from "./egress";
+import { type ValidationRule, violationIf } from "./validation-rule";
 import { hasExistingVpc } from "./vpc";
 
-const wayIn: Rule = ({ access }) =>
-  when(
+const checkAccessMethodExists: ValidationRule = ({ access }) =>
+  violationIf(
     access !== undefined && !("bastion" in access) && !("clientVpn" in access),
     ["access"],
     "must have at least one way in",
@@ -17,15 +17,15 @@ const wayIn: Rule = ({ access }) =>
  * Checks that `access.podRoleVpcArns` has an STS endpoint to go with it, and names only VPCs in the environment's
  * region. Either mistake would deny every pod its IAM role.
  */
-const podRoleVpcs: Rule = ({ access, account, network }) => [
-  ...when(
+const checkPodRoleVpcs: ValidationRule = ({ access, account, network }) => [
+  ...violationIf(
     access?.podRoleVpcArns !== undefined && network?.endpoints === "s3",
     ["access", "podRoleVpcArns"],
     "need an STS endpoint",
     "set network.endpoints to all, or remove them",
   ),
   ...(access?.podRoleVpcArns ?? []).flatMap((arn, index) =>
-    when(
+    violationIf(
       arn !== undefined && account?.region !== undefined && arn.split(":")[3] !== account.region,
       ["access", "podRoleVpcArns", index],
       `must be a VPC in ${account?.region}`,
@@ -35,27 +35,27 @@ const podRoleVpcs: Rule = ({ access, account, network }) => [
 ];
 
 /** Checks that admin networks have a transit gateway, and that a transit gateway has a network behind it. */
-const transitGateway: Rule = (sections) => {
+const checkTransitGateway: ValidationRule = (sections) => {
   const { access } = sections;
   const networks = access?.adminCidrs;
   const clients = sections.applications === undefined ? [] : sections.applications.cidrs;
   if (access === undefined || networks === undefined || clients === undefined || hasExistingVpc(sections)) return [];
-  const given = "transitGatewayId" in access;
+  const hasTransitGateway = "transitGatewayId" in access;
   const carriesEgress = sections.network?.nat === "transit-gateway" && sections.network.mode !== "isolated";
   return [
-    ...when(
-      networks.length > 0 && !given,
+    ...violationIf(
+      networks.length > 0 && !hasTransitGateway,
       ["access", "adminCidrs"],
       "need a transit gateway",
       "set access.transitGatewayId, or remove them",
     ),
-    ...when(
-      given &&
+    ...violationIf(
+      hasTransitGateway &&
         !carriesEgress &&
         networks.length === 0 &&
         clients.length === 0 &&
-        !usesTransitGateway(sections) &&
-        destinations(sections).every(({ block }) => isBehindTransitGateway(sections, block) === false),
+        !hasTransitGatewayDestination(sections) &&
+        listCollectorAndMirrorCidrs(sections).every(({ block }) => isBehindTransitGateway(sections, block) === false),
       ["access", "transitGatewayId"],
       "has no network behind it",
       "set access.adminCidrs, applications.cidrs or a private network of a destination, the collector or a mirror, or remove it",
@@ -63,8 +63,8 @@ const transitGateway: Rule = (sections) => {
   ];
 };
 
-const isolatedApi: Rule = ({ access, network }) =>
-  when(
+const checkIsolatedApi: ValidationRule = ({ access, network }) =>
+  violationIf(
     network?.mode === "isolated" && access?.api?.exposure === "allow-list",
     ["access", "api", "exposure"],
     "must be private when network.mode is isolated",
@@ -75,22 +75,22 @@ const isolatedApi: Rule = ({ access, network }) =>
  * The prefix length of the smallest VPC that can have a Client VPN. In a /20, the subnets for the VPN's associations
  * are only /27.
  */
-const SMALLEST_WITH_VPN = 19;
+const MAX_VPC_PREFIX_WITH_VPN = 19;
 
-const vpnSubnets: Rule = (sections) => {
+const checkVpnSubnets: ValidationRule = (sections) => {
   const { access, network } = sections;
   const prefix = Number(network?.vpcCidr?.split("/")[1]);
-  return when(
-    access?.clientVpn !== undefined && !hasExistingVpc(sections) && prefix > SMALLEST_WITH_VPN,
+  return violationIf(
+    access?.clientVpn !== undefined && !hasExistingVpc(sections) && prefix > MAX_VPC_PREFIX_WITH_VPN,
     ["network", "vpcCidr"],
-    `is smaller than /${SMALLEST_WITH_VPN}, with access.clientVpn`,
-    `use at least a /${SMALLEST_WITH_VPN}: an association always needs 20 free addresses in its subnet`,
+    `is smaller than /${MAX_VPC_PREFIX_WITH_VPN}, with access.clientVpn`,
+    `use at least a /${MAX_VPC_PREFIX_WITH_VPN}: an association always needs 20 free addresses in its subnet`,
   );
 };
 
-const accessGroup: Rule = ({ access }) => {
+const checkVpnAccessGroup: ValidationRule = ({ access }) => {
   const vpn = access?.clientVpn;
-  return when(
+  return violationIf(
     vpn?.accessGroupId !== undefined && !("samlProviderArn" in vpn),
     ["access", "clientVpn", "accessGroupId"],
     "needs a SAML provider",
@@ -104,27 +104,27 @@ function findArchitectureInName(imageName: string): "arm64" | "amd64" | undefine
   return undefined;
 }
 
-const bastionArchitecture: Rule = ({ access }) => {
+const checkBastionArchitecture: ValidationRule = ({ access }) => {
   const bastion = access?.bastion;
   const image = bastion?.image;
   const type = bastion?.instanceType;
   if (type === undefined || image === undefined || !("name" in image) || image.name === undefined) return [];
-  const named = findArchitectureInName(image.name);
-  return when(
-    named !== undefined && named !== architectureOf(type),
+  const imageArchitecture = findArchitectureInName(image.name);
+  return violationIf(
+    imageArchitecture !== undefined && imageArchitecture !== getInstanceArchitecture(type),
     ["access", "bastion", "instanceType"],
-    `is ${architectureOf(type)}, but the image's name says ${named}`,
+    `is ${getInstanceArchitecture(type)}, but the image's name says ${imageArchitecture}`,
     "use an instance type and an image with the same architecture",
   );
 };
 
 /** The validation rules for the `access` section. */
-export const ACCESS_RULES: readonly Rule[] = [
-  wayIn,
-  transitGateway,
-  isolatedApi,
-  vpnSubnets,
-  accessGroup,
-  bastionArchitecture,
-  podRoleVpcs,
+export const ACCESS_VALIDATION_RULES: readonly ValidationRule[] = [
+  checkAccessMethodExists,
+  checkTransitGateway,
+  checkIsolatedApi,
+  checkVpnSubnets,
+  checkVpnAccessGroup,
+  checkBastionArchitecture,
+  checkPodRoleVpcs,
 ];

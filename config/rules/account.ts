@@ -1,14 +1,14 @@
 /** Validates that the zones, backup regions and ARNs in a stack file match its account and region. */
-import { arnPartition, isKnownRegion, suggestRegion, zonesOf } from "../schema/regions";
-import { type Finding, type Rule, type Sections, when } from "./rule";
+import { getArnPartition, isKnownRegion, listRegionZones, suggestRegion } from "../schema/regions";
+import { type RuleViolation, type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
 
-const zones: Rule = ({ account, protection }) => {
+const checkZones: ValidationRule = ({ account, protection }) => {
   const region = account?.region;
-  const named = account?.zones;
-  if (named === undefined) return [];
-  const known = region === undefined ? [] : zonesOf(region);
-  const outside = named.flatMap((zone, index) =>
-    when(
+  const listedZones = account?.zones;
+  if (listedZones === undefined) return [];
+  const known = region === undefined ? [] : listRegionZones(region);
+  const outside = listedZones.flatMap((zone, index) =>
+    violationIf(
       zone !== undefined && region !== undefined && !known.includes(zone),
       ["account", "zones", index],
       `is not a zone of ${region}`,
@@ -17,16 +17,16 @@ const zones: Rule = ({ account, protection }) => {
   );
   // If all zones belong to a region with a similar name, the typo is in `account.region` and not in the zones.
   const near = region === undefined || isKnownRegion(region) ? undefined : suggestRegion(region);
-  const misspelled = when(
-    near !== undefined && named.every((zone) => zone?.slice(0, -1) === near),
+  const misspelled = violationIf(
+    near !== undefined && listedZones.every((zone) => zone?.slice(0, -1) === near),
     ["account", "region"],
     "is not the region of account.zones",
     `did you mean "${near}"?`,
   );
   return [
     ...(misspelled.length > 0 ? misspelled : outside),
-    ...when(
-      named.length === 1 && protection?.disposable === false,
+    ...violationIf(
+      listedZones.length === 1 && protection?.disposable === false,
       ["account", "zones"],
       "must name at least 2 zones",
       "add a zone, because losing the only one means losing the cluster, or set protection.disposable",
@@ -34,20 +34,20 @@ const zones: Rule = ({ account, protection }) => {
   ];
 };
 
-const backupRegions: Rule = ({ account }) =>
+const checkBackupRegions: ValidationRule = ({ account }) =>
   (account?.backupRegions ?? []).flatMap((region, index) => {
     const home = account?.region;
     if (region === undefined || home === undefined) return [];
     const path = ["account", "backupRegions", index];
     return [
-      ...when(
+      ...violationIf(
         region === home,
         path,
         "is the home region",
         "name another region, so that copies survive the loss of this one",
       ),
-      ...when(
-        arnPartition(region) !== arnPartition(home),
+      ...violationIf(
+        getArnPartition(region) !== getArnPartition(home),
         path,
         `is not in the AWS partition of ${home}`,
         "name a region of the same partition: AWS replicates nothing between partitions",
@@ -55,16 +55,21 @@ const backupRegions: Rule = ({ account }) =>
     ];
   });
 
-const secondAccount: Rule = ({ account, backups }) => {
+const checkSecondAccount: ValidationRule = ({ account, backups }) => {
   const [, partition, , region, id] = backups?.secondAccount?.keyArn?.split(":") ?? [];
   const home = account?.region;
   if (id === undefined || home === undefined) return [];
   const path = ["backups", "secondAccount", "keyArn"];
   return [
-    ...when(id === account?.id, path, "is in the environment's own account", "deploy the template in another one"),
-    ...when(region === home, path, "is in the home region", "deploy the template in another one"),
-    ...when(
-      partition !== arnPartition(home),
+    ...violationIf(
+      id === account?.id,
+      path,
+      "is in the environment's own account",
+      "deploy the template in another one",
+    ),
+    ...violationIf(region === home, path, "is in the home region", "deploy the template in another one"),
+    ...violationIf(
+      partition !== getArnPartition(home),
       path,
       `is not in the AWS partition of ${home}`,
       "use an account of the same partition",
@@ -76,24 +81,28 @@ const secondAccount: Rule = ({ account, backups }) => {
  * Checks that an ARN (`arn:<partition>:<service>:<region>:<account>:...`) is in the environment's partition, region and
  * account. An empty region, as in IAM ARNs, is not compared.
  */
-function foreign(path: Finding["path"], arn: string | undefined, own: Sections["account"]): readonly Finding[] {
+function checkArnInOwnAccount(
+  path: RuleViolation["path"],
+  arn: string | undefined,
+  own: ValidConfigSections["account"],
+): readonly RuleViolation[] {
   const { region, id: account } = own ?? {};
   const [, partition, , arnRegion, arnAccount] = arn?.split(":") ?? [];
   if (arn === undefined) return [];
   return [
-    ...when(
-      region !== undefined && partition !== arnPartition(region),
+    ...violationIf(
+      region !== undefined && partition !== getArnPartition(region),
       path,
       `is not in the AWS partition of ${region}`,
-      `use an ARN of ${arnPartition(region ?? "")}`,
+      `use an ARN of ${getArnPartition(region ?? "")}`,
     ),
-    ...when(
+    ...violationIf(
       region !== undefined && arnRegion !== "" && arnRegion !== region,
       path,
       `must be in region ${region}`,
       "use the one in account.region",
     ),
-    ...when(
+    ...violationIf(
       account !== undefined && arnAccount !== account,
       path,
       `must belong to account ${account}`,
@@ -102,24 +111,24 @@ function foreign(path: Finding["path"], arn: string | undefined, own: Sections["
   ];
 }
 
-const arns: Rule = ({ access, account, logs }) => {
+const checkArns: ValidationRule = ({ access, account, logs }) => {
   const vpn = access?.clientVpn;
   const trail = logs?.trail;
   const trailArn = trail?.mode === "existing" ? trail.arn : undefined;
   return [
     ...(account?.deployRoleArns ?? []).flatMap((role, index) =>
-      foreign(["account", "deployRoleArns", index], role, account),
+      checkArnInOwnAccount(["account", "deployRoleArns", index], role, account),
     ),
-    ...foreign(["account", "permissionsBoundaryArn"], account?.permissionsBoundaryArn, account),
-    ...foreign(["account", "deployBoundaryArn"], account?.deployBoundaryArn, account),
-    ...foreign(["account", "podBoundaryArn"], account?.podBoundaryArn, account),
-    ...foreign(["access", "clientVpn", "serverCertificateArn"], vpn?.serverCertificateArn, account),
-    ...foreign(["access", "clientVpn", "clientCaCertificateArn"], vpn?.clientCaCertificateArn, account),
-    ...foreign(["access", "clientVpn", "samlProviderArn"], vpn?.samlProviderArn, account),
-    ...when(
+    ...checkArnInOwnAccount(["account", "permissionsBoundaryArn"], account?.permissionsBoundaryArn, account),
+    ...checkArnInOwnAccount(["account", "deployBoundaryArn"], account?.deployBoundaryArn, account),
+    ...checkArnInOwnAccount(["account", "podBoundaryArn"], account?.podBoundaryArn, account),
+    ...checkArnInOwnAccount(["access", "clientVpn", "serverCertificateArn"], vpn?.serverCertificateArn, account),
+    ...checkArnInOwnAccount(["access", "clientVpn", "clientCaCertificateArn"], vpn?.clientCaCertificateArn, account),
+    ...checkArnInOwnAccount(["access", "clientVpn", "samlProviderArn"], vpn?.samlProviderArn, account),
+    ...violationIf(
       trailArn !== undefined &&
         account?.region !== undefined &&
-        trailArn.split(":")[1] !== arnPartition(account.region),
+        trailArn.split(":")[1] !== getArnPartition(account.region),
       ["logs", "trail", "arn"],
       `is not in the AWS partition of ${account?.region}`,
       "name a trail that records this account",
@@ -128,4 +137,9 @@ const arns: Rule = ({ access, account, logs }) => {
 };
 
 /** The validation rules for the zones, regions and ARNs that must match the `account` section. */
-export const ACCOUNT_RULES: readonly Rule[] = [zones, backupRegions, secondAccount, arns];
+export const ACCOUNT_VALIDATION_RULES: readonly ValidationRule[] = [
+  checkZones,
+  checkBackupRegions,
+  checkSecondAccount,
+  checkArns,
+];

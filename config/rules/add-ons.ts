@@ -1,15 +1,15 @@
 /** Validates that the settings of add-ons have an effect, and that worker pools can scale safely. */
 import type { AddOnName } from "../schema/add-ons-schema";
-import { architectureOf, sizeOf } from "../schema/instance-type";
-import { type Finding, type Rule, when } from "./rule";
+import { getInstanceArchitecture, getInstanceSizeName } from "../schema/instance-type";
+import { type RuleViolation, type ValidationRule, violationIf } from "./validation-rule";
 
 /**
  * Rejects settings for add-ons that are not installed, and checks that cert-manager has the IAM roles for service
  * accounts that it needs.
  */
-const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, workers }) => {
-  const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly Finding[] =>
-    when(
+const checkInstalled: ValidationRule = ({ addOns, applications, disabledParts, gitOps, workers }) => {
+  const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly RuleViolation[] =>
+    violationIf(
       isAbsent && Object.keys(addOns?.[name] ?? {}).length > 0,
       ["addOns", name],
       "has no effect, because the add-on is not installed",
@@ -18,7 +18,7 @@ const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, wor
   const hasFixedPools = workers?.every((pool) => pool?.min !== undefined && pool.min === pool.max) === true;
   const hasCertManager = "hostedZoneId" in { ...applications, ...applications?.secondGateway };
   return [
-    ...when(
+    ...violationIf(
       hasCertManager && disabledParts?.includes("irsa") === true,
       ["disabledParts"],
       "has irsa, which cert-manager needs for Route 53",
@@ -26,7 +26,7 @@ const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, wor
     ),
     ...requireKey("cert-manager", applications !== undefined && !hasCertManager, "set applications.hostedZoneId"),
     ...requireKey("flux", gitOps?.repositories?.length === 0, "add gitOps.repositories"),
-    ...when(
+    ...violationIf(
       gitOps?.helmController === true && gitOps.repositories?.length === 0,
       ["gitOps", "helmController"],
       "has no effect, because Flux is not installed",
@@ -44,23 +44,29 @@ const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, wor
  * Checks that a pool's additional instance types are distinct, and have the architecture and size of its main type. The
  * cluster autoscaler assumes a group's first type for all of its nodes, and all types boot the same AMI.
  */
-const checkAdditionalTypes: Rule = ({ workers }) =>
+const checkAdditionalTypes: ValidationRule = ({ workers }) =>
   (workers ?? []).flatMap((pool, index) =>
-    (pool?.additionalInstanceTypes ?? []).flatMap((type, place, types) => {
+    (pool?.additionalInstanceTypes ?? []).flatMap((type, typeIndex, types) => {
       const main = pool?.instanceType;
       if (type === undefined || main === undefined) return [];
-      const path = ["workers", index, "additionalInstanceTypes", place];
+      const path = ["workers", index, "additionalInstanceTypes", typeIndex];
       return [
-        ...when(type === main || types.indexOf(type) < place, path, "is listed already", "list each type once"),
-        ...when(
-          architectureOf(type) !== architectureOf(main) || sizeOf(type) !== sizeOf(main),
+        ...violationIf(
+          type === main || types.indexOf(type) < typeIndex,
+          path,
+          "is listed already",
+          "list each type once",
+        ),
+        ...violationIf(
+          getInstanceArchitecture(type) !== getInstanceArchitecture(main) ||
+            getInstanceSizeName(type) !== getInstanceSizeName(main),
           path,
           `must have the architecture and size of ${main}`,
-          `use an ${architectureOf(main)} type of the size ${sizeOf(main)} with as much memory, or add a pool`,
+          `use an ${getInstanceArchitecture(main)} type of the size ${getInstanceSizeName(main)} with as much memory, or add a pool`,
         ),
       ];
     }),
   );
 
 /** The validation rules for add-ons and for the instance types of autoscaled pools. */
-export const ADD_ON_RULES: readonly Rule[] = [checkInstalled, checkAdditionalTypes];
+export const ADD_ON_VALIDATION_RULES: readonly ValidationRule[] = [checkInstalled, checkAdditionalTypes];

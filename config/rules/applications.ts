@@ -2,32 +2,33 @@
  * Validates that the settings that expose applications to users are complete, and fit the network and the worker pools.
  */
 
-import { renderPath } from "../read/secret-text";
-import { checkAllow } from "../schema/allow";
-import { MOST_NAMES } from "../schema/applications-schema";
-import { isCertified, listGatewayKinds, listGateways } from "../schema/gateways";
-import { checkRouting } from "../schema/hostnames";
-import { routingSchema } from "../schema/namespace-args";
-import { type Finding, type Rule, when } from "./rule";
-import { lacksPrivateRoutes } from "./vpc";
+import { formatConfigPath } from "../read/redacted-text";
+import { validateAllowEntries } from "../schema/allow";
+import { MAX_ADDITIONAL_DNS_NAMES } from "../schema/applications-schema";
+import { isHostCoveredByCertificate, listGatewayKinds, listGateways } from "../schema/gateways";
+import { validateRoutingAgainstGateways } from "../schema/hostnames";
+import { namespaceRoutingSchema } from "../schema/namespace-args";
+import { type RuleViolation, type ValidationRule, violationIf } from "./validation-rule";
+import { lacksRouteToPrivateNetworks } from "./vpc";
 
 const PATH = ["applications"];
-const OPTIONAL = ["hostedZoneId", "additionalNames", "dnsRecord", "redirectHttp", "allowList", "secondGateway"];
+const OPTIONAL_KEYS = ["hostedZoneId", "additionalNames", "dnsRecord", "redirectHttp", "allowList", "secondGateway"];
 
 /**
  * Checks that exposed applications have a pool and a domain. With `exposure: none` it rejects the gateway's keys,
  * because they have no effect, and a user who sets them expects applications to be reachable.
  */
-const complete: Rule = ({ applications }) => {
+const checkRequiredKeys: ValidationRule = ({ applications }) => {
   const exposure = applications?.exposure;
   if (applications === undefined || exposure === undefined) return [];
   const isOpen = exposure !== "none";
-  return ["pool", "domain", ...OPTIONAL].flatMap((name) => {
+  return ["pool", "domain", ...OPTIONAL_KEYS].flatMap((name) => {
     const path = [...PATH, name];
-    const given = name in applications;
-    if (!isOpen) return when(given, path, "has no effect without exposure", 'set exposure to "networks" or "internet"');
-    return when(
-      !given && !OPTIONAL.includes(name),
+    const isPresent = name in applications;
+    if (!isOpen)
+      return violationIf(isPresent, path, "has no effect without exposure", 'set exposure to "networks" or "internet"');
+    return violationIf(
+      !isPresent && !OPTIONAL_KEYS.includes(name),
       path,
       `is missing, with exposure ${exposure}`,
       name === "pool"
@@ -38,19 +39,19 @@ const complete: Rule = ({ applications }) => {
 };
 
 /** Checks that the client networks in `applications.cidrs` have an internal gateway and a route. */
-const ownNetworks: Rule = (sections) => {
+const checkClientNetworks: ValidationRule = (sections) => {
   const { exposure, cidrs } = sections.applications ?? {};
   if (exposure === undefined || cidrs === undefined || cidrs.length === 0) return [];
   const hasInternal = listGatewayKinds(sections.applications).includes("internal");
   return [
-    ...when(
+    ...violationIf(
       !hasInternal,
       [...PATH, "cidrs"],
       `have no effect with exposure ${exposure}`,
       'set exposure to "networks", add a secondGateway, or remove them',
     ),
-    ...when(
-      hasInternal && lacksPrivateRoutes(sections),
+    ...violationIf(
+      hasInternal && lacksRouteToPrivateNetworks(sections),
       [...PATH, "cidrs"],
       "need a transit gateway",
       "set access.transitGatewayId, or remove them",
@@ -58,37 +59,37 @@ const ownNetworks: Rule = (sections) => {
   ];
 };
 
-const checkGateways: Rule = ({ applications = {} }) => {
+const checkGateways: ValidationRule = ({ applications = {} }) => {
   const second = applications.secondGateway;
   const sections = [
     [PATH, applications],
     [[...PATH, "secondGateway"], second ?? {}],
   ] as const;
   return [
-    ...when(
+    ...violationIf(
       second !== undefined && !("domain" in second),
       [...PATH, "secondGateway", "domain"],
       "is missing",
       'name the domain of its applications, for example "corp.example.com"',
     ),
-    ...when(
+    ...violationIf(
       "allowList" in applications && listGatewayKinds(applications).join() === "internal",
       [...PATH, "allowList"],
       "has no effect without a public gateway",
       "list private networks in applications.cidrs, or add a secondGateway",
     ),
     ...sections.flatMap(([path, keys]) => {
-      const requireZone = (value: unknown, ...at: readonly PropertyKey[]): readonly Finding[] =>
-        when(
+      const requireZone = (value: unknown, ...at: readonly PropertyKey[]): readonly RuleViolation[] =>
+        violationIf(
           value !== undefined && !("hostedZoneId" in keys),
           [...path, ...at],
-          `needs ${renderPath([...path, "hostedZoneId"])}`,
+          `needs ${formatConfigPath([...path, "hostedZoneId"])}`,
           "set that too, or remove this key: without it, you provide all records and the certificate",
         );
       return [
         ...requireZone(keys.dnsRecord, "dnsRecord"),
-        ...(keys.additionalNames ?? []).flatMap((one, index) =>
-          requireZone(one?.hostedZoneId, "additionalNames", index, "hostedZoneId"),
+        ...(keys.additionalNames ?? []).flatMap((additionalName, index) =>
+          requireZone(additionalName?.hostedZoneId, "additionalNames", index, "hostedZoneId"),
         ),
       ];
     }),
@@ -99,35 +100,43 @@ const checkGateways: Rule = ({ applications = {} }) => {
  * Checks that no DNS name of a gateway is listed twice or covered by one of that gateway's wildcards. A name can have
  * only one record, and Let's Encrypt rejects an order with a name that one of its wildcards covers.
  */
-const checkNames: Rule = ({ applications }) => {
+const checkNames: ValidationRule = ({ applications }) => {
   // The names are truncated, because the schema already rejects a longer list, and the list may be as long as a file.
-  const gateways = listGateways(applications).map(({ names }) => names.slice(0, MOST_NAMES + 1));
+  const gateways = listGateways(applications).map(({ names }) => names.slice(0, MAX_ADDITIONAL_DNS_NAMES + 1));
   return gateways.flatMap((names) =>
     names.flatMap((own) => {
       const first = gateways.flat().find(({ name }) => name === own.name);
-      const other = first === own ? names.find((one) => one.name !== own.name && isCertified(own.name, [one])) : first;
+      const other =
+        first === own
+          ? names.find((candidate) => candidate.name !== own.name && isHostCoveredByCertificate(own.name, [candidate]))
+          : first;
       if (other === undefined) return [];
       return {
         path: own.path,
-        wrong: `is covered by ${renderPath(other.path)}`,
+        wrong: `is covered by ${formatConfigPath(other.path)}`,
         fix: "remove it, or use another name",
       };
     }),
   );
 };
 
-const knownPool: Rule = ({ applications, workers }) => {
+const checkPoolExists: ValidationRule = ({ applications, workers }) => {
   const pool = applications?.pool;
   const names = workers?.map((worker) => worker?.name);
   if (pool === undefined || names === undefined || names.includes(undefined)) return [];
-  return when(!names.includes(pool), [...PATH, "pool"], "is not a worker pool", `use one of ${names.join(", ")}`);
+  return violationIf(
+    !names.includes(pool),
+    [...PATH, "pool"],
+    "is not a worker pool",
+    `use one of ${names.join(", ")}`,
+  );
 };
 
 /** Rejects the features that need the internet if `network.mode` is `isolated`. */
-const isolated: Rule = ({ access, applications, gitOps, network }) => {
+const checkIsolatedNetwork: ValidationRule = ({ access, applications, gitOps, network }) => {
   if (network?.mode !== "isolated") return [];
-  const reject = (isSet: boolean, path: Finding["path"], fix: string): readonly Finding[] =>
-    when(isSet, path, "cannot be used when network.mode is isolated", fix);
+  const reject = (isSet: boolean, path: RuleViolation["path"], fix: string): readonly RuleViolation[] =>
+    violationIf(isSet, path, "cannot be used when network.mode is isolated", fix);
   return [
     ...reject(
       access?.singleSignOn !== undefined,
@@ -139,7 +148,7 @@ const isolated: Rule = ({ access, applications, gitOps, network }) => {
       ["gitOps", "repositories"],
       "remove them: Flux cannot reach Git hosts",
     ),
-    ...when(
+    ...violationIf(
       applications?.exposure === "internet",
       [...PATH, "exposure"],
       "cannot be internet when network.mode is isolated",
@@ -161,7 +170,7 @@ const isolated: Rule = ({ access, applications, gitOps, network }) => {
 /**
  * Checks each GitOps repository's `allow` list against the declared destinations, and its routing against the gateways.
  */
-const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
+const checkRepositories: ValidationRule = ({ applications = {}, gitOps, network }) => {
   const declared = network !== undefined && !("destinations" in network) ? [] : network?.destinations;
   const valid = declared?.flatMap((entry) =>
     entry?.name === undefined || entry.ports === undefined
@@ -171,8 +180,11 @@ const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   const destinations = valid?.length === declared?.length ? valid : undefined;
   return (gitOps?.repositories ?? []).flatMap((repository, index) =>
     [
-      ...checkAllow(repository?.allow, { namespace: repository?.namespace, destinations }),
-      ...checkRouting(routingSchema.safeParse(repository).data ?? {}, listGateways(applications)),
+      ...validateAllowEntries(repository?.allow, { namespace: repository?.namespace, destinations }),
+      ...validateRoutingAgainstGateways(
+        namespaceRoutingSchema.safeParse(repository).data ?? {},
+        listGateways(applications),
+      ),
     ].map(({ at = [], ...fault }) => ({
       ...fault,
       path: ["gitOps", "repositories", index, ...at],
@@ -181,12 +193,12 @@ const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
 };
 
 /** The validation rules for the `applications` and `gitOps` sections. */
-export const APPLICATION_RULES: readonly Rule[] = [
-  complete,
-  ownNetworks,
+export const APPLICATION_VALIDATION_RULES: readonly ValidationRule[] = [
+  checkRequiredKeys,
+  checkClientNetworks,
   checkGateways,
   checkNames,
-  knownPool,
-  isolated,
+  checkPoolExists,
+  checkIsolatedNetwork,
   checkRepositories,
 ];

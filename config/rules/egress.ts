@@ -3,23 +3,29 @@
  * others.
  */
 
-import { renderPath } from "../read/secret-text";
-import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../schema/cidr";
+import { formatConfigPath } from "../read/redacted-text";
+import {
+  hasOnlyPrivateAddresses,
+  hasOnlyPublicAddresses,
+  type ParsedCidr,
+  parseCidr,
+  parsedCidrsOverlap,
+} from "../schema/cidr";
 import { MAX_DESTINATION_CIDRS, MAX_DESTINATION_RULES, MAX_DESTINATIONS } from "../schema/destination-schema";
-import { isWithin, PRIVATE_HOST } from "../schema/host-schema";
-import { isKnownRegion, zonesOf } from "../schema/regions";
+import { isWithinDomain, PRIVATE_DOMAIN_PATTERN } from "../schema/host-schema";
+import { isKnownRegion, listRegionZones } from "../schema/regions";
 import { MAX_SUBNETS } from "../schema/vpc-schema";
-import { type Finding, type Rule, type Sections, when } from "./rule";
-import { hasExistingVpc, lacksPrivateRoutes } from "./vpc";
+import { type RuleViolation, type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
+import { hasExistingVpc, lacksRouteToPrivateNetworks } from "./vpc";
 
-const LIST = ["network", "destinations"] as const;
+const DESTINATIONS_PATH = ["network", "destinations"] as const;
 const KINDS = ["subnets", "cidrs", "hosts"] as const;
 
 /**
  * Returns the names that a destination can't have, because `palisade reach` and `allow` already use them for other
  * peers. The peers of an existing VPC and of an allowlist are reserved only if the stack file uses that feature.
  */
-export function listReservedNames(sections: Sections): readonly string[] {
+export function listReservedDestinationNames(sections: ValidConfigSections): readonly string[] {
   return [
     ...["admin", "control-plane", "worker", "management-function", "endpoint", "vpn-clients"],
     ...["api-load-balancer", "api-public-load-balancer", "web-load-balancer", "web-public-load-balancer"],
@@ -29,12 +35,12 @@ export function listReservedNames(sections: Sections): readonly string[] {
   ];
 }
 
-type Destination = NonNullable<NonNullable<NonNullable<Sections["network"]>["destinations"]>[number]>;
+type Destination = NonNullable<NonNullable<NonNullable<ValidConfigSections["network"]>["destinations"]>[number]>;
 type Path = readonly PropertyKey[];
 
 interface Block {
   readonly path: Path;
-  readonly block: Cidr;
+  readonly block: ParsedCidr;
 }
 
 interface Entry {
@@ -53,9 +59,9 @@ function parseBlocks(path: Path, texts: readonly (string | undefined)[] = []): r
   return texts.slice(0, MAX_DESTINATION_RULES).flatMap((text, index) => parseBlock([...path, index], text));
 }
 
-function listEntries({ network }: Sections): readonly Entry[] {
+function listEntries({ network }: ValidConfigSections): readonly Entry[] {
   return (network?.destinations ?? []).slice(0, MAX_DESTINATIONS).flatMap((destination, index) => {
-    const path = [...LIST, index];
+    const path = [...DESTINATIONS_PATH, index];
     return destination === undefined
       ? []
       : { path, destination, blocks: parseBlocks([...path, "cidrs"], destination.cidrs) };
@@ -63,39 +69,44 @@ function listEntries({ network }: Sections): readonly Entry[] {
 }
 
 /** Returns whether any destination is routed through the transit gateway, or may be once its CIDR blocks are valid. */
-export function usesTransitGateway(sections: Sections): boolean {
+export function hasTransitGatewayDestination(sections: ValidConfigSections): boolean {
   return listEntries(sections).some(
     ({ destination, blocks }) =>
       "cidrs" in destination &&
       !("peeringConnectionId" in destination) &&
-      (blocks.length !== destination.cidrs?.length || blocks.some(({ block }) => !isPublic(block))),
+      (blocks.length !== destination.cidrs?.length || blocks.some(({ block }) => !hasOnlyPublicAddresses(block))),
   );
 }
 
-const checkNames: Rule = (sections) =>
+const checkNames: ValidationRule = (sections) =>
   listEntries(sections).flatMap(({ path, destination: { name } }, index, entries) => {
     if (name === undefined) return [];
     const first = entries.slice(0, index).find(({ destination }) => destination.name === name);
     const at = [...path, "name"];
-    const isReserved = listReservedNames(sections).includes(name);
+    const isReserved = listReservedDestinationNames(sections).includes(name);
     return [
-      ...when(first !== undefined, at, `is also the name of ${renderPath(first?.path ?? [])}`, "use another name"),
-      ...when(isReserved, at, "is a peer of the port matrix", "use another name"),
+      ...violationIf(
+        first !== undefined,
+        at,
+        `is also the name of ${formatConfigPath(first?.path ?? [])}`,
+        "use another name",
+      ),
+      ...violationIf(isReserved, at, "is a peer of the port matrix", "use another name"),
     ];
   });
 
-const checkKinds: Rule = (sections) =>
+const checkKinds: ValidationRule = (sections) =>
   listEntries(sections).flatMap(({ path, destination }) => {
     const kinds = KINDS.filter((kind) => kind in destination);
     return [
-      ...when(
+      ...violationIf(
         kinds.length === 0,
         path,
         "must have one of subnets, cidrs and hosts",
         'add "subnets: database" for a database in this VPC, cidrs for other networks, or hosts for the internet',
       ),
-      ...when(kinds.length > 1, path, `has ${kinds.join(" and ")}`, "declare a destination for each"),
-      ...when(
+      ...violationIf(kinds.length > 1, path, `has ${kinds.join(" and ")}`, "declare a destination for each"),
+      ...violationIf(
         "peeringConnectionId" in destination && !kinds.includes("cidrs"),
         [...path, "peeringConnectionId"],
         "is unused without cidrs",
@@ -110,10 +121,10 @@ const checkKinds: Rule = (sections) =>
  */
 const RESERVED_PORTS: readonly number[] = [2379, 2380, 6443, 10250, 50000, 50001];
 
-const checkPorts: Rule = (sections) =>
+const checkPorts: ValidationRule = (sections) =>
   listEntries(sections).flatMap(({ path, destination: { subnets, protocol, ports = [] } }) =>
     ports.flatMap((port = 0, index) =>
-      when(
+      violationIf(
         subnets !== undefined && protocol === "tcp" && RESERVED_PORTS.includes(port),
         [...path, "ports", index],
         "is reserved for etcd, Kubernetes or Talos in this VPC",
@@ -122,11 +133,11 @@ const checkPorts: Rule = (sections) =>
     ),
   );
 
-const checkHosts: Rule = (sections) =>
+const checkHosts: ValidationRule = (sections) =>
   listEntries(sections).flatMap(({ path, destination }) => {
     const { mode, dnsZone } = sections.network ?? {};
     if (mode === "isolated") {
-      return when(
+      return violationIf(
         "hosts" in destination,
         [...path, "hosts"],
         "cannot be reached when network.mode is isolated",
@@ -134,8 +145,8 @@ const checkHosts: Rule = (sections) =>
       );
     }
     return (destination.hosts ?? []).flatMap((host = "", index) =>
-      when(
-        PRIVATE_HOST.test(host) || (dnsZone !== undefined && isWithin(host, dnsZone)),
+      violationIf(
+        PRIVATE_DOMAIN_PATTERN.test(host) || (dnsZone !== undefined && isWithinDomain(host, dnsZone)),
         [...path, "hosts", index],
         "is a private name, but hosts are reached through NAT",
         "use subnets if it is in this VPC, or else the cidrs of its network",
@@ -143,25 +154,32 @@ const checkHosts: Rule = (sections) =>
     );
   });
 
-function findOverlaps({ path, block }: Block, others: readonly Block[], fix: string): readonly Finding[] {
-  const other = others.find((candidate) => overlaps(candidate.block, block));
-  return other === undefined ? [] : [{ path, wrong: `overlaps ${renderPath(other.path)} (${other.block.text})`, fix }];
+function findOverlaps({ path, block }: Block, others: readonly Block[], fix: string): readonly RuleViolation[] {
+  const other = others.find((candidate) => parsedCidrsOverlap(candidate.block, block));
+  return other === undefined
+    ? []
+    : [{ path, wrong: `overlaps ${formatConfigPath(other.path)} (${other.block.text})`, fix }];
 }
 
-function checkRoute(sections: Sections, { path, block }: Block, isPeered: boolean): readonly Finding[] {
-  if (isPrivate(block)) {
-    return when(
-      !isPeered && lacksPrivateRoutes(sections),
+function checkRoute(
+  sections: ValidConfigSections,
+  { path, block }: Block,
+  isPeered: boolean,
+): readonly RuleViolation[] {
+  if (hasOnlyPrivateAddresses(block)) {
+    return violationIf(
+      !isPeered && lacksRouteToPrivateNetworks(sections),
       path,
       "is private and has no route",
       "set peeringConnectionId on the destination, or access.transitGatewayId",
     );
   }
-  if (!isPublic(block)) return [{ path, wrong: "has private and public addresses", fix: "use a smaller block" }];
+  if (!hasOnlyPublicAddresses(block))
+    return [{ path, wrong: "has private and public addresses", fix: "use a smaller block" }];
   if (isPeered) {
     return [{ path, wrong: "must be private with peeringConnectionId", fix: "declare it as another destination" }];
   }
-  return when(
+  return violationIf(
     sections.network?.mode === "isolated",
     path,
     "cannot be reached when network.mode is isolated",
@@ -172,14 +190,14 @@ function checkRoute(sections: Sections, { path, block }: Block, isPeered: boolea
 /**
  * Checks that the CIDR blocks of each destination have a route, and overlap no network that they would conflict with.
  */
-const checkNetworks: Rule = (sections) => {
+const checkNetworks: ValidationRule = (sections) => {
   const { access, applications, logs, network, registryMirrors = [] } = sections;
   // In an existing VPC only the listed subnets count as a conflict, because the rest has other teams' resources, which
   // a destination can name only by address.
   const vpc = hasExistingVpc(sections)
     ? (network?.subnets ?? [])
         .slice(0, MAX_SUBNETS)
-        .flatMap((one, index) => parseBlock(["network", "subnets", index, "cidr"], one?.cidr))
+        .flatMap((subnet, index) => parseBlock(["network", "subnets", index, "cidr"], subnet?.cidr))
     : parseBlock(["network", "vpcCidr"], network?.vpcCidr);
   const cluster = [
     ...parseBlock(["network", "podCidr"], network?.podCidr),
@@ -199,13 +217,13 @@ const checkNetworks: Rule = (sections) => {
       // Only the load balancer's subnets have routes to application clients, so a client block that is wider than the
       // destination's block is no conflict.
       const routed = [...transit, ...clients.filter(({ block }) => block.prefix >= own.block.prefix)];
-      const found = [
+      const violations = [
         ...findOverlaps(own, vpc, "for resources in this VPC, use subnets instead of cidrs"),
         ...findOverlaps(own, cluster, "use a network that does not overlap those of the cluster"),
         ...findOverlaps(own, earlier, "keep the wider of the two"),
         ...findOverlaps(own, isPeered ? routed : [], "route a network to peering or to the transit gateway, not both"),
       ];
-      return found.length > 0 ? found : checkRoute(sections, own, isPeered);
+      return violations.length > 0 ? violations : checkRoute(sections, own, isPeered);
     });
   });
 };
@@ -220,16 +238,16 @@ function findSharedPort(left: Destination, right: Destination): number | undefin
  * Checks that no two destinations share an address and a port, and that overlapping ones have the same route. A network
  * policy matches only address and port, so allowing one of two such destinations would allow both.
  */
-const checkPairs: Rule = (sections) =>
+const checkPairs: ValidationRule = (sections) =>
   listEntries(sections).flatMap(({ path, destination, blocks }, index, entries) =>
     entries
       .slice(0, index)
-      .flatMap((other): readonly Finding[] => {
+      .flatMap((other): readonly RuleViolation[] => {
         const port = findSharedPort(destination, other.destination);
         const fix = "use another port, or one destination for both: network policies cannot tell them apart";
         if (destination.subnets !== undefined && destination.subnets === other.destination.subnets) {
-          const wrong = `share port ${port} with ${renderPath(other.path)} in the ${destination.subnets} subnets`;
-          return when(port !== undefined, [...path, "ports"], wrong, fix);
+          const wrong = `share port ${port} with ${formatConfigPath(other.path)} in the ${destination.subnets} subnets`;
+          return violationIf(port !== undefined, [...path, "ports"], wrong, fix);
         }
         if (destination.peeringConnectionId !== other.destination.peeringConnectionId) {
           return blocks.flatMap((own) => findOverlaps(own, other.blocks, "give both the same peeringConnectionId"));
@@ -244,7 +262,7 @@ const checkPairs: Rule = (sections) =>
  * Checks the numbers of security group rules and CIDR blocks that the destinations need. The plan has the exact counts,
  * but only for a valid stack file, so these limits are checked here to be reported with all other problems.
  */
-const checkQuotas: Rule = (sections) => {
+const checkQuotas: ValidationRule = (sections) => {
   const entries = listEntries(sections);
   const rules = entries.reduce(
     (sum, { destination }) => sum + (destination.ports?.length ?? 0) * (destination.cidrs?.length ?? 1),
@@ -252,15 +270,15 @@ const checkQuotas: Rule = (sections) => {
   );
   const { size: cidrs } = new Set(entries.flatMap(({ blocks }) => blocks.map(({ block }) => block.text)));
   return [
-    ...when(
+    ...violationIf(
       rules > MAX_DESTINATION_RULES,
-      LIST,
+      DESTINATIONS_PATH,
       `need ${rules} security group rules, one for each port and CIDR block`,
       `use at most ${MAX_DESTINATION_RULES}: AWS allows 60 egress rules in the workers' group, which the cluster also uses`,
     ),
-    ...when(
+    ...violationIf(
       cidrs > MAX_DESTINATION_CIDRS,
-      LIST,
+      DESTINATIONS_PATH,
       `have ${cidrs} different CIDR blocks`,
       `merge them into at most ${MAX_DESTINATION_CIDRS}: each takes a route, and one of the 20 rules that AWS allows in a network ACL`,
     ),
@@ -273,20 +291,20 @@ const checkQuotas: Rule = (sections) => {
  */
 const PARTIAL_REGIONS: readonly (string | undefined)[] = ["ap-northeast-1", "us-west-1"];
 
-const checkDatabaseZones: Rule = (sections) => {
+const checkDatabaseZones: ValidationRule = (sections) => {
   const { account, network = {} } = sections;
   if (hasExistingVpc(sections)) return [];
   const zones = network.databaseZones;
   const path = ["network", "databaseZones"];
   const region = account?.region;
-  const known = zonesOf(region ?? "");
+  const known = listRegionZones(region ?? "");
   const isUsed = listEntries(sections).some(
     ({ destination }) => "subnets" in destination && destination.subnets !== "endpoints",
   );
   if (zones === undefined) {
     const isUnknown = region !== undefined && !isKnownRegion(region);
     const reason = isUnknown ? "this release does not know the zones of" : "accounts cannot use every zone of";
-    return when(
+    return violationIf(
       isUsed &&
         !("databaseZones" in network) &&
         account?.zones?.length === 1 &&
@@ -297,10 +315,10 @@ const checkDatabaseZones: Rule = (sections) => {
     );
   }
   return [
-    ...when(!isUsed, path, "are unused", 'add a destination with "subnets: database", or remove them'),
-    ...when(zones.length < 2, path, "must name at least two zones", "add one: an RDS subnet group needs two"),
+    ...violationIf(!isUsed, path, "are unused", 'add a destination with "subnets: database", or remove them'),
+    ...violationIf(zones.length < 2, path, "must name at least two zones", "add one: an RDS subnet group needs two"),
     ...zones.flatMap((zone, index) =>
-      when(
+      violationIf(
         zone !== undefined && known.length > 0 && !known.includes(zone),
         [...path, index],
         `is not a zone of ${region}`,
@@ -311,7 +329,7 @@ const checkDatabaseZones: Rule = (sections) => {
 };
 
 /** The validation rules for `network.destinations` and `network.databaseZones`. */
-export const EGRESS_RULES: readonly Rule[] = [
+export const EGRESS_VALIDATION_RULES: readonly ValidationRule[] = [
   checkNames,
   checkKinds,
   checkPorts,

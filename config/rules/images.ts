@@ -1,20 +1,20 @@
 /** Validates that the machine images (AMIs) are available in the region and fit the nodes. */
 
-import { spellCommand } from "../../policy/spelling";
-import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../schema/contracts";
-import { listEcrSources } from "../schema/ecr";
-import { ECR_EXTENSION } from "../schema/image-contents";
-import { arnPartition } from "../schema/regions";
-import { type Rule, type Sections, when } from "./rule";
+import { formatCliCommand } from "../../policy/spelling";
+import { AMAZON_LINUX_OWNER_ACCOUNT_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../schema/contracts";
+import { listEcrImageSources } from "../schema/ecr";
+import { ECR_CREDENTIAL_EXTENSION_NAME } from "../schema/image-contents";
+import { getArnPartition } from "../schema/regions";
+import { type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
 
-interface Named {
+interface ImageSetting {
   readonly path: readonly PropertyKey[];
-  readonly image: NonNullable<Sections["talos"]>["image"];
+  readonly image: NonNullable<ValidConfigSections["talos"]>["image"];
   readonly architecture: string | undefined;
 }
 
 /** Returns the image settings of nodes: `talos.image`, and the `image` of each worker pool. */
-function nodeImages({ talos, workers }: Sections): readonly Named[] {
+function listImageSettings({ talos, workers }: ValidConfigSections): readonly ImageSetting[] {
   return [
     { path: ["talos", "image"], image: talos?.image, architecture: talos?.architecture },
     ...(workers ?? []).map((pool, index) => ({
@@ -26,34 +26,40 @@ function nodeImages({ talos, workers }: Sections): readonly Named[] {
 }
 
 /** Checks that the name of an official Talos image has the stack file's Talos version, region and architecture. */
-const officialImage: Rule = (sections) => {
+const checkOfficialImageName: ValidationRule = (sections) => {
   const { account, talos } = sections;
   // Outside the commercial partition the region in the name is not checked, because the image's owner is wrong there
   // too, and only the owner is reported.
-  const region = account?.region !== undefined && arnPartition(account.region) === "aws" ? account.region : undefined;
-  return nodeImages(sections).flatMap(({ path: place, image, architecture }) => {
-    if (image === undefined || !("owner" in image) || image.owner !== TALOS_IMAGE_OWNER || image.name === undefined)
+  const region =
+    account?.region !== undefined && getArnPartition(account.region) === "aws" ? account.region : undefined;
+  return listImageSettings(sections).flatMap(({ path: imagePath, image, architecture }) => {
+    if (
+      image === undefined ||
+      !("owner" in image) ||
+      image.owner !== TALOS_AMI_OWNER_ACCOUNT_ID ||
+      image.name === undefined
+    )
       return [];
     const parts = image.name.split("-");
     const version = talos?.version;
-    const path = [...place, "name"];
+    const path = [...imagePath, "name"];
     return [
-      ...when(
+      ...violationIf(
         version !== undefined && !parts.includes(version),
         path,
         `must contain talos.version (${version})`,
         "use the image of that release",
       ),
-      ...when(
+      ...violationIf(
         region !== undefined && !`-${image.name}-`.includes(`-${region}-`),
         path,
         `must contain account.region (${region})`,
         "use the image of that region",
       ),
-      ...when(
+      ...violationIf(
         architecture !== undefined && !parts.includes(architecture),
         path,
-        `must contain ${place[0] === "talos" ? "talos.architecture" : "the pool's architecture"} (${architecture})`,
+        `must contain ${imagePath[0] === "talos" ? "talos.architecture" : "the pool's architecture"} (${architecture})`,
         "use the image of that architecture",
       ),
     ];
@@ -64,17 +70,19 @@ const officialImage: Rule = (sections) => {
  * Rejects the official Talos and Amazon Linux images outside the commercial AWS partition, because the accounts that
  * publish them are in that partition.
  */
-const partition: Rule = (sections) => {
+const checkImagePartition: ValidationRule = (sections) => {
   const { access, account } = sections;
   const region = account?.region;
-  if (region === undefined || arnPartition(region) === "aws") return [];
+  if (region === undefined || getArnPartition(region) === "aws") return [];
   const images = [
-    ...nodeImages(sections).map(({ path, image }) => [[...path, "owner"], image] as const),
+    ...listImageSettings(sections).map(({ path, image }) => [[...path, "owner"], image] as const),
     [["access", "bastion", "image", "owner"], access?.bastion?.image],
   ] as const;
   return images.flatMap(([path, image]) =>
-    when(
-      image !== undefined && "owner" in image && [TALOS_IMAGE_OWNER, AMAZON_LINUX_OWNER].includes(image.owner ?? ""),
+    violationIf(
+      image !== undefined &&
+        "owner" in image &&
+        [TALOS_AMI_OWNER_ACCOUNT_ID, AMAZON_LINUX_OWNER_ACCOUNT_ID].includes(image.owner ?? ""),
       path,
       `is an account in another AWS partition than ${region}`,
       "use an image from an account in that partition, or an image id: images cannot be shared between partitions",
@@ -82,15 +90,20 @@ const partition: Rule = (sections) => {
   );
 };
 
-const bastionImage: Rule = ({ access }) => {
+const checkBastionImage: ValidationRule = ({ access }) => {
   const image = access?.bastion?.image;
   if (image === undefined || !("owner" in image)) return [];
   const path = ["access", "bastion", "image"];
-  const fix = `use an image with the SSM agent, such as Amazon Linux (${AMAZON_LINUX_OWNER}): nobody can log in to Talos`;
-  const official = image.owner === TALOS_IMAGE_OWNER;
+  const fix = `use an image with the SSM agent, such as Amazon Linux (${AMAZON_LINUX_OWNER_ACCOUNT_ID}): nobody can log in to Talos`;
+  const official = image.owner === TALOS_AMI_OWNER_ACCOUNT_ID;
   return [
-    ...when(official, [...path, "owner"], "publishes Talos", fix),
-    ...when(!official && /^talos\b/i.test(image.name ?? ""), [...path, "name"], "is the name of a Talos image", fix),
+    ...violationIf(official, [...path, "owner"], "publishes Talos", fix),
+    ...violationIf(
+      !official && /^talos\b/i.test(image.name ?? ""),
+      [...path, "name"],
+      "is the name of a Talos image",
+      fix,
+    ),
   ];
 };
 
@@ -98,44 +111,45 @@ const bastionImage: Rule = ({ access }) => {
  * Checks that the contents that `palisade ami` has recorded for an AMI match what its nodes need: the Talos version,
  * the architecture, the TPM and the ECR extension.
  */
-export const checkImageContents: Rule = (sections) => {
+export const checkImageContents: ValidationRule = (sections) => {
   const { applications, encryption, registryMirrors = [], talos, workers = [] } = sections;
   const needsEcr =
     applications?.ecrCredentialProvider !== false &&
-    listEcrSources(applications?.images ?? [], registryMirrors).length > 0;
-  return nodeImages(sections).flatMap(({ path: place, image, architecture }) => {
+    listEcrImageSources(applications?.images ?? [], registryMirrors).length > 0;
+  return listImageSettings(sections).flatMap(({ path: imagePath, image, architecture }) => {
     const contents = image !== undefined && "contents" in image ? image.contents : undefined;
     if (contents === undefined) return [];
-    const pool = place[0] === "workers" ? workers[Number(place[1])] : undefined;
+    const pool = imagePath[0] === "workers" ? workers[Number(imagePath[1])] : undefined;
     const poolOption = pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`;
-    const command = `${spellCommand("ami <environment>")}${poolOption} --pin`;
-    const hasWorkers = pool !== undefined || workers.some((one) => one !== undefined && one.image === undefined);
+    const command = `${formatCliCommand("ami <environment>")}${poolOption} --pin`;
+    const hasWorkers =
+      pool !== undefined || workers.some((worker) => worker !== undefined && worker.image === undefined);
     const differs = (have: string | undefined, need: string | undefined): boolean =>
       have !== undefined && need !== undefined && have !== need;
-    const path = [...place, "contents"];
+    const path = [...imagePath, "contents"];
     return [
-      ...when(
+      ...violationIf(
         differs(contents.version, talos?.version),
         [...path, "version"],
         `is not talos.version (${talos?.version}), and nodes run the release in their AMI`,
         `create an AMI of that release: ${command}`,
       ),
-      ...when(
+      ...violationIf(
         differs(contents.architecture, architecture),
         [...path, "architecture"],
         `is not the architecture of the AMI's nodes (${architecture})`,
         `create an AMI for them: ${command}`,
       ),
-      ...when(
+      ...violationIf(
         encryption?.diskKey === "tpm" && !(contents.tpm === true && contents.secureBoot === true),
         [...path, contents.tpm === true ? "secureBoot" : "tpm"],
         "must be true for encryption.diskKey tpm, or the nodes cannot encrypt their disks",
         `create an AMI with Secure Boot and NitroTPM: ${command}`,
       ),
-      ...when(
-        needsEcr && hasWorkers && contents.extensions?.includes(ECR_EXTENSION) === false,
+      ...violationIf(
+        needsEcr && hasWorkers && contents.extensions?.includes(ECR_CREDENTIAL_EXTENSION_NAME) === false,
         [...path, "extensions"],
-        `lacks ${ECR_EXTENSION}, without which the kubelet does not start when applications.images names ECR`,
+        `lacks ${ECR_CREDENTIAL_EXTENSION_NAME}, without which the kubelet does not start when applications.images names ECR`,
         `create an AMI with it (${command} --extension ...), or set applications.ecrCredentialProvider to false`,
       ),
     ];
@@ -143,4 +157,9 @@ export const checkImageContents: Rule = (sections) => {
 };
 
 /** The validation rules for the images of nodes and of the bastion. */
-export const IMAGE_RULES: readonly Rule[] = [officialImage, partition, bastionImage, checkImageContents];
+export const IMAGE_VALIDATION_RULES: readonly ValidationRule[] = [
+  checkOfficialImageName,
+  checkImagePartition,
+  checkBastionImage,
+  checkImageContents,
+];

@@ -3,23 +3,23 @@
  * control plane survives the loss of a zone, and that pods can be scheduled.
  */
 
-import { spellDocs } from "../../policy/spelling";
-import { OLDEST_KUBERNETES } from "../schema/add-ons-schema";
-import { contractOf } from "../schema/contracts";
-import { architectureOf, isBurstable, showsArchitecture } from "../schema/instance-type";
-import { IMAGE_RULES } from "./images";
-import { type Rule, type Sections, when } from "./rule";
+import { formatDocsPath } from "../../policy/spelling";
+import { OLDEST_KUBERNETES_MINOR } from "../schema/add-ons-schema";
+import { findSupportedTalosContract } from "../schema/contracts";
+import { canInferArchitecture, getInstanceArchitecture, isBurstableInstanceType } from "../schema/instance-type";
+import { IMAGE_VALIDATION_RULES } from "./images";
+import { type ValidationRule, type ValidConfigSections, violationIf } from "./validation-rule";
 
-const kubernetesRange: Rule = ({ talos, kubernetes }) => {
-  const contract = talos?.version === undefined ? undefined : contractOf(talos.version);
+const checkKubernetesRange: ValidationRule = ({ talos, kubernetes }) => {
+  const contract = talos?.version === undefined ? undefined : findSupportedTalosContract(talos.version);
   const [major, minor] = kubernetes?.version?.split(".").map(Number) ?? [];
   if (contract === undefined || minor === undefined) return [];
   const { lowest, highest } = contract.kubernetes;
-  return when(
+  return violationIf(
     major !== 1 || minor < lowest || minor > highest,
     ["kubernetes", "version"],
     `is outside the range of Talos ${contract.talos}`,
-    `use a release from 1.${Math.max(lowest, OLDEST_KUBERNETES)} to 1.${highest}, or another Talos version`,
+    `use a release from 1.${Math.max(lowest, OLDEST_KUBERNETES_MINOR)} to 1.${highest}, or another Talos version`,
   );
 };
 
@@ -34,47 +34,47 @@ function checkTypeArchitecture(
   required: string,
   source: string,
   otherFix = "",
-): ReturnType<Rule> {
+): ReturnType<ValidationRule> {
   if (type === undefined) return [];
   const suggestion =
     required === "arm64" ? 'a Graviton type, for example "m7g.large"' : 'an x86 type, for example "m7i.large"';
-  return when(
-    architectureOf(type) !== required,
+  return violationIf(
+    getInstanceArchitecture(type) !== required,
     path,
-    `is ${architectureOf(type)}, but ${source} is ${required}`,
+    `is ${getInstanceArchitecture(type)}, but ${source} is ${required}`,
     `use ${suggestion}${otherFix}`,
   );
 }
 
-const architectures: Rule = ({ talos, controlPlane, workers }) => {
-  const general = talos?.architecture;
-  if (general === undefined) return [];
+const checkArchitectures: ValidationRule = ({ talos, controlPlane, workers }) => {
+  const defaultArchitecture = talos?.architecture;
+  if (defaultArchitecture === undefined) return [];
   return [
     ...checkTypeArchitecture(
       ["controlPlane", "instanceType"],
       controlPlane?.instanceType,
-      general,
+      defaultArchitecture,
       "talos.architecture",
     ),
     ...(workers ?? []).flatMap((pool, index) => {
       const own = pool?.architecture;
       const path = ["workers", index];
-      const other = (own ?? general) === "arm64" ? "amd64" : "arm64";
+      const other = (own ?? defaultArchitecture) === "arm64" ? "amd64" : "arm64";
       const type = pool?.instanceType;
-      const imageFix = other === general ? "" : ` and workers[${index}].image to an ${other} AMI`;
+      const imageFix = other === defaultArchitecture ? "" : ` and workers[${index}].image to an ${other} AMI`;
       return [
         ...checkTypeArchitecture(
           [...path, "instanceType"],
-          type !== undefined && showsArchitecture(type) ? type : undefined,
-          own ?? general,
+          type !== undefined && canInferArchitecture(type) ? type : undefined,
+          own ?? defaultArchitecture,
           own === undefined ? "talos.architecture" : "the pool's architecture",
           `, or set workers[${index}].architecture to ${other}${imageFix}`,
         ),
-        ...when(
-          own !== undefined && own !== general && pool !== undefined && !("image" in pool),
+        ...violationIf(
+          own !== undefined && own !== defaultArchitecture && pool !== undefined && !("image" in pool),
           [...path, "image"],
           `is missing, with architecture ${own}`,
-          `name the ${own} image of the same Talos release: talos.image is for ${general}`,
+          `name the ${own} image of the same Talos release: talos.image is for ${defaultArchitecture}`,
         ),
       ];
     }),
@@ -82,18 +82,18 @@ const architectures: Rule = ({ talos, controlPlane, workers }) => {
 };
 
 /** Rejects a single control plane node and burstable instance types, unless the environment is disposable. */
-const lastingControlPlane: Rule = ({ controlPlane, protection }) => {
+const checkDurableControlPlane: ValidationRule = ({ controlPlane, protection }) => {
   if (protection?.disposable !== false) return [];
   const type = controlPlane?.instanceType;
   return [
-    ...when(
+    ...violationIf(
       controlPlane?.count === 1,
       ["controlPlane", "count"],
       "must be 3 or 5",
       "a single control plane needs protection.disposable, because losing it means losing etcd",
     ),
-    ...when(
-      type !== undefined && isBurstable(type),
+    ...violationIf(
+      type !== undefined && isBurstableInstanceType(type),
       ["controlPlane", "instanceType"],
       "must not be of a T family",
       'use for example "m7i.large": etcd misses its heartbeats when CPU credits run out',
@@ -105,7 +105,7 @@ const lastingControlPlane: Rule = ({ controlPlane, protection }) => {
  * Checks that `controlPlane.placement` names one of the account's zones for each node, and spreads the nodes over the
  * zones.
  */
-const placement: Rule = ({ account, controlPlane, protection }) => {
+const checkPlacement: ValidationRule = ({ account, controlPlane, protection }) => {
   const placed = controlPlane?.placement;
   if (placed === undefined) return [];
   const path = ["controlPlane", "placement"];
@@ -114,29 +114,34 @@ const placement: Rule = ({ account, controlPlane, protection }) => {
   const complete = zones !== undefined && !zones.includes(undefined) && !placed.includes(undefined);
   const outside = complete
     ? placed.flatMap((zone, index) =>
-        when(!zones.includes(zone), [...path, index], "is not in account.zones", `use one of ${zones.join(", ")}`),
+        violationIf(
+          !zones.includes(zone),
+          [...path, index],
+          "is not in account.zones",
+          `use one of ${zones.join(", ")}`,
+        ),
       )
     : [];
-  const crowded =
+  const majorityZone =
     complete && zones.length >= 3
       ? zones.find((zone) => placed.filter((other) => other === zone).length * 2 > placed.length)
       : undefined;
   const [only] = new Set(placed).size === 1 ? placed : [];
   return [
-    ...when(
+    ...violationIf(
       count !== undefined && placed.length !== count,
       path,
       `must name ${count} zones`,
       "name one for each control plane",
     ),
     ...outside,
-    ...when(
-      crowded !== undefined && placed.length > 1,
+    ...violationIf(
+      majorityZone !== undefined && placed.length > 1,
       path,
-      `puts a majority into ${crowded}`,
+      `puts a majority into ${majorityZone}`,
       "spread them, so that etcd survives the loss of a zone",
     ),
-    ...when(
+    ...violationIf(
       complete && zones.length === 2 && placed.length > 1 && only !== undefined && protection?.disposable === false,
       path,
       `puts every control plane into ${only}`,
@@ -145,26 +150,26 @@ const placement: Rule = ({ account, controlPlane, protection }) => {
   ];
 };
 
-const unavailableZone: Rule = ({ account }) => {
+const checkUnavailableZone: ValidationRule = ({ account }) => {
   const { zones, unavailableZone: zone } = account ?? {};
   if (zone === undefined || zones === undefined || zones.includes(undefined)) return [];
   const path = ["account", "unavailableZone"];
   if (!zones.includes(zone)) return [{ path, wrong: "is not in account.zones", fix: `use one of ${zones.join(", ")}` }];
-  const fix = `remove it, and follow ${spellDocs("docs/runbooks/lost-region.md")}`;
-  return when(zones.length === 1, path, "is the only zone", fix);
+  const fix = `remove it, and follow ${formatDocsPath("docs/runbooks/lost-region.md")}`;
+  return violationIf(zones.length === 1, path, "is the only zone", fix);
 };
 
 /**
  * Checks that at least one worker pool accepts pods without tolerations, because control plane nodes are tainted. The
  * check is skipped if a pool is invalid.
  */
-const schedulable: Rule = ({ workers }) => {
+const checkSchedulablePool: ValidationRule = ({ workers }) => {
   const pools = workers?.map((pool) => {
     const effects = pool?.taints?.map((taint) => (taint?.key === undefined ? undefined : taint.effect));
     if (pool?.size === undefined || effects === undefined || effects.includes(undefined)) return undefined;
     return pool.size >= 1 && effects.every((effect) => effect === "PreferNoSchedule");
   });
-  return when(
+  return violationIf(
     pools !== undefined && pools.length > 0 && pools.every((takesPods) => takesPods === false),
     ["workers"],
     "have no node for a pod without tolerations",
@@ -172,8 +177,8 @@ const schedulable: Rule = ({ workers }) => {
   );
 };
 
-const doubleEncryption: Rule = ({ encryption }) =>
-  when(
+const checkDoubleEncryption: ValidationRule = ({ encryption }) =>
+  violationIf(
     encryption?.kubeSpan === true && encryption.wireGuard === true,
     ["encryption", "wireGuard"],
     "must not be on together with kubeSpan",
@@ -181,20 +186,20 @@ const doubleEncryption: Rule = ({ encryption }) =>
   );
 
 /** Returns whether nodes use Talos' discovery service, or undefined if the keys that decide it are invalid. */
-function discovers({ talos, network }: Sections): boolean | undefined {
+function usesDiscoveryService({ talos, network }: ValidConfigSections): boolean | undefined {
   if (talos === undefined || network?.mode === undefined) return undefined;
   return network.mode !== "isolated" && talos.discovery !== "off";
 }
 
-const discovery: Rule = (sections) => [
-  ...when(
+const checkDiscovery: ValidationRule = (sections) => [
+  ...violationIf(
     sections.network?.mode === "isolated" && sections.talos?.discovery === "service",
     ["talos", "discovery"],
     "cannot be reached when network.mode is isolated",
     'use "off": the service is on the internet',
   ),
-  ...when(
-    sections.encryption?.kubeSpan === true && discovers(sections) === false,
+  ...violationIf(
+    sections.encryption?.kubeSpan === true && usesDiscoveryService(sections) === false,
     ["encryption", "kubeSpan"],
     "needs cluster discovery",
     "use encryption.wireGuard, or turn talos.discovery on, which an isolated network cannot: nodes exchange their keys through it",
@@ -202,13 +207,13 @@ const discovery: Rule = (sections) => [
 ];
 
 /** Checks that the Talos and Kubernetes versions are new enough for a key rotation. */
-const checkRotation: Rule = ({ keys, talos, kubernetes }) => {
-  const requireMinor = (version: string | undefined, minor: number, wrong: string): ReturnType<Rule> =>
-    when(
+const checkRotation: ValidationRule = ({ keys, talos, kubernetes }) => {
+  const requireMinor = (version: string | undefined, minor: number, wrong: string): ReturnType<ValidationRule> =>
+    violationIf(
       keys?.rotation !== undefined && version !== undefined && Number(version.split(".")[1]) < minor,
       ["keys", "rotation"],
       `${wrong}, but the stack file has ${version}`,
-      `upgrade first (${spellDocs("docs/guides/upgrades.md")})`,
+      `upgrade first (${formatDocsPath("docs/guides/upgrades.md")})`,
     );
   return [
     ...requireMinor(talos?.version, 14, "needs Talos 1.14 for a second service account, aggregator and secretbox key"),
@@ -217,15 +222,15 @@ const checkRotation: Rule = ({ keys, talos, kubernetes }) => {
 };
 
 /** The validation rules for the versions, images, instance types and placement of nodes. */
-export const NODE_RULES: readonly Rule[] = [
-  kubernetesRange,
-  ...IMAGE_RULES,
-  architectures,
-  lastingControlPlane,
-  placement,
-  unavailableZone,
-  schedulable,
-  doubleEncryption,
-  discovery,
+export const NODE_VALIDATION_RULES: readonly ValidationRule[] = [
+  checkKubernetesRange,
+  ...IMAGE_VALIDATION_RULES,
+  checkArchitectures,
+  checkDurableControlPlane,
+  checkPlacement,
+  checkUnavailableZone,
+  checkSchedulablePool,
+  checkDoubleEncryption,
+  checkDiscovery,
   checkRotation,
 ];

@@ -3,12 +3,12 @@
  * own name, so nodes must not need any of those names.
  */
 
-import { renderPath } from "../read/secret-text";
+import { formatConfigPath } from "../read/redacted-text";
 import { listGateways } from "../schema/gateways";
-import { hostOf, isWithin } from "../schema/host-schema";
-import { REQUIRED_MIRRORS } from "../schema/registry-schema";
-import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../schema/requirements";
-import type { Finding, Rule, Sections } from "./rule";
+import { getEndpointHost, isWithinDomain } from "../schema/host-schema";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../schema/registry-schema";
+import { DEFAULT_REQUIREMENTS_PIN, isRequirementEnforced, type RequirementsVersion } from "../schema/requirements";
+import type { RuleViolation, ValidationRule, ValidConfigSections } from "./validation-rule";
 
 interface Domain {
   readonly name: string;
@@ -22,8 +22,8 @@ interface Domain {
  * The domains that the private zone must neither contain nor be below. A zone below one of them could hide a service's
  * endpoint, or the host that a registry uses for logins or image layers.
  */
-const RESERVED: readonly Domain[] = [
-  ...REQUIRED_MIRRORS.map((name) => ({ name, role: "which nodes pull from" })),
+const RESERVED_DOMAINS: readonly Domain[] = [
+  ...REGISTRIES_REQUIRING_MIRRORS.map((name) => ({ name, role: "which nodes pull from" })),
   { name: "discovery.talos.dev", role: "through which nodes find each other" },
   ...["amazonaws.com", "api.aws"].map((name) => ({ name, role: "where AWS services have their endpoints" })),
   ...["compute.internal", "ec2.internal"].map((name) => ({ name, role: "which EC2 uses for instances" })),
@@ -31,7 +31,7 @@ const RESERVED: readonly Domain[] = [
 ];
 
 /** A host that the stack file names and the cluster connects to, with the path of the key that names it. */
-export interface NamedHost extends Domain {
+export interface OutboundHost extends Domain {
   readonly path: readonly PropertyKey[];
   readonly url: string;
   /**
@@ -47,17 +47,22 @@ export interface NamedHost extends Domain {
  * Returns the hosts that the cluster connects to: the log collector, mirrors, the identity provider, Git repositories
  * and registries. The hosts of `network.destinations` are checked in egress.ts instead.
  */
-export function listNamedHosts(sections: Sections): readonly NamedHost[] {
+export function listOutboundHosts(sections: ValidConfigSections): readonly OutboundHost[] {
   const { access, applications, gitOps, logs, registryLogins = [], registryMirrors = [] } = sections;
-  const describe = (path: NamedHost["path"], url: string | undefined, caller: NamedHost["caller"], hasCidrs = false) =>
+  const describe = (
+    path: OutboundHost["path"],
+    url: string | undefined,
+    caller: OutboundHost["caller"],
+    hasCidrs = false,
+  ) =>
     url === undefined
       ? []
-      : [{ name: hostOf(url), role: `the host of ${renderPath(path)}`, path, url, caller, hasCidrs }];
-  const describeRegistry = (path: NamedHost["path"], source = "") => {
+      : [{ name: getEndpointHost(url), role: `the host of ${formatConfigPath(path)}`, path, url, caller, hasCidrs }];
+  const describeRegistry = (path: OutboundHost["path"], source = "") => {
     const [registry = ""] = source.split("/");
     const url = `https://${registry}`;
     const isMirrored = registryMirrors.some(
-      (one) => one?.registry === registry || `${one?.endpoint}/`.startsWith(`${url}/`),
+      (mirror) => mirror?.registry === registry || `${mirror?.endpoint}/`.startsWith(`${url}/`),
     );
     return isMirrored ? [] : describe(path, url, "worker");
   };
@@ -86,7 +91,10 @@ export function listNamedHosts(sections: Sections): readonly NamedHost[] {
  * Reports the DNS names that the cluster needs and that the private zone would hide. Each name is reported once, for
  * the first key that has it.
  */
-export function findHiddenNames(sections: Sections, pin: RequirementsVersion): readonly Finding[] {
+export function findShadowedDnsNames(
+  sections: ValidConfigSections,
+  pin: RequirementsVersion,
+): readonly RuleViolation[] {
   const { applications, network = {} } = sections;
   const zone = network.dnsZone;
   if (zone === undefined) return [];
@@ -94,11 +102,11 @@ export function findHiddenNames(sections: Sections, pin: RequirementsVersion): r
   const needed: readonly Domain[] = [
     ...served.map((name) => ({ name, role: "the domain of applications" })),
     // Hosts are not checked against an existing hosted zone, because that zone may have their records.
-    ...("hostedZoneId" in network ? [] : listNamedHosts(sections)),
+    ...("hostedZoneId" in network ? [] : listOutboundHosts(sections)),
   ];
   const hidden = [
-    ...RESERVED.filter(({ name }) => isWithin(name, zone) || isWithin(zone, name)).slice(0, 1),
-    ...needed.filter(({ name, since = pin }) => isWithin(name, zone) && isEnforced(since, pin)),
+    ...RESERVED_DOMAINS.filter(({ name }) => isWithinDomain(name, zone) || isWithinDomain(zone, name)).slice(0, 1),
+    ...needed.filter(({ name, since = pin }) => isWithinDomain(name, zone) && isRequirementEnforced(since, pin)),
   ];
   const seen = new Set<string>();
   const isFirstMention = ({ name }: Domain): boolean => {
@@ -114,6 +122,6 @@ export function findHiddenNames(sections: Sections, pin: RequirementsVersion): r
 }
 
 /** The validation rules for `network.dnsZone`. */
-export const PRIVATE_ZONE_RULES: readonly Rule[] = [
-  (sections) => findHiddenNames(sections, sections.requirements?.version ?? DEFAULT_PIN),
+export const PRIVATE_ZONE_VALIDATION_RULES: readonly ValidationRule[] = [
+  (sections) => findShadowedDnsNames(sections, sections.requirements?.version ?? DEFAULT_REQUIREMENTS_PIN),
 ];

@@ -3,31 +3,46 @@
  */
 
 import { z } from "zod";
-import { HIGHER, REMOVED, SET } from "./change";
-import { overlaps, parseCidr } from "./cidr";
-import { access, BASTION, BOOTSTRAP, CONTROL_PLANE, LOAD_BALANCER, NODES, protection, STORES } from "./effects";
-import { checked, type Fault, key, repeated, withDefaults } from "./key";
-import { SIGN_ON, singleSignOnSchema } from "./sign-on-schema";
+import { IF_RAISED, IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
+import { parseCidr, parsedCidrsOverlap } from "./cidr";
+import {
+  defineAccessEffect,
+  defineProtectionLossEffect,
+  MAY_DELETE_LOAD_BALANCER,
+  MAY_DELETE_PROTECTED_DATA,
+  MAY_NEED_BOOTSTRAP,
+  REPLACES_ALL_NODES,
+  REPLACES_BASTION,
+  REPLACES_CONTROL_PLANE,
+} from "./effects";
+import {
+  defineKey,
+  findDuplicateFaults,
+  type ValidationFault,
+  withConstraint,
+  withKeyDefaults,
+} from "./key-declaration";
+import { SIGN_ON_CHANGE_EFFECTS, singleSignOnSchema } from "./sign-on-schema";
 import { talosAccessSchema } from "./talos-access-schema";
 import {
-  arn,
-  bastionImageSchema,
+  bastionAmiSelectorSchema,
   type CidrLimits,
-  cidr,
-  cidrLimits,
-  imageKey,
+  createArnSchema,
+  createCidrSchema,
+  createPatternSchema,
+  defineAmiKey,
+  describeCidrLimits,
   instanceTypeSchema,
-  text,
-} from "./text-schema";
-import { matchEc2Id } from "./vpc-schema";
+} from "./value-schema";
+import { createEc2IdSchema } from "./vpc-schema";
 
-const CLIENT_VPN: CidrLimits = {
+const CLIENT_VPN_CIDR_LIMITS: CidrLimits = {
   widest: 12,
   narrowest: 22,
   addresses: "private",
   reason: "AWS Client VPN allows no other size",
 };
-const ADMIN: CidrLimits = {
+const ADMIN_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   addresses: "private",
   reason: "a wider block is a whole site, not its administrators",
@@ -36,7 +51,7 @@ const ADMIN: CidrLimits = {
  * The limits of a CIDR block in the Kubernetes API's allowlist. No organization's public network is wider than a /16.
  * Without this limit, 0.0.0.0/1 and 128.0.0.0/1 together would admit the whole internet.
  */
-const API_CLIENT: CidrLimits = {
+const API_CLIENT_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   addresses: "public",
   reason: "an allow-list names networks of one organization, not parts of the internet",
@@ -46,19 +61,21 @@ const API_CLIENT: CidrLimits = {
  * The number of networks that always fit into the network ACL of the control plane nodes. `sources` counts the networks
  * that connect to these nodes, and `all` also counts the networks that the nodes connect to.
  */
-export const NETWORK_ACL_ROOM = { sources: 8, all: 12 } as const;
+export const NETWORK_ACL_CIDR_CAPACITY = { sources: 8, all: 12 } as const;
 
 /** The documentation of the limit that all lists of networks share, because they use the same network ACL. */
-export const SHARED_ENTRIES = `at most ${NETWORK_ACL_ROOM.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_ROOM.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
+export const SHARED_ACL_LIMIT_TEXT = `at most ${NETWORK_ACL_CIDR_CAPACITY.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_CIDR_CAPACITY.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
 
 /**
  * Returns a fault for each CIDR block that overlaps an earlier block of the list. Each block becomes a rule, and AWS
  * rejects duplicate rules.
  */
-export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
+export function findOverlappingCidrFaults(blocks: readonly string[]): readonly ValidationFault[] {
   const parsed = blocks.map(parseCidr);
   return parsed.flatMap((block, index) => {
-    const first = parsed.findIndex((other) => block !== undefined && other !== undefined && overlaps(block, other));
+    const first = parsed.findIndex(
+      (other) => block !== undefined && other !== undefined && parsedCidrsOverlap(block, other),
+    );
     if (first < 0 || first === index) return [];
     return [{ wrong: `overlaps entry ${first} (${blocks[first]})`, fix: "keep the wider of the two", at: [index] }];
   });
@@ -68,47 +85,57 @@ export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
  * Creates the schema of a list of CIDR blocks that become rules of security groups and network ACLs. The list's length
  * is limited, because a network ACL has room for 20 entries in each direction.
  */
-export function blockList(limits: CidrLimits, fewest: number, most: number) {
-  return checked(z.array(cidr(limits)), (blocks) => {
-    if (blocks.length < fewest) return { wrong: "must name at least one CIDR block", fix: "add the networks to allow" };
-    if (blocks.length > most)
+export function createCidrListSchema(limits: CidrLimits, minLength: number, maxLength: number) {
+  return withConstraint(z.array(createCidrSchema(limits)), (blocks) => {
+    if (blocks.length < minLength)
+      return { wrong: "must name at least one CIDR block", fix: "add the networks to allow" };
+    if (blocks.length > maxLength)
       return {
-        wrong: `must name at most ${most} CIDR blocks`,
-        fix: `merge adjacent blocks into a wider one, up to /${limits.widest}, or remove ${blocks.length - most}: each needs an entry in a network ACL, which has room for 20`,
+        wrong: `must name at most ${maxLength} CIDR blocks`,
+        fix: `merge adjacent blocks into a wider one, up to /${limits.widest}, or remove ${blocks.length - maxLength}: each needs an entry in a network ACL, which has room for 20`,
       };
-    return sharedBlocks(blocks);
+    return findOverlappingCidrFaults(blocks);
   });
 }
 
 export const clientVpnSchema = z.strictObject({
-  clientCidr: key(cidr(CLIENT_VPN), {
+  clientCidr: defineKey(createCidrSchema(CLIENT_VPN_CIDR_LIMITS), {
     meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management subnets.",
-    limits: `${cidrLimits(CLIENT_VPN)}; must not overlap the other networks`,
+    limits: `${describeCidrLimits(CLIENT_VPN_CIDR_LIMITS)}; must not overlap the other networks`,
     example: "10.30.0.0/22",
-    onChange: [access("replaces the Client VPN endpoint: users need a new profile")],
+    onChange: [defineAccessEffect("replaces the Client VPN endpoint: users need a new profile")],
   }),
-  serverCertificateArn: key(arn("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"), {
-    meaning: "ACM certificate of the endpoint. It needs a domain name.",
-    limits: "ARN of an ACM certificate in `account.region` and `account.id`",
-    example: "arn:aws:acm:eu-central-1:444455556666:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba9",
-    onChange: [access("needs new profiles for users, unless the certificate has the same CA")],
-  }),
-  clientCaCertificateArn: key(arn("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"), {
-    meaning: "ACM certificate of the CA that signs client certificates (mutual TLS).",
-    limits: "ARN of an ACM certificate in `account.region` and `account.id`",
-    example: "arn:aws:acm:eu-central-1:444455556666:certificate/9abcdef0-1234-4567-89ab-cdef01234567",
-    onChange: [access("replaces the Client VPN endpoint, with another CA")],
-  }),
-  samlProviderArn: key(arn("iam:", "\\d{12}:saml-provider/[\\w+=,.@-]{1,128}", "an IAM SAML provider").optional(), {
-    meaning:
-      "SAML provider for signing in, in addition to the client certificate. Without it the policy for INF-15 fails.",
-    limits: "ARN of an IAM SAML provider in `account.id`",
-    absent: "mutual TLS only",
-    example: "arn:aws:iam::444455556666:saml-provider/palisade-vpn",
-    onChange: [access("replaces the Client VPN endpoint, with another sign-in")],
-  }),
-  accessGroupId: key(
-    text(
+  serverCertificateArn: defineKey(
+    createArnSchema("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"),
+    {
+      meaning: "ACM certificate of the endpoint. It needs a domain name.",
+      limits: "ARN of an ACM certificate in `account.region` and `account.id`",
+      example: "arn:aws:acm:eu-central-1:444455556666:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba9",
+      onChange: [defineAccessEffect("needs new profiles for users, unless the certificate has the same CA")],
+    },
+  ),
+  clientCaCertificateArn: defineKey(
+    createArnSchema("acm", "[a-z0-9-]+:\\d{12}:certificate/[0-9a-f-]{36}", "an ACM certificate"),
+    {
+      meaning: "ACM certificate of the CA that signs client certificates (mutual TLS).",
+      limits: "ARN of an ACM certificate in `account.region` and `account.id`",
+      example: "arn:aws:acm:eu-central-1:444455556666:certificate/9abcdef0-1234-4567-89ab-cdef01234567",
+      onChange: [defineAccessEffect("replaces the Client VPN endpoint, with another CA")],
+    },
+  ),
+  samlProviderArn: defineKey(
+    createArnSchema("iam:", "\\d{12}:saml-provider/[\\w+=,.@-]{1,128}", "an IAM SAML provider").optional(),
+    {
+      meaning:
+        "SAML provider for signing in, in addition to the client certificate. Without it the policy for INF-15 fails.",
+      limits: "ARN of an IAM SAML provider in `account.id`",
+      absent: "mutual TLS only",
+      example: "arn:aws:iam::444455556666:saml-provider/palisade-vpn",
+      onChange: [defineAccessEffect("replaces the Client VPN endpoint, with another sign-in")],
+    },
+  ),
+  accessGroupId: defineKey(
+    createPatternSchema(
       /^[\w.@:/+=, -]{1,255}$/,
       "must be a group id",
       "write the group as it is in memberOf of the SAML assertion",
@@ -119,11 +146,11 @@ export const clientVpnSchema = z.strictObject({
       limits: "1 to 255 characters; needs `samlProviderArn`",
       absent: "everyone who can sign in",
       example: "palisade-operators",
-      onChange: [access("changes who can connect to the Client VPN")],
+      onChange: [defineAccessEffect("changes who can connect to the Client VPN")],
     },
   ),
-  revocationList: key(
-    text(
+  revocationList: defineKey(
+    createPatternSchema(
       /^\s*-----BEGIN X509 CRL-----\r?\n[A-Za-z0-9+/=\s]+\n-----END X509 CRL-----\s*$/,
       "must be one certificate revocation list in PEM",
       'write "revocationList: |", and below it the output of openssl crl -in FILE',
@@ -134,91 +161,110 @@ export const clientVpnSchema = z.strictObject({
       limits: "a CRL of the clients' CA in PEM, with at most 20,000 entries",
       absent: "the endpoint keeps the list that it has, if any",
       example: "-----BEGIN X509 CRL-----\nMIIB\n-----END X509 CRL-----\n",
-      onChange: [access("changes who can connect to the Client VPN, and resets its connections"), BOOTSTRAP],
+      onChange: [
+        defineAccessEffect("changes who can connect to the Client VPN, and resets its connections"),
+        MAY_NEED_BOOTSTRAP,
+      ],
     },
   ),
-  sessionHours: key(z.literal([8, 10, 12, 24]).default(8), {
+  sessionHours: defineKey(z.literal([8, 10, 12, 24]).default(8), {
     meaning: "Hours until a client has to sign in again.",
     limits: "8, 10, 12, 24",
     example: 8,
-    onChange: [protection("keeps users signed in for longer", HIGHER)],
+    onChange: [defineProtectionLossEffect("keeps users signed in for longer", IF_RAISED)],
   }),
 });
 
 export const bastionSchema = z.strictObject({
-  image: imageKey("AMI of the bastion. It must include the SSM agent, as Amazon Linux does.", bastionImageSchema, [
-    BASTION,
-    BOOTSTRAP,
-  ]),
-  instanceType: key(instanceTypeSchema.default("t3.micro"), {
+  image: defineAmiKey(
+    "AMI of the bastion. It must include the SSM agent, as Amazon Linux does.",
+    bastionAmiSelectorSchema,
+    [REPLACES_BASTION, MAY_NEED_BOOTSTRAP],
+  ),
+  instanceType: defineKey(instanceTypeSchema.default("t3.micro"), {
     meaning: "EC2 instance type of the bastion, which only forwards ports.",
     limits: "an EC2 instance type with the image's architecture; a Nitro family, with a warning if it is unknown",
     example: "t3.micro",
-    onChange: [{ ...BASTION, summary: "restarts the bastion" }],
+    onChange: [{ ...REPLACES_BASTION, summary: "restarts the bastion" }],
   }),
 });
 
-const apiClients = blockList(API_CLIENT, 1, NETWORK_ACL_ROOM.sources);
+const apiClientCidrsSchema = createCidrListSchema(API_CLIENT_CIDR_LIMITS, 1, NETWORK_ACL_CIDR_CAPACITY.sources);
 
 export const apiAccessSchema = z.discriminatedUnion("exposure", [
   z.strictObject({
-    exposure: key(z.literal("private"), {
+    exposure: defineKey(z.literal("private"), {
       meaning:
         "`private`: only clients inside the VPC can reach the API. `allow-list`: so can the networks in `cidrs`, through an internet-facing load balancer; not possible when isolated.",
       limits: "`private`, `allow-list`",
       example: "private",
-      onChange: [access("changes who reaches the Kubernetes API"), CONTROL_PLANE, LOAD_BALANCER, BOOTSTRAP],
+      onChange: [
+        defineAccessEffect("changes who reaches the Kubernetes API"),
+        REPLACES_CONTROL_PLANE,
+        MAY_DELETE_LOAD_BALANCER,
+        MAY_NEED_BOOTSTRAP,
+      ],
     }),
   }),
   z.strictObject({
     exposure: z.literal("allow-list"),
-    cidrs: key(apiClients, {
+    cidrs: defineKey(apiClientCidrsSchema, {
       meaning:
         "Networks that may reach port 6443 of the internet-facing load balancer. Only with `exposure: allow-list`.",
-      limits: `1 to ${NETWORK_ACL_ROOM.sources} blocks; each ${cidrLimits(API_CLIENT)}; no overlaps; ${SHARED_ENTRIES}`,
+      limits: `1 to ${NETWORK_ACL_CIDR_CAPACITY.sources} blocks; each ${describeCidrLimits(API_CLIENT_CIDR_LIMITS)}; no overlaps; ${SHARED_ACL_LIMIT_TEXT}`,
       example: ["203.0.113.0/24"],
-      onChange: [access("changes who reaches the Kubernetes API"), CONTROL_PLANE],
+      onChange: [defineAccessEffect("changes who reaches the Kubernetes API"), REPLACES_CONTROL_PLANE],
     }),
   }),
 ]);
 
 /** The `access` section, which needs at least one access method: `bastion` (SSM) or `clientVpn`. */
 export const accessSchema = z.strictObject({
-  bastion: key(bastionSchema.optional(), {
+  bastion: defineKey(bastionSchema.optional(), {
     meaning:
       "Bastion that users reach through SSM Session Manager, without an open port and with encrypted session logs. At least one of `bastion` and `clientVpn` is needed.",
     absent: "no bastion",
     onChange: [
-      access("changes how users reach the cluster"),
-      { ...BASTION, summary: "adds or removes the bastion" },
-      STORES,
-      BOOTSTRAP,
+      defineAccessEffect("changes how users reach the cluster"),
+      { ...REPLACES_BASTION, summary: "adds or removes the bastion" },
+      MAY_DELETE_PROTECTED_DATA,
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  clientVpn: key(clientVpnSchema.optional(), {
+  clientVpn: defineKey(clientVpnSchema.optional(), {
     meaning: "AWS Client VPN endpoint with mutual TLS and optional SAML.",
     absent: "no Client VPN",
-    onChange: [access("changes how users reach the cluster"), STORES, BOOTSTRAP],
+    onChange: [
+      defineAccessEffect("changes how users reach the cluster"),
+      MAY_DELETE_PROTECTED_DATA,
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  adminCidrs: key(blockList(ADMIN, 0, 4).default([]), {
+  adminCidrs: defineKey(createCidrListSchema(ADMIN_CIDR_LIMITS, 0, 4).default([]), {
     meaning: "Private networks of administrators that reach the VPC through the transit gateway.",
-    limits: `at most 4; each ${cidrLimits(ADMIN)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${SHARED_ENTRIES}`,
+    limits: `at most 4; each ${describeCidrLimits(ADMIN_CIDR_LIMITS)}; must not overlap the other networks; needs \`transitGatewayId\` or \`network.vpcId\`; ${SHARED_ACL_LIMIT_TEXT}`,
     example: ["10.200.10.0/24"],
-    onChange: [access("changes which networks reach the Kubernetes and Talos APIs"), ...NODES, BOOTSTRAP],
+    onChange: [
+      defineAccessEffect("changes which networks reach the Kubernetes and Talos APIs"),
+      ...REPLACES_ALL_NODES,
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  transitGatewayId: key(matchEc2Id("tgw", "a transit gateway id").optional(), {
+  transitGatewayId: defineKey(createEc2IdSchema("tgw", "a transit gateway id").optional(), {
     meaning:
       "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of `network.destinations`, of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
     limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks, or `network.nat: transit-gateway`',
     absent: "no attachment",
     example: "tgw-0a1b2c3d4e5f60718",
-    onChange: [access("changes the network that the VPC is attached to"), BOOTSTRAP],
+    onChange: [defineAccessEffect("changes the network that the VPC is attached to"), MAY_NEED_BOOTSTRAP],
   }),
-  podRoleVpcArns: key(
-    checked(z.array(arn("ec2", "[a-z0-9-]+:\\d{12}:vpc/vpc-[0-9a-f]{8}(?:[0-9a-f]{9})?", "a VPC")), (arns) =>
-      arns.length === 0 || arns.length > 5
-        ? { wrong: "must name 1 to 5 VPCs", fix: "list those that have the STS endpoint, or remove the key" }
-        : repeated(arns),
+  podRoleVpcArns: defineKey(
+    withConstraint(
+      z.array(createArnSchema("ec2", "[a-z0-9-]+:\\d{12}:vpc/vpc-[0-9a-f]{8}(?:[0-9a-f]{9})?", "a VPC")),
+      (arns) =>
+        arns.length === 0 || arns.length > 5
+          ? { wrong: "must name 1 to 5 VPCs", fix: "list those that have the STS endpoint, or remove the key" }
+          : findDuplicateFaults(arns),
     ).optional(),
     {
       meaning:
@@ -227,20 +273,20 @@ export const accessSchema = z.strictObject({
       absent: "tokens work from anywhere",
       example: ["arn:aws:ec2:eu-central-1:111122223333:vpc/vpc-0a1b2c3d4e5f60718"],
       onChange: [
-        access("denies IAM roles to pods that reach STS in another way", SET),
-        protection("lets service account tokens assume IAM roles from the internet", REMOVED),
+        defineAccessEffect("denies IAM roles to pods that reach STS in another way", IF_SET_AFTER_CHANGE),
+        defineProtectionLossEffect("lets service account tokens assume IAM roles from the internet", IF_REMOVED),
       ],
     },
   ),
-  api: key(apiAccessSchema.default({ exposure: "private" }), { meaning: "Who may reach the Kubernetes API." }),
-  talos: key(withDefaults(talosAccessSchema), {
+  api: defineKey(apiAccessSchema.default({ exposure: "private" }), { meaning: "Who may reach the Kubernetes API." }),
+  talos: defineKey(withKeyDefaults(talosAccessSchema), {
     meaning: "Who gets a short-lived talosconfig, by role.",
     absent: "only the deploy role",
   }),
-  singleSignOn: key(singleSignOnSchema.optional(), {
+  singleSignOn: defineKey(singleSignOnSchema.optional(), {
     meaning: "Single sign-on (OIDC) for the Kubernetes API.",
     limits: "not when isolated, because the API server cannot reach the identity provider",
     absent: "only client certificates",
-    onChange: SIGN_ON,
+    onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
 });

@@ -3,55 +3,68 @@
  * permissions of its roles, and the regions for copies of backups.
  */
 import { z } from "zod";
-import { ALWAYS, REMOVED, SET, type Setting, type Settings, SHORTER, toList, WAS_SET } from "./change";
 import {
-  access,
-  BASTION,
-  BOOTSTRAP,
-  CONTROL_PLANE,
-  capacity,
-  declare,
-  declareFixed,
-  GROUPS,
-  LOAD_BALANCER,
-  maybe,
-  protection,
-  STORES,
+  IF_ENTRY_REMOVED,
+  IF_REMOVED,
+  IF_SET_AFTER_CHANGE,
+  IF_SET_BEFORE_CHANGE,
+  ON_ANY_CHANGE,
+  type SettingsByKey,
+  type SettingValue,
+  toSettingList,
+} from "./change-conditions";
+import {
+  defineAccessEffect,
+  defineCapacityLossEffect,
+  defineEffect,
+  defineImmutableKeyEffects,
+  defineProtectionLossEffect,
+  MAY_DELETE_LOAD_BALANCER,
+  MAY_DELETE_PROTECTED_DATA,
+  MAY_NEED_BOOTSTRAP,
+  MAY_TERMINATE_WORKERS,
+  REPLACES_BASTION,
+  REPLACES_CONTROL_PLANE,
+  toPossibleEffect,
 } from "./effects";
-import { checked, key, repeated } from "./key";
-import { bucketName, hasOwnEgress } from "./network-schema";
-import { checkRegion } from "./regions";
-import { ACCOUNT_ID, arn, text } from "./text-schema";
+import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { bucketNameSchema, managesInternetEgress } from "./network-schema";
+import { validateRegionName } from "./regions";
+import { ACCOUNT_ID_PATTERN, createArnSchema, createPatternSchema } from "./value-schema";
 
-const region = checked(z.string(), checkRegion);
+const regionSchema = withConstraint(z.string(), validateRegionName);
 
-const zone = text(
+const zoneSchema = createPatternSchema(
   /^[a-z]{2}(?:-[a-z]+)+-\d[a-h]$/,
   "must be an availability zone name",
   'write the region and a letter from a to h, for example "eu-central-1a"',
 );
 
-const boundaryArn = arn("iam:", "\\d{12}:policy/[\\w+=,.@/-]{1,128}", "a managed IAM policy of the account");
+const boundaryArnSchema = createArnSchema(
+  "iam:",
+  "\\d{12}:policy/[\\w+=,.@/-]{1,128}",
+  "a managed IAM policy of the account",
+);
 
 /** Creates the schema of a list that has at least one entry and no duplicates. */
-function requireEntries(entry: z.ZodString): z.ZodArray<z.ZodString> {
-  return checked(z.array(entry), (entries) =>
-    entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : repeated(entries),
+function createNonEmptyListSchema(entry: z.ZodString): z.ZodArray<z.ZodString> {
+  return withConstraint(z.array(entry), (entries) =>
+    entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : findDuplicateFaults(entries),
   );
 }
 
-const conditionValues = z.union([z.string(), z.array(z.string())]);
+const conditionValuesSchema = z.union([z.string(), z.array(z.string())]);
 
 /**
  * Matches the condition operators of IAM. IAM itself rejects an IAM policy with an unknown operator, but not until
  * `bootstrap` writes that policy.
  */
-const OPERATOR =
+const IAM_CONDITION_OPERATOR =
   /^(?:For(?:AllValues|AnyValue):)?(?:String(?:Not)?(?:Equals(?:IgnoreCase)?|Like)|(?:Numeric|Date)(?:(?:Not)?Equals|(?:Less|Greater)Than(?:Equals)?)|Bool|BinaryEquals|(?:Not)?IpAddress|Arn(?:Not)?(?:Equals|Like))(?:IfExists)?$|^Null$/;
 
-const condition = checked(z.record(z.string(), z.record(z.string(), conditionValues)), (block) =>
+const iamConditionSchema = withConstraint(z.record(z.string(), z.record(z.string(), conditionValuesSchema)), (block) =>
   Object.keys(block)
-    .filter((operator) => !OPERATOR.test(operator))
+    .filter((operator) => !IAM_CONDITION_OPERATOR.test(operator))
     .map((operator) => ({
       wrong: "is not a condition operator of IAM",
       fix: 'use one such as "StringEquals", "ArnLike" or "Bool"',
@@ -59,10 +72,10 @@ const condition = checked(z.record(z.string(), z.record(z.string(), conditionVal
     })),
 );
 
-const permission = z.strictObject({
-  actions: key(
-    requireEntries(
-      text(
+const iamPermissionSchema = z.strictObject({
+  actions: defineKey(
+    createNonEmptyListSchema(
+      createPatternSchema(
         /^[a-z0-9-]+:[A-Za-z0-9*?-]+$/,
         "must be an IAM action",
         'write service and action, for example "s3:PutObject"',
@@ -70,9 +83,9 @@ const permission = z.strictObject({
     ),
     { meaning: "IAM actions.", limits: "at least one; wildcards only after the colon", example: ["s3:PutObject"] },
   ),
-  resources: key(
-    requireEntries(
-      text(
+  resources: defineKey(
+    createNonEmptyListSchema(
+      createPatternSchema(
         /^(?:\*|arn:(?:[a-z0-9*?-]*:){4}[ -~]+)$/,
         'must be an ARN or "*"',
         'write a full ARN in ASCII, for example "arn:aws:s3:::example-uploads/*"',
@@ -84,7 +97,7 @@ const permission = z.strictObject({
       example: ["arn:aws:s3:::example-uploads/*"],
     },
   ),
-  condition: key(condition.optional(), {
+  condition: defineKey(iamConditionSchema.optional(), {
     meaning: "The statement's `Condition`, as IAM writes it.",
     limits: "values are text, or lists of text",
     absent: "no condition",
@@ -92,39 +105,45 @@ const permission = z.strictObject({
   }),
 });
 
-function findFirstAvailableZone(settings: Settings): Setting | undefined {
-  return toList(settings["account.zones"] ?? null).find((name) => name !== settings["account.unavailableZone"]);
+function findFirstAvailableZone(settings: SettingsByKey): SettingValue | undefined {
+  return toSettingList(settings["account.zones"] ?? null).find((name) => name !== settings["account.unavailableZone"]);
 }
 
 /** The effect of a change that moves a single NAT gateway, which is always in the first available zone. */
-const MOVES_NAT = capacity("replaces the NAT gateway: open connections end, and the outgoing address changes", {
-  label: "if a single NAT gateway moves",
-  holds: ({ key, before }, after) => {
-    const hasSingleNatGateway = after["network.nat"] === "single" && hasOwnEgress(after);
-    const withOldValue = { ...after, [key]: before };
-    return hasSingleNatGateway && findFirstAvailableZone(after) !== findFirstAvailableZone(withOldValue);
+const MOVES_NAT_GATEWAY = defineCapacityLossEffect(
+  "replaces the NAT gateway: open connections end, and the outgoing address changes",
+  {
+    label: "if a single NAT gateway moves",
+    isMet: ({ key, before }, after) => {
+      const hasSingleNatGateway = after["network.nat"] === "single" && managesInternetEgress(after);
+      const withOldValue = { ...after, [key]: before };
+      return hasSingleNatGateway && findFirstAvailableZone(after) !== findFirstAvailableZone(withOldValue);
+    },
   },
-});
+);
 
 export const accountSchema = z.strictObject({
-  id: key(text(ACCOUNT_ID, "must be an account id of 12 digits", "write 12 digits in quotes"), {
-    meaning:
-      "AWS account of the environment. The provider rejects credentials of any other account, and every ARN in the plan contains it.",
-    limits: "12 digits, in quotes",
-    example: "111122223333",
-    onChange: declareFixed("moves every resource to another account, without its data"),
-  }),
-  region: key(region, {
+  id: defineKey(
+    createPatternSchema(ACCOUNT_ID_PATTERN, "must be an account id of 12 digits", "write 12 digits in quotes"),
+    {
+      meaning:
+        "AWS account of the environment. The provider rejects credentials of any other account, and every ARN in the plan contains it.",
+      limits: "12 digits, in quotes",
+      example: "111122223333",
+      onChange: defineImmutableKeyEffects("moves every resource to another account, without its data"),
+    },
+  ),
+  region: defineKey(regionSchema, {
     meaning: "Home region. If `aws:region` is set too, it must be the same.",
     limits: "an AWS region; one that Palisade doesn't know gets a warning",
     example: "eu-central-1",
-    onChange: declareFixed("moves every resource to another region, without its data"),
+    onChange: defineImmutableKeyEffects("moves every resource to another region, without its data"),
   }),
-  zones: key(
-    checked(z.array(zone), (zones) => {
+  zones: defineKey(
+    withConstraint(z.array(zoneSchema), (zones) => {
       if (zones.length < 1 || zones.length > 8)
         return { wrong: "must name 1 to 8 zones", fix: "use 2 or 3 zones of the region" };
-      const faults = repeated(zones);
+      const faults = findDuplicateFaults(zones);
       if (faults.length > 0) return faults;
       const sorted = [...zones].sort();
       return sorted.every((name, index) => name === zones[index])
@@ -140,110 +159,123 @@ export const accountSchema = z.strictObject({
       limits: "1 to 8, in alphabetical order, all in `account.region`; at least 2 unless `protection.disposable`",
       example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
       onChange: [
-        maybe(CONTROL_PLANE),
-        maybe(BASTION),
-        GROUPS,
-        LOAD_BALANCER,
-        MOVES_NAT,
-        capacity("deletes what the environment has in a zone, and pods with an EBS volume there stay Pending", SHORTER),
+        toPossibleEffect(REPLACES_CONTROL_PLANE),
+        toPossibleEffect(REPLACES_BASTION),
+        MAY_TERMINATE_WORKERS,
+        MAY_DELETE_LOAD_BALANCER,
+        MOVES_NAT_GATEWAY,
+        defineCapacityLossEffect(
+          "deletes what the environment has in a zone, and pods with an EBS volume there stay Pending",
+          IF_ENTRY_REMOVED,
+        ),
       ],
     },
   ),
-  deployRoleArns: key(
-    checked(z.array(arn("iam:", "\\d{12}:role/[\\w+=,.@/-]{1,512}", "an IAM role")).optional(), (roles) => {
-      if (roles === undefined) return undefined;
-      if (roles.length < 1 || roles.length > 5)
-        return { wrong: "must name 1 to 5 roles", fix: "name the roles that run Pulumi, or remove the key" };
-      return repeated(roles);
-    }),
+  deployRoleArns: defineKey(
+    withConstraint(
+      z.array(createArnSchema("iam:", "\\d{12}:role/[\\w+=,.@/-]{1,512}", "an IAM role")).optional(),
+      (roles) => {
+        if (roles === undefined) return undefined;
+        if (roles.length < 1 || roles.length > 5)
+          return { wrong: "must name 1 to 5 roles", fix: "name the roles that run Pulumi, or remove the key" };
+        return findDuplicateFaults(roles);
+      },
+    ),
     {
       meaning:
         "IAM roles that run Pulumi. Only they and the Lambda functions `reconcile`, `etcd-backup` and `talosconfig` may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
       limits: "1 to 5, each once, of `account.id`",
       absent: "the role `palisade-<environment>-deploy`",
       example: ["arn:aws:iam::111122223333:role/palisade-staging-deploy"],
-      onChange: [access("changes who can deploy, and read the cluster's secrets"), BOOTSTRAP],
+      onChange: [defineAccessEffect("changes who can deploy, and read the cluster's secrets"), MAY_NEED_BOOTSTRAP],
     },
   ),
-  deployPermissions: key(z.array(permission).optional(), {
+  deployPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "More IAM permissions of the deploy role, for [your own AWS resources](../guides/iam.md#your-own-aws-resources). After a change, an administrator runs `bootstrap`.",
     limits: "at most 10,240 characters as an IAM policy",
     absent: "the role can create only what Palisade needs",
     example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
-    onChange: [access("changes what the deploy role may do"), BOOTSTRAP],
+    onChange: [defineAccessEffect("changes what the deploy role may do"), MAY_NEED_BOOTSTRAP],
   }),
-  deployBoundaryArn: key(boundaryArn.optional(), {
+  deployBoundaryArn: defineKey(boundaryArnSchema.optional(), {
     meaning:
       "[Your organization's permissions boundary](../guides/iam.md#your-organizations-boundary) for the deploy role. `bootstrap` sets it, and never removes one.",
     limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`; none of Palisade's own",
     absent: "a new deploy role has no boundary",
     example: "arn:aws:iam::111122223333:policy/org/PipelineBoundary",
-    onChange: [access("changes the most that the deploy role can be allowed", SET), BOOTSTRAP],
+    onChange: [
+      defineAccessEffect("changes the most that the deploy role can be allowed", IF_SET_AFTER_CHANGE),
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  permissionsBoundaryArn: key(boundaryArn.optional(), {
+  permissionsBoundaryArn: defineKey(boundaryArnSchema.optional(), {
     meaning:
       "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `npx palisade deploy-role` prints its document. Set it before the first run, or in a separate change.",
     limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`",
     absent: "none: anyone who can use the deploy role can give the environment's roles any permission in the account",
     example: "arn:aws:iam::111122223333:policy/palisade-staging-boundary",
     onChange: [
-      access("changes the most that the environment's roles can be allowed", SET),
-      protection("lets the deploy role give its roles any permission", REMOVED),
-      BOOTSTRAP,
+      defineAccessEffect("changes the most that the environment's roles can be allowed", IF_SET_AFTER_CHANGE),
+      defineProtectionLossEffect("lets the deploy role give its roles any permission", IF_REMOVED),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  podBoundaryArn: key(boundaryArn.optional(), {
+  podBoundaryArn: defineKey(boundaryArnSchema.optional(), {
     meaning:
       "Permissions boundary for the roles of applications (`PodRole`). Its document allows `account.podPermissions`.",
     limits: "like `account.permissionsBoundaryArn`, which must be set to another policy",
     absent: "they get `account.permissionsBoundaryArn`, which allows only what Palisade's own roles need",
     example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
-    onChange: [access("changes the most that pods can be allowed"), BOOTSTRAP],
+    onChange: [defineAccessEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP],
   }),
-  podPermissions: key(z.array(permission).optional(), {
+  podPermissions: defineKey(z.array(iamPermissionSchema).optional(), {
     meaning:
       "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator runs `bootstrap`.",
     limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
-    onChange: [access("changes the most that pods can be allowed"), BOOTSTRAP],
+    onChange: [defineAccessEffect("changes the most that pods can be allowed"), MAY_NEED_BOOTSTRAP],
   }),
-  unavailableZone: key(zone.optional(), {
+  unavailableZone: defineKey(zoneSchema.optional(), {
     meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](../runbooks/lost-zone.md).",
     limits: "one of `account.zones`, but not the only one",
     absent: "all zones are used",
     example: "eu-central-1a",
     onChange: [
-      GROUPS,
-      MOVES_NAT,
-      declare("nodes", "applies to the zone's instances what was held back, which may replace them", WAS_SET),
+      MAY_TERMINATE_WORKERS,
+      MOVES_NAT_GATEWAY,
+      defineEffect(
+        "nodes",
+        "applies to the zone's instances what was held back, which may replace them",
+        IF_SET_BEFORE_CHANGE,
+      ),
     ],
   }),
-  stateBucket: key(bucketName.optional(), {
+  stateBucket: defineKey(bucketNameSchema.optional(), {
     meaning: "Bucket of Pulumi's state, for `bootstrap`, `doctor` and `up`. Changing it moves no state.",
     limits: "a bucket of `account.id` in `account.region`",
     absent: "`palisade-state-<environment>-<account>`",
     example: "example-pulumi-state",
     onChange: [
-      declare(
+      defineEffect(
         "rejected",
         "moves no state, so every resource would be created again",
-        ALWAYS,
+        ON_ANY_CHANGE,
         "restore the value, or first copy the state with pulumi stack export and import",
       ),
-      BOOTSTRAP,
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  backupRegions: key(
-    checked(z.array(region), (regions) =>
-      regions.length > 4 ? { wrong: "must name at most 4 regions", fix: "remove some" } : repeated(regions),
+  backupRegions: defineKey(
+    withConstraint(z.array(regionSchema), (regions) =>
+      regions.length > 4 ? { wrong: "must name at most 4 regions", fix: "remove some" } : findDuplicateFaults(regions),
     ).default([]),
     {
       meaning: "Regions for replicas of the backups. Each gets its own bucket and key.",
       limits: "at most 4, each once, not the home region, in the same AWS partition",
       example: ["eu-west-1"],
-      onChange: [STORES, access("changes where backups are stored"), BOOTSTRAP],
+      onChange: [MAY_DELETE_PROTECTED_DATA, defineAccessEffect("changes where backups are stored"), MAY_NEED_BOOTSTRAP],
     },
   ),
 });

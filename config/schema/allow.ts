@@ -4,9 +4,9 @@
  */
 
 import { isObject } from "../read/schema-walk";
-import { nearest, unknownNameFix } from "../read/suggestion";
-import type { Fault } from "./key";
-import { DNS_LABEL } from "./text-schema";
+import { findClosestName, suggestFixForUnknownKey } from "../read/suggestion";
+import type { ValidationFault } from "./key-declaration";
+import { DNS_LABEL_PATTERN } from "./value-schema";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -18,7 +18,7 @@ type Labels = Readonly<Record<string, string>>;
 export type Pods = Labels | { readonly namespace?: string; readonly podLabels: Labels };
 
 /** Returns the namespace and the pod labels of a pod selector, in either of its two forms. */
-export function readPods(pods: Pods): { readonly namespace: string | undefined; readonly labels: Labels } {
+export function parsePodSelector(pods: Pods): { readonly namespace: string | undefined; readonly labels: Labels } {
   const { namespace, ...rest } = pods;
   return { namespace, labels: (hasPodLabels(pods) ? pods.podLabels : rest) as Labels };
 }
@@ -56,7 +56,7 @@ export type Allowed =
   | { readonly from?: Pods; readonly to: "aws" | "internet" | "kubernetes-api" | "dns" };
 
 /** The namespace and the declared destinations against which `allow` entries are validated. */
-export interface AllowContext {
+export interface AllowValidationContext {
   readonly namespace: string | undefined;
   /** The entries of `network.destinations`, or undefined if that list is itself invalid. */
   readonly destinations: readonly { readonly name: string; readonly ports: readonly number[] }[] | undefined;
@@ -64,7 +64,7 @@ export interface AllowContext {
 
 type Entry = Readonly<Record<string, unknown>>;
 
-const KEYS = ["from", "to", "ports"];
+const ENTRY_KEYS = ["from", "to", "ports"];
 /**
  * The ports of each named target of `to`. The Kubernetes API has two, because clients call its Service on 443, which
  * forwards to 6443.
@@ -75,10 +75,10 @@ const FIXED_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
   ["kubernetes-api", [443, 6443]],
   ["dns", [53]],
 ]);
-const NAMES = { from: ["kubernetes-api"], to: [...FIXED_PORTS.keys()] };
+const NAMED_PEERS = { from: ["kubernetes-api"], to: [...FIXED_PORTS.keys()] };
 const EXAMPLE = '{ from: { app: "web" }, to: { app: "api" }, ports: [8080] }';
-const DECLARE = 'declare it in palisade:network.destinations, and write to: { destination: "NAME" }';
-const SECURITY_GROUP = "is blocked by the egress rules of the workers' security group";
+const DECLARE_DESTINATION_FIX = 'declare it in palisade:network.destinations, and write to: { destination: "NAME" }';
+const BLOCKED_BY_SECURITY_GROUP = "is blocked by the egress rules of the workers' security group";
 
 /**
  * Matches a Kubernetes object name. This pattern and the label pattern below follow k8s.io/apimachinery,
@@ -98,21 +98,24 @@ const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
  * Validates a namespace's `allow` setting, and returns all faults with paths that begin at `allow`. The value may have
  * any type, because Pulumi runs programs without a type check.
  */
-export function checkAllow(allow: unknown, context: AllowContext): readonly Fault[] {
+export function validateAllowEntries(allow: unknown, context: AllowValidationContext): readonly ValidationFault[] {
   if (allow === undefined) return [];
   if (!isObject(allow)) return [{ at: ["allow"], wrong: "must be a map", fix: `write { api: ${EXAMPLE} }` }];
   return Object.entries(allow).flatMap(([name, entry]) =>
-    placeBelow(["allow", name], [...checkName(name, allow, context), ...checkEntry(entry, context)]),
+    prefixFaultPaths(["allow", name], [...checkName(name, allow, context), ...validateAllowEntry(entry, context)]),
   );
 }
 
 /** Prepends `path` to the path of each fault. */
-function placeBelow(path: readonly PropertyKey[], faults: readonly Fault[]): readonly Fault[] {
+function prefixFaultPaths(
+  path: readonly PropertyKey[],
+  faults: readonly ValidationFault[],
+): readonly ValidationFault[] {
   return faults.map((fault) => ({ ...fault, at: [...path, ...(fault.at ?? [])] }));
 }
 
 /** Checks that the name of an `allow` entry gives valid and unique names of network policies. */
-function checkName(name: string, allow: Entry, { namespace }: AllowContext): readonly Fault[] {
+function checkName(name: string, allow: Entry, { namespace }: AllowValidationContext): readonly ValidationFault[] {
   if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
     return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
   }
@@ -125,42 +128,50 @@ function checkName(name: string, allow: Entry, { namespace }: AllowContext): rea
 
 /** Returns whether the `from` or `to` of an entry selects pods of the entry's own namespace. */
 function isLocal(side: unknown, namespace: string | undefined): boolean {
-  return side === undefined || (isObject(side) && !("destination" in side) && !isElsewhere(side, namespace));
+  return side === undefined || (isObject(side) && !("destination" in side) && !isInOtherNamespace(side, namespace));
 }
 
-function isElsewhere(side: unknown, namespace: string | undefined): boolean {
+function isInOtherNamespace(side: unknown, namespace: string | undefined): boolean {
   return isObject(side) && (side["namespace"] ?? namespace) !== namespace;
 }
 
 /** Validates one entry of `allow`, and returns its faults with paths relative to the entry. */
-export function checkEntry(entry: unknown, context: AllowContext): readonly Fault[] {
+export function validateAllowEntry(entry: unknown, context: AllowValidationContext): readonly ValidationFault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
-  const unknown = Object.keys(entry).filter((name) => !KEYS.includes(name));
+  const unknownKeys = Object.keys(entry).filter((name) => !ENTRY_KEYS.includes(name));
   return [
-    ...unknown.map((name) => ({ at: [name], wrong: "is not a known key", fix: unknownNameFix(name, KEYS) })),
-    ...placeBelow(["from"], checkSide("from", entry["from"], context)),
-    ...placeBelow(["to"], checkSide("to", entry["to"], context)),
+    ...unknownKeys.map((name) => ({
+      at: [name],
+      wrong: "is not a known key",
+      fix: suggestFixForUnknownKey(name, ENTRY_KEYS),
+    })),
+    ...prefixFaultPaths(["from"], checkSide("from", entry["from"], context)),
+    ...prefixFaultPaths(["to"], checkSide("to", entry["to"], context)),
     ...checkSides(entry, context),
-    ...placeBelow(["ports"], checkPorts(entry, context)),
+    ...prefixFaultPaths(["ports"], checkPorts(entry, context)),
   ];
 }
 
 /** Checks that an entry has `from` or `to`, and that at least one side is pods of the entry's own namespace. */
-function checkSides({ from, to }: Entry, { namespace }: AllowContext): readonly Fault[] {
+function checkSides({ from, to }: Entry, { namespace }: AllowValidationContext): readonly ValidationFault[] {
   if (from === undefined && to === undefined) {
     return [{ wrong: "has neither from nor to", fix: `write for example ${EXAMPLE}` }];
   }
   const isForeign = (side: unknown): boolean =>
-    typeof side === "string" || isElsewhere(side, namespace) || (isObject(side) && "destination" in side);
+    typeof side === "string" || isInOtherNamespace(side, namespace) || (isObject(side) && "destination" in side);
   return isForeign(from) && isForeign(to)
     ? [{ wrong: "must have pods of this namespace on one side", fix: "move it to the namespace whose pods it is for" }]
     : [];
 }
 
-function checkSide(side: "from" | "to", value: unknown, { destinations }: AllowContext): readonly Fault[] {
-  if (value === undefined || NAMES[side].includes(value as string)) return [];
+function checkSide(
+  side: "from" | "to",
+  value: unknown,
+  { destinations }: AllowValidationContext,
+): readonly ValidationFault[] {
+  if (value === undefined || NAMED_PEERS[side].includes(value as string)) return [];
   if (!isObject(value)) {
-    const names = NAMES[side].map((name) => `"${name}"`).join(", ");
+    const names = NAMED_PEERS[side].map((name) => `"${name}"`).join(", ");
     return [{ wrong: `must be a map of pod labels, or ${names}`, fix: suggestSide(side, value) }];
   }
   if (!("destination" in value)) return checkPods(value);
@@ -169,46 +180,49 @@ function checkSide(side: "from" | "to", value: unknown, { destinations }: AllowC
 }
 
 /** Checks that a `to` of the form `{ destination }` has no other keys, and names a declared destination. */
-function checkDestination(value: Entry, destinations: AllowContext["destinations"]): readonly Fault[] {
+function checkDestination(
+  value: Entry,
+  destinations: AllowValidationContext["destinations"],
+): readonly ValidationFault[] {
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
-  const near = nearest(String(destination), names ?? []);
+  const near = findClosestName(String(destination), names ?? []);
   const fix = near === undefined ? "add it to palisade:network.destinations" : `did you mean "${near}"?`;
   return [
     ...Object.keys(labels).map((key) => ({ at: [key], wrong: "has no effect on a destination", fix: "remove it" })),
     ...(names === undefined || names.includes(destination as string)
       ? []
-      : [{ at: ["destination"], wrong: `is not declared, so it ${SECURITY_GROUP}`, fix }]),
+      : [{ at: ["destination"], wrong: `is not declared, so it ${BLOCKED_BY_SECURITY_GROUP}`, fix }]),
   ];
 }
 
 function suggestSide(side: "from" | "to", value: unknown): string {
-  const near = nearest(String(value), NAMES[side]);
+  const near = findClosestName(String(value), NAMED_PEERS[side]);
   if (near !== undefined) return `did you mean "${near}"?`;
   return side === "to"
     ? 'write { app: "api" }, { namespace: "stock", podLabels: {} } or { destination: "orders-db" }'
     : 'write { app: "web" } or { namespace: "shop", podLabels: {} }; for requests from outside the cluster, set reachable';
 }
 
-function checkPods(pods: Entry): readonly Fault[] {
-  return Object.entries(pods).flatMap(([key, value]): readonly Fault[] => {
-    const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
+function checkPods(pods: Entry): readonly ValidationFault[] {
+  return Object.entries(pods).flatMap(([key, value]): readonly ValidationFault[] => {
+    const report = (wrong: string, fix: string): readonly ValidationFault[] => [{ at: [key], wrong, fix }];
     if (key === "namespace" && typeof value === "string") {
-      return DNS_LABEL.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
+      return DNS_LABEL_PATTERN.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
     }
     if (key === "podLabels" && isObject(value)) {
       const faults = Object.entries(value).flatMap(([name, text]) => checkLabel(name, text));
-      return placeBelow([key], faults);
+      return prefixFaultPaths([key], faults);
     }
     if (key !== "namespace" && hasPodLabels(pods))
       return report("cannot be beside podLabels", "move it into podLabels");
     const isAddress = ADDRESS_KEY.test(key) && (typeof value !== "string" || value.includes("."));
-    return isAddress ? report("is an address, not a pod label", DECLARE) : checkLabel(key, value);
+    return isAddress ? report("is an address, not a pod label", DECLARE_DESTINATION_FIX) : checkLabel(key, value);
   });
 }
 
-function checkLabel(key: string, value: unknown): readonly Fault[] {
-  const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
+function checkLabel(key: string, value: unknown): readonly ValidationFault[] {
+  const report = (wrong: string, fix: string): readonly ValidationFault[] => [{ at: [key], wrong, fix }];
   if (NAMESPACE_KEY.test(key)) return report("is not a pod label", 'write { namespace: "NAME", podLabels: {} }');
   if (typeof value !== "string") {
     return report("must be a string", 'write pod labels directly and in quotes, for example { app: "web" }');
@@ -222,7 +236,10 @@ function checkLabel(key: string, value: unknown): readonly Fault[] {
   return value === "" || LABEL_TEXT.test(value) ? [] : report("is not a valid label value", LABEL_FIX);
 }
 
-function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }: AllowContext): readonly Fault[] {
+function checkPorts(
+  { from, to, ports }: Entry,
+  { namespace, destinations = [] }: AllowValidationContext,
+): readonly ValidationFault[] {
   const name = isObject(to) ? to["destination"] : undefined;
   if (ports === undefined) {
     const isImplied = typeof to === "string" || name !== undefined;
@@ -234,19 +251,19 @@ function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }
   if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
     return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];
   }
-  const fixed = FIXED_PORTS.get(to as string);
-  const open = destinations.find((destination) => destination.name === name)?.ports;
-  return ports.flatMap((port: number, index): readonly Fault[] => {
-    const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [index], wrong, fix }];
+  const fixedPorts = FIXED_PORTS.get(to as string);
+  const destinationPorts = destinations.find((destination) => destination.name === name)?.ports;
+  return ports.flatMap((port: number, index): readonly ValidationFault[] => {
+    const report = (wrong: string, fix: string): readonly ValidationFault[] => [{ at: [index], wrong, fix }];
     if (!Number.isInteger(port) || port < 1 || port > 65535) {
       return report("must be a number from 1 to 65535", "write for example 8080, without quotes");
     }
-    if (fixed !== undefined && !fixed.includes(port)) {
-      const fix = to === "internet" ? `for a host with another port, ${DECLARE}` : "remove ports";
-      return report(`has no effect: "${String(to)}" opens only port ${fixed[0]}`, fix);
+    if (fixedPorts !== undefined && !fixedPorts.includes(port)) {
+      const fix = to === "internet" ? `for a host with another port, ${DECLARE_DESTINATION_FIX}` : "remove ports";
+      return report(`has no effect: "${String(to)}" opens only port ${fixedPorts[0]}`, fix);
     }
-    if (open === undefined || open.includes(port)) return [];
-    const fix = `use ${open.join(" or ")}, or add it to ${String(name)} in palisade:network.destinations`;
-    return report(SECURITY_GROUP, fix);
+    if (destinationPorts === undefined || destinationPorts.includes(port)) return [];
+    const fix = `use ${destinationPorts.join(" or ")}, or add it to ${String(name)} in palisade:network.destinations`;
+    return report(BLOCKED_BY_SECURITY_GROUP, fix);
   });
 }

@@ -3,86 +3,104 @@
  * and where their images may come from.
  */
 import { z } from "zod";
-import { blockList, sharedBlocks } from "./access-schema";
+import { createCidrListSchema, findOverlappingCidrFaults } from "./access-schema";
 import {
-  becomes,
-  type Condition,
-  FIRST,
-  isEmpty,
-  KEPT,
-  OFF,
-  REMOVED,
-  restrict,
-  SET,
-  type Setting,
+  type ChangeCondition,
+  IF_ENTRY_REMOVED,
+  IF_NEWLY_SET,
+  IF_REMOVED,
+  IF_SET_AFTER_CHANGE,
+  IF_SET_BEFORE_AND_AFTER,
+  IF_SET_BEFORE_CHANGE,
+  IF_TURNED_OFF,
+  ifChangedTo,
+  isSettingEmpty,
+  restrictCondition,
   type SettingChange,
-  SHORTER,
-  toList,
-  WAS_SET,
-} from "./change";
+  type SettingValue,
+  toSettingList,
+} from "./change-conditions";
 import {
-  access,
-  BOOTSTRAP,
-  CONTROL_PLANE,
-  capacity,
-  data,
-  type KeyEffect,
-  LOAD_BALANCER,
-  maybe,
-  NODES,
-  protection,
-  WORKERS,
+  defineAccessEffect,
+  defineCapacityLossEffect,
+  defineDataLossEffect,
+  defineProtectionLossEffect,
+  type KeyChangeEffect,
+  MAY_DELETE_LOAD_BALANCER,
+  MAY_NEED_BOOTSTRAP,
+  REPLACES_ALL_NODES,
+  REPLACES_CONTROL_PLANE,
+  REPLACES_WORKERS,
+  toPossibleEffect,
 } from "./effects";
-import { checked, key, repeated } from "./key";
-import { type CidrLimits, cidr, cidrLimits, DNS_LABEL, DNS_NAME, hostedZoneId, text } from "./text-schema";
+import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import {
+  type CidrLimits,
+  createCidrSchema,
+  createPatternSchema,
+  DNS_LABEL_PATTERN,
+  DNS_NAME_PATTERN,
+  describeCidrLimits,
+  hostedZoneIdSchema,
+} from "./value-schema";
 
-const OWN_NETWORK: CidrLimits = {
+const PRIVATE_CLIENT_CIDR_LIMITS: CidrLimits = {
   widest: 8,
   addresses: "private",
   reason: "no private block is wider",
 };
-const MOST_NETWORKS = 4;
+const MAX_PRIVATE_CLIENT_CIDRS = 4;
 
-const MOST_SOURCES = 50;
+const MAX_IMAGE_SOURCES = 50;
 
 /**
  * A prefix of the image references that applications may use. The prefix must end with a slash, so that
  * "ghcr.io/example" doesn't also admit "ghcr.io/example-of-others".
  */
-const imageSource = text(
+const imageSourceSchema = createPatternSchema(
   /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?(?::\d{1,5})?\/(?:[a-z0-9]+(?:[._-]+[a-z0-9]+)*\/)*$/,
   "must be a registry, and a path if you like, with a slash at the end",
   'write for example "ghcr.io/example/", or "docker.io/library/" for official images of Docker Hub',
 );
 
-const imageSources = checked(z.array(imageSource), (sources) =>
-  sources.length > MOST_SOURCES
-    ? { wrong: `must name at most ${MOST_SOURCES} sources`, fix: "name a registry instead of its single paths" }
-    : repeated(sources),
+const imageSourcesSchema = withConstraint(z.array(imageSourceSchema), (sources) =>
+  sources.length > MAX_IMAGE_SOURCES
+    ? { wrong: `must name at most ${MAX_IMAGE_SOURCES} sources`, fix: "name a registry instead of its single paths" }
+    : findDuplicateFaults(sources),
 );
 
-const label = text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes");
+const dnsLabelSchema = createPatternSchema(
+  DNS_LABEL_PATTERN,
+  "must be a DNS label",
+  "use up to 63 lower-case letters, digits and dashes",
+);
 
 /** The cluster components whose metrics `applications.scraper` can be allowed to read. */
-export const SCRAPED_COMPONENTS = ["etcd", "kube-controller-manager", "kube-scheduler", "cilium", "envoy"] as const;
-export type ScrapedComponent = (typeof SCRAPED_COMPONENTS)[number];
+export const METRICS_SCRAPE_COMPONENTS = [
+  "etcd",
+  "kube-controller-manager",
+  "kube-scheduler",
+  "cilium",
+  "envoy",
+] as const;
+export type MetricsScrapeComponent = (typeof METRICS_SCRAPE_COMPONENTS)[number];
 
 /** Creates the `namespace` and `serviceAccount` keys that identify the pods of `owner`, such as "the scraper". */
-function describeAccount(
+function defineServiceAccountKeys(
   owner: string,
   namespace: string,
   serviceAccount: string,
-  onChange?: readonly KeyEffect[],
-): Record<"namespace" | "serviceAccount", typeof label> {
+  onChange?: readonly KeyChangeEffect[],
+): Record<"namespace" | "serviceAccount", typeof dnsLabelSchema> {
   return {
-    namespace: key(label, {
+    namespace: defineKey(dnsLabelSchema, {
       meaning: `Namespace of ${owner}'s pods.`,
       limits: "DNS label, 1 to 63 characters",
       example: namespace,
       onChange,
     }),
-    serviceAccount: key(
-      checked(label, (name) =>
+    serviceAccount: defineKey(
+      withConstraint(dnsLabelSchema, (name) =>
         name === "default"
           ? { wrong: "is the account of every pod that names none", fix: `give ${owner} a service account of its own` }
           : undefined,
@@ -97,45 +115,50 @@ function describeAccount(
   };
 }
 
-const nodeAgentSchema = z.strictObject(describeAccount("the agent", "kube-system", "node-exporter"));
+const nodeAgentSchema = z.strictObject(defineServiceAccountKeys("the agent", "kube-system", "node-exporter"));
 
 const scraperSchema = z.strictObject({
-  ...describeAccount("the scraper", "monitoring", "prometheus", [
-    access("changes which pods read kubelets and metrics"),
+  ...defineServiceAccountKeys("the scraper", "monitoring", "prometheus", [
+    defineAccessEffect("changes which pods read kubelets and metrics"),
   ]),
-  components: key(checked(z.array(z.enum(SCRAPED_COMPONENTS)), repeated).optional(), {
+  components: defineKey(withConstraint(z.array(z.enum(METRICS_SCRAPE_COMPONENTS)), findDuplicateFaults).optional(), {
     meaning:
       "Cluster components whose metrics the scraper may read too. They then listen on their nodes' addresses. Changing the list replaces the nodes that run the component. `envoy` is the gateway's proxy on the workers.",
-    limits: SCRAPED_COMPONENTS.map((name) => `\`${name}\``).join(", "),
+    limits: METRICS_SCRAPE_COMPONENTS.map((name) => `\`${name}\``).join(", "),
     absent: "none",
-    example: [...SCRAPED_COMPONENTS],
-    onChange: [access("changes whose metrics the scraper reads"), maybe(CONTROL_PLANE), maybe(WORKERS)],
+    example: [...METRICS_SCRAPE_COMPONENTS],
+    onChange: [
+      defineAccessEffect("changes whose metrics the scraper reads"),
+      toPossibleEffect(REPLACES_CONTROL_PLANE),
+      toPossibleEffect(REPLACES_WORKERS),
+    ],
   }),
 });
 
 /** Restricts a condition to environments that expose applications after the change. */
-const whileServing = (condition: Condition): Condition =>
-  restrict(condition, (after) => after["applications.exposure"] !== "none");
+const restrictToExposedApplications = (condition: ChangeCondition): ChangeCondition =>
+  restrictCondition(condition, (after) => after["applications.exposure"] !== "none");
 
 /**
  * Returns whether a change of `applications.images` stops admitting a source that was listed before. An empty new list
  * removes no source, because it admits every image.
  */
-function isNarrowed({ before, after }: SettingChange): boolean {
-  const isCovered = (source: Setting): boolean => toList(after).some((one) => String(source).startsWith(String(one)));
-  return !isEmpty(after) && !toList(before).every(isCovered);
+function removesImageSource({ before, after }: SettingChange): boolean {
+  const isCovered = (source: SettingValue): boolean =>
+    toSettingList(after).some((prefix) => String(source).startsWith(String(prefix)));
+  return !isSettingEmpty(after) && !toSettingList(before).every(isCovered);
 }
 
 /**
- * The most entries in a gateway's `additionalNames`. With this many names of maximum length, the DNS records of two
+ * The most entries in a gateway's `additionalNamesSchema`. With this many names of maximum length, the DNS records of two
  * gateways still fit into the deploy role's IAM policies.
  */
-export const MOST_NAMES = 10;
+export const MAX_ADDITIONAL_DNS_NAMES = 10;
 
-const additionalName = z.strictObject({
-  name: key(
-    checked(z.string(), (name) =>
-      DNS_NAME.test(name.replace(/^\*\./, ""))
+const additionalNameSchema = z.strictObject({
+  name: defineKey(
+    withConstraint(z.string(), (name) =>
+      DNS_NAME_PATTERN.test(name.replace(/^\*\./, ""))
         ? undefined
         : { wrong: "must be a DNS name in lower case", fix: 'write for example "example.com" or "*.example.org"' },
     ),
@@ -145,7 +168,7 @@ const additionalName = z.strictObject({
       example: "example.com",
     },
   ),
-  hostedZoneId: key(hostedZoneId.optional(), {
+  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
     meaning: "Public Route 53 zone of the name, in the same account.",
     limits: "id of a hosted zone; needs the gateway's `hostedZoneId`",
     absent: "the gateway's zone",
@@ -153,15 +176,17 @@ const additionalName = z.strictObject({
   }),
 });
 
-const additionalNames = checked(z.array(additionalName), ({ length }) =>
-  length > MOST_NAMES ? { wrong: `must have at most ${MOST_NAMES} names`, fix: "use wildcards" } : undefined,
+const additionalNamesSchema = withConstraint(z.array(additionalNameSchema), ({ length }) =>
+  length > MAX_ADDITIONAL_DNS_NAMES
+    ? { wrong: `must have at most ${MAX_ADDITIONAL_DNS_NAMES} names`, fix: "use wildcards" }
+    : undefined,
 );
 
 /** The keys that configure a gateway. The first gateway and `secondGateway` both have them. */
 const gatewayKeys = {
-  domain: key(
-    text(
-      DNS_NAME,
+  domain: defineKey(
+    createPatternSchema(
+      DNS_NAME_PATTERN,
       "must be a DNS name in lower case",
       'write at least two labels, the last of them not a number, for example "apps.example.com"',
     ).optional(),
@@ -171,47 +196,65 @@ const gatewayKeys = {
         "DNS name, 3 to 200 characters, lower case, no dot at the end; not in `network.dnsZone`; needed unless `exposure` is `none`",
       absent: "no names",
       example: "apps.example.com",
-      onChange: [capacity("stops serving the names of the old domain", whileServing(KEPT)), BOOTSTRAP],
+      onChange: [
+        defineCapacityLossEffect(
+          "stops serving the names of the old domain",
+          restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),
+        ),
+        MAY_NEED_BOOTSTRAP,
+      ],
     },
   ),
-  hostedZoneId: key(hostedZoneId.optional(), {
+  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
     meaning:
       "Public Route 53 zone with `domain`, in the same account. The stack writes the record that leads to the load balancer, and cert-manager gets certificates from Let's Encrypt through it.",
     limits: "id of a hosted zone; not when isolated, because neither Route 53 nor Let's Encrypt can be reached",
     absent: "you create the record, and [put a certificate into the cluster](../guides/applications.md#ingress)",
     example: "Z0123456789ABCDEFGHIJ",
     onChange: [
-      access("lets cert-manager change records of the zone", whileServing(SET)),
-      capacity("deletes the DNS record in the old zone, and its renewal of certificates", whileServing(WAS_SET)),
-      BOOTSTRAP,
+      defineAccessEffect(
+        "lets cert-manager change records of the zone",
+        restrictToExposedApplications(IF_SET_AFTER_CHANGE),
+      ),
+      defineCapacityLossEffect(
+        "deletes the DNS record in the old zone, and its renewal of certificates",
+        restrictToExposedApplications(IF_SET_BEFORE_CHANGE),
+      ),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  additionalNames: key(additionalNames.optional(), {
+  additionalNames: defineKey(additionalNamesSchema.optional(), {
     meaning: "More names for the gateway's certificate and DNS records.",
-    limits: `at most ${MOST_NAMES}`,
+    limits: `at most ${MAX_ADDITIONAL_DNS_NAMES}`,
     absent: "only the names below `domain`",
-    onChange: [capacity("stops serving a removed name", whileServing(SHORTER)), BOOTSTRAP],
+    onChange: [
+      defineCapacityLossEffect("stops serving a removed name", restrictToExposedApplications(IF_ENTRY_REMOVED)),
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  dnsRecord: key(z.enum(["owned", "shared", "none"]).optional(), {
+  dnsRecord: defineKey(z.enum(["owned", "shared", "none"]).optional(), {
     meaning:
       "The records that the stack writes for the gateway's names. `owned`: simple records. `shared`: weighted ones, beside those of another cluster while [a domain moves](../runbooks/new-cluster.md#8-switch-over). `none`: no record, but still a certificate.",
     limits: "`owned`, `shared`, `none`; needs `hostedZoneId`",
     absent: "as `owned`",
     example: "shared",
-    onChange: [capacity("deletes the gateway's DNS records", becomes("none"))],
+    onChange: [defineCapacityLossEffect("deletes the gateway's DNS records", ifChangedTo("none"))],
   }),
-  redirectHttp: key(z.boolean().optional(), {
+  redirectHttp: defineKey(z.boolean().optional(), {
     meaning: "Opens port 80, which redirects every request to HTTPS. Teams' routes can't use it.",
     absent: "port 80 is closed",
     example: true,
     onChange: [
-      access("opens port 80", becomes(true)),
-      capacity("restarts the gateway's listener on all nodes, which closes its connections", whileServing(KEPT)),
+      defineAccessEffect("opens port 80", ifChangedTo(true)),
+      defineCapacityLossEffect(
+        "restarts the gateway's listener on all nodes, which closes its connections",
+        restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),
+      ),
     ],
   }),
 };
 
-const PUBLIC_CLIENT: CidrLimits = {
+const PUBLIC_CLIENT_CIDR_LIMITS: CidrLimits = {
   widest: 8,
   addresses: "public",
   alternative: "applications.cidrs",
@@ -221,28 +264,31 @@ const PUBLIC_CLIENT: CidrLimits = {
  * The most CIDR blocks in the public gateway's allowlist. A security group has 60 ingress rules, and each block needs
  * one rule for each of the two ports. The remaining rules are kept free for changes.
  */
-const MOST_CLIENTS = 25;
+const MAX_PUBLIC_CLIENT_CIDRS = 25;
 
-const publicClients = checked(z.array(cidr(PUBLIC_CLIENT)), (blocks) =>
-  blocks.length === 0 || blocks.length > MOST_CLIENTS
-    ? { wrong: `must name 1 to ${MOST_CLIENTS} CIDR blocks`, fix: "list the networks to allow, or use prefixListId" }
-    : sharedBlocks(blocks),
+const publicClientCidrsSchema = withConstraint(z.array(createCidrSchema(PUBLIC_CLIENT_CIDR_LIMITS)), (blocks) =>
+  blocks.length === 0 || blocks.length > MAX_PUBLIC_CLIENT_CIDRS
+    ? {
+        wrong: `must name 1 to ${MAX_PUBLIC_CLIENT_CIDRS} CIDR blocks`,
+        fix: "list the networks to allow, or use prefixListId",
+      }
+    : findOverlappingCidrFaults(blocks),
 );
-const prefixListId = text(
+const prefixListIdSchema = createPatternSchema(
   /^pl-(?:[0-9a-f]{8}|[0-9a-f]{17})$/,
   "must be the id of a managed prefix list",
   "write the PrefixListId that aws ec2 describe-managed-prefix-lists prints",
 );
 
-const allowListSchema = checked(
+const allowListSchema = withConstraint(
   z.strictObject({
-    cidrs: key(publicClients.optional(), {
+    cidrs: defineKey(publicClientCidrsSchema.optional(), {
       meaning: "Networks on the internet. Pods reach the gateway only if the list has their NAT addresses.",
-      limits: `1 to ${MOST_CLIENTS}; each ${cidrLimits(PUBLIC_CLIENT)}`,
+      limits: `1 to ${MAX_PUBLIC_CLIENT_CIDRS}; each ${describeCidrLimits(PUBLIC_CLIENT_CIDR_LIMITS)}`,
       absent: "`prefixListId` decides",
       example: ["203.0.113.0/24"],
     }),
-    prefixListId: key(prefixListId.optional(), {
+    prefixListId: defineKey(prefixListIdSchema.optional(), {
       meaning:
         "An IPv4 managed prefix list, such as CloudFront's. The policies and `reach` can't read it, and assume the whole internet.",
       limits: "its maximum size counts against the security group's 60 rules, twice with `redirectHttp`",
@@ -257,90 +303,100 @@ const allowListSchema = checked(
 );
 
 export const applicationsSchema = z.strictObject({
-  exposure: key(z.enum(["none", "networks", "internet"]).default("none"), {
+  exposure: defineKey(z.enum(["none", "networks", "internet"]).default("none"), {
     meaning:
       "Who may reach applications, by HTTPS on port 443. `none`: nobody outside the cluster. `networks`: clients inside the VPC and the networks in `cidrs`. `internet`: everybody, or the networks of `allowList`.",
     limits: "`none`, `networks`, `internet`; not `internet` when isolated",
     example: "internet",
     onChange: [
-      access("changes who reaches applications"),
-      data("deletes the gateway's namespace, with its TLS Secrets", becomes("none")),
-      maybe(WORKERS),
-      LOAD_BALANCER,
+      defineAccessEffect("changes who reaches applications"),
+      defineDataLossEffect("deletes the gateway's namespace, with its TLS Secrets", ifChangedTo("none")),
+      toPossibleEffect(REPLACES_WORKERS),
+      MAY_DELETE_LOAD_BALANCER,
     ],
   }),
-  cidrs: key(blockList(OWN_NETWORK, 0, MOST_NETWORKS).default([]), {
+  cidrs: defineKey(createCidrListSchema(PRIVATE_CLIENT_CIDR_LIMITS, 0, MAX_PRIVATE_CLIENT_CIDRS).default([]), {
     meaning: "Your own private networks behind the transit gateway that may reach applications.",
-    limits: `at most ${MOST_NETWORKS}; each ${cidrLimits(OWN_NETWORK)}; may contain the cluster's networks, but not be a part of one; only with an internal gateway; needs \`access.transitGatewayId\` or \`network.vpcId\``,
+    limits: `at most ${MAX_PRIVATE_CLIENT_CIDRS}; each ${describeCidrLimits(PRIVATE_CLIENT_CIDR_LIMITS)}; may contain the cluster's networks, but not be a part of one; only with an internal gateway; needs \`access.transitGatewayId\` or \`network.vpcId\``,
     example: ["10.220.0.0/16"],
-    onChange: [access("changes who reaches applications")],
+    onChange: [defineAccessEffect("changes who reaches applications")],
   }),
-  images: key(imageSources.default([]), {
+  images: defineKey(imageSourcesSchema.default([]), {
     meaning:
       "Where images of applications may come from. Kubernetes rejects every other source, except in kube-system. Without a list it only warns.",
-    limits: `at most ${MOST_SOURCES}; registry and path, with a slash at the end`,
+    limits: `at most ${MAX_IMAGE_SOURCES}; registry and path, with a slash at the end`,
     example: ["ghcr.io/example/"],
     onChange: [
-      access("changes where images may come from", SET),
-      protection("admits images from every registry", REMOVED),
-      capacity("rejects new pods with images from a removed source", { ...SHORTER, holds: isNarrowed }),
-      capacity("rejects new pods with images from other sources", FIRST),
-      maybe(WORKERS),
-      BOOTSTRAP,
+      defineAccessEffect("changes where images may come from", IF_SET_AFTER_CHANGE),
+      defineProtectionLossEffect("admits images from every registry", IF_REMOVED),
+      defineCapacityLossEffect("rejects new pods with images from a removed source", {
+        ...IF_ENTRY_REMOVED,
+        isMet: removesImageSource,
+      }),
+      defineCapacityLossEffect("rejects new pods with images from other sources", IF_NEWLY_SET),
+      toPossibleEffect(REPLACES_WORKERS),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  ecrCredentialProvider: key(z.boolean().optional(), {
+  ecrCredentialProvider: defineKey(z.boolean().optional(), {
     meaning:
       "Whether workers sign in to the ECR registries in `images` with their IAM role, for which a custom AMI needs an extension. With `false`, pods need `imagePullSecrets`.",
     absent: "as `true`, with a warning for a custom AMI",
     example: true,
-    onChange: [maybe(WORKERS), capacity("stops pulls from ECR without a pull secret", OFF), BOOTSTRAP],
+    onChange: [
+      toPossibleEffect(REPLACES_WORKERS),
+      defineCapacityLossEffect("stops pulls from ECR without a pull secret", IF_TURNED_OFF),
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  pool: key(z.string().optional(), {
+  pool: defineKey(z.string().optional(), {
     meaning:
       "Worker pool that takes the traffic. Its nodes are the load balancer's targets, and no other node listens for requests. Changing it replaces the nodes of both pools.",
     limits: "the name of a pool in `workers`; needed unless `exposure` is `none`",
     absent: "no pool",
     example: "ingress",
     onChange: [
-      maybe(WORKERS),
-      capacity("fails every request until a new node of the pool has joined", whileServing(KEPT)),
+      toPossibleEffect(REPLACES_WORKERS),
+      defineCapacityLossEffect(
+        "fails every request until a new node of the pool has joined",
+        restrictToExposedApplications(IF_SET_BEFORE_AND_AFTER),
+      ),
     ],
   }),
   ...gatewayKeys,
-  allowList: key(allowListSchema.optional(), {
+  allowList: defineKey(allowListSchema.optional(), {
     meaning: "Who may reach the public gateway.",
     limits: "either `cidrs` or `prefixListId`; needs a public gateway",
     absent: "everybody",
     onChange: [
-      access("closes the public gateway to everybody else", FIRST),
-      access("changes who reaches the public gateway", KEPT),
-      access("opens the public gateway to everybody", REMOVED),
+      defineAccessEffect("closes the public gateway to everybody else", IF_NEWLY_SET),
+      defineAccessEffect("changes who reaches the public gateway", IF_SET_BEFORE_AND_AFTER),
+      defineAccessEffect("opens the public gateway to everybody", IF_REMOVED),
     ],
   }),
-  secondGateway: key(z.strictObject(gatewayKeys).optional(), {
+  secondGateway: defineKey(z.strictObject(gatewayKeys).optional(), {
     meaning:
       "A gateway with the other exposure and a load balancer of its own, on the same pool: public beside `networks`, internal beside `internet`.",
     limits: "not when isolated",
     absent: "one gateway",
     onChange: [
-      access("changes who reaches applications"),
-      capacity("stops serving the second gateway's names", REMOVED),
-      WORKERS,
-      LOAD_BALANCER,
-      BOOTSTRAP,
+      defineAccessEffect("changes who reaches applications"),
+      defineCapacityLossEffect("stops serving the second gateway's names", IF_REMOVED),
+      REPLACES_WORKERS,
+      MAY_DELETE_LOAD_BALANCER,
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  nodeAgents: key(z.array(nodeAgentSchema).optional(), {
+  nodeAgents: defineKey(z.array(nodeAgentSchema).optional(), {
     meaning:
       "Service accounts whose pods may [run on control plane nodes](../guides/applications.md#placement), set `nodeName` and have a system priority class. Whoever may create pods in the namespace can use the account.",
     absent: "only the add-ons",
-    onChange: [access("changes whose pods may run on control plane nodes")],
+    onChange: [defineAccessEffect("changes whose pods may run on control plane nodes")],
   }),
-  scraper: key(scraperSchema.optional(), {
+  scraper: defineKey(scraperSchema.optional(), {
     meaning:
       "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` or `http-metrics` in all namespaces. It gets the ClusterRole `palisade:monitoring`.",
     absent: "only metrics-server reaches kubelets",
-    onChange: [access("changes which pods read kubelets and metrics"), ...NODES],
+    onChange: [defineAccessEffect("changes which pods read kubelets and metrics"), ...REPLACES_ALL_NODES],
   }),
 });

@@ -3,12 +3,19 @@
  * validates the destinations against each other and against the network.
  */
 import { z } from "zod";
-import { access, IN_PLACE } from "./effects";
-import { checked, type Fault, key, repeated } from "./key";
-import { type CidrLimits, cidr, cidrLimits, DNS_NAME, text, whole } from "./text-schema";
-import { matchEc2Id } from "./vpc-schema";
+import { defineAccessEffect, UPDATES_IN_PLACE } from "./effects";
+import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import {
+  type CidrLimits,
+  createCidrSchema,
+  createIntegerRangeSchema,
+  createPatternSchema,
+  DNS_NAME_PATTERN,
+  describeCidrLimits,
+} from "./value-schema";
+import { createEc2IdSchema } from "./vpc-schema";
 
-const NETWORK: CidrLimits = {
+const DESTINATION_CIDR_LIMITS: CidrLimits = {
   widest: 8,
   addresses: "any",
   reason: "no private network is wider; for the internet, use hosts",
@@ -29,16 +36,16 @@ export const MAX_DESTINATIONS = MAX_DESTINATION_RULES;
 const MAX_ENTRIES = 20;
 
 /** Creates the schema of a list that has 1 to `MAX_ENTRIES` entries and no duplicates. */
-function limitList<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
-  return checked(z.array(element), (values): Fault | readonly Fault[] => {
+function createLimitedListSchema<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
+  return withConstraint(z.array(element), (values): ValidationFault | readonly ValidationFault[] => {
     if (values.length === 0) return { wrong: `must name at least one ${noun}`, fix: `add a ${noun}` };
-    if (values.length <= MAX_ENTRIES) return repeated(values);
+    if (values.length <= MAX_ENTRIES) return findDuplicateFaults(values);
     return { wrong: `must have at most ${MAX_ENTRIES} entries`, fix: `remove ${values.length - MAX_ENTRIES}` };
   });
 }
 
-const host = checked(z.string(), (value) => {
-  if (DNS_NAME.test(value.replace(/^\*{1,2}\./, ""))) return undefined;
+const hostNameSchema = withConstraint(z.string(), (value) => {
+  if (DNS_NAME_PATTERN.test(value.replace(/^\*{1,2}\./, ""))) return undefined;
   return /^[\d.]+(?:\/\d+)?$/.test(value)
     ? { wrong: "must be a DNS name, not an IP address", fix: "use cidrs instead of hosts" }
     : {
@@ -47,11 +54,11 @@ const host = checked(z.string(), (value) => {
       };
 });
 
-export const DESTINATION = [access("changes where pods may connect")];
+export const DESTINATION_CHANGE_EFFECTS = [defineAccessEffect("changes where pods may connect")];
 
 const destinationSchema = z.strictObject({
-  name: key(
-    text(
+  name: defineKey(
+    createPatternSchema(
       /^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/,
       "must be a name of 1 to 40 characters",
       "use lower-case letters, digits and dashes, a letter first and no dash at the end",
@@ -60,64 +67,68 @@ const destinationSchema = z.strictObject({
       meaning: "Name of the destination in `allow`, `palisade reach` and `cluster.network.destinations`.",
       limits: "1 to 40 lower-case letters, digits and dashes; unique; not a peer of the port matrix, such as `worker`",
       example: "orders-db",
-      onChange: DESTINATION,
+      onChange: DESTINATION_CHANGE_EFFECTS,
     },
   ),
-  reason: key(
-    text(/^(?=.*\S)[^\p{C}]{1,200}$/u, "must be one line of 1 to 200 characters", "say why pods connect to it"),
+  reason: defineKey(
+    createPatternSchema(
+      /^(?=.*\S)[^\p{C}]{1,200}$/u,
+      "must be one line of 1 to 200 characters",
+      "say why pods connect to it",
+    ),
     {
       meaning: "Why pods connect to it. Becomes the description of its security group rules.",
       limits: "one line of 1 to 200 characters",
       example: "The shop stores its orders in PostgreSQL",
-      onChange: IN_PLACE,
+      onChange: UPDATES_IN_PLACE,
     },
   ),
-  ports: key(limitList(whole(1, 65535, ""), "port"), {
+  ports: defineKey(createLimitedListSchema(createIntegerRangeSchema(1, 65535, ""), "port"), {
     meaning: "Ports that the destination listens on.",
     limits: `1 to ${MAX_ENTRIES} ports, each from 1 to 65535; at most ${MAX_DESTINATION_RULES} in all destinations, counted once for each CIDR block`,
     example: [5432],
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  protocol: key(z.enum(["tcp", "udp"]).default("tcp"), {
+  protocol: defineKey(z.enum(["tcp", "udp"]).default("tcp"), {
     meaning: "Protocol of the ports.",
     limits: "`tcp`, `udp`",
     example: "udp",
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  subnets: key(z.enum(["database", "endpoints"]).optional(), {
+  subnets: defineKey(z.enum(["database", "endpoints"]).optional(), {
     meaning:
       "For resources in this VPC: the subnets that they are in. Palisade creates a security group for them. `database`: private subnets for RDS, ElastiCache, EFS and MSK, created with the first such destination. `endpoints`: the subnets of interface endpoints and internal load balancers.",
     limits: "`database`, `endpoints`; exactly one of `subnets`, `cidrs` and `hosts`",
     absent: "not in this VPC",
     example: "database",
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  cidrs: key(limitList(cidr(NETWORK), "CIDR block").optional(), {
+  cidrs: defineKey(createLimitedListSchema(createCidrSchema(DESTINATION_CIDR_LIMITS), "CIDR block").optional(), {
     meaning:
       "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones take the default route.",
-    limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${cidrLimits(NETWORK)}; must not overlap the cluster's networks`,
+    limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${describeCidrLimits(DESTINATION_CIDR_LIMITS)}; must not overlap the cluster's networks`,
     absent: "no networks",
     example: ["10.50.0.0/24"],
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  peeringConnectionId: key(matchEc2Id("pcx", "the ID of a VPC peering connection").optional(), {
+  peeringConnectionId: defineKey(createEc2IdSchema("pcx", "the ID of a VPC peering connection").optional(), {
     meaning: "Active VPC peering connection that leads to `cidrs`.",
     limits: '"pcx-" and 8 or 17 hexadecimal digits; only with private `cidrs`',
     absent: "the transit gateway",
     example: "pcx-0a1b2c3d4e5f60718",
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  hosts: key(limitList(host, "host").optional(), {
+  hosts: defineKey(createLimitedListSchema(hostNameSchema, "host").optional(), {
     meaning:
       "DNS names on the internet. Only network policies filter by name: security groups and network ACLs open the ports to every address.",
     limits: `1 to ${MAX_ENTRIES} names in lower case, each with an optional \`*.\` (one label) or \`**.\` (one or more) in front; not when isolated`,
     absent: "no hosts",
     example: ["smtp.example.com"],
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
 });
 
-export const destinationsSchema = checked(z.array(destinationSchema), ({ length }) =>
+export const destinationsSchema = withConstraint(z.array(destinationSchema), ({ length }) =>
   length > MAX_DESTINATIONS
     ? {
         wrong: `must have at most ${MAX_DESTINATIONS} entries`,

@@ -1,7 +1,7 @@
 /** Lists the gateways that `palisade:applications` declares, and the DNS names that each gateway serves. */
 
 import type { z } from "zod";
-import type { ValidPart } from "../read/valid-part";
+import type { PartiallyValid } from "../read/valid-part";
 import type { applicationsSchema } from "./applications-schema";
 
 export const GATEWAY_KINDS = ["internal", "public"] as const;
@@ -13,10 +13,10 @@ export const GATEWAY_DEFAULTS = { dnsRecord: "owned", redirectHttp: false } as c
  * The `applications` section, in which any key may be missing, because validation rules also read a stack file that has
  * errors.
  */
-export type GatewayKeys = ValidPart<z.output<typeof applicationsSchema>>;
+export type PartialApplicationsConfig = PartiallyValid<z.output<typeof applicationsSchema>>;
 
 /** A DNS name that a gateway serves. */
-export interface GatewayName {
+export interface GatewayDnsName {
   /** A host name, or a wildcard such as `*.apps.example.com`. */
   readonly name: string;
   /** The name's public Route 53 zone. If there is no zone, the user provides the DNS record and the certificate. */
@@ -26,7 +26,7 @@ export interface GatewayName {
 }
 
 /** A gateway for application traffic, as the stack file declares it, with defaults applied. */
-export interface Gateway {
+export interface ConfiguredGateway {
   readonly kind: GatewayKind;
   /** The name of the Kubernetes Gateway object, and of its TLS Secret. */
   readonly name: string;
@@ -37,13 +37,13 @@ export interface Gateway {
   readonly domain: string;
   readonly hostedZoneId: string | undefined;
   /** The DNS names that the gateway serves. The wildcard of `domain` comes first. */
-  readonly names: readonly GatewayName[];
+  readonly names: readonly GatewayDnsName[];
   readonly dnsRecord: "owned" | "shared" | "none";
   readonly redirectHttp: boolean;
 }
 
 /** Returns the kind (internal or public) of each declared gateway, starting with the first gateway. */
-export function listGatewayKinds(applications: GatewayKeys = {}): readonly GatewayKind[] {
+export function listGatewayKinds(applications: PartialApplicationsConfig = {}): readonly GatewayKind[] {
   const { exposure = "none", secondGateway } = applications;
   if (exposure === "none") return [];
   const kinds = exposure === "networks" ? GATEWAY_KINDS : GATEWAY_KINDS.toReversed();
@@ -51,9 +51,9 @@ export function listGatewayKinds(applications: GatewayKeys = {}): readonly Gatew
 }
 
 /** Returns the declared gateways, starting with the first gateway. A gateway without a `domain` is left out. */
-export function listGateways(applications: GatewayKeys = {}): readonly Gateway[] {
-  return listGatewayKinds(applications).flatMap((kind, place) => {
-    const isFirst = place === 0;
+export function listGateways(applications: PartialApplicationsConfig = {}): readonly ConfiguredGateway[] {
+  return listGatewayKinds(applications).flatMap((kind, position) => {
+    const isFirst = position === 0;
     const keys = (isFirst ? applications : applications.secondGateway) ?? {};
     const { domain, hostedZoneId, additionalNames = [] } = keys;
     const { dnsRecord = GATEWAY_DEFAULTS.dnsRecord, redirectHttp = GATEWAY_DEFAULTS.redirectHttp } = keys;
@@ -71,12 +71,17 @@ export function listGateways(applications: GatewayKeys = {}): readonly Gateway[]
   });
 }
 
-export function findGateway(applications: GatewayKeys | undefined, kind: GatewayKind): Gateway | undefined {
+export function findGateway(
+  applications: PartialApplicationsConfig | undefined,
+  kind: GatewayKind,
+): ConfiguredGateway | undefined {
   return listGateways(applications).find((gateway) => gateway.kind === kind);
 }
 
 /** Returns the gateways' DNS names that have a Route 53 zone. cert-manager obtains the certificates of these names. */
-export function listHostedNames(applications?: GatewayKeys): readonly (GatewayName & { hostedZoneId: string })[] {
+export function listRoute53GatewayNames(
+  applications?: PartialApplicationsConfig,
+): readonly (GatewayDnsName & { hostedZoneId: string })[] {
   return listGateways(applications)
     .flatMap(({ names }) => names)
     .flatMap(({ hostedZoneId, ...name }) => (hostedZoneId === undefined ? [] : { ...name, hostedZoneId }));
@@ -86,7 +91,7 @@ export function listHostedNames(applications?: GatewayKeys): readonly (GatewayNa
  * Returns whether a listener of the gateway matches the host name. As in DNS, a wildcard stands for any number of
  * labels.
  */
-export function isServed(host: string, { names }: Pick<Gateway, "names">): boolean {
+export function isHostServedByGateway(host: string, { names }: Pick<ConfiguredGateway, "names">): boolean {
   return names.some(({ name }) => (name.startsWith("*.") ? host.endsWith(name.slice(1)) : host === name));
 }
 
@@ -94,25 +99,30 @@ export function isServed(host: string, { names }: Pick<Gateway, "names">): boole
  * Returns all DNS names with their gateways, in the order in which DNS prefers them: exact names first, and then
  * wildcards from the longest to the shortest.
  */
-export function rankNames(gateways: readonly Gateway[]): readonly (readonly [GatewayName, Gateway])[] {
-  const rank = ({ name }: GatewayName): number => (name.startsWith("*.") ? name.length : Number.MAX_SAFE_INTEGER);
+export function sortNamesByDnsPrecedence(
+  gateways: readonly ConfiguredGateway[],
+): readonly (readonly [GatewayDnsName, ConfiguredGateway])[] {
+  const rank = ({ name }: GatewayDnsName): number => (name.startsWith("*.") ? name.length : Number.MAX_SAFE_INTEGER);
   return gateways
     .flatMap((gateway) => gateway.names.map((name) => [name, gateway] as const))
-    .toSorted(([one], [other]) => rank(other) - rank(one));
+    .toSorted(([left], [right]) => rank(right) - rank(left));
 }
 
 /**
  * Returns the gateway to which a host name resolves. The most specific name wins, because one gateway's names may be
  * below a wildcard of the other gateway.
  */
-export function resolveHost(host: string, gateways: readonly Gateway[]): Gateway | undefined {
-  return rankNames(gateways).find(([name]) => isServed(host, { names: [name] }))?.[1];
+export function findGatewayForHost(
+  host: string,
+  gateways: readonly ConfiguredGateway[],
+): ConfiguredGateway | undefined {
+  return sortNamesByDnsPrecedence(gateways).find(([name]) => isHostServedByGateway(host, { names: [name] }))?.[1];
 }
 
 /**
  * Returns whether a certificate for `names` covers the host name. In a certificate, a wildcard stands for exactly one
  * label.
  */
-export function isCertified(host: string, names: readonly GatewayName[]): boolean {
+export function isHostCoveredByCertificate(host: string, names: readonly GatewayDnsName[]): boolean {
   return names.some(({ name }) => name === host || name === host.replace(/^[^.]+/, "*"));
 }

@@ -4,19 +4,34 @@
  */
 import { z } from "zod";
 import { parseQuantity } from "../../policy/admission/quantity";
-import { spellDocs } from "../../policy/spelling";
-import { objectNameFault } from "../read/object-name";
-import { partOf } from "../read/schema-walk";
+import { formatDocsPath } from "../../policy/spelling";
+import { checkReservedKeyName } from "../read/reserved-key-names";
+import { getOwnProperty } from "../read/schema-walk";
 import type { Allowed } from "./allow";
-import { ALWAYS, becomes, type Condition, OFF, REMOVED, SET, SHORTER, toList } from "./change";
-import { access, capacity, data, declare, IN_PLACE } from "./effects";
-import { checkHostnames, reachableSchema } from "./hostnames";
-import { checked, type Fault, key, repeated } from "./key";
+import {
+  type ChangeCondition,
+  IF_ENTRY_REMOVED,
+  IF_REMOVED,
+  IF_SET_AFTER_CHANGE,
+  IF_TURNED_OFF,
+  ifChangedTo,
+  ON_ANY_CHANGE,
+  toSettingList,
+} from "./change-conditions";
+import {
+  defineAccessEffect,
+  defineCapacityLossEffect,
+  defineDataLossEffect,
+  defineEffect,
+  UPDATES_IN_PLACE,
+} from "./effects";
+import { reachableGatewaysSchema, validateRouteHostnames } from "./hostnames";
+import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
 import { quotaSchema } from "./quota-schema";
-import { DNS_LABEL, flag, text } from "./text-schema";
+import { createPatternSchema, DNS_LABEL_PATTERN, defineBooleanKey } from "./value-schema";
 
 /** Matches the namespaces that belong to Kubernetes or to an add-on, which a repository can't use. */
-const TAKEN = /^(?:cert-manager|cilium-secrets|default|flux-system|gateway|kube-.*)$/;
+const RESERVED_NAMESPACE = /^(?:cert-manager|cilium-secrets|default|flux-system|gateway|kube-.*)$/;
 
 const HTTPS_URL = /https:\/\/[a-z0-9.-]+(?::443)?\/[\w./~-]+/;
 const OCI_URL = /oci:\/\/[a-z0-9.-]+(?::443)?(?:\/[a-z0-9][a-z0-9._-]*)+/;
@@ -28,29 +43,30 @@ const OCI_TAG = /^\w[\w.-]{0,127}$/;
 /**
  * Matches one comparison of a version range, such as ">=1.0.0", in the syntax of Masterminds/semver, which Flux uses.
  */
-const COMPARISON = /^(?:[!<>]?=|=[<>]|[<>^]|~>?)?v?(?:\d+|[xX*])(?:\.(?:\d+|[xX*])){0,2}(?:-[\w.-]+)?(?:\+[\w.-]+)?$/;
+const SEMVER_COMPARISON =
+  /^(?:[!<>]?=|=[<>]|[<>^]|~>?)?v?(?:\d+|[xX*])(?:\.(?:\d+|[xX*])){0,2}(?:-[\w.-]+)?(?:\+[\w.-]+)?$/;
 /** Matches the name of a substitution variable, as fluxcd/pkg/kustomize defines it. */
-const VARIABLE = /^[A-Za-z_]\w*$/;
+const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
 /** The keys of a repository that select its revision. In Flux's objects, these keys are below `ref`. */
-export const REF_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
+export const REVISION_SELECTOR_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
 
 export function isOciUrl(url: string): boolean {
   return url.startsWith("oci://");
 }
 
-function checkRange(range: string): Fault | undefined {
+function checkSemverRange(range: string): ValidationFault | undefined {
   const comparisons = range.replace(/(?<=[=<>^~]) +/g, "").split(/ *\|\| *| +- +| *, *| +/);
-  return comparisons.every((one) => COMPARISON.test(one))
+  return comparisons.every((comparison) => SEMVER_COMPARISON.test(comparison))
     ? undefined
     : { wrong: "must be a range of semantic versions", fix: 'write for example ">=1.0.0 <2.0.0" or "1.x"' };
 }
 
-function checkVariables(variables: Readonly<Record<string, string>>): readonly Fault[] {
+function checkVariables(variables: Readonly<Record<string, string>>): readonly ValidationFault[] {
   return Object.entries(variables).flatMap(([name, value]) => {
     const faults = [
-      VARIABLE.test(name)
-        ? objectNameFault(name)
+      VARIABLE_NAME.test(name)
+        ? checkReservedKeyName(name)
         : { wrong: "must be a variable name", fix: "use letters, digits and underscores, and no digit first" },
       value.includes("\n") ? { wrong: "must be one line", fix: "remove the line breaks: Flux drops them" } : undefined,
     ];
@@ -59,9 +75,9 @@ function checkVariables(variables: Readonly<Record<string, string>>): readonly F
 }
 
 /** Creates a key whose value is the name of a Kubernetes object in the repository's namespace. */
-function describeName(meaning: string, example: string) {
+function defineObjectNameKey(meaning: string, example: string) {
   const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
-  return key(text(DNS_LABEL, "must be the name of an object", fix), {
+  return defineKey(createPatternSchema(DNS_LABEL_PATTERN, "must be the name of an object", fix), {
     meaning,
     limits: "DNS label, 1 to 63 characters",
     example,
@@ -69,44 +85,46 @@ function describeName(meaning: string, example: string) {
 }
 
 const decryptionSchema = z.strictObject({
-  provider: key(z.enum(["sops"]).default("sops"), { meaning: "Flux has no other.", example: "sops" }),
-  secretRef: key(
+  provider: defineKey(z.enum(["sops"]).default("sops"), { meaning: "Flux has no other.", example: "sops" }),
+  secretRef: defineKey(
     z.strictObject({
-      name: describeName("Secret with the age key, in an entry whose name ends with `.agekey`.", "sops-age"),
+      name: defineObjectNameKey("Secret with the age key, in an entry whose name ends with `.agekey`.", "sops-age"),
     }),
     { meaning: "Create it with kubectl once the namespace exists." },
   ),
 });
 
 const variableSourceSchema = z.strictObject({
-  kind: key(z.enum(["ConfigMap", "Secret"]), { meaning: "Kind of the object.", example: "ConfigMap" }),
-  name: describeName("Name of the object.", "settings"),
-  optional: flag(false, { meaning: "Whether the object may be missing.", example: true }),
+  kind: defineKey(z.enum(["ConfigMap", "Secret"]), { meaning: "Kind of the object.", example: "ConfigMap" }),
+  name: defineObjectNameKey("Name of the object.", "settings"),
+  optional: defineBooleanKey(false, { meaning: "Whether the object may be missing.", example: true }),
 });
 
 const postBuildSchema = z.strictObject({
-  substitute: key(checked(z.record(z.string(), z.string()), checkVariables).optional(), {
+  substitute: defineKey(withConstraint(z.record(z.string(), z.string()), checkVariables).optional(), {
     meaning: "Variables by name. They override those of `substituteFrom`.",
     limits: "strings of one line; no secrets",
     absent: "none",
     example: { stage: "prod" },
   }),
-  substituteFrom: key(z.array(variableSourceSchema).optional(), {
+  substituteFrom: defineKey(z.array(variableSourceSchema).optional(), {
     meaning: "Objects in the namespace whose entries are variables. A later one overrides an earlier one.",
     absent: "none",
   }),
 });
 
-const REVISION = [data("lets Flux delete what the new source lacks, including PVCs", ALWAYS)];
-const SOURCE = [access("changes whose commits Flux applies"), ...REVISION];
+const REVISION_CHANGE_EFFECTS = [
+  defineDataLossEffect("lets Flux delete what the new source lacks, including PVCs", ON_ANY_CHANGE),
+];
+const SOURCE_CHANGE_EFFECTS = [defineAccessEffect("changes whose commits Flux applies"), ...REVISION_CHANGE_EFFECTS];
 
 /** Matches a change that lowers any limit of a namespace's quota. */
-const SMALLER: Condition = {
+const IF_QUOTA_LOWERED: ChangeCondition = {
   label: "if lower",
-  holds: ({ before, after }) =>
+  isMet: ({ before, after }) =>
     Object.keys(before ?? {}).some((name) => {
-      const newLimit = parseQuantity(partOf(after, name)) ?? 0;
-      const oldLimit = parseQuantity(partOf(before, name)) ?? 0;
+      const newLimit = parseQuantity(getOwnProperty(after, name)) ?? 0;
+      const oldLimit = parseQuantity(getOwnProperty(before, name)) ?? 0;
       return newLimit < oldLimit;
     }),
 };
@@ -115,32 +133,38 @@ const SMALLER: Condition = {
  * Matches a change of `reachable` that removes a gateway. A change to `false` doesn't match, because it has its own
  * effect.
  */
-const LEAVES_GATEWAY: Condition = {
-  label: SHORTER.label,
-  holds: ({ before, after }, settings) => {
+const IF_GATEWAY_REMOVED: ChangeCondition = {
+  label: IF_ENTRY_REMOVED.label,
+  isMet: ({ before, after }, settings) => {
     const first = settings["applications.exposure"] === "internet" ? "public" : "internal";
-    const kindsBefore = before === true ? [first] : toList(before);
-    const kindsAfter: readonly unknown[] = after === true ? [first] : toList(after);
+    const kindsBefore = before === true ? [first] : toSettingList(before);
+    const kindsAfter: readonly unknown[] = after === true ? [first] : toSettingList(after);
     return after !== false && kindsBefore.some((kind) => !kindsAfter.includes(kind));
   },
 };
 
 const repositorySchema = z.strictObject({
-  namespace: key(
-    checked(text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"), (name) =>
-      TAKEN.test(name)
-        ? { wrong: "is a namespace of the cluster itself", fix: "use the name of the team or the application" }
-        : undefined,
+  namespace: defineKey(
+    withConstraint(
+      createPatternSchema(
+        DNS_LABEL_PATTERN,
+        "must be a DNS label",
+        "use up to 63 lower-case letters, digits and dashes",
+      ),
+      (name) =>
+        RESERVED_NAMESPACE.test(name)
+          ? { wrong: "is a namespace of the cluster itself", fix: "use the name of the team or the application" }
+          : undefined,
     ),
     {
       meaning: "Namespace that the stack creates for the repository. Nothing outside it can be changed from there.",
       limits: "DNS label, 1 to 63 characters, each once; no namespace of the cluster itself",
       example: "shop",
-      onChange: [data("deletes the namespace, with its PVCs and Secrets", ALWAYS)],
+      onChange: [defineDataLossEffect("deletes the namespace, with its PVCs and Secrets", ON_ANY_CHANGE)],
     },
   ),
-  url: key(
-    text(
+  url: defineKey(
+    createPatternSchema(
       new RegExp(`^(?:${HTTPS_URL.source}|${OCI_URL.source})$`),
       "must be an https or oci address without a user name or a tag",
       'write for example "https://github.com/example/shop" or "oci://ghcr.io/example/shop"; credentials belong in `signIn`',
@@ -149,43 +173,53 @@ const repositorySchema = z.strictObject({
       meaning: "Address of a Git repository (`https://`) or of an OCI artifact (`oci://`), on the internet.",
       limits: "port 443, without a user name or a password",
       example: "https://github.com/example/shop",
-      onChange: SOURCE,
+      onChange: SOURCE_CHANGE_EFFECTS,
     },
   ),
-  branch: key(text(GIT_REF, "must be the name of a branch", 'write for example "main"').optional(), {
-    meaning: "Git branch that is applied. Set at most one of `branch`, `tag`, `semver`, `commit` and `digest`.",
-    limits: "a branch, 1 to 200 characters",
-    absent: "`main`, or for OCI the tag `latest`",
-    example: "main",
-    onChange: SOURCE,
-  }),
-  tag: key(text(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(), {
+  branch: defineKey(
+    createPatternSchema(GIT_REF, "must be the name of a branch", 'write for example "main"').optional(),
+    {
+      meaning: "Git branch that is applied. Set at most one of `branch`, `tag`, `semver`, `commit` and `digest`.",
+      limits: "a branch, 1 to 200 characters",
+      absent: "`main`, or for OCI the tag `latest`",
+      example: "main",
+      onChange: SOURCE_CHANGE_EFFECTS,
+    },
+  ),
+  tag: defineKey(createPatternSchema(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(), {
     meaning: "Git or OCI tag that is applied.",
     example: "v1.2.0",
-    onChange: REVISION,
+    onChange: REVISION_CHANGE_EFFECTS,
   }),
-  semver: key(checked(z.string(), checkRange).optional(), {
+  semver: defineKey(withConstraint(z.string(), checkSemverRange).optional(), {
     meaning: "Range of versions. The highest tag in it is applied.",
     example: "1.x",
-    onChange: REVISION,
+    onChange: REVISION_CHANGE_EFFECTS,
   }),
-  commit: key(text(/^[0-9a-f]{40}$/, "must be a full commit ID", "write all 40 hexadecimal digits").optional(), {
-    meaning: "Git commit that is applied.",
-    limits: "40 hexadecimal digits",
-    example: "0a1b2c3d".repeat(5),
-    onChange: REVISION,
-  }),
-  digest: key(
-    text(/^sha256:[0-9a-f]{64}$/, "must be a digest", 'write "sha256:" and 64 hexadecimal digits').optional(),
+  commit: defineKey(
+    createPatternSchema(/^[0-9a-f]{40}$/, "must be a full commit ID", "write all 40 hexadecimal digits").optional(),
+    {
+      meaning: "Git commit that is applied.",
+      limits: "40 hexadecimal digits",
+      example: "0a1b2c3d".repeat(5),
+      onChange: REVISION_CHANGE_EFFECTS,
+    },
+  ),
+  digest: defineKey(
+    createPatternSchema(
+      /^sha256:[0-9a-f]{64}$/,
+      "must be a digest",
+      'write "sha256:" and 64 hexadecimal digits',
+    ).optional(),
     {
       meaning: "Digest of the OCI artifact that is applied.",
       limits: '"sha256:" and 64 hexadecimal digits',
       example: `sha256:${"0a1b2c3d".repeat(8)}`,
-      onChange: REVISION,
+      onChange: REVISION_CHANGE_EFFECTS,
     },
   ),
-  path: key(
-    text(
+  path: defineKey(
+    createPatternSchema(
       /^\.(?:\/(?!\.\.?(?:\/|$))[\w.-]+)*\/?$/,
       "must be a folder of the repository",
       'begin with "./", for example "./deploy"',
@@ -194,41 +228,50 @@ const repositorySchema = z.strictObject({
       meaning: "Folder with the manifests, or with a kustomization.yaml.",
       limits: 'begins with "./"; no ".."',
       example: "./deploy",
-      onChange: REVISION,
+      onChange: REVISION_CHANGE_EFFECTS,
     },
   ),
-  signIn: key(
-    text(DNS_LABEL, "must be the name of a Secret", "use up to 63 lower-case letters, digits and dashes").optional(),
+  signIn: defineKey(
+    createPatternSchema(
+      DNS_LABEL_PATTERN,
+      "must be the name of a Secret",
+      "use up to 63 lower-case letters, digits and dashes",
+    ).optional(),
     {
       meaning:
         "Secret in the namespace for a private repository: `username` and `password` for Git, or an image pull Secret for OCI. Create it with kubectl once the namespace exists.",
       limits: "DNS label, 1 to 63 characters",
       absent: "a public repository",
       example: "git",
-      onChange: IN_PLACE,
+      onChange: UPDATES_IN_PLACE,
     },
   ),
-  decryption: key(decryptionSchema.optional(), {
+  decryption: defineKey(decryptionSchema.optional(), {
     meaning: "Decrypts files that SOPS encrypted.",
     absent: "an encrypted Secret fails the Kustomization",
-    onChange: [declare("in-place", "stops Flux if the repository has an encrypted Secret", REMOVED)],
+    onChange: [defineEffect("in-place", "stops Flux if the repository has an encrypted Secret", IF_REMOVED)],
   }),
-  postBuild: key(postBuildSchema.optional(), {
+  postBuild: defineKey(postBuildSchema.optional(), {
     meaning: "Replaces variables in the manifests.",
     absent: "nothing is replaced",
-    onChange: [data("lets Flux delete objects whose names had another value, including PVCs", ALWAYS)],
+    onChange: [
+      defineDataLossEffect("lets Flux delete objects whose names had another value, including PVCs", ON_ANY_CHANGE),
+    ],
   }),
-  reachable: key(reachableSchema, {
+  reachable: defineKey(reachableGatewaysSchema, {
     meaning: "The gateways that routes of the namespace may use, so that clients outside the cluster reach it.",
     limits: "`true`, `false`, or a list of `internal` and `public`; with two gateways, the public one must be named",
     example: true,
     onChange: [
-      access("lets clients outside the cluster reach the namespace", { ...SET, holds: ({ after }) => after !== false }),
-      capacity("takes the namespace's routes off the gateway", OFF),
-      capacity("takes the namespace's routes off a gateway", LEAVES_GATEWAY),
+      defineAccessEffect("lets clients outside the cluster reach the namespace", {
+        ...IF_SET_AFTER_CHANGE,
+        isMet: ({ after }) => after !== false,
+      }),
+      defineCapacityLossEffect("takes the namespace's routes off the gateway", IF_TURNED_OFF),
+      defineCapacityLossEffect("takes the namespace's routes off a gateway", IF_GATEWAY_REMOVED),
     ],
   }),
-  hostnames: key(z.array(z.string()).optional(), {
+  hostnames: defineKey(z.array(z.string()).optional(), {
     meaning:
       "The only host names that routes of the namespace may use. No other namespace may use them, unless it lists them too.",
     limits:
@@ -236,47 +279,49 @@ const repositorySchema = z.strictObject({
     absent:
       "the namespace's own name is reserved. Below `requirements.version` 0.4.0, routes may also use any name that no other namespace has",
     example: ["shop", "www"],
-    onChange: [access("changes which host names the namespace may serve")],
+    onChange: [defineAccessEffect("changes which host names the namespace may serve")],
   }),
   // The schema accepts any `allow` entry. config/rules/applications.ts validates the entries, together with the
   // destinations that they name.
-  allow: key(z.record(z.string(), z.custom<Allowed>()).optional(), {
+  allow: defineKey(z.record(z.string(), z.custom<Allowed>()).optional(), {
     meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
-    limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${spellDocs("docs/guides/applications.md")}`,
+    limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${formatDocsPath("docs/guides/applications.md")}`,
     absent: "only DNS, and what the repository's own NetworkPolicies allow",
     example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
-    onChange: [access("changes the namespace's network policies")],
+    onChange: [defineAccessEffect("changes the namespace's network policies")],
   }),
-  quota: key(quotaSchema.optional(), {
+  quota: defineKey(quotaSchema.optional(), {
     meaning: "Limits for all pods of the namespace together.",
     absent: "the defaults of its keys",
-    onChange: [capacity("keeps pods above the quota from being created again", SMALLER)],
+    onChange: [defineCapacityLossEffect("keeps pods above the quota from being created again", IF_QUOTA_LOWERED)],
   }),
-  wait: flag(true, {
+  wait: defineBooleanKey(true, {
     meaning: "Whether the Kustomization is Ready only when everything that it applied is healthy.",
     example: false,
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
 });
 
-export type Repository = z.infer<typeof repositorySchema>;
+export type GitOpsRepository = z.infer<typeof repositorySchema>;
 
 /**
  * Checks that a repository selects its revision with at most one key, and that this key suits a Git or an OCI URL. Flux
  * would silently prefer one of two keys.
  */
-function checkRef(repository: Repository): readonly Fault[] {
+function checkRevisionKeys(repository: GitOpsRepository): readonly ValidationFault[] {
   const isOci = isOciUrl(repository.url);
-  const known = REF_KEYS.filter((name) => (isOci ? name !== "branch" && name !== "commit" : name !== "digest"));
-  const given = REF_KEYS.filter((name) => repository[name] !== undefined);
-  const first = given.find((name) => known.includes(name));
-  return given.flatMap((name) => {
+  const allowedKeys = REVISION_SELECTOR_KEYS.filter((name) =>
+    isOci ? name !== "branch" && name !== "commit" : name !== "digest",
+  );
+  const setKeys = REVISION_SELECTOR_KEYS.filter((name) => repository[name] !== undefined);
+  const first = setKeys.find((name) => allowedKeys.includes(name));
+  return setKeys.flatMap((name) => {
     const at = [name];
-    if (!known.includes(name)) {
+    if (!allowedKeys.includes(name)) {
       return {
         at,
         wrong: `cannot be used with ${isOci ? "an OCI" : "a Git"} url`,
-        fix: `use one of ${known.join(", ")}`,
+        fix: `use one of ${allowedKeys.join(", ")}`,
       };
     }
     if (name !== first) return { at, wrong: `cannot be used with ${first}`, fix: "remove one of them" };
@@ -285,31 +330,34 @@ function checkRef(repository: Repository): readonly Fault[] {
   });
 }
 
-const repository = checked(repositorySchema, (one) => [...checkRef(one), ...checkHostnames(one)]);
+const validatedRepositorySchema = withConstraint(repositorySchema, (entry) => [
+  ...checkRevisionKeys(entry),
+  ...validateRouteHostnames(entry),
+]);
 
-const repositories = checked(z.array(repository), (list) =>
-  repeated(
+const repositoriesSchema = withConstraint(z.array(validatedRepositorySchema), (list) =>
+  findDuplicateFaults(
     list.map(({ namespace }) => namespace),
     (index) => [index, "namespace"],
   ),
 );
 
 export const gitOpsSchema = z.strictObject({
-  repositories: key(repositories.default([]), {
+  repositories: defineKey(repositoriesSchema.default([]), {
     meaning: "Repositories that Flux applies, each to a namespace of its own. Flux is only installed if there is one.",
     limits: "not when isolated, because Git hosts cannot be reached",
     onChange: [
-      access("lets a repository's commits run in the cluster", SET),
-      data("deletes the namespace, with its PVCs and Secrets", REMOVED),
+      defineAccessEffect("lets a repository's commits run in the cluster", IF_SET_AFTER_CHANGE),
+      defineDataLossEffect("deletes the namespace, with its PVCs and Secrets", IF_REMOVED),
     ],
   }),
-  helmController: flag(false, {
+  helmController: defineBooleanKey(false, {
     meaning: "Installs Flux's Helm controller, and lets each repository have HelmReleases and their sources.",
     limits: "needs `repositories`",
     example: true,
     onChange: [
-      access("lets repositories install Helm charts in their namespaces", becomes(true)),
-      data("deletes every HelmRelease, which may uninstall its chart with its PVCs", OFF),
+      defineAccessEffect("lets repositories install Helm charts in their namespaces", ifChangedTo(true)),
+      defineDataLossEffect("deletes every HelmRelease, which may uninstall its chart with its PVCs", IF_TURNED_OFF),
     ],
   }),
 });

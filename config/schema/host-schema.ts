@@ -1,17 +1,17 @@
 /** Validates the hosts and ports that nodes connect to, such as the log collector and registry mirrors. */
 import { z } from "zod";
-import { isSpecial, parseCidr } from "./cidr";
-import { checked, type Fault } from "./key";
+import { hasSpecialUseAddresses, parseCidr } from "./cidr";
+import { type ValidationFault, withConstraint } from "./key-declaration";
 
 const LABEL = "[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?";
-const FULL_NAME = new RegExp(`^(?=.{3,253}$)${LABEL}(?:\\.${LABEL})+$`);
+const FULLY_QUALIFIED_NAME = new RegExp(`^(?=.{3,253}$)${LABEL}(?:\\.${LABEL})+$`);
 const REGISTRY = new RegExp(`^(?=.{1,200}$)((?=[^A-Z]+$)${LABEL}(?:\\.${LABEL})*)(?::(\\d{1,5}))?$`);
 
 /** Matches a host name in a domain that is reserved for private use, which public DNS never resolves. */
-export const PRIVATE_HOST = /\.(?:internal|local|localhost|home\.arpa)$/;
+export const PRIVATE_DOMAIN_PATTERN = /\.(?:internal|local|localhost|home\.arpa)$/;
 
 /** Returns whether a DNS name equals `parent` or is a subdomain of it. */
-export function isWithin(name: string, parent: string): boolean {
+export function isWithinDomain(name: string, parent: string): boolean {
   return name === parent || name.endsWith(`.${parent}`);
 }
 
@@ -21,18 +21,18 @@ function isNumeric(host: string): boolean {
 }
 
 /** Returns a host's IPv4 address as a /32 block, or undefined if the host is a DNS name or an invalid address. */
-export function addressOf(host: string) {
+export function parseHostAsCidr(host: string) {
   return isNumeric(host) ? parseCidr(`${host}/32`) : undefined;
 }
 
-function addressFault(host: string): Fault | undefined {
-  const address = addressOf(host);
+function checkIpAddress(host: string): ValidationFault | undefined {
+  const address = parseHostAsCidr(host);
   if (address === undefined)
     return {
       wrong: "has no valid address",
       fix: "write four numbers from 0 to 255 without leading zeros, or a DNS name",
     };
-  return isSpecial(address)
+  return hasSpecialUseAddresses(address)
     ? {
         wrong: "names a special address",
         fix: "use the host's own address: loopback, link-local, multicast and reserved addresses don't lead to another host",
@@ -44,9 +44,9 @@ function addressFault(host: string): Fault | undefined {
  * Checks that a host is a usable IPv4 address or a fully qualified DNS name. Nodes have no search domain, so a single
  * label resolves to nothing, and "localhost" resolves to the node itself.
  */
-function hostFault(host: string): Fault | undefined {
-  if (isNumeric(host)) return addressFault(host);
-  return FULL_NAME.test(host)
+function checkHost(host: string): ValidationFault | undefined {
+  if (isNumeric(host)) return checkIpAddress(host);
+  return FULLY_QUALIFIED_NAME.test(host)
     ? undefined
     : {
         wrong: "has no valid host",
@@ -54,53 +54,54 @@ function hostFault(host: string): Fault | undefined {
       };
 }
 
-export function isPort(port: number): boolean {
+export function isValidPort(port: number): boolean {
   return port >= 1 && port <= 65535;
 }
 
 /** Returns the host of `tls://host:port` or `https://host:port/path`, in lower case. */
-export function hostOf(endpoint: string): string {
+export function getEndpointHost(endpoint: string): string {
   return (/^[a-z]+:\/\/([^/:]*)/.exec(endpoint)?.[1] ?? "").toLowerCase();
 }
 
 /** Returns the port of `https://host:port/path`, or 443 if the URL has no port. */
-export function portOf(endpoint: string): number {
+export function getHttpsEndpointPort(endpoint: string): number {
   return Number(/^https:\/\/[^/:]*:(\d+)/.exec(endpoint)?.[1] ?? 443);
 }
 
-export const collectorEndpoint = checked(z.string(), (value) => {
+export const logCollectorEndpointSchema = withConstraint(z.string(), (value) => {
   const port = Number(/^tls:\/\/[A-Za-z0-9.-]{1,253}:(\d{1,5})$/.exec(value)?.[1] ?? 0);
-  return isPort(port)
-    ? hostFault(hostOf(value))
+  return isValidPort(port)
+    ? checkHost(getEndpointHost(value))
     : {
         wrong: "must be tls://host:port",
         fix: "write a host and a port from 1 to 65535; logs never leave without TLS",
       };
 });
 
-export const mirrorEndpoint = checked(z.string(), (value) => {
+export const httpsEndpointSchema = withConstraint(z.string(), (value) => {
   if (!/^https:\/\/[A-Za-z0-9.-]{1,253}(?::\d{1,5})?(?:\/[\w./-]*)?$/.test(value))
     return {
       wrong: "must be an https URL",
       fix: 'write https, a host and an optional path, without user, query or fragment, for example "https://mirror.example.com/v2/docker.io"',
     };
-  if (!isPort(portOf(value))) return { wrong: "has no valid port", fix: "use a port from 1 to 65535, or none for 443" };
+  if (!isValidPort(getHttpsEndpointPort(value)))
+    return { wrong: "has no valid port", fix: "use a port from 1 to 65535, or none for 443" };
   if (/\/\.{1,2}(?:\/|$)/.test(value)) return { wrong: "has . or .. in its path", fix: "write the path without them" };
-  return hostFault(hostOf(value));
+  return checkHost(getEndpointHost(value));
 });
 
 /**
  * The host and optional port of a registry, as image references write them. A single label is enough, as in
  * "registry:5000".
  */
-export const registryHost = checked(z.string(), (value) => {
+export const registryHostSchema = withConstraint(z.string(), (value) => {
   const [, host, port] = REGISTRY.exec(value) ?? [];
   if (host === undefined)
     return {
       wrong: "must be a registry's host",
       fix: 'write the host and an optional port, without a scheme, for example "docker.io"',
     };
-  if (port !== undefined && !isPort(Number(port)))
+  if (port !== undefined && !isValidPort(Number(port)))
     return { wrong: "has no valid port", fix: "use a port from 1 to 65535, or none" };
-  return isNumeric(host) ? addressFault(host) : undefined;
+  return isNumeric(host) ? checkIpAddress(host) : undefined;
 });

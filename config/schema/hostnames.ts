@@ -5,15 +5,21 @@
 
 import { z } from "zod";
 import type { Problem } from "../error";
-import { render } from "../read/secret-text";
-import { GATEWAY_KINDS, type Gateway, type GatewayKind, isCertified, resolveHost } from "./gateways";
-import { checked, type Fault } from "./key";
-import { DNS_LABEL, DNS_NAME } from "./text-schema";
+import { formatRedactedValue } from "../read/redacted-text";
+import {
+  type ConfiguredGateway,
+  findGatewayForHost,
+  GATEWAY_KINDS,
+  type GatewayKind,
+  isHostCoveredByCertificate,
+} from "./gateways";
+import { type ValidationFault, withConstraint } from "./key-declaration";
+import { DNS_LABEL_PATTERN, DNS_NAME_PATTERN } from "./value-schema";
 
 /** The gateways through which a namespace can be reached. `true` stands for the first gateway. */
-export type Reachable = boolean | readonly GatewayKind[];
+export type ReachableGateways = boolean | readonly GatewayKind[];
 
-export const reachableSchema = checked(z.custom<Reachable>(), (value) =>
+export const reachableGatewaysSchema = withConstraint(z.custom<ReachableGateways>(), (value) =>
   z.union([z.boolean(), z.array(z.enum(GATEWAY_KINDS)).min(1)]).safeParse(value).success
     ? undefined
     : {
@@ -23,20 +29,20 @@ export const reachableSchema = checked(z.custom<Reachable>(), (value) =>
 ).default(false);
 
 /** The settings of a namespace that determine the host names and gateways of its routes. */
-export interface Routing {
+export interface NamespaceRouting {
   readonly hostnames?: readonly string[] | undefined;
-  readonly reachable?: Reachable | undefined;
+  readonly reachable?: ReachableGateways | undefined;
 }
 
 /** Checks that `hostnames` is a non-empty list of well-formed names, and that `reachable` is set with it. */
-export function checkHostnames({ hostnames, reachable }: Routing): readonly Fault[] {
+export function validateRouteHostnames({ hostnames, reachable }: NamespaceRouting): readonly ValidationFault[] {
   if (hostnames === undefined) return [];
   const at = ["hostnames"];
-  const faults: Fault[] = [];
+  const faults: ValidationFault[] = [];
   if (!reachable) faults.push({ at, wrong: "has no effect without reachable", fix: "set reachable to true" });
   if (hostnames.length === 0) faults.push({ at, wrong: "must not be empty", fix: "add a name, or remove the list" });
   const malformed = hostnames.flatMap((name, index) => {
-    if (DNS_LABEL.test(name) || DNS_NAME.test(name)) return [];
+    if (DNS_LABEL_PATTERN.test(name) || DNS_NAME_PATTERN.test(name)) return [];
     return {
       at: [...at, index],
       wrong: "must be a lower-case host name without a wildcard",
@@ -47,19 +53,25 @@ export function checkHostnames({ hostnames, reachable }: Routing): readonly Faul
 }
 
 /** Returns the gateways that `reachable` lists, or the first gateway if `reachable` is not a list. */
-export function selectGateways({ reachable }: Routing, gateways: readonly Gateway[]): readonly Gateway[] {
+export function selectNamespaceGateways(
+  { reachable }: NamespaceRouting,
+  gateways: readonly ConfiguredGateway[],
+): readonly ConfiguredGateway[] {
   return gateways.filter(({ isFirst, kind }) => (typeof reachable === "object" ? reachable.includes(kind) : isFirst));
 }
 
 /** Returns a fault for each fully qualified host name that doesn't resolve to one of the namespace's gateways. */
-export function checkHostnameDomains(routing: Routing, gateways: readonly Gateway[]): readonly Fault[] {
-  const own = selectGateways(routing, gateways);
-  const served = own.flatMap(({ names }) => names.map(({ name }) => name)).join(", ");
-  const [firstGateway] = own;
+export function findUnservedHostnameFaults(
+  routing: NamespaceRouting,
+  gateways: readonly ConfiguredGateway[],
+): readonly ValidationFault[] {
+  const namespaceGateways = selectNamespaceGateways(routing, gateways);
+  const served = namespaceGateways.flatMap(({ names }) => names.map(({ name }) => name)).join(", ");
+  const [firstGateway] = namespaceGateways;
   return (routing.hostnames ?? []).flatMap((name, index) => {
-    if (firstGateway === undefined || !DNS_NAME.test(name)) return [];
-    const resolved = resolveHost(name, gateways);
-    if (own.some((gateway) => gateway === resolved)) return [];
+    if (firstGateway === undefined || !DNS_NAME_PATTERN.test(name)) return [];
+    const resolved = findGatewayForHost(name, gateways);
+    if (namespaceGateways.some((gateway) => gateway === resolved)) return [];
     const alternative = resolved ? "add the other gateway to reachable" : "add it to the gateway's additionalNames";
     return {
       at: ["hostnames", index],
@@ -73,18 +85,21 @@ export function checkHostnameDomains(routing: Routing, gateways: readonly Gatewa
  * Checks that a namespace's `reachable` and `hostnames` fit the environment's gateways. One existing gateway and one
  * served name are enough, because the rest of each list may be meant for another environment.
  */
-export function checkRouting(routing: Routing, gateways: readonly Gateway[]): readonly Fault[] {
+export function validateRoutingAgainstGateways(
+  routing: NamespaceRouting,
+  gateways: readonly ConfiguredGateway[],
+): readonly ValidationFault[] {
   const [first, second] = gateways;
   const at = ["reachable"];
   if (routing.reachable === true && second?.kind === "internal") {
     const fix = "write [public] to stay on the public gateway, [internal], or both";
     return [{ at, wrong: "must name its gateways, because there is a public and an internal one", fix }];
   }
-  if (first !== undefined && selectGateways(routing, gateways).length === 0) {
+  if (first !== undefined && selectNamespaceGateways(routing, gateways).length === 0) {
     const fix = `add "${first.kind}", or set applications.secondGateway`;
     return [{ at, wrong: "names no gateway of this environment", fix }];
   }
-  const unserved = checkHostnameDomains(routing, gateways);
+  const unserved = findUnservedHostnameFaults(routing, gateways);
   return unserved.length === routing.hostnames?.length ? unserved : [];
 }
 
@@ -92,16 +107,21 @@ export function checkRouting(routing: Routing, gateways: readonly Gateway[]): re
  * Returns a warning for each host name that a gateway serves, but that the gateway's planned certificate doesn't cover.
  * Routes for such a name work, and a team's own certificate may list the name.
  */
-export function findNestedHostnames(routing: Routing, gateways: readonly Gateway[]): readonly Problem[] {
+export function findHostnamesWithoutCertificate(
+  routing: NamespaceRouting,
+  gateways: readonly ConfiguredGateway[],
+): readonly Problem[] {
   return (routing.hostnames ?? []).flatMap((name, index) => {
-    const serving = selectGateways(routing, gateways).find((gateway) => gateway === resolveHost(name, gateways));
-    if (serving === undefined || isCertified(name, serving.names)) return [];
-    const otherwise = serving.hostedZoneId === undefined ? ", and to your certificate" : "";
+    const serving = selectNamespaceGateways(routing, gateways).find(
+      (gateway) => gateway === findGatewayForHost(name, gateways),
+    );
+    if (serving === undefined || isHostCoveredByCertificate(name, serving.names)) return [];
+    const extraAdvice = serving.hostedZoneId === undefined ? ", and to your certificate" : "";
     return {
       path: `hostnames[${index}]`,
       message: "is not directly below a wildcard of the gateway, so clients reject the certificate",
-      got: render(name),
-      fix: `use a name with fewer dots, or add it to the gateway's additionalNames${otherwise}`,
+      got: formatRedactedValue(name),
+      fix: `use a name with fewer dots, or add it to the gateway's additionalNames${extraAdvice}`,
     };
   });
 }

@@ -1,14 +1,14 @@
 /** Reads what the stack file records about the contents of a custom AMI. */
 import type { z } from "zod";
-import type { Image, StackConfig } from "./schema";
-import type { imageContentsSchema } from "./text-schema";
+import type { AmiSelector, StackConfig } from "./schema";
+import type { customAmiContentsSchema } from "./value-schema";
 
-export type ImageContents = z.infer<typeof imageContentsSchema>;
+export type CustomAmiContents = z.infer<typeof customAmiContentsSchema>;
 
-export const ECR_EXTENSION = "siderolabs/ecr-credential-provider";
+export const ECR_CREDENTIAL_EXTENSION_NAME = "siderolabs/ecr-credential-provider";
 
 /** Returns the recorded contents of an AMI. Only an image that is selected by its ID can have them. */
-export function readContents(image: Image | undefined): ImageContents | undefined {
+export function getCustomAmiContents(image: AmiSelector | undefined): CustomAmiContents | undefined {
   return image !== undefined && "id" in image ? image.contents : undefined;
 }
 
@@ -16,6 +16,6 @@ export function readContents(image: Image | undefined): ImageContents | undefine
  * Returns the Image Factory schematic of `talos.image`: the schematic in its recorded contents, or else
  * `talos.schematic`.
  */
-export function findSchematic({ talos }: StackConfig): string {
-  return readContents(talos.image)?.schematic ?? talos.schematic;
+export function getTalosSchematicId({ talos }: StackConfig): string {
+  return getCustomAmiContents(talos.image)?.schematic ?? talos.schematic;
 }

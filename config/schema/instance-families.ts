@@ -2,7 +2,7 @@
  * The EC2 instance families with the Nitro system that Talos can run on. `npm run refresh -- families` adds the
  * families that the AWS SDK lists.
  */
-export const KNOWN_FAMILIES: readonly string[] = `
+export const KNOWN_INSTANCE_FAMILIES: readonly string[] = `
 a1 c5 c5a c5ad c5d c5n c6a c6g c6gd c6gn c6i c6id c6in c7a c7g c7gd c7gn c7i c7i-flex c8a c8g c8gb c8gd c8gn c8i
 c8i-flex c8ib c8id c8in c8ine c9g c9gd d3 d3en dl1 dl2q f2 g4ad g4dn g5 g5g g6 g6e g6f g7 g7e gr6 gr6f hpc6a hpc6id
 hpc7a hpc7g hpc8a i3en i4g i4i i7i i7ie i8g i8ge im4gn inf1 inf2 is4gen m5 m5a m5ad m5d m5dn m5n m5zn m6a m6g m6gd m6i

@@ -3,31 +3,31 @@
  * its CAs.
  */
 import { z } from "zod";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Condition } from "./change";
-import { access, declare, NODES, NOT_SINGLE } from "./effects";
-import { checked, key } from "./key";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { ChangeCondition } from "./change-conditions";
+import { defineAccessEffect, defineEffect, REJECTED_ON_SINGLE_NODE, REPLACES_ALL_NODES } from "./effects";
+import { defineKey, withConstraint } from "./key-declaration";
 
-const STAGES = ["accept", "issue", "drop"] as const;
-export type Stage = (typeof STAGES)[number];
+const ROTATION_STAGES = ["accept", "issue", "drop"] as const;
+export type KeyRotationStage = (typeof ROTATION_STAGES)[number];
 
-export const ROTATION_RUNBOOK = spellDocs("docs/runbooks/rotate-keys.md");
+export const KEY_ROTATION_RUNBOOK_LINK = formatDocsPath("docs/runbooks/rotate-keys.md");
 
 /**
  * The description of each stage of a key rotation. Each stage is one rolling replacement of the nodes, and nodes of two
  * adjacent stages trust each other.
  */
-export const STAGE_EFFECTS: Readonly<Record<Stage, string>> = {
+export const ROTATION_STAGE_DESCRIPTIONS: Readonly<Record<KeyRotationStage, string>> = {
   accept: "nodes trust the new keys too, and still use the old ones",
   issue: "nodes use the new keys, and still trust the old ones",
   drop: "the old keys and all that they signed stop working; this is the point of no return",
 };
 
 /** The state of a key rotation, parsed from `keys.rotation`. */
-export interface Rotation {
+export interface KeyRotationState {
   /** The generation of the new keys. The cluster's first keys are generation 0. */
   readonly generation: number;
-  readonly stage: Stage;
+  readonly stage: KeyRotationStage;
   /** The generation of keys that signs and encrypts. */
   readonly issuing: number;
   /**
@@ -40,16 +40,16 @@ export interface Rotation {
   readonly isUnused: boolean;
 }
 
-const ROTATION = /^([1-9]\d?)-(accept|issue|drop|reverted)\b/;
+const ROTATION_PATTERN = /^([1-9]\d?)-(accept|issue|drop|reverted)\b/;
 
 /**
  * Parses a value of `keys.rotation`, such as "2-issue". "2-reverted" is the `accept` stage, reached by going back from
  * `issue`. A value of any other form means that the cluster has only its first keys.
  */
-export function parseRotation(value: unknown): Rotation {
-  const [, number = 0, name] = ROTATION.exec(String(value)) ?? [];
+export function parseKeyRotation(value: unknown): KeyRotationState {
+  const [, number = 0, name] = ROTATION_PATTERN.exec(String(value)) ?? [];
   const generation = Number(number);
-  const stage = name === "reverted" ? "accept" : (STAGES.find((one) => one === name) ?? "drop");
+  const stage = name === "reverted" ? "accept" : (ROTATION_STAGES.find((candidate) => candidate === name) ?? "drop");
   const trusted = {
     accept: { issuing: generation - 1, accepted: generation },
     issue: { issuing: generation, accepted: generation - 1 },
@@ -59,7 +59,7 @@ export function parseRotation(value: unknown): Rotation {
     generation,
     stage,
     ...trusted[stage],
-    position: 3 * generation + STAGES.indexOf(stage) - 2,
+    position: 3 * generation + ROTATION_STAGES.indexOf(stage) - 2,
     isUnused: name === "accept",
   };
 }
@@ -68,82 +68,82 @@ export function parseRotation(value: unknown): Rotation {
  * Returns the value of `keys.rotation` after `position` stages, such as "2-accept" for 4, or undefined before the first
  * stage.
  */
-export function formatRotation(position: number): string | undefined {
-  return position < 1 ? undefined : `${Math.ceil(position / 3)}-${STAGES[(position - 1) % 3]}`;
+export function formatKeyRotation(position: number): string | undefined {
+  return position < 1 ? undefined : `${Math.ceil(position / 3)}-${ROTATION_STAGES[(position - 1) % 3]}`;
 }
 
 /**
  * Returns the value of `keys.rotation` that reverts the current stage, or undefined if the stage can't be reverted. A
  * revert never deletes keys that have been used, and never returns to dropped keys.
  */
-export function findRevert(from: unknown): { readonly rotation: string | undefined } | undefined {
-  const { generation, stage, position, isUnused } = parseRotation(from);
+export function findRotationRevert(from: unknown): { readonly rotation: string | undefined } | undefined {
+  const { generation, stage, position, isUnused } = parseKeyRotation(from);
   if (stage === "issue") return { rotation: `${generation}-reverted` };
-  return isUnused ? { rotation: formatRotation(position - 1) } : undefined;
+  return isUnused ? { rotation: formatKeyRotation(position - 1) } : undefined;
 }
 
 /**
  * Returns whether `keys.rotation` may change from `from` to `to`. The new value must be the same stage, the next stage,
  * or the revert of the current stage.
  */
-export function isAllowedStep(from: unknown, to: unknown): boolean {
-  const revert = findRevert(from);
-  const allowed = [from, formatRotation(parseRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];
-  const target = ROTATION.exec(String(to))?.[0];
-  return allowed.some((value) => ROTATION.exec(String(value))?.[0] === target);
+export function isAllowedRotationChange(from: unknown, to: unknown): boolean {
+  const revert = findRotationRevert(from);
+  const allowed = [from, formatKeyRotation(parseKeyRotation(from).position + 1), ...(revert ? [revert.rotation] : [])];
+  const target = ROTATION_PATTERN.exec(String(to))?.[0];
+  return allowed.some((value) => ROTATION_PATTERN.exec(String(value))?.[0] === target);
 }
 
-const OUT_OF_ORDER: Condition = {
+const IF_STAGE_OUT_OF_ORDER: ChangeCondition = {
   label: "unless it is the next stage, or what `rotate --revert` writes",
-  holds: ({ before, after }) => !isAllowedStep(before, after),
+  isMet: ({ before, after }) => !isAllowedRotationChange(before, after),
 };
 
-const rotation = checked(z.string(), (text) =>
-  ROTATION.exec(text)?.[0] === text
+const rotationSchema = withConstraint(z.string(), (text) =>
+  ROTATION_PATTERN.exec(text)?.[0] === text
     ? undefined
-    : { wrong: "must be a number and a stage, such as 1-accept", fix: `let ${spellCommand("rotate")} write it` },
+    : { wrong: "must be a number and a stage, such as 1-accept", fix: `let ${formatCliCommand("rotate")} write it` },
 );
 
-const date = checked(z.string(), (text) =>
+const dateSchema = withConstraint(z.string(), (text) =>
   z.iso.date().safeParse(text).success
     ? undefined
-    : { wrong: "must be a date, such as 2026-12-01", fix: `let ${spellCommand("rotate --renew")} write it` },
+    : { wrong: "must be a date, such as 2026-12-01", fix: `let ${formatCliCommand("rotate --renew")} write it` },
 );
 
-export const keysSchema = z.strictObject({
-  rotation: key(rotation.optional(), {
+export const keyRotationSettingsSchema = z.strictObject({
+  rotation: defineKey(rotationSchema.optional(), {
     meaning: "The number of the last rotation, and its stage. Keep it after the rotation: it selects the keys.",
     limits: "1 to 99, then `-accept`, `-issue`, `-drop` or `-reverted`; needs Talos 1.14 and Kubernetes 1.36",
     absent: "the cluster has its first keys",
     example: "1-accept",
     onChange: [
-      declare(
+      defineEffect(
         "rejected",
         "skips a stage of the key rotation, or reverts one unsafely",
-        OUT_OF_ORDER,
-        `restore the value, and let ${spellCommand("rotate")} write each stage and each revert`,
+        IF_STAGE_OUT_OF_ORDER,
+        `restore the value, and let ${formatCliCommand("rotate")} write each stage and each revert`,
       ),
       {
-        ...access(""),
+        ...defineAccessEffect(""),
         describe: ({ before, after }) => {
-          const { stage, position } = parseRotation(after);
-          const isCanceled = stage === "drop" && position < parseRotation(before).position;
+          const { stage, position } = parseKeyRotation(after);
+          const isCanceled = stage === "drop" && position < parseKeyRotation(before).position;
           return {
             text: isCanceled
               ? "cancels the key rotation, and deletes the new keys"
-              : `sets the key rotation to the stage ${stage}: ${STAGE_EFFECTS[stage]}`,
+              : `sets the key rotation to the stage ${stage}: ${ROTATION_STAGE_DESCRIPTIONS[stage]}`,
           };
         },
       },
-      ...NODES,
-      NOT_SINGLE,
+      ...REPLACES_ALL_NODES,
+      REJECTED_ON_SINGLE_NODE,
     ],
   }),
-  renewedOn: key(date.optional(), {
+  renewedOn: defineKey(dateSchema.optional(), {
     meaning: "Renews the self-signed CAs for ten years from this date, with the same keys. Keep it afterwards.",
     absent: "CAs keep their first certificates",
     example: "2026-12-01",
-    onChange: [...NODES, NOT_SINGLE],
+    onChange: [...REPLACES_ALL_NODES, REJECTED_ON_SINGLE_NODE],
   }),
 });
-export type KeySettings = z.infer<typeof keysSchema>;
+export type KeyRotationSettings = z.infer<typeof keyRotationSettingsSchema>;

@@ -4,48 +4,52 @@
  */
 import { z } from "zod";
 import type { Problem } from "../error";
-import { IssueReader } from "../read/issue";
-import { placeAt } from "../read/schema-walk";
-import { render, renderPath } from "../read/secret-text";
-import { type AllowContext, checkAllow } from "./allow";
-import type { Gateway } from "./gateways";
+import { formatConfigPath, formatRedactedValue } from "../read/redacted-text";
+import { getSchemaAndValueAt } from "../read/schema-walk";
+import { ZodIssueConverter } from "../read/zod-issues";
+import { type AllowValidationContext, validateAllowEntries } from "./allow";
+import type { ConfiguredGateway } from "./gateways";
 import {
-  checkHostnameDomains,
-  checkHostnames,
-  checkRouting,
-  findNestedHostnames,
-  type Routing,
-  reachableSchema,
+  findHostnamesWithoutCertificate,
+  findUnservedHostnameFaults,
+  type NamespaceRouting,
+  reachableGatewaysSchema,
+  validateRouteHostnames,
+  validateRoutingAgainstGateways,
 } from "./hostnames";
-import type { Fault } from "./key";
+import type { ValidationFault } from "./key-declaration";
 import { quotaSchema } from "./quota-schema";
-import { DNS_LABEL, text } from "./text-schema";
+import { createPatternSchema, DNS_LABEL_PATTERN } from "./value-schema";
 
-const routing = { reachable: reachableSchema, hostnames: z.array(z.string()).optional() };
-export const routingSchema = z.object(routing);
+const routingShape = { reachable: reachableGatewaysSchema, hostnames: z.array(z.string()).optional() };
+export const namespaceRoutingSchema = z.object(routingShape);
 const argsSchema = z.strictObject({
-  name: text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"),
+  name: createPatternSchema(
+    DNS_LABEL_PATTERN,
+    "must be a DNS label",
+    "use up to 63 lower-case letters, digits and dashes",
+  ),
   allow: z.unknown().optional(),
   quota: quotaSchema.optional(),
   podSecurity: z.enum(["restricted", "privileged"]).optional(),
-  ...routing,
+  ...routingShape,
 });
 
 /** Returns all problems in the arguments of an `ApplicationNamespace`. */
 export function checkNamespaceArgs(
   args: { readonly name: string; readonly allow?: unknown },
-  destinations: AllowContext["destinations"],
-  gateways: readonly Gateway[] = [],
+  destinations: AllowValidationContext["destinations"],
+  gateways: readonly ConfiguredGateway[] = [],
 ): readonly Problem[] {
-  const valid = routingSchema.safeParse(args).data ?? {};
+  const parsedRouting = namespaceRoutingSchema.safeParse(args).data ?? {};
   const faults = [
-    ...checkAllow(args.allow, { namespace: args.name, destinations }),
-    ...checkHostnames(valid),
-    ...checkRouting(valid, gateways),
+    ...validateAllowEntries(args.allow, { namespace: args.name, destinations }),
+    ...validateRouteHostnames(parsedRouting),
+    ...validateRoutingAgainstGateways(parsedRouting, gateways),
   ];
   return [
-    ...new IssueReader(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),
-    ...faults.map((fault) => describeFault(args, fault)),
+    ...new ZodIssueConverter(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),
+    ...faults.map((fault) => toArgumentProblem(args, fault)),
   ].map(removePrefix);
 }
 
@@ -53,14 +57,22 @@ export function checkNamespaceArgs(
  * Returns warnings about host names that the namespace's gateways don't serve, or that their certificates don't cover.
  * The arguments must already be valid.
  */
-export function warnOfHostnames(args: Routing, gateways: readonly Gateway[]): readonly Problem[] {
-  const unserved = checkHostnameDomains(args, gateways).map((fault) => describeFault(args, fault));
-  return [...unserved.map(removePrefix), ...findNestedHostnames(args, gateways)];
+export function listHostnameWarnings(
+  args: NamespaceRouting,
+  gateways: readonly ConfiguredGateway[],
+): readonly Problem[] {
+  const unserved = findUnservedHostnameFaults(args, gateways).map((fault) => toArgumentProblem(args, fault));
+  return [...unserved.map(removePrefix), ...findHostnamesWithoutCertificate(args, gateways)];
 }
 
-function describeFault(args: object, { at = [], wrong, fix }: Fault): Problem {
-  const { value } = placeAt(argsSchema, args, at);
-  return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
+function toArgumentProblem(args: object, { at = [], wrong, fix }: ValidationFault): Problem {
+  const { value } = getSchemaAndValueAt(argsSchema, args, at);
+  return {
+    path: formatConfigPath(at),
+    message: wrong,
+    ...(value === undefined ? {} : { got: formatRedactedValue(value) }),
+    fix,
+  };
 }
 
 /**

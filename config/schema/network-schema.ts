@@ -3,34 +3,59 @@
  * zone.
  */
 import { z } from "zod";
-import { blockList } from "./access-schema";
-import { ALWAYS, becomes, type Condition, FIRST, restrict, type Settings, SHORTER } from "./change";
-import { DESTINATION, destinationsSchema } from "./destination-schema";
-import { access, BOOTSTRAP, CONTROL_PLANE, capacity, declareFixed, MACHINES, MAYBE_NODES, protection } from "./effects";
-import { checked, key, repeated } from "./key";
-import { ACCOUNT_ID, type CidrLimits, cidr, cidrLimits, DNS_NAME, hostedZoneId, text } from "./text-schema";
-import { subnetsSchema, vpcIdSchema } from "./vpc-schema";
+import { createCidrListSchema } from "./access-schema";
+import {
+  type ChangeCondition,
+  IF_ENTRY_REMOVED,
+  IF_NEWLY_SET,
+  ifChangedTo,
+  ON_ANY_CHANGE,
+  restrictCondition,
+  type SettingsByKey,
+} from "./change-conditions";
+import { DESTINATION_CHANGE_EFFECTS, destinationsSchema } from "./destination-schema";
+import {
+  defineAccessEffect,
+  defineCapacityLossEffect,
+  defineImmutableKeyEffects,
+  defineProtectionLossEffect,
+  MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_ALL_NODES,
+  NODE_PLAN_PARTS,
+  REPLACES_CONTROL_PLANE,
+} from "./effects";
+import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import {
+  ACCOUNT_ID_PATTERN,
+  type CidrLimits,
+  createCidrSchema,
+  createPatternSchema,
+  DNS_NAME_PATTERN,
+  describeCidrLimits,
+  hostedZoneIdSchema,
+} from "./value-schema";
+import { existingSubnetsSchema, vpcIdSchema } from "./vpc-schema";
 
-const VPC: CidrLimits = {
+const VPC_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   narrowest: 24,
   addresses: "private",
   reason: "a VPC's block is at most a /16, and Palisade's own VPC needs at least a /20",
 };
-const ENDPOINTS: CidrLimits = { widest: 16, addresses: "private", reason: "a VPC's block is at most a /16" };
-const PROVISIONING: CidrLimits = {
+const ENDPOINT_CIDR_LIMITS: CidrLimits = { widest: 16, addresses: "private", reason: "a VPC's block is at most a /16" };
+const PROVISIONING_CIDR_LIMITS: CidrLimits = {
   widest: 21,
   narrowest: 26,
   addresses: "private",
   reason: "it is a part of the management block, with a /28 for each zone",
 };
-const POD: CidrLimits = {
+const POD_CIDR_LIMITS: CidrLimits = {
   widest: 10,
   narrowest: 20,
   addresses: "private",
   reason: "each node needs a /24 of it",
 };
-const SERVICE: CidrLimits = {
+const SERVICE_CIDR_LIMITS: CidrLimits = {
   widest: 12,
   narrowest: 24,
   addresses: "private",
@@ -38,7 +63,7 @@ const SERVICE: CidrLimits = {
 };
 
 /** The name of an S3 bucket. AWS rejects a name that has two adjacent dots, or that looks like an IP address. */
-export const bucketName = text(
+export const bucketNameSchema = createPatternSchema(
   /^(?=.{3,63}$)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?:[a-z0-9-]|\.(?!\.))*[a-z0-9]$/,
   "must be the name of an S3 bucket",
   'write only the name, without "s3://", an ARN or a path, for example "example-shop-images"',
@@ -48,159 +73,175 @@ export const bucketName = text(
  * Restricts a condition to environments in which Palisade creates the VPC. In an existing VPC, the owner sets the
  * endpoint policies.
  */
-const inOwnVpc = (condition: Condition): Condition => restrict(condition, (after) => !after["network.vpcId"]);
+const restrictToOwnVpc = (condition: ChangeCondition): ChangeCondition =>
+  restrictCondition(condition, (after) => !after["network.vpcId"]);
 
 /**
  * Returns whether Palisade manages the environment's route to the internet, which it does unless the environment is
  * isolated or in an existing VPC.
  */
-export function hasOwnEgress(settings: Settings): boolean {
+export function managesInternetEgress(settings: SettingsByKey): boolean {
   return settings["network.mode"] !== "isolated" && !settings["network.vpcId"];
 }
 
 export const networkSchema = z.strictObject({
-  vpcCidr: key(cidr(VPC), {
+  vpcCidr: defineKey(createCidrSchema(VPC_CIDR_LIMITS), {
     meaning:
       "Address block of the VPC. Subnets are computed from it. With `vpcId`, the VPC's primary or secondary block that contains all `subnets`.",
-    limits: `${cidrLimits(VPC)}; at least /20 without \`vpcId\`, and /19 with \`access.clientVpn\``,
+    limits: `${describeCidrLimits(VPC_CIDR_LIMITS)}; at least /20 without \`vpcId\`, and /19 with \`access.clientVpn\``,
     example: "10.20.0.0/16",
-    onChange: declareFixed("replaces the VPC with everything in it, including etcd", ...MACHINES),
+    onChange: defineImmutableKeyEffects("replaces the VPC with everything in it, including etcd", ...NODE_PLAN_PARTS),
   }),
-  vpcId: key(vpcIdSchema.optional(), {
+  vpcId: defineKey(vpcIdSchema.optional(), {
     meaning:
       "[An existing VPC](../guides/network.md#an-existing-vpc), also one that is shared with the account. Palisade creates no subnet, route, network ACL, gateway or endpoint in it.",
     limits: '"vpc-" and 8 or 17 hexadecimal digits; needs `subnets`',
     absent: "Palisade creates a VPC",
     example: "vpc-0a1b2c3d4e5f60718",
-    onChange: declareFixed("moves every node to another VPC, without etcd", "permissions"),
+    onChange: defineImmutableKeyEffects("moves every node to another VPC, without etcd", "permissions"),
   }),
-  subnets: key(subnetsSchema.optional(), {
+  subnets: defineKey(existingSubnetsSchema.optional(), {
     meaning:
       "Subnets of `vpcId`. Each zone of `account.zones` needs one of the tiers `control-plane`, `provisioning`, `worker`, `management` and `endpoints`. Only the last two may be the same subnet.",
     absent: "computed from `vpcCidr`",
     onChange: [
       { kind: "rejected", summary: "cannot be deployed in a zone that is in use" },
-      ...MAYBE_NODES,
-      access("changes which subnets the cluster uses and admits"),
-      BOOTSTRAP,
+      ...MAY_REPLACE_ALL_NODES,
+      defineAccessEffect("changes which subnets the cluster uses and admits"),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  endpointCidrs: key(blockList(ENDPOINTS, 1, 8).optional(), {
+  endpointCidrs: defineKey(createCidrListSchema(ENDPOINT_CIDR_LIMITS, 1, 8).optional(), {
     meaning: "Networks with the interface endpoints that `vpcId` uses, for example in a central VPC.",
-    limits: `at most 8; each ${cidrLimits(ENDPOINTS)}; needs \`vpcId\``,
+    limits: `at most 8; each ${describeCidrLimits(ENDPOINT_CIDR_LIMITS)}; needs \`vpcId\``,
     absent: "the subnets of the tier `endpoints`",
     example: ["10.1.0.0/24"],
-    onChange: [access("changes the networks in which nodes and pods reach AWS services")],
+    onChange: [defineAccessEffect("changes the networks in which nodes and pods reach AWS services")],
   }),
-  hostedZoneId: key(hostedZoneId.optional(), {
+  hostedZoneId: defineKey(hostedZoneIdSchema.optional(), {
     meaning:
       "Route 53 zone of this account that `vpcId` resolves, and in which Palisade creates the record `api.<dnsZone>`. A shared VPC needs it, because only its owner can associate a private zone with it.",
     limits: "needs `vpcId`; the zone's name is `dnsZone`, or a parent of it",
     absent: "Palisade creates a private hosted zone",
     example: "Z0123456789ABCDEFGHIJ",
     onChange: [
-      capacity(
+      defineCapacityLossEffect(
         "moves the API's DNS record: no worker joins, and no user connects, unless the VPC resolves the new zone",
       ),
-      capacity("deletes Palisade's private hosted zone", FIRST),
-      BOOTSTRAP,
+      defineCapacityLossEffect("deletes Palisade's private hosted zone", IF_NEWLY_SET),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  mode: key(z.enum(["public-egress", "isolated"]).default("public-egress"), {
+  mode: defineKey(z.enum(["public-egress", "isolated"]).default("public-egress"), {
     meaning:
       "`public-egress`: nodes reach the internet as `nat` says. `isolated`: no internet or NAT gateway and no public subnets; images come from `registryMirrors`.",
     limits: "`public-egress`, `isolated`",
     example: "isolated",
     onChange: [
-      ...MAYBE_NODES,
-      access("lets nodes and pods reach the internet", becomes("public-egress")),
-      capacity("cuts nodes and pods off the internet", becomes("isolated")),
-      BOOTSTRAP,
+      ...MAY_REPLACE_ALL_NODES,
+      defineAccessEffect("lets nodes and pods reach the internet", ifChangedTo("public-egress")),
+      defineCapacityLossEffect("cuts nodes and pods off the internet", ifChangedTo("isolated")),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  nat: key(z.enum(["per-zone", "single", "transit-gateway"]).default("per-zone"), {
+  nat: defineKey(z.enum(["per-zone", "single", "transit-gateway"]).default("per-zone"), {
     meaning:
       "One NAT gateway for each zone, or a single one. That is cheaper, but if its zone fails, no zone can reach the internet. `transit-gateway`: [central egress](../guides/network.md#central-egress) through `access.transitGatewayId`. Ignored when isolated, and with `vpcId`.",
     limits: "`per-zone`, `single`, `transit-gateway`",
     example: "single",
     onChange: [
-      capacity("moves the default route to or from NAT gateways: open connections end, and outgoing addresses change", {
-        label: "",
-        holds: (_, after) => hasOwnEgress(after),
-      }),
-      access(
-        "sends all outgoing traffic to the transit gateway, also that for private networks",
-        becomes("transit-gateway"),
+      defineCapacityLossEffect(
+        "moves the default route to or from NAT gateways: open connections end, and outgoing addresses change",
+        {
+          label: "",
+          isMet: (_, after) => managesInternetEgress(after),
+        },
       ),
-      BOOTSTRAP,
+      defineAccessEffect(
+        "sends all outgoing traffic to the transit gateway, also that for private networks",
+        ifChangedTo("transit-gateway"),
+      ),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  endpoints: key(z.enum(["all", "s3"]).default("all"), {
+  endpoints: defineKey(z.enum(["all", "s3"]).default("all"), {
     meaning:
       "Private connections to AWS. `all`: an interface endpoint for each service that nodes, the bastion and functions call. Each costs money by the hour in every zone, and limits calls to this account. `s3`: only the endpoint of S3, which is free. Calls to other services go through the NAT gateways. With `vpcId` it says what the VPC has, and creates nothing.",
     limits: "`all`, `s3`; an isolated environment needs `all`, and so does `access.clientVpn`",
     example: "s3",
     onChange: [
-      access("limits calls to AWS to this account and network.workloadAccounts", inOwnVpc(becomes("all"))),
-      protection("no longer limits calls to AWS to this account", inOwnVpc(becomes("s3"))),
-      access("changes how the bastion and Lambda functions reach AWS, which the VPC must provide", {
+      defineAccessEffect(
+        "limits calls to AWS to this account and network.workloadAccounts",
+        restrictToOwnVpc(ifChangedTo("all")),
+      ),
+      defineProtectionLossEffect("no longer limits calls to AWS to this account", restrictToOwnVpc(ifChangedTo("s3"))),
+      defineAccessEffect("changes how the bastion and Lambda functions reach AWS, which the VPC must provide", {
         label: "in an existing VPC",
-        holds: (_, after) => Boolean(after["network.vpcId"]),
+        isMet: (_, after) => Boolean(after["network.vpcId"]),
       }),
     ],
   }),
-  podCidr: key(cidr(POD).default("10.244.0.0/16"), {
+  podCidr: defineKey(createCidrSchema(POD_CIDR_LIMITS).default("10.244.0.0/16"), {
     meaning: "Addresses of pods in the overlay network. Each node gets a /24.",
-    limits: `${cidrLimits(POD)}; large enough for a /24 for each control plane and each worker, with every pool at its \`max\``,
+    limits: `${describeCidrLimits(POD_CIDR_LIMITS)}; large enough for a /24 for each control plane and each worker, with every pool at its \`max\``,
     example: "10.244.0.0/16",
-    onChange: declareFixed(
+    onChange: defineImmutableKeyEffects(
       "leaves existing nodes outside the pod network, which stops the controller manager",
-      ...MACHINES,
+      ...NODE_PLAN_PARTS,
     ),
   }),
-  serviceCidr: key(cidr(SERVICE).default("10.96.0.0/12"), {
+  serviceCidr: defineKey(createCidrSchema(SERVICE_CIDR_LIMITS).default("10.96.0.0/12"), {
     meaning: "Addresses of Kubernetes services.",
-    limits: cidrLimits(SERVICE),
+    limits: describeCidrLimits(SERVICE_CIDR_LIMITS),
     example: "10.96.0.0/12",
-    onChange: declareFixed("leaves existing Services with addresses outside the range", ...MACHINES),
+    onChange: defineImmutableKeyEffects(
+      "leaves existing Services with addresses outside the range",
+      ...NODE_PLAN_PARTS,
+    ),
   }),
-  provisioningCidr: key(cidr(PROVISIONING).optional(), {
+  provisioningCidr: defineKey(createCidrSchema(PROVISIONING_CIDR_LIMITS).optional(), {
     meaning:
       "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way.",
-    limits: `${cidrLimits(PROVISIONING)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
+    limits: `${describeCidrLimits(PROVISIONING_CIDR_LIMITS)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
     absent: "the last quarter of the management block",
     example: "10.20.40.0/24",
-    onChange: [CONTROL_PLANE],
+    onChange: [REPLACES_CONTROL_PLANE],
   }),
-  workloadBuckets: key(
-    checked(z.array(bucketName), (names) =>
-      names.length > 50 ? { wrong: "must name at most 50 buckets", fix: "remove some" } : repeated(names),
+  workloadBuckets: defineKey(
+    withConstraint(z.array(bucketNameSchema), (names) =>
+      names.length > 50 ? { wrong: "must name at most 50 buckets", fix: "remove some" } : findDuplicateFaults(names),
     ).default([]),
     {
       meaning:
         "S3 buckets in the home region that workloads use. All traffic from the VPC to the region's buckets goes through one gateway endpoint, whose policy denies other buckets. The buckets of the environment, of ECR and of the public registries are always allowed. Listing a bucket here gives nobody access to it: IAM does that.",
       limits: "at most 50 names, each once",
       example: ["example-shop-images"],
-      onChange: [access("changes which buckets the VPC reaches", inOwnVpc(ALWAYS))],
+      onChange: [defineAccessEffect("changes which buckets the VPC reaches", restrictToOwnVpc(ON_ANY_CHANGE))],
     },
   ),
-  destinations: key(destinationsSchema.optional(), {
+  destinations: defineKey(destinationsSchema.optional(), {
     meaning:
       "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` [names its entries](../guides/network.md).",
     absent: "only HTTPS to the internet and to AWS services",
-    onChange: DESTINATION,
+    onChange: DESTINATION_CHANGE_EFFECTS,
   }),
-  databaseZones: key(checked(z.array(z.string()), (zones) => repeated(zones)).optional(), {
+  databaseZones: defineKey(withConstraint(z.array(z.string()), (zones) => findDuplicateFaults(zones)).optional(), {
     meaning:
       "Availability Zones of the database subnets. An RDS subnet group needs two, even for a Single-AZ instance.",
     limits: "at least 2 zones of `account.region`; needs a destination with `subnets: database`",
     absent: "`account.zones`, and if that is one zone, also the first other zone of the region",
     example: ["eu-central-1a", "eu-central-1b"],
-    onChange: [capacity("deletes a database subnet, which fails while a database uses it", SHORTER)],
+    onChange: [
+      defineCapacityLossEffect("deletes a database subnet, which fails while a database uses it", IF_ENTRY_REMOVED),
+    ],
   }),
-  workloadAccounts: key(
-    checked(z.array(text(ACCOUNT_ID, "must be an account id of 12 digits", "write 12 digits in quotes")), (ids) =>
-      ids.length > 50 ? { wrong: "must name at most 50 accounts", fix: "remove some" } : repeated(ids),
+  workloadAccounts: defineKey(
+    withConstraint(
+      z.array(
+        createPatternSchema(ACCOUNT_ID_PATTERN, "must be an account id of 12 digits", "write 12 digits in quotes"),
+      ),
+      (ids) =>
+        ids.length > 50 ? { wrong: "must name at most 50 accounts", fix: "remove some" } : findDuplicateFaults(ids),
     ).optional(),
     {
       meaning:
@@ -208,12 +249,12 @@ export const networkSchema = z.strictObject({
       limits: "at most 50, each once; 12 digits, in quotes",
       absent: "only `account.id`",
       example: ["444455556666"],
-      onChange: [access("changes which accounts the VPC endpoints reach", inOwnVpc(ALWAYS))],
+      onChange: [defineAccessEffect("changes which accounts the VPC endpoints reach", restrictToOwnVpc(ON_ANY_CHANGE))],
     },
   ),
-  dnsZone: key(
-    text(
-      DNS_NAME,
+  dnsZone: defineKey(
+    createPatternSchema(
+      DNS_NAME_PATTERN,
       "must be a DNS name in lower case",
       'write at least two labels, the last of them not a number, for example "staging.palisade.internal"',
     ).optional(),
@@ -224,9 +265,9 @@ export const networkSchema = z.strictObject({
         "DNS name, 3 to 200 characters, lower case, no dot at the end, the last label not a number. It must not hide a name that nodes look up: a name of AWS, of Kubernetes or of a registry, or the host of the log collector or of a mirror",
       absent: "a name based on the stack's name",
       example: "prod.palisade.internal",
-      onChange: declareFixed(
+      onChange: defineImmutableKeyEffects(
         "renames the Kubernetes API, whose name is in certificates and tokens",
-        ...MACHINES,
+        ...NODE_PLAN_PARTS,
         "permissions",
       ),
     },

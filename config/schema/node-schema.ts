@@ -1,28 +1,35 @@
 /** Defines the `controlPlane` section of the stack file, and the worker pools of its `workers` section. */
 import { z } from "zod";
-import { objectNameFault } from "../read/object-name";
-import { partOf } from "../read/schema-walk";
-import { createPatchesKey } from "../talos/patch-schema";
-import { type Condition, HIGHER, LOWER, OFF, toList } from "./change";
+import { checkReservedKeyName } from "../read/reserved-key-names";
+import { getOwnProperty } from "../read/schema-walk";
+import { createPatchListSchema } from "../talos/patch-schema";
+import { type ChangeCondition, IF_LOWERED, IF_RAISED, IF_TURNED_OFF, toSettingList } from "./change-conditions";
 import {
-  BOOTSTRAP,
-  CONTROL_PLANE,
-  capacity,
-  declare,
-  GROUPS,
-  IN_PLACE,
-  type KeyEffect,
-  maybe,
-  protection,
-  WORKERS,
+  defineCapacityLossEffect,
+  defineEffect,
+  defineProtectionLossEffect,
+  type KeyChangeEffect,
+  MAY_NEED_BOOTSTRAP,
+  MAY_TERMINATE_WORKERS,
+  REPLACES_CONTROL_PLANE,
+  REPLACES_WORKERS,
+  toPossibleEffect,
+  UPDATES_IN_PLACE,
 } from "./effects";
-import { isWithin } from "./host-schema";
-import { isTiny } from "./instance-type";
-import { checked, type Fault, key, repeated } from "./key";
-import { DNS_LABEL, flag, imageSchema, instanceTypeSchema, text, whole } from "./text-schema";
+import { isWithinDomain } from "./host-schema";
+import { isNanoOrMicroInstance } from "./instance-type";
+import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import {
+  amiSelectorSchema,
+  createIntegerRangeSchema,
+  createPatternSchema,
+  DNS_LABEL_PATTERN,
+  defineBooleanKey,
+  instanceTypeSchema,
+} from "./value-schema";
 
 /** The most nodes that Kubernetes supports in one cluster. */
-export const MAX_NODES = 5000;
+export const MAX_CLUSTER_NODES = 5000;
 export const MAX_POOL_SIZE = 500;
 
 const QUALIFIED_NAME =
@@ -33,7 +40,7 @@ const LABEL_VALUE = /^(?:[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?)?$/;
  * Returns the domain prefix of a label or taint key, such as "example.com" for "example.com/tier", or "" if it has
  * none.
  */
-function domainOf(name: string): string {
+function getKeyDomain(name: string): string {
   return name.includes("/") ? (name.split("/")[0] ?? "") : "";
 }
 
@@ -41,17 +48,17 @@ function domainOf(name: string): string {
  * Checks that a label or taint key is not in a domain that Kubernetes reserves. The NodeRestriction admission plugin
  * doesn't let a kubelet use those domains, except the ones in `allowedDomains`.
  */
-function reservedFault(name: string, open: readonly string[]): Fault | undefined {
-  const domain = domainOf(name);
-  const reserved = ["kubernetes.io", "k8s.io"].some((parent) => isWithin(domain, parent));
-  if (!reserved || open.some((parent) => isWithin(domain, parent))) return undefined;
+function checkReservedDomain(name: string, allowedDomains: readonly string[]): ValidationFault | undefined {
+  const domain = getKeyDomain(name);
+  const reserved = ["kubernetes.io", "k8s.io"].some((parent) => isWithinDomain(domain, parent));
+  if (!reserved || allowedDomains.some((parent) => isWithinDomain(domain, parent))) return undefined;
   return {
     wrong: `is in the reserved domain ${domain}`,
     fix: "use your own domain: NodeRestriction does not let a kubelet use this one",
   };
 }
 
-function nameFault(name: string): Fault | undefined {
+function checkQualifiedName(name: string): ValidationFault | undefined {
   return QUALIFIED_NAME.test(name)
     ? undefined
     : {
@@ -60,7 +67,7 @@ function nameFault(name: string): Fault | undefined {
       };
 }
 
-const LABEL_VALUE_FAULT: Fault = {
+const LABEL_VALUE_FAULT: ValidationFault = {
   wrong: "must be a Kubernetes label value",
   fix: "use up to 63 letters and digits, with -_. between them",
 };
@@ -70,22 +77,22 @@ const LABEL_VALUE_FAULT: Fault = {
  * @param onResize The effects of changing `sizeGiB`.
  * @param onTuning The effects of changing `iops` or `throughputMiBps`.
  */
-function createVolumeSchema(onResize: readonly KeyEffect[], onTuning: readonly KeyEffect[]) {
-  return checked(
+function createVolumeSchema(onResize: readonly KeyChangeEffect[], onTuning: readonly KeyChangeEffect[]) {
+  return withConstraint(
     z.strictObject({
-      sizeGiB: key(whole(20, 16384, "GiB"), {
+      sizeGiB: defineKey(createIntegerRangeSchema(20, 16384, "GiB"), {
         meaning: "Size in GiB.",
         limits: "20 to 16384",
         example: 100,
         onChange: onResize,
       }),
-      iops: key(whole(3000, 16000, "IOPS"), {
+      iops: defineKey(createIntegerRangeSchema(3000, 16000, "IOPS"), {
         meaning: "Provisioned IOPS of the gp3 volume.",
         limits: "3000 to 16000, at most 500 per GiB",
         example: 4000,
         onChange: onTuning,
       }),
-      throughputMiBps: key(whole(125, 1000, "MiB/s"), {
+      throughputMiBps: defineKey(createIntegerRangeSchema(125, 1000, "MiB/s"), {
         meaning: "Provisioned throughput of the gp3 volume in MiB/s.",
         limits: "125 to 1000, at most a quarter of `iops`",
         example: 250,
@@ -97,8 +104,8 @@ function createVolumeSchema(onResize: readonly KeyEffect[], onTuning: readonly K
 }
 
 /** Checks gp3's limits on the IOPS for a volume's size, and on the throughput for its IOPS. */
-function checkVolumePerformance(sizeGiB: number, iops: number, throughputMiBps: number): readonly Fault[] {
-  const faults: Fault[] = [];
+function checkVolumePerformance(sizeGiB: number, iops: number, throughputMiBps: number): readonly ValidationFault[] {
+  const faults: ValidationFault[] = [];
   if (iops > sizeGiB * 500) {
     faults.push({
       wrong: `must be at most 500 per GiB, and the volume has ${sizeGiB} GiB`,
@@ -116,14 +123,14 @@ function checkVolumePerformance(sizeGiB: number, iops: number, throughputMiBps: 
   return faults;
 }
 
-const controlPlaneVolume = createVolumeSchema(
+const controlPlaneVolumeSchema = createVolumeSchema(
   [{ kind: "rejected", summary: "cannot be lowered unless the nodes are replaced" }],
-  IN_PLACE,
+  UPDATES_IN_PLACE,
 );
-const workerVolume = createVolumeSchema([WORKERS], [WORKERS]);
+const workerVolumeSchema = createVolumeSchema([REPLACES_WORKERS], [REPLACES_WORKERS]);
 
-const nodeTypeSchema = checked(instanceTypeSchema, (value) =>
-  isTiny(value)
+const nodeTypeSchema = withConstraint(instanceTypeSchema, (value) =>
+  isNanoOrMicroInstance(value)
     ? {
         wrong: "is too small for a node",
         fix: "use at least 4 GiB of memory for a control plane node, such as t3.medium, and 2 GiB for a worker",
@@ -143,7 +150,7 @@ export const DEFAULT_ETCD_QUOTA_GIB = 2;
  * The size of etcd's quota in GiB. It is at most 4, because the restore test needs room for a snapshot twice on
  * Lambda's disk of 10 GiB.
  */
-const etcdQuotaSchema = checked(z.number(), (gib) => {
+const etcdQuotaSchema = withConstraint(z.number(), (gib) => {
   if ([2, 3, 4].includes(gib)) return undefined;
   return gib > 4
     ? { wrong: "is more than a backup and its restore test can handle", fix: "use 2, 3 or 4 (GiB)" }
@@ -151,116 +158,128 @@ const etcdQuotaSchema = checked(z.number(), (gib) => {
 });
 
 export const controlPlaneSchema = z.strictObject({
-  count: key(z.literal([1, 3, 5]).default(3), {
+  count: defineKey(z.literal([1, 3, 5]).default(3), {
     meaning: "Control plane nodes, each an etcd member. 3 survive the loss of one, 5 of two.",
     limits: "3 or 5; 1 only with `protection.disposable`",
     example: 3,
     onChange: [
-      { ...CONTROL_PLANE, summary: "adds or removes control plane nodes" },
-      protection("lets etcd survive fewer failures", LOWER),
+      { ...REPLACES_CONTROL_PLANE, summary: "adds or removes control plane nodes" },
+      defineProtectionLossEffect("lets etcd survive fewer failures", IF_LOWERED),
     ],
   }),
-  instanceType: key(nodeTypeSchema, {
+  instanceType: defineKey(nodeTypeSchema, {
     meaning:
       "EC2 instance type of the control plane nodes. AWS throttles T families under load, and then etcd loses its leader.",
     limits: `${NODE_TYPE_LIMITS}; no T family unless \`protection.disposable\``,
     example: "m7i.large",
-    onChange: [{ ...CONTROL_PLANE, summary: "restarts control plane nodes" }],
+    onChange: [{ ...REPLACES_CONTROL_PLANE, summary: "restarts control plane nodes" }],
   }),
-  volume: key(controlPlaneVolume.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
+  volume: defineKey(controlPlaneVolumeSchema.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
     meaning: "System volume (gp3, encrypted). etcd stores its data there, and waits for every write.",
   }),
-  autoHeal: flag(true, {
+  autoHeal: defineBooleanKey(true, {
     meaning:
       "Start or reboot a failed control plane node while etcd has a quorum, and defragment etcd. See [Monitoring](../guides/monitoring.md).",
     example: false,
-    onChange: [protection("stops the repair of failed control plane nodes", OFF), BOOTSTRAP],
+    onChange: [
+      defineProtectionLossEffect("stops the repair of failed control plane nodes", IF_TURNED_OFF),
+      MAY_NEED_BOOTSTRAP,
+    ],
   }),
-  etcdQuotaGiB: key(etcdQuotaSchema.optional(), {
+  etcdQuotaGiB: defineKey(etcdQuotaSchema.optional(), {
     meaning:
       "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. Never lower it below the database's size.",
     limits: "2, 3 or 4: the restore test cannot handle a larger backup",
     absent: `etcd's default of ${DEFAULT_ETCD_QUOTA_GIB} GiB`,
     example: 4,
-    onChange: [CONTROL_PLANE, capacity("stops all writes if the database is larger", LOWER)],
+    onChange: [
+      REPLACES_CONTROL_PLANE,
+      defineCapacityLossEffect("stops all writes if the database is larger", IF_LOWERED),
+    ],
   }),
-  placement: key(z.array(z.string()).optional(), {
+  placement: defineKey(z.array(z.string()).optional(), {
     meaning:
       "Zone of each control plane, in the order of their identities a, b, c. Set it to keep them in their zones when you add a zone.",
     limits:
       "one of `account.zones` for each control plane; with 3 or more zones, none may have the majority; with 2, none may have all of them unless `protection.disposable`",
     absent: "round robin over `account.zones`",
     example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
-    onChange: [CONTROL_PLANE],
+    onChange: [REPLACES_CONTROL_PLANE],
   }),
-  patches: createPatchesKey("Talos configuration patches for the control plane nodes, applied last.", [CONTROL_PLANE]),
+  patches: createPatchListSchema("Talos configuration patches for the control plane nodes, applied last.", [
+    REPLACES_CONTROL_PLANE,
+  ]),
 });
 
 export const taintSchema = z.strictObject({
-  key: key(
-    checked(z.string(), (name) => nameFault(name) ?? reservedFault(name, [])),
+  key: defineKey(
+    withConstraint(z.string(), (name) => checkQualifiedName(name) ?? checkReservedDomain(name, [])),
     {
       meaning: "Taint key.",
       limits: "Kubernetes name with an optional domain, but not kubernetes.io or k8s.io",
       example: "example.com/dedicated",
     },
   ),
-  value: key(checked(z.string(), (value) => (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT)).default(""), {
-    meaning: "Taint value.",
-    limits: "up to 63 letters and digits, with -_. between them, or empty",
-    example: "ingress",
-  }),
-  effect: key(z.enum(["NoSchedule", "PreferNoSchedule", "NoExecute"]), {
+  value: defineKey(
+    withConstraint(z.string(), (value) => (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT)).default(""),
+    {
+      meaning: "Taint value.",
+      limits: "up to 63 letters and digits, with -_. between them, or empty",
+      example: "ingress",
+    },
+  ),
+  effect: defineKey(z.enum(["NoSchedule", "PreferNoSchedule", "NoExecute"]), {
     meaning: "What happens to pods that do not tolerate the taint.",
     limits: "`NoSchedule`, `PreferNoSchedule`, `NoExecute`",
     example: "NoSchedule",
   }),
 });
 
-const labels = checked(z.record(z.string(), z.string()), (entries) =>
+const nodeLabelsSchema = withConstraint(z.record(z.string(), z.string()), (entries) =>
   Object.entries(entries).flatMap(([name, value]) => {
     const fault =
-      objectNameFault(name) ??
-      nameFault(name) ??
-      reservedFault(name, ["node.kubernetes.io", "kubelet.kubernetes.io"]) ??
+      checkReservedKeyName(name) ??
+      checkQualifiedName(name) ??
+      checkReservedDomain(name, ["node.kubernetes.io", "kubelet.kubernetes.io"]) ??
       (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT);
     return fault === undefined ? [] : [{ ...fault, at: [name] }];
   }),
 );
 
-const taintList = checked(z.array(taintSchema), (taints) =>
+const taintListSchema = withConstraint(z.array(taintSchema), (taints) =>
   taints.length > 50 ? { wrong: "must name at most 50 taints", fix: `remove ${taints.length - 50}` } : undefined,
 );
 
 /** Matches a change that removes a node label or gives it another value. */
-const LOSES_LABEL: Condition = {
+const IF_LABEL_REMOVED: ChangeCondition = {
   label: "if an entry is removed",
-  holds: ({ before, after }) => Object.entries(before ?? {}).some(([name, value]) => partOf(after, name) !== value),
+  isMet: ({ before, after }) =>
+    Object.entries(before ?? {}).some(([name, value]) => getOwnProperty(after, name) !== value),
 };
 /** Matches a change that adds a `NoSchedule` or `NoExecute` taint. */
-const GAINS_TAINT: Condition = {
+const IF_TAINT_ADDED: ChangeCondition = {
   label: "if an entry is added",
-  holds: ({ before, after }) =>
-    toList(after).some((taint) => {
-      if (partOf(taint, "effect") === "PreferNoSchedule") return false;
+  isMet: ({ before, after }) =>
+    toSettingList(after).some((taint) => {
+      if (getOwnProperty(taint, "effect") === "PreferNoSchedule") return false;
       const existedBefore = JSON.stringify(before).includes(JSON.stringify(taint));
       return !existedBefore;
     }),
 };
 
-function checkPoolSize(size: number, min: number, max: number): readonly Fault[] {
-  const faults: Fault[] = [];
+function checkPoolSize(size: number, min: number, max: number): readonly ValidationFault[] {
+  const faults: ValidationFault[] = [];
   if (size < min) faults.push({ wrong: `must be at least min (${min})`, fix: "raise size or lower min", at: ["size"] });
   if (size > max) faults.push({ wrong: `must be at most max (${max})`, fix: "lower size or raise max", at: ["size"] });
   if (min > max) faults.push({ wrong: `must be at most max (${max})`, fix: "lower min or raise max", at: ["min"] });
   return faults;
 }
 
-export const workerPoolSchema = checked(
+export const workerPoolSchema = withConstraint(
   z.strictObject({
-    name: key(
-      text(
-        new RegExp(`^(?=.{1,20}$)${DNS_LABEL.source.slice(1)}`),
+    name: defineKey(
+      createPatternSchema(
+        new RegExp(`^(?=.{1,20}$)${DNS_LABEL_PATTERN.source.slice(1)}`),
         "must be a DNS label of at most 20 characters",
         "use lower-case letters and digits, with dashes between them",
       ),
@@ -268,17 +287,17 @@ export const workerPoolSchema = checked(
         meaning: "Name of the pool. It is part of resource names, so a renamed pool is a new pool.",
         limits: "DNS label, 1 to 20 characters, each once",
         example: "general",
-        onChange: [GROUPS],
+        onChange: [MAY_TERMINATE_WORKERS],
       },
     ),
-    instanceType: key(nodeTypeSchema, {
+    instanceType: defineKey(nodeTypeSchema, {
       meaning: "EC2 instance type of the pool.",
       limits: NODE_TYPE_LIMITS,
       example: "m7i.xlarge",
-      onChange: [WORKERS],
+      onChange: [REPLACES_WORKERS],
     }),
-    additionalInstanceTypes: key(
-      checked(z.array(nodeTypeSchema), ({ length }) =>
+    additionalInstanceTypes: defineKey(
+      withConstraint(z.array(nodeTypeSchema), ({ length }) =>
         length > 19 ? { wrong: "must name at most 19 types", fix: `remove ${length - 19}` } : undefined,
       ).optional(),
       {
@@ -287,74 +306,85 @@ export const workerPoolSchema = checked(
         limits: "at most 19, with the architecture and size of `instanceType`",
         absent: "only `instanceType`",
         example: ["m6i.xlarge", "m6a.xlarge"],
-        onChange: [maybe(WORKERS)],
+        onChange: [toPossibleEffect(REPLACES_WORKERS)],
       },
     ),
-    architecture: key(z.enum(["amd64", "arm64"]).optional(), {
+    architecture: defineKey(z.enum(["amd64", "arm64"]).optional(), {
       meaning: "Architecture of the pool's nodes. Images of applications must have it, too.",
       limits: "`amd64`, `arm64`; another one than `talos.architecture` needs an `image`",
       absent: "`talos.architecture`",
       example: "arm64",
-      onChange: [WORKERS, capacity("stops the pods whose images lack this architecture")],
+      onChange: [REPLACES_WORKERS, defineCapacityLossEffect("stops the pods whose images lack this architecture")],
     }),
-    image: key(imageSchema.optional(), {
+    image: defineKey(amiSelectorSchema.optional(), {
       meaning: "AMI of the pool's nodes, with the release `talos.version`.",
       limits: "either `id`, or `owner` and `name`",
       absent: "`talos.image`",
-      onChange: [WORKERS, BOOTSTRAP],
+      onChange: [REPLACES_WORKERS, MAY_NEED_BOOTSTRAP],
     }),
-    spot: key(whole(0, 100, "percent").default(0), {
+    spot: defineKey(createIntegerRangeSchema(0, 100, "percent").default(0), {
       meaning:
         "Share of the pool's nodes that are spot instances, in percent. It counts in each zone, and AWS rounds it down. AWS may take these nodes back at any time; they are then drained within two minutes.",
       limits: "0 to 100",
       example: 50,
-      onChange: [maybe(WORKERS), capacity("lets AWS take back more nodes at any time", HIGHER)],
+      onChange: [
+        toPossibleEffect(REPLACES_WORKERS),
+        defineCapacityLossEffect("lets AWS take back more nodes at any time", IF_RAISED),
+      ],
     }),
-    size: key(whole(0, MAX_POOL_SIZE, "nodes"), {
+    size: defineKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
       meaning: "Number of nodes at the start, in all zones together.",
       limits: "`min` to `max`",
       example: 3,
       onChange: [
         {
-          ...declare("in-place", "changes no existing group; set min instead"),
+          ...defineEffect("in-place", "changes no existing group; set min instead"),
           summary: "affects only new Auto Scaling groups",
         },
       ],
     }),
-    min: key(whole(0, MAX_POOL_SIZE, "nodes"), {
+    min: defineKey(createIntegerRangeSchema(0, MAX_POOL_SIZE, "nodes"), {
       meaning: "Smallest number of nodes, in all zones together.",
       limits: `0 to ${MAX_POOL_SIZE}, at most \`size\``,
       example: 3,
-      onChange: [capacity("lets the autoscaler remove more nodes", LOWER), BOOTSTRAP],
+      onChange: [defineCapacityLossEffect("lets the autoscaler remove more nodes", IF_LOWERED), MAY_NEED_BOOTSTRAP],
     }),
-    max: key(whole(1, MAX_POOL_SIZE, "nodes"), {
+    max: defineKey(createIntegerRangeSchema(1, MAX_POOL_SIZE, "nodes"), {
       meaning:
         "Largest number of nodes, in all zones together. The networks must have enough pod and subnet addresses for it.",
-      limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_NODES}`,
+      limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_CLUSTER_NODES}`,
       example: 9,
-      onChange: [GROUPS, BOOTSTRAP],
+      onChange: [MAY_TERMINATE_WORKERS, MAY_NEED_BOOTSTRAP],
     }),
-    volume: key(workerVolume.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
+    volume: defineKey(workerVolumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
       meaning: "System volume (gp3, encrypted).",
     }),
-    labels: key(labels.default({}), {
+    labels: defineKey(nodeLabelsSchema.default({}), {
       meaning: "Kubernetes labels of the pool's nodes.",
       limits:
         "Kubernetes label syntax; from kubernetes.io and k8s.io only node.kubernetes.io and kubelet.kubernetes.io",
       example: { "example.com/tier": "general" },
-      onChange: [WORKERS, capacity("keeps pods that select a removed label off the new nodes", LOSES_LABEL)],
+      onChange: [
+        REPLACES_WORKERS,
+        defineCapacityLossEffect("keeps pods that select a removed label off the new nodes", IF_LABEL_REMOVED),
+      ],
     }),
-    taints: key(taintList.default([]), {
+    taints: defineKey(taintListSchema.default([]), {
       meaning: "Kubernetes taints of the pool's nodes.",
       limits:
         "at most 50; each pair of key and effect once; at least one pool with a `size` above 0 must have no `NoSchedule` or `NoExecute` taint",
-      onChange: [WORKERS, capacity("keeps pods without a toleration off the new nodes", GAINS_TAINT)],
+      onChange: [
+        REPLACES_WORKERS,
+        defineCapacityLossEffect("keeps pods without a toleration off the new nodes", IF_TAINT_ADDED),
+      ],
     }),
-    patches: createPatchesKey("Talos configuration patches for the pool's nodes, applied last.", [WORKERS]),
+    patches: createPatchListSchema("Talos configuration patches for the pool's nodes, applied last.", [
+      REPLACES_WORKERS,
+    ]),
   }),
   ({ size, min, max, taints }) => [
     ...checkPoolSize(size, min, max),
-    ...repeated(
+    ...findDuplicateFaults(
       taints.map((taint) => `${taint.key}:${taint.effect}`),
       (index) => ["taints", index],
     ),

@@ -18,7 +18,7 @@ export interface OptionalPart {
 }
 
 /** The optional AWS parts, whose names are the allowed values of `disabledParts`. */
-export const AWS_PARTS = {
+export const OPTIONAL_AWS_PARTS = {
   "sign-in-forwarding": {
     what: "the EventBridge rule in us-east-1 that forwards root use and console sign-ins",
     urns: /::alarms-account-sign-in-forwarding-/,
@@ -81,7 +81,7 @@ export const OPTIONAL_ADD_ONS = {
  * The optional parts that have no switch of their own, because another key creates them. `off` is the advice for
  * turning each off.
  */
-const FEATURES = {
+const PARTS_WITHOUT_SWITCH = {
   "audit-bucket": {
     what: "the trail's bucket, log group and role",
     urns: /::storage-audit$/,
@@ -113,40 +113,41 @@ const FEATURES = {
   flux: { what: "GitOps", urns: /::add-ons-(?:flux|repository-)/, off: "remove gitOps.repositories" },
 } as const;
 
-export type AwsPartName = keyof typeof AWS_PARTS;
-export type PartName = AwsPartName | keyof typeof OPTIONAL_ADD_ONS | keyof typeof FEATURES;
+export type OptionalAwsPartName = keyof typeof OPTIONAL_AWS_PARTS;
+export type OptionalPartName = OptionalAwsPartName | keyof typeof OPTIONAL_ADD_ONS | keyof typeof PARTS_WITHOUT_SWITCH;
 
-export const OPTIONAL_PARTS: Readonly<Record<PartName, OptionalPart & { readonly off?: string }>> = {
-  ...AWS_PARTS,
+export const OPTIONAL_PARTS: Readonly<Record<OptionalPartName, OptionalPart & { readonly off?: string }>> = {
+  ...OPTIONAL_AWS_PARTS,
   ...OPTIONAL_ADD_ONS,
-  ...FEATURES,
+  ...PARTS_WITHOUT_SWITCH,
 };
 
-export const PART_NAMES = Object.keys(OPTIONAL_PARTS) as readonly PartName[];
+export const OPTIONAL_PART_NAMES = Object.keys(OPTIONAL_PARTS) as readonly OptionalPartName[];
 
 /** Returns the advice for turning off an optional part, such as "add trail to palisade:disabledParts". */
-export function describeSwitch(name: PartName): string {
-  if (name in AWS_PARTS) return `add ${name} to palisade:disabledParts`;
+export function describeHowToDisablePart(name: OptionalPartName): string {
+  if (name in OPTIONAL_AWS_PARTS) return `add ${name} to palisade:disabledParts`;
   return OPTIONAL_PARTS[name].off ?? `set addOns.${name}.enabled to false`;
 }
 
 /** Returns the parts that depend on a part, directly or indirectly, and are therefore turned off with it. */
-export function listDependents(name: PartName): readonly PartName[] {
-  return PART_NAMES.filter((one) => OPTIONAL_PARTS[one].needs?.includes(name)).flatMap((one) => [
-    one,
-    ...listDependents(one),
-  ]);
+export function listDependentParts(name: OptionalPartName): readonly OptionalPartName[] {
+  return OPTIONAL_PART_NAMES.filter((dependent) => OPTIONAL_PARTS[dependent].needs?.includes(name)).flatMap(
+    (dependent) => [dependent, ...listDependentParts(dependent)],
+  );
 }
 
 /**
  * Returns the optional part to which a resource belongs. Returns undefined for a resource that the cluster needs, and
  * for a team's own resource.
  */
-export function findPart(urn: string): PartName | undefined {
+export function findOptionalPartByUrn(urn: string): OptionalPartName | undefined {
   if (!urn.includes("palisade:index:Environment$")) return undefined;
   // The key of a role or log group is the end of its resource name. An inline IAM policy's name has its role's key,
   // followed by the policy's own name.
   const match = /(?::Role::roles|:LogGroup::log-groups)-(.*)|:RolePolicy::roles-(.*)-/.exec(urn);
   const key = match?.[1] ?? match?.[2] ?? "";
-  return PART_NAMES.find((name) => OPTIONAL_PARTS[name].urns?.test(urn) || OPTIONAL_PARTS[name].keys?.test(key));
+  return OPTIONAL_PART_NAMES.find(
+    (name) => OPTIONAL_PARTS[name].urns?.test(urn) || OPTIONAL_PARTS[name].keys?.test(key),
+  );
 }

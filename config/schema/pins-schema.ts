@@ -2,38 +2,54 @@
  * Defines the `pins` section of the stack file, which overrides the charts and images that a release of Palisade pins.
  */
 import { z } from "zod";
-import { key } from "./key";
-import { text } from "./text-schema";
+import { defineKey } from "./key-declaration";
+import { createPatternSchema } from "./value-schema";
 
 const EXAMPLE_DIGEST = "0123456789abcdef".repeat(4);
 
-const chart = z.strictObject({
-  name: key(z.string(), { meaning: "The chart's name, or `etcd` for the restore test's archive.", example: "falco" }),
-  digest: key(text(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits", "use the output of sha256sum"), {
-    meaning: "SHA-256 of the download.",
-    example: EXAMPLE_DIGEST,
+const chartPinSchema = z.strictObject({
+  name: defineKey(z.string(), {
+    meaning: "The chart's name, or `etcd` for the restore test's archive.",
+    example: "falco",
   }),
-  version: key(text(/^v?\d+\.\d+\.\d+$/, "must be a released version", "write for example 9.1.1").optional(), {
-    meaning: "Its version.",
-    absent: "Palisade's",
-    example: "9.1.1",
-  }),
-  url: key(text(/^https:\/\/[\w.:-]+\/\S+$/, "must be an https URL without a login", "name the file").optional(), {
-    meaning: "Where to download it.",
-    absent: "Palisade's URL, with `version`",
-    example: "https://charts.example.com/falco-9.1.1.tgz",
-  }),
+  digest: defineKey(
+    createPatternSchema(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits", "use the output of sha256sum"),
+    {
+      meaning: "SHA-256 of the download.",
+      example: EXAMPLE_DIGEST,
+    },
+  ),
+  version: defineKey(
+    createPatternSchema(/^v?\d+\.\d+\.\d+$/, "must be a released version", "write for example 9.1.1").optional(),
+    {
+      meaning: "Its version.",
+      absent: "Palisade's",
+      example: "9.1.1",
+    },
+  ),
+  url: defineKey(
+    createPatternSchema(
+      /^https:\/\/[\w.:-]+\/\S+$/,
+      "must be an https URL without a login",
+      "name the file",
+    ).optional(),
+    {
+      meaning: "Where to download it.",
+      absent: "Palisade's URL, with `version`",
+      example: "https://charts.example.com/falco-9.1.1.tgz",
+    },
+  ),
 });
 
-const image = text(
+const imagePinSchema = createPatternSchema(
   /^[a-z0-9._/-]+:\w[\w.-]*@sha256:[0-9a-f]{64}$/,
   "must have a tag and a digest",
   "write REPOSITORY:TAG@sha256:DIGEST",
 );
 
-export const pinsSchema = z.strictObject({
-  charts: key(z.array(chart).optional(), { meaning: "Each replaces the download of the same name." }),
-  images: key(z.array(image).optional(), {
+export const chartAndImagePinsSchema = z.strictObject({
+  charts: defineKey(z.array(chartPinSchema).optional(), { meaning: "Each replaces the download of the same name." }),
+  images: defineKey(z.array(imagePinSchema).optional(), {
     meaning: "Each replaces the add-on image of the same repository.",
     example: [`quay.io/cilium/cilium:v1.20.6@sha256:${EXAMPLE_DIGEST}`],
   }),

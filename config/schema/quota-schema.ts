@@ -1,6 +1,6 @@
 /** Defines a namespace's resource quota, which the stack file and `ApplicationNamespace` both accept. */
 import { z } from "zod";
-import { checked, key } from "./key";
+import { defineKey, withConstraint } from "./key-declaration";
 
 /**
  * The resource limits of a namespace, as Kubernetes quantities.
@@ -25,27 +25,27 @@ export interface Quota {
 }
 
 /** The default quota of a namespace, which has room for an ordinary application with a database. */
-export const DEFAULT_QUOTA: Quota = { cpu: "8", memory: "16Gi", storage: "200Gi", pods: "50" };
+export const DEFAULT_NAMESPACE_QUOTA: Quota = { cpu: "8", memory: "16Gi", storage: "200Gi", pods: "50" };
 /**
  * The additional default limits that apply if `requirements.version` is 0.4.0 or later. The ephemeral storage is half
  * of a worker's default volume.
  */
-export const PINNED_QUOTA = { ephemeralStorage: "50Gi", objects: "300" } as const;
+export const QUOTA_DEFAULTS_SINCE_0_4_0 = { ephemeralStorage: "50Gi", objects: "300" } as const;
 
-export const QUANTITY = /^(?:\d+\.?\d*|\.\d+)(?:[KMGTPE]i|[mkMGTPE]|[eE]\d+)?$/;
+export const KUBERNETES_QUANTITY_PATTERN = /^(?:\d+\.?\d*|\.\d+)(?:[KMGTPE]i|[mkMGTPE]|[eE]\d+)?$/;
 
 /** Creates the stack file key for one limit of the quota. */
 function defineLimit(name: keyof Quota, meaning: string): z.ZodOptional<z.ZodType<string>> {
-  const example = { ...DEFAULT_QUOTA, ...PINNED_QUOTA }[name];
-  const absent = `\`${example}\`${name in PINNED_QUOTA ? ", or no limit below `requirements.version` 0.4.0" : ""}`;
+  const example = { ...DEFAULT_NAMESPACE_QUOTA, ...QUOTA_DEFAULTS_SINCE_0_4_0 }[name];
+  const absent = `\`${example}\`${name in QUOTA_DEFAULTS_SINCE_0_4_0 ? ", or no limit below `requirements.version` 0.4.0" : ""}`;
   const isCount = name === "pods" || name === "objects";
-  const form = isCount ? /^\d+k?$/ : QUANTITY;
+  const pattern = isCount ? /^\d+k?$/ : KUBERNETES_QUANTITY_PATTERN;
   const limits = isCount ? "a whole number" : "a Kubernetes quantity";
   // The value is coerced to a string, so that a number needs no quotes, as in Kubernetes.
-  const schema = checked(z.coerce.string(), (value) =>
-    form.test(value) ? undefined : { wrong: `must be ${limits}`, fix: `write for example "${example}"` },
+  const schema = withConstraint(z.coerce.string(), (value) =>
+    pattern.test(value) ? undefined : { wrong: `must be ${limits}`, fix: `write for example "${example}"` },
   );
-  return key(schema.optional(), { meaning, limits, absent, example });
+  return defineKey(schema.optional(), { meaning, limits, absent, example });
 }
 
 export const quotaSchema = z.strictObject({

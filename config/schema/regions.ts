@@ -1,5 +1,5 @@
-import { nearest } from "../read/suggestion";
-import type { Fault } from "./key";
+import { findClosestName } from "../read/suggestion";
+import type { ValidationFault } from "./key-declaration";
 
 /**
  * The AWS regions and the letters of their availability zones, as AWS publishes them. An account may see fewer zones
@@ -46,35 +46,35 @@ const ZONE_LETTERS = {
   "us-west-2": "abcd",
 } as const satisfies Readonly<Record<string, string>>;
 
-export const REGIONS: readonly string[] = Object.keys(ZONE_LETTERS);
+export const KNOWN_AWS_REGIONS: readonly string[] = Object.keys(ZONE_LETTERS);
 
-const LETTERS: ReadonlyMap<string, string> = new Map(Object.entries(ZONE_LETTERS));
+const ZONE_LETTERS_BY_REGION: ReadonlyMap<string, string> = new Map(Object.entries(ZONE_LETTERS));
 
 /**
  * Matches a plausible name of an AWS region. The length limits are those of today's longest region names, for which
  * bucket names and IAM policies have room.
  */
-const FORM = /^(?:[a-z]{2}-[a-z]{4,9}|us-gov-[a-z]{4,5})-[1-9]$/;
+const REGION_NAME_PATTERN = /^(?:[a-z]{2}-[a-z]{4,9}|us-gov-[a-z]{4,5})-[1-9]$/;
 
 export function isKnownRegion(region: string): boolean {
-  return LETTERS.has(region);
+  return ZONE_LETTERS_BY_REGION.has(region);
 }
 
 export function suggestRegion(region: string): string | undefined {
-  return nearest(region, REGIONS);
+  return findClosestName(region, KNOWN_AWS_REGIONS);
 }
 
 /**
  * Validates the name of an AWS region. A region that is missing from Palisade's table is accepted, if AWS could give
  * that name to a region of a supported partition.
  */
-export function checkRegion(region: string): Fault | undefined {
+export function validateRegionName(region: string): ValidationFault | undefined {
   if (isOfUnsupportedPartition(region))
     return {
       wrong: "is in an AWS partition that Palisade does not support",
       fix: "use a region of the commercial partition or of GovCloud: the others lack services and endpoints that Palisade needs",
     };
-  if (isKnownRegion(region) || FORM.test(region)) return undefined;
+  if (isKnownRegion(region) || REGION_NAME_PATTERN.test(region)) return undefined;
   const near = suggestRegion(region);
   return {
     wrong: "must be the name of an AWS region",
@@ -86,8 +86,8 @@ export function checkRegion(region: string): Fault | undefined {
  * Returns the availability zones of a region, such as "eu-central-1a". For a valid region that is missing from
  * Palisade's table, it returns every zone that the region could have.
  */
-export function zonesOf(region: string): readonly string[] {
-  const letters = LETTERS.get(region) ?? (checkRegion(region) === undefined ? "abcdefgh" : "");
+export function listRegionZones(region: string): readonly string[] {
+  const letters = ZONE_LETTERS_BY_REGION.get(region) ?? (validateRegionName(region) === undefined ? "abcdefgh" : "");
   return [...letters].map((letter) => `${region}${letter}`);
 }
 
@@ -97,6 +97,6 @@ function isOfUnsupportedPartition(region: string): boolean {
 }
 
 /** Returns the partition that the ARNs of a region have. */
-export function arnPartition(region: string): string {
+export function getArnPartition(region: string): string {
   return region.startsWith("us-gov-") ? "aws-us-gov" : "aws";
 }

@@ -1,60 +1,69 @@
 /** Defines `registryMirrors`, from which nodes pull images instead of the public registries, and `registryLogins`. */
 import { z } from "zod";
-import { blockList, SHARED_ENTRIES } from "./access-schema";
-import { mirrorEndpoint, registryHost } from "./host-schema";
-import { checked, key, repeated } from "./key";
-import { type CidrLimits, cidrLimits, text } from "./text-schema";
+import { createCidrListSchema, SHARED_ACL_LIMIT_TEXT } from "./access-schema";
+import { httpsEndpointSchema, registryHostSchema } from "./host-schema";
+import { defineKey, findDuplicateFaults, withConstraint } from "./key-declaration";
+import { type CidrLimits, createPatternSchema, describeCidrLimits } from "./value-schema";
 
-const MIRROR: CidrLimits = {
+const MIRROR_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   addresses: "any",
   reason: "the port should be open only to the mirror",
 };
 
 /** The registries of Talos, Kubernetes and the add-ons. An isolated environment needs a mirror for each of them. */
-export const REQUIRED_MIRRORS = ["docker.io", "ghcr.io", "registry.k8s.io", "factory.talos.dev", "quay.io"] as const;
+export const REGISTRIES_REQUIRING_MIRRORS = [
+  "docker.io",
+  "ghcr.io",
+  "registry.k8s.io",
+  "factory.talos.dev",
+  "quay.io",
+] as const;
 
-export const mirrorSchema = z.strictObject({
-  registry: key(registryHost, {
+export const registryMirrorSchema = z.strictObject({
+  registry: defineKey(registryHostSchema, {
     meaning: "The registry, as in image references.",
     limits: "host with an optional port, each once",
     example: "docker.io",
   }),
-  endpoint: key(mirrorEndpoint, {
+  endpoint: defineKey(httpsEndpointSchema, {
     meaning: "URL of the mirror.",
     limits:
       "https URL without user, query or fragment; the host is a complete DNS name, or an IPv4 address, which must be in `cidrs` if these are set",
     example: "https://mirror.example.com/v2/docker.io",
   }),
-  cidrs: key(blockList(MIRROR, 0, 4).default([]), {
+  cidrs: defineKey(createCidrListSchema(MIRROR_CIDR_LIMITS, 0, 4).default([]), {
     meaning:
       "Networks of the mirror. Its port is opened only to them. Without them nodes reach the mirror like any address on the internet: on port 443.",
-    limits: `at most 4; each ${cidrLimits(MIRROR)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${SHARED_ENTRIES}`,
+    limits: `at most 4; each ${describeCidrLimits(MIRROR_CIDR_LIMITS)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${SHARED_ACL_LIMIT_TEXT}`,
     example: ["10.210.8.0/24"],
   }),
 });
 
-export const mirrorsSchema = checked(z.array(mirrorSchema), (mirrors) =>
+export const registryMirrorsSchema = withConstraint(z.array(registryMirrorSchema), (mirrors) =>
   mirrors.length > 50
     ? { wrong: "must name at most 50 mirrors", fix: "remove some" }
-    : repeated(
+    : findDuplicateFaults(
         mirrors.map((mirror) => mirror.registry),
         (index) => [index, "registry"],
       ),
 );
 
 const loginSchema = z.strictObject({
-  registry: key(registryHost, {
+  registry: defineKey(registryHostSchema, {
     meaning: "The registry, or the host of a mirror's `endpoint`.",
     limits: "host with an optional port, each once; not ECR",
     example: "docker.io",
   }),
-  username: key(text(/^[!-9;-~]{1,256}$/, "must be a user name", "write it in ASCII, without spaces or a colon"), {
-    meaning: "User name. The password is an entry of the secret `registryPasswords`.",
-    example: "example-pull",
-  }),
-  revision: key(
-    checked(z.number(), (value) =>
+  username: defineKey(
+    createPatternSchema(/^[!-9;-~]{1,256}$/, "must be a user name", "write it in ASCII, without spaces or a colon"),
+    {
+      meaning: "User name. The password is an entry of the secret `registryPasswords`.",
+      example: "example-pull",
+    },
+  ),
+  revision: defineKey(
+    withConstraint(z.number(), (value) =>
       Number.isSafeInteger(value) && value >= 1
         ? undefined
         : { wrong: "must be a whole number from 1", fix: "count up by one" },
@@ -67,11 +76,11 @@ const loginSchema = z.strictObject({
   ),
 });
 
-export const loginsSchema = checked(z.array(loginSchema), (logins) =>
+export const registryLoginsSchema = withConstraint(z.array(loginSchema), (logins) =>
   logins.length > 10
     ? { wrong: "must name at most 10 registries", fix: "give the others' pods imagePullSecrets" }
-    : repeated(
-        logins.map(({ registry }) => getLoginHost(registry)),
+    : findDuplicateFaults(
+        logins.map(({ registry }) => getRegistryLoginHost(registry)),
         (index) => [index, "registry"],
       ),
 );
@@ -81,6 +90,6 @@ export const loginsSchema = checked(z.array(loginSchema), (logins) =>
  * "registry-1.docker.io": Talos passes a login for "docker.io" to containerd under that name, but does not find it for
  * its own requests.
  */
-export function getLoginHost(registry: string): string {
+export function getRegistryLoginHost(registry: string): string {
   return registry === "docker.io" ? "registry-1.docker.io" : registry;
 }

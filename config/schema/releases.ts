@@ -1,11 +1,14 @@
 /** Lists the minor versions of Talos and Kubernetes that Palisade supports, with their end of upstream support. */
 
-export type Product = "talos" | "kubernetes";
+export type TalosOrKubernetes = "talos" | "kubernetes";
 
-export const PRODUCT_NAMES: Readonly<Record<Product, string>> = { talos: "Talos", kubernetes: "Kubernetes" };
+export const PRODUCT_DISPLAY_NAMES: Readonly<Record<TalosOrKubernetes, string>> = {
+  talos: "Talos",
+  kubernetes: "Kubernetes",
+};
 
 /** A minor version of Talos or Kubernetes, with its default patch release and its end of support. */
-export interface Series {
+export interface MinorVersionInfo {
   /** The number of the minor version: 36 stands for 1.36. */
   readonly minor: number;
   /** The patch release that an upgrade uses unless it finds a newer one, as the stack file writes it. */
@@ -26,7 +29,7 @@ export interface Series {
  * a new one is due at the end of April, August and December. The "community support" of its support matrix ends one
  * minor version earlier.
  */
-export const RELEASES: Readonly<Record<Product, readonly Series[]>> = {
+export const SUPPORTED_MINOR_VERSIONS: Readonly<Record<TalosOrKubernetes, readonly MinorVersionInfo[]>> = {
   talos: [
     { minor: 13, release: "v1.13.9", supportedUntil: "2026-12", etcd: "3.6" },
     { minor: 14, release: "v1.14.1", supportedUntil: "2027-04", etcd: "3.7" },
@@ -45,13 +48,13 @@ export const RELEASES: Readonly<Record<Product, readonly Series[]>> = {
 /**
  * Returns the table entry for the minor version of `version`, which has a form such as "v1.14.1", "1.36.2" or "1.36".
  */
-export function findSeries(product: Product, version: string): Series | undefined {
+export function findMinorVersionInfo(product: TalosOrKubernetes, version: string): MinorVersionInfo | undefined {
   const minor = /^v?1\.(\d+)(?:\.|$)/.exec(version)?.[1];
-  return RELEASES[product].find((series) => String(series.minor) === minor);
+  return SUPPORTED_MINOR_VERSIONS[product].find((series) => String(series.minor) === minor);
 }
 
 /** The state of upstream support for a version of Talos or Kubernetes. */
-export interface Support {
+export interface UpstreamSupportStatus {
   /** Whether upstream support has ended. For Talos, this means that the expected month is over. */
   readonly hasEnded: boolean;
   /**
@@ -62,8 +65,12 @@ export interface Support {
 }
 
 /** Returns when upstream support for a version ends, or undefined if the version is not in the table of releases. */
-export function describeSupport(product: Product, version: string, now: Date): Support | undefined {
-  const series = findSeries(product, version);
+export function getUpstreamSupportStatus(
+  product: TalosOrKubernetes,
+  version: string,
+  now: Date,
+): UpstreamSupportStatus | undefined {
+  const series = findMinorVersionInfo(product, version);
   if (series === undefined) return undefined;
   const { minor, supportedUntil } = series;
   const hasEnded = now.toISOString().slice(0, supportedUntil.length) > supportedUntil;

@@ -11,192 +11,214 @@ import { accountSchema } from "./account-schema";
 import { addOnsSchema } from "./add-ons-schema";
 import { applicationsSchema } from "./applications-schema";
 import { backupsSchema } from "./backups-schema";
-import { becomes, OFF, REMOVED, SET, toList } from "./change";
+import { IF_REMOVED, IF_SET_AFTER_CHANGE, IF_TURNED_OFF, ifChangedTo, toSettingList } from "./change-conditions";
 import {
-  access,
-  BOOTSTRAP,
-  CONTROL_PLANE,
-  data,
-  declare,
-  GROUPS,
-  IN_PLACE,
-  maybe,
-  NODES,
-  NOT_SINGLE,
-  protection,
-  STORES,
-  WORKERS,
+  defineAccessEffect,
+  defineDataLossEffect,
+  defineEffect,
+  defineProtectionLossEffect,
+  MAY_DELETE_PROTECTED_DATA,
+  MAY_NEED_BOOTSTRAP,
+  MAY_TERMINATE_WORKERS,
+  REJECTED_ON_SINGLE_NODE,
+  REPLACES_ALL_NODES,
+  REPLACES_CONTROL_PLANE,
+  REPLACES_WORKERS,
+  toPossibleEffect,
+  UPDATES_IN_PLACE,
 } from "./effects";
 import { gitOpsSchema } from "./git-ops-schema";
-import { checked, type KeyDeclaration, key, repeated, withDefaults } from "./key";
-import { keysSchema } from "./keys-schema";
+import {
+  defineKey,
+  findDuplicateFaults,
+  type KeyDeclaration,
+  withConstraint,
+  withKeyDefaults,
+} from "./key-declaration";
+import { keyRotationSettingsSchema } from "./keys-schema";
 import { logsSchema } from "./logs-schema";
 import { networkSchema } from "./network-schema";
 import { controlPlaneSchema, workerPoolSchema } from "./node-schema";
-import { AWS_PARTS, type AwsPartName, listDependents } from "./optional-parts";
-import { pinsSchema } from "./pins-schema";
-import { loginsSchema, mirrorsSchema } from "./registry-schema";
+import { listDependentParts, OPTIONAL_AWS_PARTS, type OptionalAwsPartName } from "./optional-parts";
+import { chartAndImagePinsSchema } from "./pins-schema";
+import { registryLoginsSchema, registryMirrorsSchema } from "./registry-schema";
 import { requirementsSchema } from "./requirements";
 import { standbySchema } from "./standby-schema";
 import { tagsSchema } from "./tag-schema";
-import { flag, type imageSchema } from "./text-schema";
+import { type amiSelectorSchema, defineBooleanKey } from "./value-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
 
 export const encryptionSchema = z.strictObject({
-  kubeSpan: flag(false, {
+  kubeSpan: defineBooleanKey(false, {
     meaning:
       "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan [the port matrix no longer holds](port-matrix.md#with-kubespan) between nodes: every worker can connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
     limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
     example: true,
     onChange: [
-      ...NODES,
-      access("lets workers reach every port of control plane nodes", becomes(true)),
-      protection("turns off KubeSpan's encryption between nodes", OFF),
+      ...REPLACES_ALL_NODES,
+      defineAccessEffect("lets workers reach every port of control plane nodes", ifChangedTo(true)),
+      defineProtectionLossEffect("turns off KubeSpan's encryption between nodes", IF_TURNED_OFF),
     ],
   }),
-  wireGuard: flag(false, {
+  wireGuard: defineBooleanKey(false, {
     meaning: "Transparent encryption of pod traffic between nodes by Cilium (WireGuard, 51871/udp).",
     limits: "not together with `kubeSpan`",
     example: true,
-    onChange: [...NODES, protection("turns off Cilium's encryption between nodes", OFF)],
+    onChange: [
+      ...REPLACES_ALL_NODES,
+      defineProtectionLossEffect("turns off Cilium's encryption between nodes", IF_TURNED_OFF),
+    ],
   }),
-  diskKey: key(z.enum(["node-id", "tpm"]).default("node-id"), {
+  diskKey: defineKey(z.enum(["node-id", "tpm"]).default("node-id"), {
     meaning:
       "Key of the encrypted STATE and EPHEMERAL volumes. They are on an EBS volume that KMS encrypts as well. `node-id`: derived from the machine's id, which only protects a lost disk. `tpm`: sealed by the machine's NitroTPM. That needs an AMI with NitroTPM and Secure Boot, which the official ones lack.",
     limits: "`node-id`, `tpm`",
     example: "node-id",
-    onChange: [...NODES, protection("no longer seals disk keys in the TPM", becomes("node-id")), NOT_SINGLE],
+    onChange: [
+      ...REPLACES_ALL_NODES,
+      defineProtectionLossEffect("no longer seals disk keys in the TPM", ifChangedTo("node-id")),
+      REJECTED_ON_SINGLE_NODE,
+    ],
   }),
 });
 
 export const protectionSchema = z.strictObject({
-  deletionProtection: flag(true, {
+  deletionProtection: defineBooleanKey(true, {
     meaning:
       "Termination protection of control plane nodes and deletion protection of load balancers. Upgrades work with it. Turn it off in a separate deployment before a destroy.",
     example: false,
-    onChange: [protection("lets nodes and load balancers be deleted", OFF)],
+    onChange: [defineProtectionLossEffect("lets nodes and load balancers be deleted", IF_TURNED_OFF)],
   }),
-  disposable: flag(false, {
+  disposable: defineBooleanKey(false, {
     meaning:
       "For an environment that may be lost. It allows one control plane node, one zone and T families for control plane nodes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
     example: true,
     onChange: [
-      protection("lets keys, buckets and log groups be deleted", becomes(true)),
-      data("deletes EBS volumes that outlived their PVCs, and from now on each with its PVC", becomes(true)),
-      BOOTSTRAP,
+      defineProtectionLossEffect("lets keys, buckets and log groups be deleted", ifChangedTo(true)),
+      defineDataLossEffect(
+        "deletes EBS volumes that outlived their PVCs, and from now on each with its PVC",
+        ifChangedTo(true),
+      ),
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  acceptedChanges: key(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
+  acceptedChanges: defineKey(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
     meaning:
       "Lets [a change that cannot be deployed](../guides/pull-requests.md#a-change-that-cannot-be-deployed) pass the gate, for example if the environment was never deployed. Maps its key, or `*`, to the reason. An entry counts only in the pull request that adds it, and never for `up`.",
     limits: "reasons of 1 to 200 characters",
     example: { "network.vpcCidr": "never deployed" },
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
 });
 
-const workersSchema = checked(z.array(workerPoolSchema), (pools) =>
+const workersSchema = withConstraint(z.array(workerPoolSchema), (pools) =>
   pools.length < 1
     ? { wrong: "must have at least one pool", fix: "add a pool: control plane nodes run no workloads" }
-    : repeated(
+    : findDuplicateFaults(
         pools.map((pool) => pool.name),
         (index) => [index, "name"],
       ),
 );
 
-const AWS_PART_NAMES = Object.keys(AWS_PARTS) as readonly AwsPartName[];
+const AWS_PART_NAMES = Object.keys(OPTIONAL_AWS_PARTS) as readonly OptionalAwsPartName[];
 
-export const configSchema = z.strictObject({
-  account: key(accountSchema, {
+export const stackConfigSchema = z.strictObject({
+  account: defineKey(accountSchema, {
     meaning: "The AWS account, region and zones of the environment, and the IAM permissions of its roles.",
   }),
-  network: key(networkSchema, {
+  network: defineKey(networkSchema, {
     meaning: "The VPC, the cluster's addresses, and access to the internet and AWS.",
   }),
-  access: key(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
-  talos: key(talosSchema, { meaning: "Talos release and image." }),
-  kubernetes: key(kubernetesSchema, { meaning: "Kubernetes release." }),
-  controlPlane: key(controlPlaneSchema, { meaning: "Control plane nodes: one instance for each fixed identity." }),
-  workers: key(workersSchema, {
+  access: defineKey(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
+  talos: defineKey(talosSchema, { meaning: "Talos release and image." }),
+  kubernetes: defineKey(kubernetesSchema, { meaning: "Kubernetes release." }),
+  controlPlane: defineKey(controlPlaneSchema, {
+    meaning: "Control plane nodes: one instance for each fixed identity.",
+  }),
+  workers: defineKey(workersSchema, {
     meaning: "Worker pools: an auto-scaling group for each pool and zone.",
     limits: "at least one",
-    onChange: [declare("in-place", "adds a pool", SET), GROUPS],
+    onChange: [defineEffect("in-place", "adds a pool", IF_SET_AFTER_CHANGE), MAY_TERMINATE_WORKERS],
   }),
-  applications: key(withDefaults(applicationsSchema), {
+  applications: defineKey(withKeyDefaults(applicationsSchema), {
     meaning: "Who may reach applications in the cluster, and where their images come from.",
   }),
-  gitOps: key(withDefaults(gitOpsSchema), {
+  gitOps: defineKey(withKeyDefaults(gitOpsSchema), {
     meaning: "Git and OCI repositories of application teams.",
   }),
-  addOns: key(addOnsSchema.optional(), {
+  addOns: defineKey(addOnsSchema.optional(), {
     meaning: "Helm values of the [add-ons](../guides/add-ons.md), and switches for the optional ones.",
   }),
-  pins: key(pinsSchema.optional(), {
+  pins: defineKey(chartAndImagePinsSchema.optional(), {
     meaning: "[Overrides of pinned charts and images](../guides/add-ons.md#versions-and-pins).",
     absent: "Palisade's pins",
-    onChange: [access("changes the code of add-ons or of the restore test")],
+    onChange: [defineAccessEffect("changes the code of add-ons or of the restore test")],
   }),
-  disabledParts: key(z.array(z.enum(AWS_PART_NAMES)).optional(), {
+  disabledParts: defineKey(z.array(z.enum(AWS_PART_NAMES)).optional(), {
     meaning: [
       "[Optional parts](../guides/troubleshooting.md#optional-parts) to leave out. A policy reports each.",
       "",
       ...AWS_PART_NAMES.map(
         (name) =>
-          `- \`${name}\`: ${[AWS_PARTS[name].what, ...listDependents(name).map((one) => `\`${one}\``)].join("; ")}`,
+          `- \`${name}\`: ${[OPTIONAL_AWS_PARTS[name].what, ...listDependentParts(name).map((dependent) => `\`${dependent}\``)].join("; ")}`,
       ),
     ].join("\n"),
     absent: "none",
     example: ["sign-in-forwarding"],
     onChange: [
-      protection("turns off the listed parts", SET),
-      declare("capacity", "stops attaching volumes, autoscaling and sending logs", {
+      defineProtectionLossEffect("turns off the listed parts", IF_SET_AFTER_CHANGE),
+      defineEffect("capacity", "stops attaching volumes, autoscaling and sending logs", {
         label: "with `irsa`",
-        holds: ({ before, after }) => toList(after).includes("irsa") && !toList(before).includes("irsa"),
+        isMet: ({ before, after }) => toSettingList(after).includes("irsa") && !toSettingList(before).includes("irsa"),
       }),
-      STORES,
-      BOOTSTRAP,
+      MAY_DELETE_PROTECTED_DATA,
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  registryMirrors: key(mirrorsSchema.default([]), {
+  registryMirrors: defineKey(registryMirrorsSchema.default([]), {
     meaning: "Mirrors that nodes pull images from.",
     limits:
       "at most 50; an isolated environment needs at least docker.io, ghcr.io, registry.k8s.io, factory.talos.dev and quay.io; not ECR, whose logins Talos cannot renew",
-    onChange: [...NODES, access("changes where nodes pull images from")],
+    onChange: [...REPLACES_ALL_NODES, defineAccessEffect("changes where nodes pull images from")],
   }),
-  registryLogins: key(loginsSchema.optional(), {
+  registryLogins: defineKey(registryLoginsSchema.optional(), {
     meaning: "Logins of all nodes for [private registries and mirrors](../guides/images.md#registry-logins).",
     limits: "at most 10",
     absent: "nodes pull anonymously, except from ECR",
-    onChange: [CONTROL_PLANE, maybe(WORKERS), access("changes the nodes' logins")],
+    onChange: [
+      REPLACES_CONTROL_PLANE,
+      toPossibleEffect(REPLACES_WORKERS),
+      defineAccessEffect("changes the nodes' logins"),
+    ],
   }),
-  logs: key(withDefaults(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
-  backups: key(backupsSchema.optional(), {
+  logs: defineKey(withKeyDefaults(logsSchema), { meaning: "Logs, alarms and CloudTrail." }),
+  backups: defineKey(backupsSchema.optional(), {
     meaning: "Encrypted backups of etcd and the secrets bundle, their monthly test, and snapshots of volumes.",
     absent: "nothing is saved, which the policies report",
     onChange: [
-      access("decides who can decrypt backups", SET),
-      protection("stops all backups", REMOVED),
-      STORES,
-      BOOTSTRAP,
+      defineAccessEffect("decides who can decrypt backups", IF_SET_AFTER_CHANGE),
+      defineProtectionLossEffect("stops all backups", IF_REMOVED),
+      MAY_DELETE_PROTECTED_DATA,
+      MAY_NEED_BOOTSTRAP,
     ],
   }),
-  standby: key(standbySchema.optional(), {
+  standby: defineKey(standbySchema.optional(), {
     meaning:
       "Makes the environment [a standby](../runbooks/lost-region.md), which takes over the applications of another. `init --standby-of` writes this section. Keep it after a failover.",
   }),
-  encryption: key(withDefaults(encryptionSchema), {
+  encryption: defineKey(withKeyDefaults(encryptionSchema), {
     meaning: "Encryption between nodes, and of their disks.",
   }),
-  keys: key(keysSchema.optional(), {
+  keys: defineKey(keyRotationSettingsSchema.optional(), {
     meaning: "[Rotation of the cluster's keys](../runbooks/rotate-keys.md). The command `rotate` writes this section.",
   }),
-  protection: key(withDefaults(protectionSchema), {
+  protection: defineKey(withKeyDefaults(protectionSchema), {
     meaning: "Protection from deletion.",
   }),
-  requirements: key(withDefaults(requirementsSchema), {
+  requirements: defineKey(withKeyDefaults(requirementsSchema), {
     meaning: "Which of Palisade's requirements are enforced, so that a stricter release breaks no project.",
   }),
-  tags: key(tagsSchema.default({}), {
+  tags: defineKey(tagsSchema.default({}), {
     meaning: [
       "Tags in addition to Palisade's own, for the AWS resources that Pulumi creates, for workers with their volumes and network interfaces, and for the volumes of PVCs and their snapshots. A policy (CMP-03) requires `owner`, `data-class` and `cost-center`. A change replaces no node. These resources don't get the tags, or get them later:",
       "",
@@ -208,7 +230,7 @@ export const configSchema = z.strictObject({
     limits:
       "at most 40; names have 1 to 128 and values up to 256 letters, digits, spaces and _.:/=+-@; no name may be `Name` or begin with `aws:` or `palisade:`",
     example: { owner: "platform" },
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
 });
 
@@ -216,48 +238,54 @@ export const configSchema = z.strictObject({
  * The configuration keys whose values must be Pulumi secrets (`pulumi config set --secret`). Their values never enter
  * the plan.
  */
-export const SECRETS = {
+export const SECRET_KEY_DECLARATIONS = {
   alarmWebhook: {
     meaning: "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there.",
-    onChange: [access("changes who gets alarms"), BOOTSTRAP],
+    onChange: [defineAccessEffect("changes who gets alarms"), MAY_NEED_BOOTSTRAP],
   },
   registryPasswords: {
     meaning:
       "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
-    onChange: [declare("nodes", "replaces the workers, unless the value is the same")],
+    onChange: [defineEffect("nodes", "replaces the workers, unless the value is the same")],
   },
   secretsBundle: {
     meaning:
       "Talos secrets of an existing cluster, for a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
     onChange: [
-      declare("rejected", "replaces every key of the cluster", REMOVED, "restore it"),
-      access("sets the cluster's keys, and up rejects it unless they are the running ones", SET),
-      declare("nodes", "replaces the workers if a token or CA of theirs differs", SET),
-      STORES,
+      defineEffect("rejected", "replaces every key of the cluster", IF_REMOVED, "restore it"),
+      defineAccessEffect(
+        "sets the cluster's keys, and up rejects it unless they are the running ones",
+        IF_SET_AFTER_CHANGE,
+      ),
+      defineEffect("nodes", "replaces the workers if a token or CA of theirs differs", IF_SET_AFTER_CHANGE),
+      MAY_DELETE_PROTECTED_DATA,
     ],
   },
   secretsBundleIdentity: {
     meaning: "age identity that decrypts `secretsBundle`. Only for an encrypted bundle.",
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   },
   talosAuthority: {
     meaning:
       "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
     onChange: [
-      declare("rejected", "returns to a revoked CA", REMOVED, "restore it"),
-      access("sets the CA of the Talos API, and up rejects it unless revoke has installed it", SET),
-      declare("nodes", "replaces the workers, unless the value is the same", SET),
+      defineEffect("rejected", "returns to a revoked CA", IF_REMOVED, "restore it"),
+      defineAccessEffect(
+        "sets the CA of the Talos API, and up rejects it unless revoke has installed it",
+        IF_SET_AFTER_CHANGE,
+      ),
+      defineEffect("nodes", "replaces the workers, unless the value is the same", IF_SET_AFTER_CHANGE),
     ],
   },
 } satisfies Readonly<Record<string, KeyDeclaration>>;
-export type SecretKey = keyof typeof SECRETS;
-export const SECRET_KEYS = Object.keys(SECRETS) as readonly SecretKey[];
+export type SecretConfigKey = keyof typeof SECRET_KEY_DECLARATIONS;
+export const SECRET_CONFIG_KEYS = Object.keys(SECRET_KEY_DECLARATIONS) as readonly SecretConfigKey[];
 
-export type Image = z.infer<typeof imageSchema>;
+export type AmiSelector = z.infer<typeof amiSelectorSchema>;
 export type WorkerPool = z.infer<typeof workerPoolSchema>;
-export type Volume = WorkerPool["volume"];
+export type NodeVolumeConfig = WorkerPool["volume"];
 /** The sections of the stack file, with defaults applied. */
-export type ConfigSections = z.infer<typeof configSchema>;
+export type ConfigSections = z.infer<typeof stackConfigSchema>;
 /** The validated configuration of one environment. `environment` is the name of the Pulumi stack. */
 export type StackConfig = ConfigSections & {
   readonly environment: string;

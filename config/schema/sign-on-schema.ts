@@ -1,48 +1,53 @@
 /** Defines `access.singleSignOn`, the OIDC single sign-on for the Kubernetes API. */
 import { z } from "zod";
-import { access, CONTROL_PLANE } from "./effects";
-import { checked, key, repeated, withDefaults } from "./key";
-import { text } from "./text-schema";
+import { defineAccessEffect, REPLACES_CONTROL_PLANE } from "./effects";
+import { defineKey, findDuplicateFaults, withConstraint, withKeyDefaults } from "./key-declaration";
+import { createPatternSchema } from "./value-schema";
 
-const MOST_GROUPS = 20;
+const MAX_GROUPS = 20;
 
 /** Creates a key that lists the identity provider's groups for one Kubernetes role. */
-function groups(meaning: string) {
-  const name = text(
+function defineGroupsKey(meaning: string) {
+  const name = createPatternSchema(
     /^[^\s\p{Cc}](?:[^\p{Cc}]{0,253}[^\s\p{Cc}])?$/u,
     "must be the name of a group",
     "write it as the identity provider does",
   );
-  const names = checked(z.array(name), (list) =>
-    list.length > MOST_GROUPS
-      ? { wrong: `must name at most ${MOST_GROUPS} groups`, fix: "create a nested group at the identity provider" }
-      : repeated(list),
+  const names = withConstraint(z.array(name), (list) =>
+    list.length > MAX_GROUPS
+      ? { wrong: `must name at most ${MAX_GROUPS} groups`, fix: "create a nested group at the identity provider" }
+      : findDuplicateFaults(list),
   );
-  return key(names.default([]), {
+  return defineKey(names.default([]), {
     meaning,
-    limits: `at most ${MOST_GROUPS} names of groups, 1 to 255 characters each`,
+    limits: `at most ${MAX_GROUPS} names of groups, 1 to 255 characters each`,
     example: ["platform-team"],
-    onChange: [access("changes who has this role in Kubernetes")],
+    onChange: [defineAccessEffect("changes who has this role in Kubernetes")],
   });
 }
 
 /** Creates the schema of a JWT claim's name, with the given default. */
-const claim = (value: string) =>
-  text(/^[\w./:-]{1,200}$/, "must be the name of a claim", `write for example "${value}"`).default(value);
+const createClaimNameSchema = (value: string) =>
+  createPatternSchema(/^[\w./:-]{1,200}$/, "must be the name of a claim", `write for example "${value}"`).default(
+    value,
+  );
 
 export const signOnGroupsSchema = z.strictObject({
-  administrators: groups("Groups that get `cluster-admin`."),
-  sre: groups("Groups that restart and scale workloads, drain nodes and read logs, but no secrets."),
-  developers: groups("Groups that read workloads, events and logs, but no secrets."),
-  backup: groups("Groups that read PVCs and manage VolumeSnapshots."),
-  monitoring: groups("Groups that read metrics."),
+  administrators: defineGroupsKey("Groups that get `cluster-admin`."),
+  sre: defineGroupsKey("Groups that restart and scale workloads, drain nodes and read logs, but no secrets."),
+  developers: defineGroupsKey("Groups that read workloads, events and logs, but no secrets."),
+  backup: defineGroupsKey("Groups that read PVCs and manage VolumeSnapshots."),
+  monitoring: defineGroupsKey("Groups that read metrics."),
 });
 
-export const SIGN_ON = [CONTROL_PLANE, access("changes which identities Kubernetes accepts")];
+export const SIGN_ON_CHANGE_EFFECTS = [
+  REPLACES_CONTROL_PLANE,
+  defineAccessEffect("changes which identities Kubernetes accepts"),
+];
 
 export const singleSignOnSchema = z.strictObject({
-  issuerUrl: key(
-    text(
+  issuerUrl: defineKey(
+    createPatternSchema(
       /^https:\/\/[a-z0-9.-]+(?::443)?(?:\/[\w./~-]*)?$/,
       "must be an https URL",
       'write it exactly as the identity provider\'s tokens have it in "iss"',
@@ -51,28 +56,31 @@ export const singleSignOnSchema = z.strictObject({
       meaning: "Issuer URL of the identity provider, as in the `iss` claim of its tokens.",
       limits: "https on port 443, without parameters",
       example: "https://login.example.com/realms/example",
-      onChange: SIGN_ON,
+      onChange: SIGN_ON_CHANGE_EFFECTS,
     },
   ),
-  clientId: key(text(/^[\w.:/@-]{1,200}$/, "must be a client id", "copy it from the identity provider"), {
-    meaning: "Client ID, the audience of the tokens. Use a public client, without a secret.",
-    limits: "1 to 200 letters, digits and _.:/@-",
-    example: "palisade",
-    onChange: SIGN_ON,
-  }),
-  usernameClaim: key(claim("email"), {
+  clientId: defineKey(
+    createPatternSchema(/^[\w.:/@-]{1,200}$/, "must be a client id", "copy it from the identity provider"),
+    {
+      meaning: "Client ID, the audience of the tokens. Use a public client, without a secret.",
+      limits: "1 to 200 letters, digits and _.:/@-",
+      example: "palisade",
+      onChange: SIGN_ON_CHANGE_EFFECTS,
+    },
+  ),
+  usernameClaim: defineKey(createClaimNameSchema("email"), {
     meaning: "Claim with the name that the audit log shows, after `sso:`.",
     limits: "name of a claim",
     example: "email",
-    onChange: SIGN_ON,
+    onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
-  groupsClaim: key(claim("groups"), {
+  groupsClaim: defineKey(createClaimNameSchema("groups"), {
     meaning: "Claim with the user's groups.",
     limits: "name of a claim",
     example: "groups",
-    onChange: SIGN_ON,
+    onChange: SIGN_ON_CHANGE_EFFECTS,
   }),
-  groups: key(withDefaults(signOnGroupsSchema), {
+  groups: defineKey(withKeyDefaults(signOnGroupsSchema), {
     meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
 });

@@ -3,10 +3,10 @@
  * applications after a disaster, or in a migration.
  */
 import { z } from "zod";
-import type { Condition } from "./change";
-import { access, capacity, IN_PLACE } from "./effects";
-import { checked, key } from "./key";
-import { checkRegion } from "./regions";
+import type { ChangeCondition } from "./change-conditions";
+import { defineAccessEffect, defineCapacityLossEffect, UPDATES_IN_PLACE } from "./effects";
+import { defineKey, withConstraint } from "./key-declaration";
+import { validateRegionName } from "./regions";
 
 /** The stages of a standby, in the order in which a failover passes through them. */
 export const STANDBY_STAGES = ["waiting", "workloads", "active"] as const;
@@ -16,10 +16,10 @@ export type StandbyStage = (typeof STANDBY_STAGES)[number];
  * Matches the name of an environment, which is its stack's name. The name is short because it is part of load balancer
  * names, which AWS limits to 32 characters.
  */
-export const ENVIRONMENT_NAME = /^[a-z](?:[a-z0-9-]{0,10}[a-z0-9])?$/;
+export const ENVIRONMENT_NAME_PATTERN = /^[a-z](?:[a-z0-9-]{0,10}[a-z0-9])?$/;
 
-const environment = checked(z.string(), (name) =>
-  ENVIRONMENT_NAME.test(name)
+const environmentNameSchema = withConstraint(z.string(), (name) =>
+  ENVIRONMENT_NAME_PATTERN.test(name)
     ? undefined
     : { wrong: "must be the name of an environment", fix: "use NAME of its file Pulumi.NAME.yaml, such as prod" },
 );
@@ -29,32 +29,32 @@ const environment = checked(z.string(), (name) =>
  * active.
  */
 const isActive = (stage: unknown): boolean => stage === null || stage === "active";
-const DEACTIVATED: Condition = {
+const IF_DEACTIVATED: ChangeCondition = {
   label: "if it was active",
-  holds: ({ before, after }) => isActive(before) && !isActive(after),
+  isMet: ({ before, after }) => isActive(before) && !isActive(after),
 };
-const ACTIVATED: Condition = {
+const IF_ACTIVATED: ChangeCondition = {
   label: "if `active`",
-  holds: ({ before, after }) => !isActive(before) && isActive(after),
+  isMet: ({ before, after }) => !isActive(before) && isActive(after),
 };
 
 export const standbySchema = z.strictObject({
-  of: key(environment.optional(), {
+  of: defineKey(environmentNameSchema.optional(), {
     meaning: "The primary: the environment whose backups and volume snapshots `failover` restores.",
     limits: "another stack file of the project",
     absent: "`failover` needs `--file`, an etcd snapshot of any Talos cluster",
     example: "prod",
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
-  region: key(checked(z.string(), checkRegion).optional(), {
+  region: defineKey(withConstraint(z.string(), validateRegionName).optional(), {
     meaning:
       "The primary's region. From Kubernetes 1.36 on, a pod that names it in an ECR image whose replica `applications.images` has too, in `AWS_REGION` or in `AWS_DEFAULT_REGION` gets this environment's region instead.",
     limits: "an AWS region",
     absent: "the same region",
     example: "eu-west-1",
-    onChange: [access("changes where pods pull images from")],
+    onChange: [defineAccessEffect("changes where pods pull images from")],
   }),
-  stage: key(z.enum(STANDBY_STAGES).default("waiting"), {
+  stage: defineKey(z.enum(STANDBY_STAGES).default("waiting"), {
     meaning: [
       "The progress of the failover. The command `failover` writes it.",
       "",
@@ -65,14 +65,14 @@ export const standbySchema = z.strictObject({
     limits: STANDBY_STAGES.map((stage) => `\`${stage}\``).join(", "),
     example: "active",
     onChange: [
-      access("sends the gateways' requests to this environment", ACTIVATED),
-      capacity("deletes the gateways' DNS records", DEACTIVATED),
+      defineAccessEffect("sends the gateways' requests to this environment", IF_ACTIVATED),
+      defineCapacityLossEffect("deletes the gateways' DNS records", IF_DEACTIVATED),
     ],
   }),
 });
-export type Standby = z.infer<typeof standbySchema>;
+export type StandbyConfig = z.infer<typeof standbySchema>;
 
 /** Returns the standby stage of an environment. An environment that is not a standby is active. */
-export function getStage({ standby }: { readonly standby?: Standby | undefined }): StandbyStage {
+export function getStandbyStage({ standby }: { readonly standby?: StandbyConfig | undefined }): StandbyStage {
   return standby?.stage ?? "active";
 }

@@ -3,14 +3,14 @@
  * and AWS services need some of them.
  */
 import { z } from "zod";
-import { objectNameFault } from "../read/object-name";
-import { renderName } from "../read/secret-text";
-import { checked, type Fault } from "./key";
+import { formatRedactedName } from "../read/redacted-text";
+import { checkReservedKeyName } from "../read/reserved-key-names";
+import { type ValidationFault, withConstraint } from "./key-declaration";
 
-const TEXT = /^[\p{L}\p{Z}\p{N}_.:/=+\-@]*$/u;
+const TAG_TEXT_PATTERN = /^[\p{L}\p{Z}\p{N}_.:/=+\-@]*$/u;
 const TEXT_FIX = "use letters, digits, spaces and _.:/=+-@";
 
-function tagFault(name: string, value: string): Fault | undefined {
+function checkTag(name: string, value: string): ValidationFault | undefined {
   if (/^(?:aws|palisade):/i.test(name))
     return {
       wrong: "has a reserved prefix",
@@ -19,26 +19,26 @@ function tagFault(name: string, value: string): Fault | undefined {
   if (name.toLowerCase() === "name") return { wrong: "is set by Palisade for each resource", fix: "remove it" };
   if (name.length < 1 || name.length > 128)
     return { wrong: "must have a name of 1 to 128 characters", fix: name === "" ? "write a name" : "shorten the name" };
-  if (!TEXT.test(name)) return { wrong: "has a name with characters that AWS rejects", fix: TEXT_FIX };
+  if (!TAG_TEXT_PATTERN.test(name)) return { wrong: "has a name with characters that AWS rejects", fix: TEXT_FIX };
   if (value.length > 256) return { wrong: "must be at most 256 characters", fix: "shorten it" };
-  return TEXT.test(value) ? undefined : { wrong: "has characters that AWS rejects", fix: TEXT_FIX };
+  return TAG_TEXT_PATTERN.test(value) ? undefined : { wrong: "has characters that AWS rejects", fix: TEXT_FIX };
 }
 
 /** Returns the fault of a tag whose name differs from an earlier tag's name only in case, if there is such a tag. */
-function toCaseConflictFault(earlierName: string | undefined): Fault | undefined {
+function toCaseConflictFault(earlierName: string | undefined): ValidationFault | undefined {
   if (earlierName === undefined) return undefined;
   return {
-    wrong: `differs from ${renderName(earlierName)} in case only`,
+    wrong: `differs from ${formatRedactedName(earlierName)} in case only`,
     fix: "keep one: IAM treats them as the same tag",
   };
 }
 
-export const tagsSchema = checked(z.record(z.string(), z.string()), (tags) => {
+export const tagsSchema = withConstraint(z.record(z.string(), z.string()), (tags) => {
   const entries = Object.entries(tags);
   if (entries.length > 40) return { wrong: "must have at most 40 tags", fix: `remove ${entries.length - 40}` };
   return entries.flatMap(([name, value], index) => {
-    const twin = entries.slice(0, index).find(([other]) => other.toLowerCase() === name.toLowerCase())?.[0];
-    const fault = objectNameFault(name) ?? tagFault(name, value) ?? toCaseConflictFault(twin);
+    const earlierName = entries.slice(0, index).find(([other]) => other.toLowerCase() === name.toLowerCase())?.[0];
+    const fault = checkReservedKeyName(name) ?? checkTag(name, value) ?? toCaseConflictFault(earlierName);
     return fault === undefined ? [] : [{ ...fault, at: [name] }];
   });
 });

@@ -3,13 +3,13 @@
  * container images need.
  */
 import { z } from "zod";
-import { mirrorEndpoint } from "./host-schema";
-import { checked, type Fault, key, repeated } from "./key";
-import { DNS_LABEL, text } from "./text-schema";
+import { httpsEndpointSchema } from "./host-schema";
+import { defineKey, findDuplicateFaults, type ValidationFault, withConstraint } from "./key-declaration";
+import { createPatternSchema, DNS_LABEL_PATTERN } from "./value-schema";
 
-const MOST_ROOTS = 10;
+const MAX_TRUSTED_ROOTS = 10;
 /** The most characters in one PEM value. Certificates are part of a worker's user data, which EC2 limits to 16 KiB. */
-const LONGEST_PEM = 8192;
+const MAX_PEM_LENGTH = 8192;
 const CERTIFICATE =
   /-----BEGIN CERTIFICATE-----\r?\n(?:[A-Za-z0-9+/]{1,76}\r?\n)*[A-Za-z0-9+/]{1,76}={0,2}\r?\n-----END CERTIFICATE-----/g;
 
@@ -17,45 +17,52 @@ const CERTIFICATE =
  * Returns whether a PEM block starts with an ASN.1 sequence, as every certificate and public key does. This check finds
  * copying mistakes, and Talos validates the rest.
  */
-function holdsSequence(block: string): boolean {
+function startsWithAsn1Sequence(block: string): boolean {
   return Buffer.from(block.replace(/-----[A-Z ]+-----|\s/g, ""), "base64")[0] === 0x30;
 }
 
 /** Checks that a text consists of PEM certificates and nothing else, and that it is not too long. */
-export function certificatesFault(value: string): Fault | undefined {
+export function validatePemCertificates(value: string): ValidationFault | undefined {
   const fix = "paste the certificates with their BEGIN and END lines, one after the other, and nothing else";
-  if (value.length > LONGEST_PEM)
-    return { wrong: `is longer than ${LONGEST_PEM} characters`, fix: "use only the root: nodes need no chain" };
+  if (value.length > MAX_PEM_LENGTH)
+    return { wrong: `is longer than ${MAX_PEM_LENGTH} characters`, fix: "use only the root: nodes need no chain" };
   const blocks = value.match(CERTIFICATE) ?? [];
   if (blocks.length === 0 || value.replace(CERTIFICATE, "").trim() !== "")
     return { wrong: "must be certificates in PEM", fix };
-  return blocks.every(holdsSequence) ? undefined : { wrong: "has a certificate that cannot be read", fix };
+  return blocks.every(startsWithAsn1Sequence) ? undefined : { wrong: "has a certificate that cannot be read", fix };
 }
 
-function publicKeyFault(value: string): Fault | undefined {
-  const form = /^-----BEGIN (CERTIFICATE|PUBLIC KEY)-----\r?\n[A-Za-z0-9+/=\r\n]+\r?\n-----END \1-----\s*$/;
-  return value.length <= LONGEST_PEM && form.test(value) && holdsSequence(value)
+function validatePemPublicKey(value: string): ValidationFault | undefined {
+  const pattern = /^-----BEGIN (CERTIFICATE|PUBLIC KEY)-----\r?\n[A-Za-z0-9+/=\r\n]+\r?\n-----END \1-----\s*$/;
+  return value.length <= MAX_PEM_LENGTH && pattern.test(value) && startsWithAsn1Sequence(value)
     ? undefined
     : { wrong: "must be a certificate or public key in PEM", fix: "paste it with its BEGIN and END lines" };
 }
 
-const trustedRoot = z.strictObject({
-  name: key(text(DNS_LABEL, "must be a DNS label", "use lower-case letters and digits, with dashes between them"), {
-    meaning: "Name of the document in the machine configuration.",
-    limits: "DNS label, each once",
-    example: "registry-ca",
-  }),
-  certificates: key(checked(z.string(), certificatesFault), {
+const trustedRootSchema = z.strictObject({
+  name: defineKey(
+    createPatternSchema(
+      DNS_LABEL_PATTERN,
+      "must be a DNS label",
+      "use lower-case letters and digits, with dashes between them",
+    ),
+    {
+      meaning: "Name of the document in the machine configuration.",
+      limits: "DNS label, each once",
+      example: "registry-ca",
+    },
+  ),
+  certificates: defineKey(withConstraint(z.string(), validatePemCertificates), {
     meaning: "Root certificates that nodes trust in addition to their own, for example for mirrors with a private CA.",
-    limits: `PEM, up to ${LONGEST_PEM} characters; only certificates`,
+    limits: `PEM, up to ${MAX_PEM_LENGTH} characters; only certificates`,
     example: "-----BEGIN CERTIFICATE-----\n...\n-----END CERTIFICATE-----\n",
   }),
 });
 
-export const trustedRootsSchema = checked(z.array(trustedRoot), (roots) =>
-  roots.length > MOST_ROOTS
-    ? { wrong: `must name at most ${MOST_ROOTS} roots`, fix: "put several certificates into one" }
-    : repeated(
+export const trustedRootsSchema = withConstraint(z.array(trustedRootSchema), (roots) =>
+  roots.length > MAX_TRUSTED_ROOTS
+    ? { wrong: `must name at most ${MAX_TRUSTED_ROOTS} roots`, fix: "put several certificates into one" }
+    : findDuplicateFaults(
         roots.map(({ name }) => name),
         (index) => [index, "name"],
       ),
@@ -65,8 +72,8 @@ export const trustedRootsSchema = checked(z.array(trustedRoot), (roots) =>
  * The pattern of the images that a verification rule applies to. Talos compares the pattern with the registry and
  * repository of an image's full name, such as docker.io/library/nginx, without tag and digest.
  */
-const imagePattern = key(
-  text(
+const imagePatternKey = defineKey(
+  createPatternSchema(
     /^(?=.{1,200}$)(?:\*{1,2}|(?:[a-z0-9-]+(?:\.[a-z0-9-]+)+(?::\d{1,5})?|localhost(?::\d{1,5})?)\/[a-z0-9._/*-]+)$/,
     "must be a pattern of registry and repository",
     'write "*" for every image, or a registry and a path such as "ghcr.io/siderolabs/*", without tag and digest',
@@ -78,22 +85,26 @@ const imagePattern = key(
   },
 );
 
-const imageRule = z.discriminatedUnion("verify", [
+const imageRuleSchema = z.discriminatedUnion("verify", [
   z.strictObject({
-    image: imagePattern,
-    verify: key(z.literal("keyless"), {
+    image: imagePatternKey,
+    verify: defineKey(z.literal("keyless"), {
       meaning:
         "`keyless`: must be signed by the identity `subject` or `subjectRegex` of `issuer` (Sigstore). `public-key`: must be signed with `publicKey`. `skip`: used without verification. `deny`: never used.",
       limits: "`keyless`, `public-key`, `skip`, `deny`",
       example: "keyless",
     }),
-    issuer: key(mirrorEndpoint, {
+    issuer: defineKey(httpsEndpointSchema, {
       meaning: "OIDC issuer of the signer's identity.",
       limits: "https URL",
       example: "https://token.actions.githubusercontent.com",
     }),
-    subject: key(
-      text(/^.{1,300}$/, "must be the signer's identity", "copy it from the certificate of the signature").optional(),
+    subject: defineKey(
+      createPatternSchema(
+        /^.{1,300}$/,
+        "must be the signer's identity",
+        "copy it from the certificate of the signature",
+      ).optional(),
       {
         meaning: "Identity of the signer. Only with `keyless`, and instead of `subjectRegex`.",
         limits: "1 to 300 characters",
@@ -101,8 +112,8 @@ const imageRule = z.discriminatedUnion("verify", [
         example: "keyless@example.com",
       },
     ),
-    subjectRegex: key(
-      text(/^\S{1,300}$/, "must be an expression", "write an RE2 expression without spaces").optional(),
+    subjectRegex: defineKey(
+      createPatternSchema(/^\S{1,300}$/, "must be an expression", "write an RE2 expression without spaces").optional(),
       {
         meaning: "Expression for the signer's identity. Only with `keyless`, and instead of `subject`.",
         limits: "RE2, 1 to 300 characters; without ^ and $ it matches parts of the identity too",
@@ -112,21 +123,21 @@ const imageRule = z.discriminatedUnion("verify", [
     ),
   }),
   z.strictObject({
-    image: imagePattern,
+    image: imagePatternKey,
     verify: z.literal("public-key"),
-    publicKey: key(checked(z.string(), publicKeyFault), {
+    publicKey: defineKey(withConstraint(z.string(), validatePemPublicKey), {
       meaning:
         "Public key that images are signed with. Of a certificate, only the key is used. Only with `public-key`.",
-      limits: `PEM, up to ${LONGEST_PEM} characters`,
+      limits: `PEM, up to ${MAX_PEM_LENGTH} characters`,
       example: "-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n",
     }),
   }),
-  z.strictObject({ image: imagePattern, verify: z.enum(["skip", "deny"]) }),
+  z.strictObject({ image: imagePatternKey, verify: z.enum(["skip", "deny"]) }),
 ]);
 
-type ImageVerificationRule = z.output<typeof imageRule>;
+type ImageVerificationRule = z.output<typeof imageRuleSchema>;
 
-function checkKeylessSubject(rule: ImageVerificationRule, index: number): readonly Fault[] {
+function checkKeylessSubject(rule: ImageVerificationRule, index: number): readonly ValidationFault[] {
   if (rule.verify !== "keyless") return [];
   const hasSubject = rule.subject !== undefined;
   const hasSubjectRegex = rule.subjectRegex !== undefined;
@@ -138,7 +149,7 @@ function checkKeylessSubject(rule: ImageVerificationRule, index: number): readon
  * Checks that the last verification rule matches every image. Talos doesn't verify an image that matches no rule, so
  * skipping the verification must be an explicit choice.
  */
-function checkCatchAllRule(rules: readonly ImageVerificationRule[]): readonly Fault[] {
+function checkCatchAllRule(rules: readonly ImageVerificationRule[]): readonly ValidationFault[] {
   if (rules.length === 0 || /^\*{1,2}$/.test(rules.at(-1)?.image ?? "")) return [];
   return [
     {
@@ -148,11 +159,11 @@ function checkCatchAllRule(rules: readonly ImageVerificationRule[]): readonly Fa
   ];
 }
 
-export const imageVerificationSchema = checked(z.array(imageRule), (rules) => {
+export const imageVerificationSchema = withConstraint(z.array(imageRuleSchema), (rules) => {
   if (rules.length > 50) return { wrong: "must have at most 50 rules", fix: "merge some with a pattern" };
   const images = rules.map(({ image }) => image);
   return [
-    ...repeated(images, (index) => [index, "image"]),
+    ...findDuplicateFaults(images, (index) => [index, "image"]),
     ...rules.flatMap(checkKeylessSubject),
     ...checkCatchAllRule(rules),
   ];

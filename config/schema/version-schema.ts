@@ -1,24 +1,31 @@
 /** Defines the `talos` and `kubernetes` sections of the stack file, which include the versions and the nodes' AMI. */
 import { z } from "zod";
-import { createPatchesKey } from "../talos/patch-schema";
-import { REMOVED, SET } from "./change";
-import { CONTRACTS, contractOf, TALOS_IMAGE_SCHEMATIC } from "./contracts";
+import { createPatchListSchema } from "../talos/patch-schema";
+import { IF_REMOVED, IF_SET_AFTER_CHANGE } from "./change-conditions";
+import { findSupportedTalosContract, OFFICIAL_TALOS_SCHEMATIC_ID, SUPPORTED_TALOS_CONTRACTS } from "./contracts";
 import {
-  access,
-  BOOTSTRAP,
-  IN_PLACE,
-  type KeyEffect,
-  MAYBE_NODES,
-  NODES,
-  NOT_SINGLE,
-  protection,
-  WORKERS,
+  defineAccessEffect,
+  defineProtectionLossEffect,
+  type KeyChangeEffect,
+  MAY_NEED_BOOTSTRAP,
+  MAY_REPLACE_ALL_NODES,
+  REJECTED_ON_SINGLE_NODE,
+  REPLACES_ALL_NODES,
+  REPLACES_WORKERS,
+  UPDATES_IN_PLACE,
 } from "./effects";
-import { checked, key } from "./key";
-import { flag, imageKey, imageSchema, SCHEMATIC_ID, text, whole } from "./text-schema";
+import { defineKey, withConstraint } from "./key-declaration";
 import { imageVerificationSchema, trustedRootsSchema } from "./trust-schema";
+import {
+  amiSelectorSchema,
+  createIntegerRangeSchema,
+  createPatternSchema,
+  defineAmiKey,
+  defineBooleanKey,
+  SCHEMATIC_ID_PATTERN,
+} from "./value-schema";
 
-const supported = CONTRACTS.map(({ talos }) => `${talos}.x`)
+const supportedTalosVersions = SUPPORTED_TALOS_CONTRACTS.map(({ talos }) => `${talos}.x`)
   .toReversed()
   .join(" or ");
 
@@ -27,14 +34,14 @@ const RELEASE = "(?:0|[1-9]\\d{0,3})(?:\\.(?:0|[1-9]\\d{0,3})){2}";
 const TALOS_RELEASE = new RegExp(`^v${RELEASE}$`);
 const KUBERNETES_RELEASE = new RegExp(`^${RELEASE}$`);
 
-const talosVersion = checked(z.string(), (value) => {
+const talosVersionSchema = withConstraint(z.string(), (value) => {
   if (!TALOS_RELEASE.test(value))
     return {
       wrong: "must be an exact Talos release",
       fix: 'write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
     };
-  return contractOf(value) === undefined
-    ? { wrong: "is not a supported Talos version", fix: `use ${supported}` }
+  return findSupportedTalosContract(value) === undefined
+    ? { wrong: "is not a supported Talos version", fix: `use ${supportedTalosVersions}` }
     : undefined;
 });
 
@@ -46,7 +53,7 @@ function parseMinorVersion(release: unknown): number {
  * The effect that rejects skipping a minor version or going back to an older one. Talos and Kubernetes both upgrade by
  * one minor version at a time, and etcd's data can't be downgraded.
  */
-const ONE_MINOR: KeyEffect = {
+const REJECTS_MINOR_VERSION_JUMP: KeyChangeEffect = {
   kind: "rejected",
   summary: "cannot skip a minor version or go back one",
   describe: ({ before, after }) => {
@@ -59,95 +66,99 @@ const ONE_MINOR: KeyEffect = {
 };
 
 export const talosSchema = z.strictObject({
-  version: key(talosVersion, {
+  version: defineKey(talosVersionSchema, {
     meaning:
       "Talos release of every node. Its minor version (the contract) decides the form of the machine configuration.",
-    limits: `an exact release: ${supported}`,
+    limits: `an exact release: ${supportedTalosVersions}`,
     example: "v1.14.1",
-    onChange: [...MAYBE_NODES, ONE_MINOR, NOT_SINGLE],
+    onChange: [...MAY_REPLACE_ALL_NODES, REJECTS_MINOR_VERSION_JUMP, REJECTED_ON_SINGLE_NODE],
   }),
-  image: imageKey("AMI of every node.", imageSchema, [...NODES, NOT_SINGLE, BOOTSTRAP]),
-  architecture: key(z.enum(["amd64", "arm64"]).default("amd64"), {
+  image: defineAmiKey("AMI of every node.", amiSelectorSchema, [
+    ...REPLACES_ALL_NODES,
+    REJECTED_ON_SINGLE_NODE,
+    MAY_NEED_BOOTSTRAP,
+  ]),
+  architecture: defineKey(z.enum(["amd64", "arm64"]).default("amd64"), {
     meaning: "Architecture of the image. Every node's instance type must have the same one.",
     limits: "`amd64`, `arm64`",
     example: "amd64",
-    onChange: [...NODES, NOT_SINGLE],
+    onChange: [...REPLACES_ALL_NODES, REJECTED_ON_SINGLE_NODE],
   }),
-  schematic: key(
-    text(
-      SCHEMATIC_ID,
+  schematic: defineKey(
+    createPatternSchema(
+      SCHEMATIC_ID_PATTERN,
       "must be an Image Factory schematic id",
       "write its 64 hexadecimal digits in lower case",
-    ).default(TALOS_IMAGE_SCHEMATIC),
+    ).default(OFFICIAL_TALOS_SCHEMATIC_ID),
     {
       meaning:
         "Image Factory schematic that `talos.image` was built from, by default that of the official AMIs. `talos.image.contents` overrides it. It only names the installer in the list of images, and changes no node: system extensions need a [custom AMI](../guides/nodes.md#custom-amis).",
       limits: "64 hexadecimal digits",
       example: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
-      onChange: IN_PLACE,
+      onChange: UPDATES_IN_PLACE,
     },
   ),
-  discovery: key(z.enum(["service", "off"]).optional(), {
+  discovery: defineKey(z.enum(["service", "off"]).optional(), {
     meaning:
       "Cluster discovery. `service`: nodes find each other through discovery.talos.dev, which only sees encrypted data; KubeSpan needs this. `off`: nodes send nothing there, and until workers have joined they only know the cluster endpoint.",
     limits: "`service`, `off`; `off` when isolated",
     absent: "`service`, or `off` when isolated",
     example: "off",
-    onChange: NODES,
+    onChange: REPLACES_ALL_NODES,
   }),
-  hostDns: flag(false, {
+  hostDns: defineBooleanKey(false, {
     meaning: "Talos' caching resolver for each node's own lookups. Pods and CoreDNS don't use it.",
     example: true,
-    onChange: NODES,
+    onChange: REPLACES_ALL_NODES,
   }),
-  trustedRoots: key(trustedRootsSchema.default([]), {
+  trustedRoots: defineKey(trustedRootsSchema.default([]), {
     meaning: "Certificate authorities that nodes trust in addition to Talos' own.",
     limits: "at most 10",
-    onChange: [...NODES, access("changes which CAs nodes trust")],
+    onChange: [...REPLACES_ALL_NODES, defineAccessEffect("changes which CAs nodes trust")],
   }),
-  imageVerification: key(imageVerificationSchema.default([]), {
+  imageVerification: defineKey(imageVerificationSchema.default([]), {
     meaning: "Signatures that images need before a node uses them. Without rules, nodes use every image.",
     limits: 'at most 50, each image once, the last for "*"',
     onChange: [
-      ...NODES,
-      access("changes which signatures nodes require", SET),
-      protection("turns off the verification of images", REMOVED),
+      ...REPLACES_ALL_NODES,
+      defineAccessEffect("changes which signatures nodes require", IF_SET_AFTER_CHANGE),
+      defineProtectionLossEffect("turns off the verification of images", IF_REMOVED),
     ],
   }),
-  patches: createPatchesKey("Talos configuration patches for every node, applied first.", NODES),
-  workerPatches: createPatchesKey("Talos configuration patches for every worker, applied after `talos.patches`.", [
-    WORKERS,
+  patches: createPatchListSchema("Talos configuration patches for every node, applied first.", REPLACES_ALL_NODES),
+  workerPatches: createPatchListSchema("Talos configuration patches for every worker, applied after `talos.patches`.", [
+    REPLACES_WORKERS,
   ]),
 });
 
 export const kubernetesSchema = z.strictObject({
-  version: key(
-    text(
+  version: defineKey(
+    createPatternSchema(
       KUBERNETES_RELEASE,
       "must be an exact Kubernetes release",
       'write three numbers without "v", in quotes, for example "1.36.2"',
     ),
     {
       meaning: "Kubernetes release of the control plane and of every kubelet.",
-      limits: CONTRACTS.map(
+      limits: SUPPORTED_TALOS_CONTRACTS.map(
         ({ talos, kubernetes }) => `Talos ${talos}: 1.${kubernetes.lowest} to 1.${kubernetes.highest}`,
       ).join("; "),
       example: "1.36.2",
-      onChange: [...NODES, ONE_MINOR],
+      onChange: [...REPLACES_ALL_NODES, REJECTS_MINOR_VERSION_JUMP],
     },
   ),
-  dnsReplicas: key(whole(2, 500, "").optional(), {
+  dnsReplicas: defineKey(createIntegerRangeSchema(2, 500, "").optional(), {
     meaning: "Number of [CoreDNS](../guides/add-ons.md#coredns) pods.",
     limits: "2 to 500",
     absent: "follows the pools",
     example: 3,
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
-  dnsMemoryMiB: key(whole(170, 8192, "MiB").optional(), {
+  dnsMemoryMiB: defineKey(createIntegerRangeSchema(170, 8192, "MiB").optional(), {
     meaning: "Memory limit of each CoreDNS pod.",
     limits: "170 to 8192",
     absent: "unchanged, at first 170",
     example: 256,
-    onChange: IN_PLACE,
+    onChange: UPDATES_IN_PLACE,
   }),
 });

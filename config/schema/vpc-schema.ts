@@ -1,9 +1,9 @@
 /** Defines `network.subnets`, the subnets of an existing VPC that another team owns. */
 import { z } from "zod";
-import { checked, key } from "./key";
-import { type CidrLimits, cidr, cidrLimits, text } from "./text-schema";
+import { defineKey, withConstraint } from "./key-declaration";
+import { type CidrLimits, createCidrSchema, createPatternSchema, describeCidrLimits } from "./value-schema";
 
-export const TIER_NAMES = [
+export const EXISTING_VPC_TIER_NAMES = [
   "control-plane",
   "provisioning",
   "worker",
@@ -12,14 +12,16 @@ export const TIER_NAMES = [
   "public",
   "database",
 ] as const;
-export type Tier = (typeof TIER_NAMES)[number];
+export type ExistingVpcTier = (typeof EXISTING_VPC_TIER_NAMES)[number];
 
 /**
  * The purpose of each subnet tier in an existing VPC, and the prefix length of its smallest allowed subnet. AWS'
  * smallest subnet is a /28. Elastic Load Balancing needs eight free addresses in a subnet to scale, which a /28 with
  * its 11 usable addresses no longer has beside a second load balancer or a few endpoints.
  */
-export const TIERS: Readonly<Record<Tier, { readonly smallest: number; readonly purpose: string }>> = {
+export const EXISTING_VPC_TIER_SPECS: Readonly<
+  Record<ExistingVpcTier, { readonly smallest: number; readonly purpose: string }>
+> = {
   "control-plane": { smallest: 28, purpose: "control plane nodes, at fixed addresses" },
   provisioning: { smallest: 28, purpose: "the Lambda function that configures new control plane nodes" },
   worker: { smallest: 28, purpose: "workers" },
@@ -30,50 +32,56 @@ export const TIERS: Readonly<Record<Tier, { readonly smallest: number; readonly 
 };
 
 /** The tiers that need a subnet in each zone of every cluster. */
-export const REQUIRED_TIERS: readonly Tier[] = ["control-plane", "provisioning", "worker", "management", "endpoints"];
+export const REQUIRED_SUBNET_TIERS: readonly ExistingVpcTier[] = [
+  "control-plane",
+  "provisioning",
+  "worker",
+  "management",
+  "endpoints",
+];
 
 /**
  * The tiers that may share one subnet. Other tiers can't, because a host firewall distinguishes tiers only by address.
  * These two can, because load balancers open no connection that the bastion may not open.
  */
-export const SHAREABLE_TIERS: readonly Tier[] = ["management", "endpoints"];
+export const TIERS_THAT_MAY_SHARE_A_SUBNET: readonly ExistingVpcTier[] = ["management", "endpoints"];
 
 /** The most entries in `network.subnets`: one subnet for each tier in each of eight zones. */
-export const MAX_SUBNETS = TIER_NAMES.length * 8;
+export const MAX_SUBNETS = EXISTING_VPC_TIER_NAMES.length * 8;
 
-const SUBNET: CidrLimits = {
+const SUBNET_CIDR_LIMITS: CidrLimits = {
   widest: 16,
   narrowest: 28,
   addresses: "private",
   reason: "AWS allows no other size for a subnet",
 };
 
-export const vpcIdSchema = matchEc2Id("vpc", "a VPC ID");
+export const vpcIdSchema = createEc2IdSchema("vpc", "a VPC ID");
 
 const subnetSchema = z.strictObject({
-  tier: key(z.enum(TIER_NAMES), {
-    meaning: `What the subnet is for. ${TIER_NAMES.map((name) => `\`${name}\`: ${TIERS[name].purpose}.`).join(" ")}`,
-    limits: TIER_NAMES.map((name) => `\`${name}\``).join(", "),
+  tier: defineKey(z.enum(EXISTING_VPC_TIER_NAMES), {
+    meaning: `What the subnet is for. ${EXISTING_VPC_TIER_NAMES.map((name) => `\`${name}\`: ${EXISTING_VPC_TIER_SPECS[name].purpose}.`).join(" ")}`,
+    limits: EXISTING_VPC_TIER_NAMES.map((name) => `\`${name}\``).join(", "),
     example: "worker",
   }),
-  zone: key(z.string(), {
+  zone: defineKey(z.string(), {
     meaning: "Availability Zone of the subnet, by the name that it has in `account.id`.",
     limits: "a zone of `account.region`",
     example: "eu-central-1a",
   }),
-  id: key(matchEc2Id("subnet", "a subnet ID"), {
+  id: defineKey(createEc2IdSchema("subnet", "a subnet ID"), {
     meaning: "ID of the subnet.",
     limits: '"subnet-" and 8 or 17 hexadecimal digits',
     example: "subnet-0a1b2c3d",
   }),
-  cidr: key(cidr(SUBNET), {
+  cidr: defineKey(createCidrSchema(SUBNET_CIDR_LIMITS), {
     meaning: "CIDR block of the subnet. Host firewalls are built from it, so `up` rejects one that differs in AWS.",
-    limits: `${cidrLimits(SUBNET)}; in \`network.vpcCidr\`; at least /27 for load balancers`,
+    limits: `${describeCidrLimits(SUBNET_CIDR_LIMITS)}; in \`network.vpcCidr\`; at least /27 for load balancers`,
     example: "10.60.1.0/24",
   }),
 });
 
-export const subnetsSchema = checked(z.array(subnetSchema), (subnets) =>
+export const existingSubnetsSchema = withConstraint(z.array(subnetSchema), (subnets) =>
   subnets.length > MAX_SUBNETS
     ? { wrong: `must name at most ${MAX_SUBNETS} subnets`, fix: "list one subnet for each tier and zone" }
     : undefined,
@@ -85,7 +93,7 @@ export type ExistingSubnet = z.infer<typeof subnetSchema>;
  * Creates the schema of an EC2 resource ID with the given prefix, such as "vpc". `noun` names the ID in the error
  * message.
  */
-export function matchEc2Id(prefix: string, noun: string): z.ZodString {
+export function createEc2IdSchema(prefix: string, noun: string): z.ZodString {
   const fix = `write "${prefix}-" and 8 or 17 hexadecimal digits`;
-  return text(new RegExp(`^${prefix}-[0-9a-f]{8}(?:[0-9a-f]{9})?$`), `must be ${noun}`, fix);
+  return createPatternSchema(new RegExp(`^${prefix}-[0-9a-f]{8}(?:[0-9a-f]{9})?$`), `must be ${noun}`, fix);
 }

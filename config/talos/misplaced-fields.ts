@@ -1,8 +1,8 @@
 /** Finds the patched fields that Talos knows, but rejects beside the documents that Palisade writes, or on a worker. */
 import type { Problem } from "../error";
-import { partOf } from "../read/schema-walk";
-import type { PatchStep } from "./patch-reader";
-import { getTalosTypes, MAIN_KIND } from "./types";
+import { getOwnProperty } from "../read/schema-walk";
+import type { TalosPatchStep } from "./patch-reader";
+import { getTalosTypes, MAIN_DOCUMENT_KIND } from "./types";
 
 /**
  * Maps each field of Talos' v1alpha1 document to the newer document that replaces it. The source is the
@@ -69,11 +69,11 @@ const MANAGED_DOCUMENT =
  * Reports the fields of a patch step that this Talos version has moved to another document, and control plane settings
  * in a patch that applies to workers.
  */
-export function findMisplacedFields(step: PatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
+export function findMisplacedFields(step: TalosPatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
   const isTouched = (field: string): boolean =>
-    step.kind === MAIN_KIND &&
+    step.kind === MAIN_DOCUMENT_KIND &&
     ("merge" in step
-      ? field.split(".").reduce<unknown>(partOf, step.merge) !== undefined
+      ? field.split(".").reduce<unknown>(getOwnProperty, step.merge) !== undefined
       : `${step.delete.join(".")}.`.startsWith(`${field}.`));
   const moved = Object.entries(minor === "1.13" ? MOVED_IN_1_13 : MOVED_IN_1_14).filter(([field]) => isTouched(field));
   const isForControlPlane =
@@ -89,7 +89,7 @@ export function findMisplacedFields(step: PatchStep, minor: string, reachesWorke
   if (reachesWorkers && isForControlPlane === true) {
     problems.push({
       path: step.where,
-      message: `${step.kind === MAIN_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
+      message: `${step.kind === MAIN_DOCUMENT_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
       fix: "move it to palisade:controlPlane.patches",
     });
   }

@@ -4,27 +4,34 @@
  */
 
 import type { Problem } from "../error";
-import { render, renderName } from "../read/secret-text";
-import { nearest, unknownNameFix } from "../read/suggestion";
-import { CONTRACTS } from "../schema/contracts";
-import { type Locate, type PatchNode, parsePatchYaml } from "./patch-yaml";
-import { isNull, readScalar, resolveScalar } from "./scalars";
-import { ANY, dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "./types";
+import { formatRedactedName, formatRedactedValue } from "../read/redacted-text";
+import { findClosestName, suggestFixForUnknownKey } from "../read/suggestion";
+import { SUPPORTED_TALOS_CONTRACTS } from "../schema/contracts";
+import { type PatchLocationFormatter, type PatchYamlNode, parsePatchYaml } from "./patch-yaml";
+import { isYamlNull, parseTypedScalar, parseUntypedScalar } from "./scalars";
+import {
+  ANY_TALOS_TYPE,
+  findTypeAtPath,
+  getTalosTypes,
+  MAIN_DOCUMENT_KIND,
+  type TalosType,
+  unwrapPointerType,
+} from "./types";
 
 /** The fields of a Talos document, or of a map inside one, by name. */
-export type Fields = Readonly<Record<string, unknown>>;
+export type TalosDocumentFields = Readonly<Record<string, unknown>>;
 
 /**
  * One merge into, or one deletion from, a Talos document. Talos applies a document's deletions first, and then merges
  * the rest.
  */
-export type PatchStep = {
+export type TalosPatchStep = {
   readonly kind: string;
   readonly name?: string;
   /** The location of the step in the stack file or patch file, for messages. */
   readonly where: string;
 } & (
-  | { readonly merge: Fields }
+  | { readonly merge: TalosDocumentFields }
   /**
    * A deletion of the field at the path `delete`, or of the entire document if the path is empty. With `element`, the
    * path names a list, and the entry with that key and value is deleted.
@@ -32,35 +39,38 @@ export type PatchStep = {
   | { readonly delete: readonly string[]; readonly element?: { readonly key: string; readonly value: string } }
 );
 
-type MapNode = Extract<PatchNode, { is: "map" }>;
+type MapNode = Extract<PatchYamlNode, { is: "map" }>;
 type Path = readonly (string | number)[];
-type Target = Pick<PatchStep, "kind" | "name">;
+type Target = Pick<TalosPatchStep, "kind" | "name">;
 
 const KUBELET_CONFIGURATION = /^(?:machine\.kubelet\.extraConfig|KubeletConfig\.config)$/;
 /** Matches the characters that Talos' parser rejects in the JSON of user data, or reads as line ends. */
-const UNWRITABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}/u;
+const UNSUPPORTED_CHARACTERS = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}/u;
 
 /**
  * The key `$$patch`, and the fix for it. Users of talhelper double the dollar sign of `$patch`, because talhelper
  * substitutes environment variables in patches.
  */
-export const ESCAPED_PATCH = { key: "$$patch", fix: "write $patch: only talhelper needs the second $" } as const;
+export const ESCAPED_PATCH_DIRECTIVE = {
+  key: "$$patch",
+  fix: "write $patch: only talhelper needs the second $",
+} as const;
 
 /**
  * Parses a patch into its steps, and validates them against Talos' types. A document with a problem yields no step.
  * @param minor A supported Talos version, such as "1.14".
  */
-export function readPatch(
+export function parseTalosPatch(
   text: string,
   minor: string,
-  locate: Locate,
-): { readonly steps: readonly PatchStep[]; readonly problems: readonly Problem[] } {
+  locate: PatchLocationFormatter,
+): { readonly steps: readonly TalosPatchStep[]; readonly problems: readonly Problem[] } {
   const { documents, problems } = parsePatchYaml(text, locate);
   const readers = documents
-    .filter((node) => node.is !== "scalar" || !isNull(node))
+    .filter((node) => node.is !== "scalar" || !isYamlNull(node))
     .map((node) => new DocumentReader(minor, locate).read(node));
   // Talos applies the deletions in the v1alpha1 document first, wherever they are in the patch.
-  const isFirst = (step: PatchStep): number => Number(step.kind === MAIN_KIND && "delete" in step);
+  const isFirst = (step: TalosPatchStep): number => Number(step.kind === MAIN_DOCUMENT_KIND && "delete" in step);
   const steps = readers
     .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
     .sort((left, right) => isFirst(right) - isFirst(left));
@@ -69,16 +79,16 @@ export function readPatch(
 }
 
 /** Reports each document that a patch merges into more than once, which Talos 1.13 rejects. */
-function findRepeatedDocuments(steps: readonly PatchStep[]): readonly Problem[] {
+function findRepeatedDocuments(steps: readonly TalosPatchStep[]): readonly Problem[] {
   const problems: Problem[] = [];
   const seen = new Set<string>();
   for (const step of steps) {
     if (!("merge" in step)) continue;
-    const document = formatField(step, []);
+    const document = formatTalosFieldPath(step, []);
     if (seen.has(document)) {
       problems.push({
         path: step.where,
-        message: `has the document ${document || MAIN_KIND} twice, which Talos 1.13 rejects`,
+        message: `has the document ${document || MAIN_DOCUMENT_KIND} twice, which Talos 1.13 rejects`,
         fix: "join the two, or make them separate patches",
       });
     }
@@ -91,36 +101,36 @@ function findRepeatedDocuments(steps: readonly PatchStep[]): readonly Problem[] 
  * Formats the path of a field in a Talos document for messages, such as "machine.kubelet.image", "KubeletConfig.image"
  * or "VolumeConfig[STATE].encryption".
  */
-export function formatField({ kind, name }: Target, path: Path): string {
+export function formatTalosFieldPath({ kind, name }: Target, path: Path): string {
   const document = name === undefined ? kind : `${kind}[${name}]`;
-  const start = kind === MAIN_KIND ? "" : document;
+  const start = kind === MAIN_DOCUMENT_KIND ? "" : document;
   const fields = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
   return (start + fields).replace(/^\./, "");
 }
 
 function getText(node: MapNode, key: string): string | undefined {
   const value = node.entries.get(key);
-  return value?.is === "scalar" && !isNull(value) ? value.text : undefined;
+  return value?.is === "scalar" && !isYamlNull(value) ? value.text : undefined;
 }
 
 /** Reads one YAML document of a patch, and collects its steps and problems. */
 class DocumentReader {
-  readonly steps: PatchStep[] = [];
+  readonly steps: TalosPatchStep[] = [];
   readonly problems: Problem[] = [];
   readonly #minor: string;
-  readonly #locate: Locate;
-  #target: Target = { kind: MAIN_KIND };
+  readonly #locate: PatchLocationFormatter;
+  #target: Target = { kind: MAIN_DOCUMENT_KIND };
 
-  constructor(minor: string, locate: Locate) {
+  constructor(minor: string, locate: PatchLocationFormatter) {
     this.#minor = minor;
     this.#locate = locate;
   }
 
-  read(node: PatchNode): this {
+  read(node: PatchYamlNode): this {
     const type = this.#identify(node);
     const rest = type && this.#takeDeletions(node, []);
     if (type === undefined || rest === undefined) return this;
-    const merge = this.#readValue(rest, type, [], false) as Fields;
+    const merge = this.#readValue(rest, type, [], false) as TalosDocumentFields;
     this.steps.push({ ...this.#target, where: this.#locate(node.line), merge });
     return this;
   }
@@ -129,7 +139,7 @@ class DocumentReader {
    * Determines the document's kind and name, and returns its Talos type. Reports a problem and returns undefined if the
    * document has no valid kind.
    */
-  #identify(node: PatchNode): TalosType | undefined {
+  #identify(node: PatchYamlNode): TalosType | undefined {
     const first = node.is === "list" ? node.items[0] : node;
     if (first?.is === "map" && first.entries.has("op") && first.entries.has("path"))
       return this.#report(
@@ -139,23 +149,23 @@ class DocumentReader {
       );
     if (node.is !== "map")
       return this.#report(node, "is not a Talos document", "write a map with machine, cluster, or apiVersion and kind");
-    const kind = getText(node, "kind") ?? MAIN_KIND;
+    const kind = getText(node, "kind") ?? MAIN_DOCUMENT_KIND;
     const apiVersion = getText(node, "apiVersion");
     const name = getText(node, "name");
     const { kinds } = getTalosTypes(this.#minor);
     const known = kinds.get(kind);
     if (known === undefined) {
-      const near = nearest(kind, [...kinds.keys()]);
+      const near = findClosestName(kind, [...kinds.keys()]);
       const other = this.#findOtherVersion(kind, []);
       return this.#report(
         node.entries.get("kind") ?? node,
-        `${renderName(kind)} is not a kind of Talos ${this.#minor}`,
+        `${formatRedactedName(kind)} is not a kind of Talos ${this.#minor}`,
         other ?? (near === undefined ? "use a kind from Talos' configuration reference" : `did you mean "${near}"?`),
       );
     }
-    if (kind === MAIN_KIND && apiVersion !== undefined)
+    if (kind === MAIN_DOCUMENT_KIND && apiVersion !== undefined)
       return this.#report(node, "has no kind", "add it, or remove apiVersion");
-    if (kind !== MAIN_KIND && apiVersion !== "v1alpha1")
+    if (kind !== MAIN_DOCUMENT_KIND && apiVersion !== "v1alpha1")
       return this.#report(node, `${kind} must have apiVersion v1alpha1`, 'write "apiVersion: v1alpha1"');
     if (known.isNamed && !name) return this.#report(node, `${kind} has no name`, "add the field name");
     this.#target = { kind, ...(known.isNamed && name !== undefined ? { name } : {}) };
@@ -166,7 +176,7 @@ class DocumentReader {
    * Records the `$patch: delete` parts of a node as steps, and returns the node without them. A map or list that had
    * nothing else is removed too.
    */
-  #takeDeletions(node: PatchNode, path: Path): PatchNode | undefined {
+  #takeDeletions(node: PatchYamlNode, path: Path): PatchYamlNode | undefined {
     if (node.is === "scalar") return node;
     if (node.is === "list") {
       const items = node.items.flatMap((item, index) => this.#takeDeletions(item, [...path, index]) ?? []);
@@ -188,14 +198,14 @@ class DocumentReader {
     const isInsideElement = names.length + (isElement ? 1 : 0) < path.length;
     if (isInsideElement)
       return reject("is inside an entry of a list, where Talos cannot delete", "delete the entry, and add it again");
-    const isMainDocument = names.length === 0 && this.#target.kind === MAIN_KIND;
+    const isMainDocument = names.length === 0 && this.#target.kind === MAIN_DOCUMENT_KIND;
     const isHeaderField = ["apiVersion", "kind", "name"].includes(names.join());
     if (isMainDocument || isHeaderField)
       return reject("cannot be deleted", "put $patch: delete below a field, or beside apiVersion and kind");
     const root = getTalosTypes(this.#minor).kinds.get(this.#target.kind)?.type;
-    const unknown = names.findIndex((_, index) => findType(root, names.slice(0, index + 1)) === undefined);
+    const unknown = names.findIndex((_, index) => findTypeAtPath(root, names.slice(0, index + 1)) === undefined);
     if (unknown >= 0)
-      return this.#reportUnknown(node, names.slice(0, unknown + 1), findType(root, names.slice(0, unknown)));
+      return this.#reportUnknown(node, names.slice(0, unknown + 1), findTypeAtPath(root, names.slice(0, unknown)));
     const key = [...node.entries.keys()].find((name) => name !== "$patch");
     if (isElement && key === undefined)
       return reject("does not say which entry to delete", "add a field, such as name");
@@ -208,17 +218,17 @@ class DocumentReader {
    * Converts a YAML node into a value of its Talos type. A null in a typed field becomes undefined, because Talos reads
    * it as "not set". Map keys are sorted, so that their order changes nothing.
    */
-  #readValue(node: PatchNode, given: TalosType, path: Path, isJson: boolean): unknown {
-    const type = this.#refine(dereference(given), node);
+  #readValue(node: PatchYamlNode, declaredType: TalosType, path: Path, isJson: boolean): unknown {
+    const type = this.#refine(unwrapPointerType(declaredType), node);
     if (node.is === "scalar") return this.#readScalar(node, type, path, isJson);
     if (node.is === "list" && type.is === "list")
       return node.items.map((item, index) =>
-        item.is === "scalar" && isNull(item) && type.of.is !== "any"
+        item.is === "scalar" && isYamlNull(item) && type.of.is !== "any"
           ? this.#reportField(item, [...path, index], "is empty", "remove the entry")
           : this.#readValue(item, type.of, [...path, index], isJson),
       );
     if (node.is !== "map" || (type.is !== "map" && type.is !== "struct")) return this.#reportShape(node, type, path);
-    if (!isJson && KUBELET_CONFIGURATION.test(formatField(this.#target, path)))
+    if (!isJson && KUBELET_CONFIGURATION.test(formatTalosFieldPath(this.#target, path)))
       this.#readValue(node, getTalosTypes(this.#minor).kubeletConfiguration, path, true);
     const entries = [...node.entries].flatMap(([key, child]): readonly (readonly [string, unknown])[] => {
       const childType = type.is === "struct" ? type.fields.get(key)?.type : type.of;
@@ -238,51 +248,59 @@ class DocumentReader {
    * Narrows a Talos type that accepts several shapes (any value, or a command-line argument) to the shape that the node
    * has.
    */
-  #refine(type: TalosType, node: PatchNode): TalosType {
-    if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY };
+  #refine(type: TalosType, node: PatchYamlNode): TalosType {
+    if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY_TALOS_TYPE };
     const isArguments = type.is === "scalar" && type.name.endsWith(".ArgValue") && node.is === "list";
     return isArguments ? { is: "list", of: { is: "scalar", name: "string" } } : type;
   }
 
-  #readScalar(node: Extract<PatchNode, { is: "scalar" }>, type: TalosType, path: Path, isJson: boolean): unknown {
-    if (UNWRITABLE.test(node.text)) return this.#reportField(node, path, "has an invisible character", "remove it");
+  #readScalar(node: Extract<PatchYamlNode, { is: "scalar" }>, type: TalosType, path: Path, isJson: boolean): unknown {
+    if (UNSUPPORTED_CHARACTERS.test(node.text))
+      return this.#reportField(node, path, "has an invisible character", "remove it");
     if (type.is === "any") {
-      const value = resolveScalar(node);
+      const value = parseUntypedScalar(node);
       return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
         ? this.#reportField(node, path, "has too many digits", "use a smaller number, or put it in quotes")
         : value;
     }
-    if (isNull(node)) return undefined;
+    if (isYamlNull(node)) return undefined;
     if (type.is !== "scalar" && type.is !== "enum") return this.#reportShape(node, type, path);
-    const read = readScalar(node, type, isJson);
-    return "value" in read ? read.value : this.#reportField(node, path, read.wrong, read.fix, render(node.text));
+    const read = parseTypedScalar(node, type, isJson);
+    return "value" in read
+      ? read.value
+      : this.#reportField(node, path, read.wrong, read.fix, formatRedactedValue(node.text));
   }
 
-  #reportShape(node: PatchNode, type: TalosType, path: Path): undefined {
-    if (node.is === "map" && node.entries.has(ESCAPED_PATCH.key)) return this.#reportEscape(node, path);
+  #reportShape(node: PatchYamlNode, type: TalosType, path: Path): undefined {
+    if (node.is === "map" && node.entries.has(ESCAPED_PATCH_DIRECTIVE.key)) return this.#reportEscape(node, path);
     if (type.is === "list") return this.#reportField(node, path, "must be a list", 'begin each entry with "- "');
     return type.is === "map" || type.is === "struct"
       ? this.#reportField(node, path, "must be a map", "write its keys indented below it")
       : this.#reportField(node, path, "must be a single value", "write one, in quotes if it has brackets or a colon");
   }
 
-  #reportEscape(node: PatchNode, path: Path): undefined {
-    return this.#reportField(node, path, `has ${ESCAPED_PATCH.key}, which Talos does not know`, ESCAPED_PATCH.fix);
+  #reportEscape(node: PatchYamlNode, path: Path): undefined {
+    return this.#reportField(
+      node,
+      path,
+      `has ${ESCAPED_PATCH_DIRECTIVE.key}, which Talos does not know`,
+      ESCAPED_PATCH_DIRECTIVE.fix,
+    );
   }
 
-  #reportUnknown(node: PatchNode, path: Path, parent: TalosType | undefined): undefined {
-    if (path.at(-1) === ESCAPED_PATCH.key) return this.#reportEscape(node, path.slice(0, -1));
-    const struct = parent && dereference(parent);
+  #reportUnknown(node: PatchYamlNode, path: Path, parent: TalosType | undefined): undefined {
+    if (path.at(-1) === ESCAPED_PATCH_DIRECTIVE.key) return this.#reportEscape(node, path.slice(0, -1));
+    const struct = parent && unwrapPointerType(parent);
     const known = struct?.is === "struct" ? [...struct.fields.keys()] : [];
     const name = String(path.at(-1));
-    const isKubelet = KUBELET_CONFIGURATION.test(formatField(this.#target, path.slice(0, -1)));
+    const isKubelet = KUBELET_CONFIGURATION.test(formatTalosFieldPath(this.#target, path.slice(0, -1)));
     if (isKubelet) {
-      const near = nearest(name, known);
+      const near = findClosestName(name, known);
       const fix = near === undefined ? "see Kubernetes' reference for KubeletConfiguration" : `did you mean "${near}"?`;
       return this.#reportField(node, path, "is not a field of the kubelet", fix);
     }
     const names = path.filter((part) => typeof part === "string");
-    const fix = this.#findOtherVersion(this.#target.kind, names) ?? unknownNameFix(name, known);
+    const fix = this.#findOtherVersion(this.#target.kind, names) ?? suggestFixForUnknownKey(name, known);
     return this.#reportField(node, path, `is not a field of Talos ${this.#minor}`, fix);
   }
 
@@ -290,18 +308,23 @@ class DocumentReader {
    * Returns a fix that names a supported Talos version that has this kind or field, or undefined if no version has it.
    */
   #findOtherVersion(kind: string, path: readonly string[]): string | undefined {
-    const other = CONTRACTS.find(({ talos }) => {
-      const type = findType(getTalosTypes(talos).kinds.get(kind)?.type, path);
+    const other = SUPPORTED_TALOS_CONTRACTS.find(({ talos }) => {
+      const type = findTypeAtPath(getTalosTypes(talos).kinds.get(kind)?.type, path);
       return type !== undefined && type.is !== "any";
     });
     return other && `this patch is for Talos ${other.talos}: rewrite it for ${this.#minor}, or change talos.version`;
   }
 
-  #reportField(node: PatchNode, path: Path, wrong: string, fix: string, got?: string): undefined {
-    return this.#report(node, `${renderName(formatField(this.#target, path)) || "the document"} ${wrong}`, fix, got);
+  #reportField(node: PatchYamlNode, path: Path, wrong: string, fix: string, got?: string): undefined {
+    return this.#report(
+      node,
+      `${formatRedactedName(formatTalosFieldPath(this.#target, path)) || "the document"} ${wrong}`,
+      fix,
+      got,
+    );
   }
 
-  #report(node: PatchNode, message: string, fix: string, got?: string): undefined {
+  #report(node: PatchYamlNode, message: string, fix: string, got?: string): undefined {
     this.problems.push({ path: this.#locate(node.line), message, ...(got === undefined ? {} : { got }), fix });
     return undefined;
   }

@@ -3,30 +3,30 @@
  */
 import { isAlias, isScalar, isSeq, LineCounter, type ParsedNode, parseAllDocuments } from "yaml";
 import type { Problem } from "../error";
-import { DEEPEST } from "../read/json-text";
-import { objectNameFault } from "../read/object-name";
-import { renderName } from "../read/secret-text";
-import { findTextProblems, normalizeLineEnds, syntaxProblems } from "../read/stack-yaml";
-import type { Scalar } from "./scalars";
+import { MAX_NESTING_DEPTH } from "../read/json-text";
+import { formatRedactedName } from "../read/redacted-text";
+import { checkReservedKeyName } from "../read/reserved-key-names";
+import { findStrayCharacterProblems, normalizeLineEnds, toYamlSyntaxProblems } from "../read/stack-yaml";
+import type { RawYamlScalar } from "./scalars";
 
 /** A scalar, list or map in the YAML of a patch, with its line number. */
-export type PatchNode = { readonly line: number } & (
-  | ({ readonly is: "scalar" } & Scalar)
-  | { readonly is: "list"; readonly items: readonly PatchNode[] }
-  | { readonly is: "map"; readonly entries: ReadonlyMap<string, PatchNode> }
+export type PatchYamlNode = { readonly line: number } & (
+  | ({ readonly is: "scalar" } & RawYamlScalar)
+  | { readonly is: "list"; readonly items: readonly PatchYamlNode[] }
+  | { readonly is: "map"; readonly entries: ReadonlyMap<string, PatchYamlNode> }
 );
 
 /**
  * A function that formats a location in a patch for messages: the patch's key in the stack file, and its file and line
  * if it has them.
  */
-export type Locate = (line?: number) => string;
+export type PatchLocationFormatter = (line?: number) => string;
 
 /**
  * The maximum number of YAML nodes in a patch, which limits how much aliases can repeat. It is more than fit into a
  * machine configuration.
  */
-const MOST_NODES = 50_000;
+const MAX_YAML_NODES = 50_000;
 
 /** The error that ends the conversion of a patch's YAML at the first problem. */
 class Rejection extends Error {
@@ -42,11 +42,11 @@ class Rejection extends Error {
  * Parses the text of a patch into one tree for each YAML document. If there is a problem, no documents are returned.
  */
 export function parsePatchYaml(
-  given: string,
-  locate: Locate,
-): { readonly documents: readonly PatchNode[]; readonly problems: readonly Problem[] } {
-  const text = normalizeLineEnds(given);
-  const textProblems = findTextProblems(text, locate);
+  rawText: string,
+  locate: PatchLocationFormatter,
+): { readonly documents: readonly PatchYamlNode[]; readonly problems: readonly Problem[] } {
+  const text = normalizeLineEnds(rawText);
+  const textProblems = findStrayCharacterProblems(text, locate);
   if (textProblems.length > 0) return { documents: [], problems: textProblems };
   const lineCounter = new LineCounter();
   const getLine = (offset: number): number => lineCounter.linePos(offset).line;
@@ -57,7 +57,7 @@ export function parsePatchYaml(
     return { documents: [], problems: [{ path, message: "is a template, not YAML", fix: "render it first" }] };
   }
   if (errors.length > 0)
-    return { documents: [], problems: syntaxProblems(errors, { position: (offset) => locate(getLine(offset)) }) };
+    return { documents: [], problems: toYamlSyntaxProblems(errors, { position: (offset) => locate(getLine(offset)) }) };
 
   const convertDocument = createDocumentConverter(locate, getLine);
   try {
@@ -69,22 +69,23 @@ export function parsePatchYaml(
 }
 
 /**
- * Returns a function that converts the contents of a YAML document into a `PatchNode`, and throws at the first problem.
+ * Returns a function that converts the contents of a YAML document into a `PatchYamlNode`, and throws at the first problem.
  * The documents of one patch share their anchors and the limit on the number of nodes.
  */
 function createDocumentConverter(
-  locate: Locate,
+  locate: PatchLocationFormatter,
   getLine: (offset: number) => number,
-): (contents: ParsedNode | null) => PatchNode {
+): (contents: ParsedNode | null) => PatchYamlNode {
   const anchors = new Map<string, ParsedNode>();
   let count = 0;
-  const convert = (node: ParsedNode | null, line: number, depth: number, isRepeat: boolean): PatchNode => {
+  const convert = (node: ParsedNode | null, line: number, depth: number, isRepeat: boolean): PatchYamlNode => {
     const reject = (message: string, fix: string, at: number = line): never => {
       throw new Rejection({ path: locate(at), message, fix });
     };
     if (node === null) return { is: "scalar", text: "", isPlain: true, line };
-    if (++count > MOST_NODES) reject(`has more than ${MOST_NODES} values`, "shorten it");
-    if (depth > DEEPEST) reject(`is nested deeper than ${DEEPEST} levels`, "check its brackets and aliases");
+    if (++count > MAX_YAML_NODES) reject(`has more than ${MAX_YAML_NODES} values`, "shorten it");
+    if (depth > MAX_NESTING_DEPTH)
+      reject(`is nested deeper than ${MAX_NESTING_DEPTH} levels`, "check its brackets and aliases");
     if (isAlias(node)) {
       const target = anchors.get(node.source) ?? reject("has an alias without an anchor", "put * in quotes");
       return convert(target, line, depth, true);
@@ -100,15 +101,15 @@ function createDocumentConverter(
         items: node.items.map((item) => convert(item, getLine(item.range[0]), depth + 1, isRepeat)),
         line,
       };
-    const entries = new Map<string, PatchNode>();
+    const entries = new Map<string, PatchYamlNode>();
     for (const { key, value } of node.items) {
       const at = getLine(key.range[0]);
       if (!isScalar(key)) return reject("has a key that is not text", "if the file is a template, render it first", at);
       const name = String(key.value);
       if (name === "<<") reject("has a YAML merge key", "write the values out", at);
       if (entries.has(name))
-        reject(`has the key ${renderName(name)} twice`, "keep one, or put --- between two documents", at);
-      if (objectNameFault(name) !== undefined) reject(`has the reserved key ${name}`, "use another name", at);
+        reject(`has the key ${formatRedactedName(name)} twice`, "keep one, or put --- between two documents", at);
+      if (checkReservedKeyName(name) !== undefined) reject(`has the reserved key ${name}`, "use another name", at);
       entries.set(name, convert(value, at, depth + 1, isRepeat));
     }
     return { is: "map", entries, line };

@@ -2,19 +2,19 @@
 
 import type { Problem } from "../error";
 import { readFileText } from "../read/file-text";
+import { findSecretPaths, formatConfigPath, formatRedactedName, formatRedactedValue } from "../read/redacted-text";
 import { isObject } from "../read/schema-walk";
-import { holdsKnownSecret, withoutPlaceholders } from "../read/secret-form";
-import { render, renderName, renderPath, secretPaths } from "../read/secret-text";
-import { contractOf } from "../schema/contracts";
+import { containsKnownSecretFormat, removeSecretPlaceholders } from "../read/secret-detection";
+import { findSupportedTalosContract } from "../schema/contracts";
 import { findMisplacedFields } from "./misplaced-fields";
-import { ESCAPED_PATCH, formatField, type PatchStep, readPatch } from "./patch-reader";
-import type { Locate } from "./patch-yaml";
+import { ESCAPED_PATCH_DIRECTIVE, formatTalosFieldPath, parseTalosPatch, type TalosPatchStep } from "./patch-reader";
+import type { PatchLocationFormatter } from "./patch-yaml";
 
 /** The patch steps for the control plane and for each worker pool, in the order in which they are applied. */
 export interface NodePatches {
-  readonly controlPlane: readonly PatchStep[];
+  readonly controlPlane: readonly TalosPatchStep[];
   /** The patch steps of each worker pool, in the order of `workers` in the stack file. */
-  readonly pools: readonly (readonly PatchStep[])[];
+  readonly pools: readonly (readonly TalosPatchStep[])[];
   /**
    * Warnings about patches that are valid, but don't do what their author expects. The property is absent if there are
    * none.
@@ -33,8 +33,8 @@ interface PatchKeys {
   readonly workers?: readonly ({ readonly patches?: Entries } | undefined)[] | undefined;
 }
 
-interface Read {
-  readonly steps: readonly PatchStep[];
+interface ParsedPatch {
+  readonly steps: readonly TalosPatchStep[];
   readonly problems: readonly Problem[];
   readonly warnings?: readonly Problem[];
 }
@@ -43,26 +43,26 @@ interface Read {
  * The maximum length of a patch's text. It is four times what Secrets Manager stores for a control plane node, to leave
  * room for comments.
  */
-const LONGEST = 256 * 1024;
+const MAX_PATCH_LENGTH = 256 * 1024;
 
-const EXPOSED = "remove it, and replace the secret: patches appear in previews and in user data";
+const EXPOSED_SECRET_FIX = "remove it, and replace the secret: patches appear in previews and in user data";
 
 /**
  * Reads and validates all Talos patches of a stack file. The result has no `patches` if there are neither steps nor
  * warnings.
  * @param directory The folder that the paths of patch files are relative to. The default is the working directory.
  */
-export function readPatches(
+export function readTalosPatches(
   { talos, controlPlane, workers }: PatchKeys,
   directory?: string,
 ): { readonly patches?: NodePatches; readonly problems: readonly Problem[] } {
-  const minor = contractOf(talos?.version ?? "")?.talos;
+  const minor = findSupportedTalosContract(talos?.version ?? "")?.talos;
   if (minor === undefined) return { problems: [] };
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  const readList = (entries: Entries, path: readonly PropertyKey[]): readonly PatchStep[] =>
+  const readList = (entries: Entries, path: readonly PropertyKey[]): readonly TalosPatchStep[] =>
     (entries ?? []).flatMap((entry, index) => {
-      const read = readEntry(entry, renderPath([...path, index]), minor, directory);
+      const read = readEntry(entry, formatConfigPath([...path, index]), minor, directory);
       problems.push(...read.problems);
       warnings.push(...(read.warnings ?? []));
       return read.steps.filter((step) => {
@@ -87,32 +87,36 @@ export function readPatches(
     : { problems };
 }
 
-function reject(path: string, message: string, fix: string): Read {
+function reject(path: string, message: string, fix: string): ParsedPatch {
   return { steps: [], problems: [{ path, message, fix }] };
 }
 
 /** Reads one entry of a list of patches, which is a map, YAML text or the name of a file. */
-function readEntry(entry: unknown, key: string, minor: string, directory: string | undefined): Read {
+function readEntry(entry: unknown, key: string, minor: string, directory: string | undefined): ParsedPatch {
   // An entry with a plain-text secret is skipped, because `checkConfig` already reports such secrets for the entire
   // stack file.
-  if (secretPaths(entry).length > 0) return { steps: [], problems: [] };
+  if (findSecretPaths(entry).length > 0) return { steps: [], problems: [] };
   if (typeof entry === "object" && entry !== null) {
     const unsafe = findUnsafeValue(entry);
     if (unsafe !== undefined) return reject(key, unsafe, 'write the patch as text (- |), or in a file ("@file")');
-    return readText(JSON.stringify(entry), minor, () => key);
+    return parseTextCached(JSON.stringify(entry), minor, () => key);
   }
   if (typeof entry !== "string" || entry.trim() === "")
-    return reject(key, `is not a patch, got ${render(entry)}`, 'write a map, YAML text, or "@file" in quotes');
+    return reject(
+      key,
+      `is not a patch, got ${formatRedactedValue(entry)}`,
+      'write a map, YAML text, or "@file" in quotes',
+    );
   // As in talosctl, a single word is a file name even without the `@`.
   if (!entry.startsWith("@") && /[\n ]|^[[{]/.test(entry))
-    return readText(entry, minor, (line) => (line === undefined ? key : `${key} (line ${line})`));
+    return parseTextCached(entry, minor, (line) => (line === undefined ? key : `${key} (line ${line})`));
   const file = entry.replace(/^@/, "");
-  const locate: Locate = (line) => {
+  const locate: PatchLocationFormatter = (line) => {
     const lineSuffix = line === undefined ? "" : `:${line}`;
-    return `${key} (${renderName(file)}${lineSuffix})`;
+    return `${key} (${formatRedactedName(file)}${lineSuffix})`;
   };
   const read = readFileText(file, "patch file", directory);
-  if ("text" in read) return readText(read.text, minor, locate);
+  if ("text" in read) return parseTextCached(read.text, minor, locate);
   const { wrong, fix } = read.fault;
   return reject(locate(), wrong, wrong.includes("ENOENT") ? `${fix}, relative to the folder of Pulumi.yaml` : fix);
 }
@@ -121,44 +125,45 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
  * A cache of parsed long patches. A command reads the stack file and then its program reads it again, and parsing
  * thousands of documents takes a second.
  */
-const longTexts = new Map<string, Read>();
+const longPatchCache = new Map<string, ParsedPatch>();
 
-function readText(text: string, minor: string, locate: Locate): Read {
-  if (text.length < LONGEST / 16) return parseText(text, minor, locate);
+function parseTextCached(text: string, minor: string, locate: PatchLocationFormatter): ParsedPatch {
+  if (text.length < MAX_PATCH_LENGTH / 16) return parseText(text, minor, locate);
   const key = [minor, locate(), text].join("\n");
-  const read = longTexts.get(key) ?? parseText(text, minor, locate);
-  longTexts.set(key, read);
+  const read = longPatchCache.get(key) ?? parseText(text, minor, locate);
+  longPatchCache.set(key, read);
   return read;
 }
 
-function parseText(text: string, minor: string, locate: Locate): Read {
-  if (text.length > LONGEST)
+function parseText(text: string, minor: string, locate: PatchLocationFormatter): ParsedPatch {
+  if (text.length > MAX_PATCH_LENGTH)
     return reject(locate(), "is larger than 256 KiB", "a machine configuration has no room for it");
-  const { steps, problems } = readPatch(text, minor, locate);
+  const { steps, problems } = parseTalosPatch(text, minor, locate);
   const secrets = steps.flatMap((step) =>
-    secretPaths("merge" in step ? step.merge : {}).map((path) => ({
+    findSecretPaths("merge" in step ? step.merge : {}).map((path) => ({
       path: step.where,
-      message: `${renderName(formatField(step, path as readonly string[]))} is a secret in plain text`,
-      fix: EXPOSED,
+      message: `${formatRedactedName(formatTalosFieldPath(step, path as readonly string[]))} is a secret in plain text`,
+      fix: EXPOSED_SECRET_FIX,
     })),
   );
   if (secrets.length > 0) return { steps: [], problems: [...problems, ...secrets] };
-  const line = text.split("\n").findIndex((words) => holdsKnownSecret(withoutPlaceholders(words)));
-  const other = line < 0 ? [] : [{ path: locate(line + 1), message: "has a secret in plain text", fix: EXPOSED }];
+  const line = text.split("\n").findIndex((words) => containsKnownSecretFormat(removeSecretPlaceholders(words)));
+  const other =
+    line < 0 ? [] : [{ path: locate(line + 1), message: "has a secret in plain text", fix: EXPOSED_SECRET_FIX }];
   const warnings = problems.length > 0 ? [] : warnOfIneffectiveSteps(steps, locate);
   return { steps, problems: [...problems, ...other], warnings };
 }
 
-function warnOfIneffectiveSteps(steps: readonly PatchStep[], locate: Locate): readonly Problem[] {
+function warnOfIneffectiveSteps(steps: readonly TalosPatchStep[], locate: PatchLocationFormatter): readonly Problem[] {
   if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
   // `$$patch` needs a warning here, because `parseTalosPatch` accepts it in a map that allows any key.
   return steps
-    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${ESCAPED_PATCH.key}":`))
+    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${ESCAPED_PATCH_DIRECTIVE.key}":`))
     .map(({ where }) => ({
       path: where,
-      message: `adds a key named ${ESCAPED_PATCH.key}, and deletes nothing`,
-      fix: ESCAPED_PATCH.fix,
+      message: `adds a key named ${ESCAPED_PATCH_DIRECTIVE.key}, and deletes nothing`,
+      fix: ESCAPED_PATCH_DIRECTIVE.fix,
     }));
 }
 

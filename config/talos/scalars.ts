@@ -3,27 +3,27 @@
  * means.
  */
 import { isValid as isAddress, isValidCIDR } from "ipaddr.js";
-import type { Fault } from "../schema/key";
+import type { ValidationFault } from "../schema/key-declaration";
 import type { TalosType } from "./types";
 
 /** A YAML scalar as it is written, before it is converted to the type of its field. */
-export interface Scalar {
+export interface RawYamlScalar {
   readonly text: string;
   /** Whether the scalar is written without quotes. */
   readonly isPlain: boolean;
 }
 
-export type ScalarValue = string | number | boolean | null;
+export type YamlScalarValue = string | number | boolean | null;
 
-export function isNull({ text, isPlain }: Scalar): boolean {
+export function isYamlNull({ text, isPlain }: RawYamlScalar): boolean {
   return isPlain && /^(?:~|null|Null|NULL|)$/.test(text);
 }
 
 /** Returns the value of a YAML scalar in a field that accepts any type. A leading zero means octal, as in YAML 1.1. */
-export function resolveScalar(scalar: Scalar): ScalarValue {
+export function parseUntypedScalar(scalar: RawYamlScalar): YamlScalarValue {
   const { text, isPlain } = scalar;
   if (!isPlain) return text;
-  if (isNull(scalar)) return null;
+  if (isYamlNull(scalar)) return null;
   if (/^(?:true|True|TRUE|false|False|FALSE)$/.test(text)) return text.toLowerCase() === "true";
   if (!/^[-+.\d]/.test(text)) return text;
   const [, sign, digits = ""] = /^([-+]?)(.*)$/s.exec(text.replaceAll("_", "")) ?? [];
@@ -41,7 +41,9 @@ const isFullAddress = (text: string): boolean => /:|^(?:(?:0|[1-9]\d*)(?:\.|\/|$
  * The text format that each Go type requires, by the type's name without its package. Types that aren't listed accept
  * any text.
  */
-const FORMS: Readonly<Record<string, readonly [isValid: (text: string) => boolean, what: string, example: string]>> = {
+const TEXT_FORMATS: Readonly<
+  Record<string, readonly [isValid: (text: string) => boolean, what: string, example: string]>
+> = {
   Duration: [isDuration, "a duration", "90s"],
   ByteSize: [isSize, "a size", "10GiB"],
   DiskSize: [isSize, "a size", "10GiB"],
@@ -57,13 +59,13 @@ const FORMS: Readonly<Record<string, readonly [isValid: (text: string) => boolea
  * Converts a YAML scalar to the Talos type of its field, or returns a fault if it doesn't fit.
  * @param isJson Whether Kubernetes reads the value as JSON, where 1 is not a string and "yes" is not a boolean.
  */
-export function readScalar(
-  scalar: Scalar,
+export function parseTypedScalar(
+  scalar: RawYamlScalar,
   type: Extract<TalosType, { is: "scalar" | "enum" }>,
   isJson: boolean,
-): { readonly value: ScalarValue } | Fault {
+): { readonly value: YamlScalarValue } | ValidationFault {
   const { text } = scalar;
-  const value = resolveScalar(scalar);
+  const value = parseUntypedScalar(scalar);
   if (type.is === "enum") return readEnumValue(text, type.names);
   if (type.name === "bool") {
     if (typeof value === "boolean") return { value };
@@ -78,13 +80,16 @@ export function readScalar(
   if (type.name.endsWith(".PortRange")) return { value };
   if (isJson && type.name === "string" && typeof value !== "string")
     return { wrong: "must be a string", fix: "put it in quotes" };
-  const [isValid, what, example] = FORMS[type.name.replace(/^.*\./, "")] ?? [];
+  const [isValid, what, example] = TEXT_FORMATS[type.name.replace(/^.*\./, "")] ?? [];
   return isValid === undefined || isValid(text) || (text === "" && isValid !== isDuration)
     ? { value: text }
     : { wrong: `must be ${what}`, fix: `write it like "${example}"` };
 }
 
-function readEnumValue(text: string, declaredNames: readonly string[]): { readonly value: ScalarValue } | Fault {
+function readEnumValue(
+  text: string,
+  declaredNames: readonly string[],
+): { readonly value: YamlScalarValue } | ValidationFault {
   const names = declaredNames.filter((name) => name !== "-");
   const match = names.find((name) => name.toLowerCase() === text.toLowerCase());
   if (match !== undefined) return { value: match };
@@ -92,7 +97,11 @@ function readEnumValue(text: string, declaredNames: readonly string[]): { readon
   return { wrong: "has an unknown value", fix: `use one of ${suggestions.join(", ")}` };
 }
 
-function readInteger(value: ScalarValue, bits: number, isUnsigned: boolean): { readonly value: ScalarValue } | Fault {
+function readInteger(
+  value: YamlScalarValue,
+  bits: number,
+  isUnsigned: boolean,
+): { readonly value: YamlScalarValue } | ValidationFault {
   const valueBits = isUnsigned ? bits : bits - 1;
   const limit = Math.min(2 ** valueBits, 2 ** 53);
   const least = isUnsigned ? 0 : -limit;

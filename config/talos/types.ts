@@ -31,7 +31,7 @@ export interface TalosField {
 }
 
 /** A kind of Talos document: its type, whether it needs a `name`, and whether only control plane nodes may have it. */
-export interface TalosKind {
+export interface TalosDocumentKind {
   readonly type: TalosType;
   readonly isNamed: boolean;
   readonly isForControlPlane: boolean;
@@ -39,15 +39,15 @@ export interface TalosKind {
 
 /** The document kinds of one Talos version, and the type of the kubelet's configuration. */
 export interface TalosTypes {
-  readonly kinds: ReadonlyMap<string, TalosKind>;
+  readonly kinds: ReadonlyMap<string, TalosDocumentKind>;
   readonly kubeletConfiguration: TalosType;
 }
 
 /** Talos' name for the main configuration document, which has no `kind` field. */
-export const MAIN_KIND = "v1alpha1";
+export const MAIN_DOCUMENT_KIND = "v1alpha1";
 
 /** The type of a Talos field that accepts any value. */
-export const ANY: TalosType = { is: "any" };
+export const ANY_TALOS_TYPE: TalosType = { is: "any" };
 
 /**
  * The declarations of Talos' PEM structs. They are written by hand because these structs have their own decoders, so
@@ -58,18 +58,18 @@ struct x509.PEMEncodedCertificateAndKey crt:v1alpha1.Base64Bytes key:v1alpha1.Ba
 struct x509.PEMEncodedCertificate crt:v1alpha1.Base64Bytes
 struct x509.PEMEncodedKey key:v1alpha1.Base64Bytes`;
 
-const parsed = new Map<string, TalosTypes>();
+const typesByMinor = new Map<string, TalosTypes>();
 
 /** Returns the document types of a supported Talos minor version, such as "1.14". Throws for any other version. */
 export function getTalosTypes(minor: string): TalosTypes {
   if (!MINORS.includes(minor)) throw new Error(`Talos ${minor} has no table of types`);
-  const types = parsed.get(minor) ?? parseTable(listDeclarations(minor).join("\n") + PEM_STRUCTS);
-  parsed.set(minor, types);
+  const types = typesByMinor.get(minor) ?? parseTable(listTypeDeclarations(minor).join("\n") + PEM_STRUCTS);
+  typesByMinor.set(minor, types);
   return types;
 }
 
 /** Returns the lines of the generated type table that apply to a Talos minor version. */
-export function listDeclarations(minor: string): readonly string[] {
+export function listTypeDeclarations(minor: string): readonly string[] {
   return TABLE.split("\n").flatMap((line) => {
     const [declaration, minors = minor] = line.split(" # ");
     return declaration && minors.split(" ").includes(minor) ? [declaration] : [];
@@ -84,8 +84,8 @@ function parseTable(table: string): TalosTypes {
     if (prefix === "*") return { is: "pointer", of: parseType(rest) };
     if (prefix !== undefined)
       return { is: prefix === "[]" ? "list" : "map", of: parseType(rest), ...(merger === undefined ? {} : { merger }) };
-    if (rest === "any") return ANY;
-    if (rest === "Unstructured") return { is: "map", of: ANY };
+    if (rest === "any") return ANY_TALOS_TYPE;
+    if (rest === "Unstructured") return { is: "map", of: ANY_TALOS_TYPE };
     const [word, , ...parts] = declarations.get(rest) ?? [];
     if (word === "enum") return { is: "enum", names: parts };
     if (word !== "struct") return { is: "scalar", name: rest };
@@ -97,7 +97,7 @@ function parseTable(table: string): TalosTypes {
   };
   const kinds = lines
     .filter(([word]) => word === "kind")
-    .map(([, kind = "", struct = "", ...flags]): readonly [string, TalosKind] => [
+    .map(([, kind = "", struct = "", ...flags]): readonly [string, TalosDocumentKind] => [
       kind,
       { type: parseType(struct), isNamed: flags.includes("named"), isForControlPlane: flags.includes("control-plane") },
     ]);
@@ -105,15 +105,15 @@ function parseTable(table: string): TalosTypes {
 }
 
 /** Returns the type that a Go pointer points to. Any other type is returned unchanged. */
-export function dereference(type: TalosType): TalosType {
+export function unwrapPointerType(type: TalosType): TalosType {
   return type.is === "pointer" ? type.of : type;
 }
 
 /** Returns the type at a path of field names and map keys, or undefined if Talos has no such field. */
-export function findType(type: TalosType | undefined, path: readonly string[]): TalosType | undefined {
+export function findTypeAtPath(type: TalosType | undefined, path: readonly string[]): TalosType | undefined {
   const [name, ...rest] = path;
   if (type === undefined || name === undefined || type.is === "any") return type;
-  if (type.is === "pointer" || type.is === "list") return findType(type.of, path);
-  if (type.is === "map") return findType(type.of, rest);
-  return type.is === "struct" ? findType(type.fields.get(name)?.type, rest) : undefined;
+  if (type.is === "pointer" || type.is === "list") return findTypeAtPath(type.of, path);
+  if (type.is === "map") return findTypeAtPath(type.of, rest);
+  return type.is === "struct" ? findTypeAtPath(type.fields.get(name)?.type, rest) : undefined;
 }

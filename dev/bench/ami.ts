@@ -7,18 +7,18 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { GIB } from "../../cli/commands/ami/disk";
+import { BYTES_PER_GIB } from "../../cli/commands/ami/disk";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
-import { heading, table } from "../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { formatHeading, renderTerminalTable } from "../../cli/lib/terminal";
 import { readSampleDisk } from "../../test/rigs/ami/disk";
 import { AwsApi, nest } from "../../test/rigs/aws-api/aws-api";
-import { processRun } from "./process-run";
+import { timeNodeProcess } from "./process-run";
 
-const SECTOR = 512;
+const SECTOR_BYTES = 512;
 const MIB = 1024 ** 2;
 
-export async function measureAmi(): Promise<string> {
+export async function benchmarkAmiUpload(): Promise<string> {
   const { id } = loadEnvironment({ environment: "staging" }).config.account;
   let uploaded = 0;
   const aws = await AwsApi.start({
@@ -38,21 +38,21 @@ export async function measureAmi(): Promise<string> {
     for (const gib of [1, 10]) {
       const file = join(folder, "disk.raw");
       const peak = join(folder, `peak-${gib}`);
-      writeDisk(file, gib * GIB);
+      writeDisk(file, gib * BYTES_PER_GIB);
       uploaded = 0;
-      const { milliseconds } = await processRun(
-        [join(ROOT, "cli", "start.mjs"), "ami", "staging", "--talos", "v1.14.1", "--file", file, "--json"],
+      const { milliseconds } = await timeNodeProcess(
+        [join(PALISADE_ROOT, "cli", "start.mjs"), "ami", "staging", "--talos", "v1.14.1", "--file", file, "--json"],
         {
           ...aws.variables,
           NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "peak-memory.cjs"))}`,
           PALISADE_BENCH_PEAK: peak,
         },
       );
-      const most = Math.max(...readFileSync(peak, "utf8").split("\n").map(Number));
-      rows.push([gib * 1024, uploaded / MIB, milliseconds / 1000, most].map((value) => value.toFixed(0)));
+      const peakMib = Math.max(...readFileSync(peak, "utf8").split("\n").map(Number));
+      rows.push([gib * 1024, uploaded / MIB, milliseconds / 1000, peakMib].map((value) => value.toFixed(0)));
     }
     const columns = ["DISK MIB", "UPLOADED MIB", "SECONDS", "PEAK MIB"].map((title) => ({ title, width: 15 }));
-    return `${heading("palisade ami")}\n${table(columns, rows)}\n`;
+    return `${formatHeading("palisade ami")}\n${renderTerminalTable(columns, rows)}\n`;
   } finally {
     await aws.stop();
     rmSync(folder, { recursive: true });
@@ -65,17 +65,18 @@ export async function measureAmi(): Promise<string> {
  */
 function writeDisk(file: string, bytes: number): void {
   const sample = readSampleDisk();
-  const last = bytes / SECTOR - 1;
-  const header = sample.subarray(SECTOR, 2 * SECTOR);
-  const backup = sample.subarray(-SECTOR);
+  const last = bytes / SECTOR_BYTES - 1;
+  const header = sample.subarray(SECTOR_BYTES, 2 * SECTOR_BYTES);
+  const backup = sample.subarray(-SECTOR_BYTES);
   header.writeBigUInt64LE(BigInt(last), 32);
   backup.writeBigUInt64LE(BigInt(last), 24);
   backup.writeBigUInt64LE(BigInt(last - 32), 72);
-  for (const one of [header, backup]) one.writeUInt32LE(crc32(one.fill(0, 16, 20).subarray(0, 92)), 16);
+  for (const tableHeader of [header, backup])
+    tableHeader.writeUInt32LE(crc32(tableHeader.fill(0, 16, 20).subarray(0, 92)), 16);
   const descriptor = openSync(file, "w");
   const write = (data: Buffer, position: number): number => writeSync(descriptor, data, 0, data.length, position);
   write(sample, 0);
-  write(sample.subarray(-33 * SECTOR), bytes - 33 * SECTOR);
+  write(sample.subarray(-33 * SECTOR_BYTES), bytes - 33 * SECTOR_BYTES);
   const data = randomBytes(MIB);
   for (let position = sample.length; position < bytes - 2 * MIB; position += 10 * MIB) write(data, position);
   closeSync(descriptor);

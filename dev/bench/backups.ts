@@ -3,21 +3,21 @@ import { createReadStream, mkdirSync, readdirSync, readFileSync, rmSync, writeFi
 import { cpus, loadavg } from "node:os";
 import { dirname, join } from "node:path";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { cleanUpOnSignal } from "../../cli/lib/run-command";
-import { heading, table, tell } from "../../cli/lib/terminal";
+import { formatHeading, printNotice, renderTerminalTable } from "../../cli/lib/terminal";
 import type { SavedBackup } from "../../operations/backup/backup";
-import { FILES } from "../../operations/backup/store";
-import type { Bytes } from "../../pki/age-stream";
+import { BACKUP_FILE_NAMES } from "../../operations/backup/store";
+import type { ByteStream } from "../../pki/age-stream";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { clientCertificate } from "../../pki/client-certificate";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
 import { awsVariables } from "../../test/rigs/aws-api/aws-api";
 import { runFunction } from "../../test/rigs/aws-api/function-run";
 import type { AwsCall, Reply } from "../../test/rigs/drills/moto";
 import { Site } from "../../test/rigs/drills/site";
 import { builtProgram } from "../../test/rigs/lab/programs";
 import { build } from "../../test/rigs/lab/run";
-import type { Filling } from "./fill-etcd";
+import type { EtcdFillRequest } from "./fill-etcd";
 
 type Usage = Readonly<Record<"wall" | "cpu" | "peak" | "anonymous", number>>;
 
@@ -33,21 +33,21 @@ const COLUMNS = [
   { title: "GOAL", width: 7 },
 ];
 
-export async function backupsReport(): Promise<string> {
+export async function benchmarkBackups(): Promise<string> {
   if (process.platform !== "linux" || process.getuid?.() !== 0)
     return "Backups: NOT MEASURED, because the lab needs root on Linux (test/rigs/README.md).\n";
-  const given = process.env["PALISADE_BENCH_MIB"] ?? "512,2048";
-  const sizes = given
+  const sizeList = process.env["PALISADE_BENCH_MIB"] ?? "512,2048";
+  const sizes = sizeList
     .split(",")
     .map(Number)
     .toSorted((a, b) => a - b);
   if (!sizes.every((mib) => mib >= 16 && mib <= 4000)) {
     throw new ExpectedError(
-      `PALISADE_BENCH_MIB: must list sizes from 16 to 4000, got ${JSON.stringify(given)}; write for example 512,2048`,
+      `PALISADE_BENCH_MIB: must list sizes from 16 to 4000, got ${JSON.stringify(sizeList)}; write for example 512,2048`,
     );
   }
   for (const programs of ["lab", "talosctl"]) build(programs);
-  tell("Starting a control plane node");
+  printNotice("Starting a control plane node");
   const site = await Site.start("bench", {
     "controlPlane.count": 1,
     "controlPlane.etcdQuotaGiB": 4,
@@ -59,11 +59,11 @@ export async function backupsReport(): Promise<string> {
     await site.reconcile();
     const rows: string[][] = [];
     for (const [index, mib] of sizes.entries()) {
-      tell(`Filling etcd to ${mib} MiB`);
-      await fill(site, mib - (sizes[index - 1] ?? 0));
-      rows.push(...(await measure(site)));
+      printNotice(`Filling etcd to ${mib} MiB`);
+      await fillEtcd(site, mib - (sizes[index - 1] ?? 0));
+      rows.push(...(await measureBackupAndRestore(site)));
     }
-    return `${heading("Backups, one run")}\n${table(COLUMNS, rows)}
+    return `${formatHeading("Backups, one run")}\n${renderTerminalTable(COLUMNS, rows)}
 Goal: wall and CPU time under ${LAMBDA_SECONDS / 2} s. A function has one vCPU.
 RSS includes mapped files, which the kernel can reclaim. ANON does not.
 ${cpus()[0]?.model.trim()}, ${cpus().length} cores, load average ${loadavg()[1]?.toFixed(1)}\n`;
@@ -72,28 +72,32 @@ ${cpus()[0]?.model.trim()}, ${cpus().length} cores, load average ${loadavg()[1]?
   }
 }
 
-async function run(site: Site, [program = "", ...args]: readonly string[], input = ""): Promise<void> {
+async function runInLab(site: Site, [program = "", ...args]: readonly string[], input = ""): Promise<void> {
   const { code, stderr } = await site.cluster.lab.run(program, args, { input, timeout: 1_800_000 });
   if (code !== 0) throw new ExpectedError(`${program} exited with ${code}: ${stderr.slice(-2000)}`);
 }
 
 /** Adds `mib` MiB of random values to the lab node's etcd. */
-async function fill(site: Site, mib: number): Promise<void> {
-  const authority = site.secrets.certs.etcd;
-  const client = await clientCertificate({
-    authority,
+async function fillEtcd(site: Site, mib: number): Promise<void> {
+  const ca = site.secrets.certs.etcd;
+  const client = await issueClientCertificateAndKey({
+    authority: ca,
     commonName: "bench",
     organizations: [],
     now: new Date(),
     hours: 1,
   });
   const pid = readFileSync(site.file(`nodes/${NODE}/pid`), "utf8").trim();
-  const script = ["--require", join(ROOT, "cli/loader.cjs"), join(__dirname, "fill-etcd.ts")];
-  const filling: Filling = { ...client, ca: authority.crt, mib };
-  await run(site, ["nsenter", `--target=${pid}`, "--net", process.execPath, ...script], JSON.stringify(filling));
+  const script = ["--require", join(PALISADE_ROOT, "cli/loader.cjs"), join(__dirname, "fill-etcd.ts")];
+  const fillRequest: EtcdFillRequest = { ...client, ca: ca.crt, mib };
+  await runInLab(
+    site,
+    ["nsenter", `--target=${pid}`, "--net", process.execPath, ...script],
+    JSON.stringify(fillRequest),
+  );
 }
 
-async function measure(site: Site): Promise<string[][]> {
+async function measureBackupAndRestore(site: Site): Promise<string[][]> {
   const parts = site.file("parts");
   const work = site.file("work");
   const usage = site.file("usage.json");
@@ -107,17 +111,17 @@ async function measure(site: Site): Promise<string[][]> {
   // first row already has the time of a backup.
   site.fault = (call) =>
     call.url.includes("etcd-backup/invocations") ? { text: JSON.stringify(saved) } : serveSnapshot(site, parts, call);
-  const saved = (await callFunction(site, "backup", meter)) as SavedBackup;
+  const saved = (await runLambdaHandler(site, "backup", meter)) as SavedBackup;
   const rows: string[][] = [];
   const record = (title: string): void => {
     const { wall, cpu, peak, anonymous } = JSON.parse(readFileSync(usage, "utf8")) as Usage;
     const goal = Math.max(wall, cpu) < LAMBDA_SECONDS / 2 ? "met" : "MISSED";
     rows.push([
       title,
-      ...[saved.bytes / 2 ** 20, wall, cpu, peak, anonymous].map((one) => one.toFixed(0)),
+      ...[saved.bytes / 2 ** 20, wall, cpu, peak, anonymous].map((figure) => figure.toFixed(0)),
       title.startsWith("Palisade") ? goal : "",
     ]);
-    tell(`${title}: ${wall.toFixed(0)} s, ${cpu.toFixed(0)} s CPU, ${peak.toFixed(0)} MiB`);
+    printNotice(`${title}: ${wall.toFixed(0)} s, ${cpu.toFixed(0)} s CPU, ${peak.toFixed(0)} MiB`);
   };
   const variables = Object.entries({
     ...awsVariables("http://127.0.0.1:4566"),
@@ -126,7 +130,7 @@ async function measure(site: Site): Promise<string[][]> {
     TALOSCONFIG: site.file("talosconfig"),
   }).map((pair) => pair.join("="));
   const shell = async (title: string, line: string, ...args: readonly string[]): Promise<void> => {
-    await run(site, ["python3", ...meter, "env", "-i", ...variables, "sh", "-ec", `cd; ${line}`, "sh", ...args]);
+    await runInLab(site, ["python3", ...meter, "env", "-i", ...variables, "sh", "-ec", `cd; ${line}`, "sh", ...args]);
     record(title);
   };
   record("Palisade's backup function");
@@ -135,7 +139,7 @@ async function measure(site: Site): Promise<string[][]> {
     'talosctl -n "$1" etcd snapshot db; age -e -i ../snapshots.txt -o db.age db; rm db',
     site.plan.controlPlane.nodes[0]?.address ?? "",
   );
-  await callFunction(site, "restoreTest", meter);
+  await runLambdaHandler(site, "restoreTest", meter);
   record("Palisade's restore test");
   await shell(
     "age -d, etcdutl snapshot restore",
@@ -146,12 +150,16 @@ async function measure(site: Site): Promise<string[][]> {
     "Palisade's rebuild, no backups",
     '"$@" rebuild drill --config ../stack.yaml --identity ../snapshots.txt --replace-running --yes',
     process.execPath,
-    join(ROOT, "cli/start.mjs"),
+    join(PALISADE_ROOT, "cli/start.mjs"),
   );
   return rows;
 }
 
-async function callFunction(site: Site, handler: "backup" | "restoreTest", meter: readonly string[]): Promise<unknown> {
+async function runLambdaHandler(
+  site: Site,
+  handler: "backup" | "restoreTest",
+  meter: readonly string[],
+): Promise<unknown> {
   const { plan, cluster } = site;
   const { answer, error } = await runFunction({
     handler,
@@ -177,8 +185,8 @@ async function callFunction(site: Site, handler: "backup" | "restoreTest", meter
  * step. Returns undefined for other requests.
  */
 async function serveSnapshot(site: Site, folder: string, { method, url, body }: AwsCall): Promise<Reply | undefined> {
-  if (!url.includes(FILES.snapshot)) return undefined;
-  async function* readParts(): Bytes {
+  if (!url.includes(BACKUP_FILE_NAMES.snapshot)) return undefined;
+  async function* readParts(): ByteStream {
     for (const part of readdirSync(folder).sort())
       yield* createReadStream(join(folder, part), { highWaterMark: 2 ** 20 });
   }

@@ -6,14 +6,14 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { State } from "../../cli/evaluate/judge";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
-import { progress } from "../../cli/lib/terminal";
-import { manifests, terraformPlan } from "./terraform-plan";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { showProgressLine } from "../../cli/lib/terminal";
+import { listKubernetesManifests, toTerraformPlan } from "./terraform-plan";
 
 const VERSION = "3.3.30";
-const FOLDER = join(ROOT, ".palisade", "tools", `checkov-${VERSION}`);
+const FOLDER = join(PALISADE_ROOT, ".palisade", "tools", `checkov-${VERSION}`);
 const PROGRAM = join(FOLDER, "bin", "checkov");
 
 /** A checkov check that failed on one resource. */
@@ -26,30 +26,30 @@ export interface CheckovFinding {
  * Installs checkov unless it is installed, and returns its version. Returns undefined if that fails, for example
  * without Python or a connection to PyPI.
  */
-export function findCheckov(): string | undefined {
+export function ensureCheckovInstalled(): string | undefined {
   if (existsSync(PROGRAM)) return VERSION;
-  progress(`installing checkov ${VERSION} from PyPI, about a minute ...`);
-  const made = spawnSync("python3", ["-m", "venv", FOLDER], { stdio: "ignore" });
+  showProgressLine(`installing checkov ${VERSION} from PyPI, about a minute ...`);
+  const venv = spawnSync("python3", ["-m", "venv", FOLDER], { stdio: "ignore" });
   const pipArgs = ["install", "--quiet", `checkov==${VERSION}`];
   const installed =
-    made.status === 0 && spawnSync(join(FOLDER, "bin", "pip"), pipArgs, { stdio: "ignore" }).status === 0;
+    venv.status === 0 && spawnSync(join(FOLDER, "bin", "pip"), pipArgs, { stdio: "ignore" }).status === 0;
   if (installed && existsSync(PROGRAM)) return VERSION;
   rmSync(FOLDER, { recursive: true, force: true });
   return undefined;
 }
 
 /** Writes a state's resources in checkov's input format to a folder of their own. */
-export function writeForCheckov(folder: string, state: State): void {
+export function writeCheckovInput(folder: string, state: EvaluatedState): void {
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "tfplan.json"), JSON.stringify(terraformPlan(state), null, 1));
-  const documents = manifests(state);
+  writeFileSync(join(folder, "tfplan.json"), JSON.stringify(toTerraformPlan(state), null, 1));
+  const documents = listKubernetesManifests(state);
   if (documents.length > 0) {
     writeFileSync(join(folder, "manifests.yaml"), documents.map((document) => stringify(document)).join("---\n"));
   }
 }
 
 /** Runs checkov on a folder, offline, and returns its findings and the time from its start to its exit. */
-export function checkovRun(folder: string): {
+export function runCheckov(folder: string): {
   readonly milliseconds: number;
   readonly findings: readonly CheckovFinding[];
 } {
@@ -73,14 +73,14 @@ export function checkovRun(folder: string): {
   const milliseconds = performance.now() - start;
   if (status !== 0 && status !== 1)
     throw new ExpectedError(`checkov: must exit with 0 or 1, got ${status}; delete ${FOLDER} and try again`);
-  return { milliseconds, findings: findingsOf(stdout) };
+  return { milliseconds, findings: parseFindings(stdout) };
 }
 
 interface Report {
   readonly results: { readonly failed_checks: readonly { readonly check_id: string; readonly resource: string }[] };
 }
 
-function findingsOf(text: string): readonly CheckovFinding[] {
+function parseFindings(text: string): readonly CheckovFinding[] {
   const parsed = JSON.parse(text) as Report | readonly Report[];
   return [parsed]
     .flat()

@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { compilePolicyPack } from "../../cli/commands/policy/policy-pack";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
-import { heading, progress } from "../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { formatHeading, showProgressLine } from "../../cli/lib/terminal";
 import { type EngineRun, EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
 import { findPulumi } from "../../test/rigs/engine/pulumi-command";
-import { processRun, spreadOf } from "./process-run";
-import { spreads } from "./spreads";
+import { computeMinMedianMax, timeNodeProcess } from "./process-run";
+import { renderTimingTable } from "./timing-table";
 
 const ENVIRONMENTS = ["staging", "prod"] as const;
-const USAGE_HOOK = join(ROOT, "dev", "bench", "program-usage.cjs");
+const USAGE_HOOK = join(PALISADE_ROOT, "dev", "bench", "program-usage.cjs");
 
 /** The measured times of the engine benchmark, in milliseconds. */
-export interface EngineTimes {
+export interface EngineBenchmarkTimes {
   readonly version: string;
   readonly previews: readonly {
     readonly environment: string;
@@ -28,16 +28,16 @@ export interface EngineTimes {
     readonly processor: readonly number[];
   }[];
   /** The times of the first `up` of staging, and of the preview after it. */
-  readonly rehearsal: readonly number[];
+  readonly lifecycle: readonly number[];
 }
 
 /** Runs the engine benchmark. Returns undefined if the Pulumi CLI isn't built (`npm run test:engine` builds it). */
-export async function engineTimes(runs: number): Promise<EngineTimes | undefined> {
-  if (!existsSync(join(ROOT, ".palisade", "tools", "pulumi"))) return undefined;
+export async function measureEngineTimes(runs: number): Promise<EngineBenchmarkTimes | undefined> {
+  if (!existsSync(join(PALISADE_ROOT, ".palisade", "tools", "pulumi"))) return undefined;
   const pulumi = await findPulumi("tools");
   compilePolicyPack({ silent: true });
-  const previews: EngineTimes["previews"][number][] = [];
-  let rehearsal: readonly number[] = [];
+  const previews: EngineBenchmarkTimes["previews"][number][] = [];
+  let lifecycle: readonly number[] = [];
   for (const environment of ENVIRONMENTS) {
     const folder = mkdtempSync(join(tmpdir(), "palisade-bench-engine-"));
     const stack = await EngineStack.create(folder, pulumi, loadEnvironment({ environment }).stackFile);
@@ -47,15 +47,15 @@ export async function engineTimes(runs: number): Promise<EngineTimes | undefined
       const offline: number[] = [];
       const engine: number[] = [];
       for (let round = 0; round <= runs; round++) {
-        progress(`${environment} on the engine, round ${round} of ${runs} ...`);
-        const ours = await processRun([join(ROOT, "cli", "start.mjs"), "preview", environment, "--json"]);
-        const theirs = measured(await stack.preview({ variables }));
+        showProgressLine(`${environment} on the engine, round ${round} of ${runs} ...`);
+        const ours = await timeNodeProcess([join(PALISADE_ROOT, "cli", "start.mjs"), "preview", environment, "--json"]);
+        const theirs = requireDuration(await stack.preview({ variables }));
         // The first round only fills caches, and isn't counted.
         if (round === 0) continue;
         offline.push(ours.milliseconds);
         engine.push(theirs);
       }
-      const used = readFileSync(usage, "utf8").trim().split("\n").slice(1).map(usageOf);
+      const used = readFileSync(usage, "utf8").trim().split("\n").slice(1).map(parseUsage);
       previews.push({
         environment,
         offline,
@@ -64,26 +64,26 @@ export async function engineTimes(runs: number): Promise<EngineTimes | undefined
         processor: used.map(({ processor }) => processor),
       });
       if (environment === "staging") {
-        progress("rehearsal of staging: up, no change ...");
-        rehearsal = [measured(await stack.up()), measured(await stack.preview())];
+        showProgressLine("rehearsal of staging: up, no change ...");
+        lifecycle = [requireDuration(await stack.up()), requireDuration(await stack.preview())];
       }
     } finally {
       stack.remove();
     }
   }
-  return { version: pulumi.version, previews, rehearsal };
+  return { version: pulumi.version, previews, lifecycle };
 }
 
-function measured(run: EngineRun): number {
+function requireDuration(run: EngineRun): number {
   if (!run.succeeded) throw engineFailure(run);
   return run.milliseconds;
 }
 
-function usageOf(line: string): { readonly own: number; readonly processor: number } {
+function parseUsage(line: string): { readonly own: number; readonly processor: number } {
   return JSON.parse(line) as { own: number; processor: number };
 }
 
-export function engineReport(times: EngineTimes | undefined): string {
+export function renderEngineBenchmarkReport(times: EngineBenchmarkTimes | undefined): string {
   if (times === undefined) return "\nEngine: the Pulumi CLI is not built; npm run test:engine builds it.\n";
   const rows = times.previews.flatMap(({ environment, offline, engine, own, processor }) => [
     [`${environment}, offline, whole process`, offline] as const,
@@ -92,13 +92,13 @@ export function engineReport(times: EngineTimes | undefined): string {
     ["  and its processor time", processor] as const,
   ]);
   const ratios = times.previews.map(({ environment, offline, engine }) => {
-    const ratio = spreadOf(engine).median / spreadOf(offline).median;
+    const ratio = computeMinMedianMax(engine).median / computeMinMedianMax(offline).median;
     return `${environment}: offline ${ratio.toFixed(1)} times faster, by the medians.`;
   });
-  const [up = 0, again = 0] = times.rehearsal;
+  const [up = 0, again = 0] = times.lifecycle;
   return `${[
-    heading(`Pulumi ${times.version}, with the policy pack and simulated providers (ms)`),
-    spreads(rows),
+    formatHeading(`Pulumi ${times.version}, with the policy pack and simulated providers (ms)`),
+    renderTimingTable(rows),
     ...ratios,
     `Rehearsal of staging: up ${(up / 1000).toFixed(1)} s, no change ${(again / 1000).toFixed(1)} s.`,
   ].join("\n")}\n`;

@@ -8,7 +8,7 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { Writer } from "protobufjs";
 
 /** The input of this script: the TLS credentials for etcd, and how many MiB to add. */
-export interface Filling {
+export interface EtcdFillRequest {
   readonly ca: string;
   readonly crt: string;
   readonly key: string;
@@ -19,7 +19,7 @@ export interface Filling {
 const VALUE_BYTES = 2 ** 20 - 1024;
 
 async function fill(): Promise<void> {
-  const { ca, crt, key, mib } = (await json(process.stdin)) as Filling;
+  const { ca, crt, key, mib } = (await json(process.stdin)) as EtcdFillRequest;
   const tls = credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(crt));
   const client = new Client("127.0.0.1:2379", tls, {
     "grpc.ssl_target_name_override": "localhost",

@@ -8,17 +8,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
-import { ROOT } from "../../cli/lib/root";
-import { heading, progress, table } from "../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
 import { ConfigError } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
-import { isCiphertext, isSecretName, looksSecret } from "../../config/read/secret-form";
+import { isPulumiCiphertext, looksLikeSecret, nameImpliesSecret } from "../../config/read/secret-detection";
 import { parseStackFile } from "../../config/read/stack-file";
 import { planProblems } from "../../model/plan";
-import { readBundle } from "../../pki/bundle-yaml";
-import { secretsIn } from "../../policy/keys/plain-secrets";
-import { matchesWildcard } from "../../policy/stack/wildcard";
-import { measureCpu, spreadOf } from "./process-run";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import { detectSecretsInText } from "../../policy/keys/plain-secrets";
+import { matchesIamWildcard } from "../../policy/stack/wildcard";
+import { computeMinMedianMax, measureCpuMilliseconds } from "./process-run";
 
 /** Prefixes that partially match a pattern for secrets. Repeating them exposes backtracking in the patterns. */
 const SECRET_STARTS = [
@@ -48,38 +48,43 @@ const SECRET_STARTS = [
   '"',
 ];
 
-type Subject = readonly [title: string, size: number, read: (size: number) => unknown];
+type InputCase = readonly [title: string, size: number, read: (size: number) => unknown];
 
-const SUBJECTS: readonly Subject[] = [
+const INPUT_CASES: readonly InputCase[] = [
   [
     "stack file, tags",
     50_000,
     (size) => parseStackFile("f.yaml", "dev", `config:\n  palisade:tags:\n${listKeys(size)}`),
   ],
-  ["secrets bundle, keys", 100_000, (size) => readBundle("a:\n".repeat(size), new Date())],
-  ["secrets bundle, brackets", 100_000, (size) => readBundle("[".repeat(size), new Date())],
+  ["secrets bundle, keys", 100_000, (size) => parseSecretsBundle("a:\n".repeat(size), new Date())],
+  ["secrets bundle, brackets", 100_000, (size) => parseSecretsBundle("[".repeat(size), new Date())],
   ["patch, kernel parameters", 6000, (size) => checkPatch(size, (index) => `machine: {sysctls: {n.k${index}: "1"}}`)],
   ["patch, new documents", 3000, (size) => checkPatch(size, createHostDocument)],
   ["secret in a setting, bytes", 250_000, searchSettings],
   ["private key, bytes", 4_000_000, searchKeys],
-  ["private key, gzipped bytes", 2_000_000, (size) => secretsIn(gzipSync("A".repeat(size)).toString("base64"))],
-  ["IAM pattern, wildcards", 2_000_000, (size) => matchesWildcard(`${"*a".repeat(size)}b`, "a".repeat(2 * size))],
+  [
+    "private key, gzipped bytes",
+    2_000_000,
+    (size) => detectSecretsInText(gzipSync("A".repeat(size)).toString("base64")),
+  ],
+  ["IAM pattern, wildcards", 2_000_000, (size) => matchesIamWildcard(`${"*a".repeat(size)}b`, "a".repeat(2 * size))],
 ];
 
-export function measureLargeInputs(runs: number): string {
-  const rows = SUBJECTS.map(([title, size, read]) => {
-    progress(`${title} ...`);
+export function benchmarkLargeInputs(runs: number): string {
+  const rows = INPUT_CASES.map(([title, size, read]) => {
+    showProgressLine(`${title} ...`);
     // The size differs between runs to avoid cached results.
     const measureMedian = (start: number): number =>
-      spreadOf(Array.from({ length: runs }, (_, run) => measureCpu(() => read(start - run)))).median;
-    const whole = measureMedian(size);
+      computeMinMedianMax(Array.from({ length: runs }, (_, run) => measureCpuMilliseconds(() => read(start - run))))
+        .median;
+    const full = measureMedian(size);
     const quarter = measureMedian(size / 4);
-    return [title, String(size), quarter.toFixed(1), whole.toFixed(1), (whole / quarter).toFixed(1)];
+    return [title, String(size), quarter.toFixed(1), full.toFixed(1), (full / quarter).toFixed(1)];
   });
   const columns = ["SIZE", "QUARTER", "WHOLE", "FACTOR"].map((title) => ({ title, width: 10 }));
   return `${[
-    heading("Large inputs (ms of CPU time; factor 4 is linear, and 16 quadratic)"),
-    table([{ title: "INPUT", width: 30 }, ...columns], rows),
+    formatHeading("Large inputs (ms of CPU time; factor 4 is linear, and 16 quadratic)"),
+    renderTerminalTable([{ title: "INPUT", width: 30 }, ...columns], rows),
   ].join("\n")}\n`;
 }
 
@@ -92,7 +97,7 @@ function createHostDocument(index: number): string {
 }
 
 function checkPatch(documents: number, create: (index: number) => string): void {
-  const stack = parseDocument(readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8"));
+  const stack = parseDocument(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8"));
   stack.setIn(["config", "palisade:talos", "patches"], ["@a.yaml"]);
   const { environment, values } = parseStackFile("Pulumi.staging.yaml", "staging", stack.toString());
   const directory = mkdtempSync(join(tmpdir(), "palisade-bench-"));
@@ -112,10 +117,10 @@ function checkPatch(documents: number, create: (index: number) => string): void 
 function searchSettings(bytes: number): void {
   for (const start of SECRET_STARTS) {
     const text = "://".padEnd(bytes, start);
-    for (const search of [looksSecret, isSecretName, isCiphertext]) search(text);
+    for (const search of [looksLikeSecret, nameImpliesSecret, isPulumiCiphertext]) search(text);
   }
 }
 
 function searchKeys(bytes: number): void {
-  for (const unit of ["A", `${"A".repeat(75)}\n`, "-----BEGIN "]) secretsIn("".padEnd(bytes, unit));
+  for (const unit of ["A", `${"A".repeat(75)}\n`, "-----BEGIN "]) detectSecretsInText("".padEnd(bytes, unit));
 }

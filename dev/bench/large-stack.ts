@@ -8,15 +8,15 @@ interface StackFileContent {
 /**
  * The number of resources of a worker pool: a launch template and an Auto Scaling group in each of staging's two zones.
  */
-const RESOURCES_OF_A_POOL = 4;
+const RESOURCES_PER_POOL = 4;
 
 /**
  * Returns the text of a stack file whose worker pools are replaced by enough pools to create about `resources`
  * resources.
  */
-export function largeStackFile(text: string, resources: number): string {
+export function buildLargeStackFile(text: string, resources: number): string {
   const content = parse(text) as StackFileContent;
-  const pools = Array.from({ length: Math.ceil(resources / RESOURCES_OF_A_POOL) }, (_, index) => ({
+  const pools = Array.from({ length: Math.ceil(resources / RESOURCES_PER_POOL) }, (_, index) => ({
     name: `pool-${index}`,
     instanceType: "m7i.large",
     size: 1,

@@ -4,13 +4,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { loadEnvironment } from "../../cli/lib/environment";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
-import { allMachines } from "../../model/machine/plan";
+import { listAllMachinePlans } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { newBundle } from "../../pki/new-bundle";
+import { generateSecretsBundle } from "../../pki/new-bundle";
 
-const TALOSCTL = join(ROOT, ".palisade", "tools", "talosctl");
+const TALOSCTL = join(PALISADE_ROOT, ".palisade", "tools", "talosctl");
 /**
  * How often all machine configurations are rendered for one figure, because a single rendering is too short to measure.
  */
@@ -30,9 +30,9 @@ export interface MachineConfigTimes {
 /**
  * Runs the machine configuration benchmark. Returns undefined if talosctl isn't built (`npm run test:talos` builds it).
  */
-export async function machineConfigTimes(runs: number): Promise<MachineConfigTimes | undefined> {
+export async function measureMachineConfigTimes(runs: number): Promise<MachineConfigTimes | undefined> {
   if (!existsSync(TALOSCTL)) return undefined;
-  const bundle = await newBundle(new Date());
+  const bundle = await generateSecretsBundle(new Date());
   const secrets = renderBundle(bundle);
   const plans = ["staging", "prod"].map((environment) => loadEnvironment({ environment }).plan.machines);
   const ours: number[] = [];
@@ -44,18 +44,18 @@ export async function machineConfigTimes(runs: number): Promise<MachineConfigTim
       for (const machines of plans) {
         // The cluster's plan is cloned, so that nothing that an earlier round has cached for it is used.
         const cluster = structuredClone(machines.cluster);
-        for (const node of allMachines(machines)) {
+        for (const node of listAllMachinePlans(machines)) {
           renderMachineConfig(cluster, node, bundle);
           rendered++;
         }
       }
     }
     const perConfig = (performance.now() - start) / rendered;
-    const process = await talosctlRun(secrets);
+    const talosctlMilliseconds = await timeTalosctl(secrets);
     // The first round only warms up Palisade and talosctl, and isn't counted.
     if (round > 0) {
       ours.push(perConfig);
-      talosctl.push(process);
+      talosctl.push(talosctlMilliseconds);
     }
   }
   return { ours, talosctl };
@@ -65,7 +65,7 @@ export async function machineConfigTimes(runs: number): Promise<MachineConfigTim
  * Runs `talosctl gen config`, and returns its time in milliseconds. The secrets bundle goes through a shell's pipe,
  * because Node would pass a socket, which can't be opened as /dev/stdin.
  */
-async function talosctlRun(secrets: string): Promise<number> {
+async function timeTalosctl(secrets: string): Promise<number> {
   const args = ["gen", "config", "bench", "https://api.bench.internal:6443", "--with-secrets", "/dev/stdin"];
   const more = ["--with-docs=false", "--with-examples=false", "--output-types", "controlplane", "-o", "-"];
   const child = spawn("sh", ["-c", 'cat | "$0" "$@"', TALOSCTL, ...args, ...more], {

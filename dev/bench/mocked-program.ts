@@ -6,13 +6,13 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { parseStackFile, readStackFile } from "../../config/read/stack-file";
 
 async function run(environment: string, file: string | undefined): Promise<void> {
   const stackFile =
     file === undefined
-      ? readStackFile(ROOT, environment)
+      ? readStackFile(PALISADE_ROOT, environment)
       : parseStackFile(basename(file), environment, readFileSync(file, "utf8"));
   let resources = 0;
   await pulumi.runtime.setMocks(
@@ -28,7 +28,9 @@ async function run(environment: string, file: string | undefined): Promise<void>
     true,
   );
   pulumi.runtime.setAllConfig({ ...stackFile.values }, [...stackFile.secretKeys]);
-  await pulumi.runtime.runInPulumiStack(async () => (require(join(ROOT, "index.ts")) as () => Promise<object>)());
+  await pulumi.runtime.runInPulumiStack(async () =>
+    (require(join(PALISADE_ROOT, "index.ts")) as () => Promise<object>)(),
+  );
   await pulumi.runtime.disconnect();
   const peakMemoryMiB = Math.round(process.resourceUsage().maxRSS / 1024);
   process.stdout.write(`${JSON.stringify({ resources, peakMemoryMiB })}\n`);

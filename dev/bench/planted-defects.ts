@@ -4,12 +4,12 @@
  * the benchmark runs checkov on the same resources.
  */
 
-import type { State } from "../../cli/evaluate/judge";
-import type { StateResource } from "../../cli/evaluate/state-view";
-import type { ItemId } from "../../policy/checklist/checklist";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
+import type { ChecklistItemId } from "../../policy/checklist/checklist";
 
 export interface PlantedDefect {
-  readonly item: ItemId;
+  readonly item: ChecklistItemId;
   /** The name of the resource that has the defect. */
   readonly resource: string;
   readonly what: string;
@@ -33,18 +33,18 @@ const ACCOUNT = "123456789012";
 const arn = (service: string, rest: string) => `arn:aws:${service}:eu-central-1:${ACCOUNT}:${rest}`;
 const KEY = arn("kms", "key/0f1e2d3c-4b5a-4978-8765-43210fedcba9");
 
-function made(
+function createResource(
   type: string,
   name: string,
   inputs: Readonly<Record<string, unknown>>,
   outputs: Readonly<Record<string, unknown>> = {},
-): StateResource {
+): UntypedStateResource {
   const id = `${name}-1`;
   return { urn: `urn:pulumi:live::shop::${type}::${name}`, type, id, inputs, outputs: { ...inputs, id, ...outputs } };
 }
 
-const rule = (name: string, from: number, to: number) =>
-  made("aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule", name, {
+const createOpenIngressRule = (name: string, from: number, to: number) =>
+  createResource("aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule", name, {
     securityGroupId: "nodes-1",
     description: "opened for a test",
     ipProtocol: "tcp",
@@ -53,7 +53,7 @@ const rule = (name: string, from: number, to: number) =>
     cidrIpv4: "0.0.0.0/0",
   });
 
-const manifest = (
+const createKubernetesObject = (
   type: string,
   kind: string,
   apiVersion: string,
@@ -61,28 +61,31 @@ const manifest = (
   namespace: string | undefined,
   body: object,
 ) =>
-  made(`kubernetes:${type}`, name, {
+  createResource(`kubernetes:${type}`, name, {
     apiVersion,
     kind,
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
     ...body,
   });
 
-const policy = (name: string, body: object) =>
-  manifest("networking.k8s.io/v1:NetworkPolicy", "NetworkPolicy", "networking.k8s.io/v1", name, "shop", {
+const createNetworkPolicy = (name: string, body: object) =>
+  createKubernetesObject("networking.k8s.io/v1:NetworkPolicy", "NetworkPolicy", "networking.k8s.io/v1", name, "shop", {
     spec: { podSelector: {}, policyTypes: ["Ingress", "Egress"], ...body },
   });
 
-export const PLANTED_STACK: State = {
+export const STACK_WITH_PLANTED_DEFECTS: EvaluatedState = {
   deployment: {
     resources: [
-      made("aws:ec2/vpc:Vpc", "main", { cidrBlock: "10.0.0.0/16", enableDnsHostnames: true }),
-      made("aws:ec2/defaultSecurityGroup:DefaultSecurityGroup", "default", { vpcId: "main-1" }),
-      made("aws:ec2/securityGroup:SecurityGroup", "nodes", { vpcId: "main-1", description: "nodes of the cluster" }),
-      rule("talos-open", 50000, 50000),
-      rule("etcd-open", 2379, 2380),
-      rule("kubelet-open", 10250, 10250),
-      made("aws:ec2clientvpn/endpoint:Endpoint", "people", {
+      createResource("aws:ec2/vpc:Vpc", "main", { cidrBlock: "10.0.0.0/16", enableDnsHostnames: true }),
+      createResource("aws:ec2/defaultSecurityGroup:DefaultSecurityGroup", "default", { vpcId: "main-1" }),
+      createResource("aws:ec2/securityGroup:SecurityGroup", "nodes", {
+        vpcId: "main-1",
+        description: "nodes of the cluster",
+      }),
+      createOpenIngressRule("talos-open", 50000, 50000),
+      createOpenIngressRule("etcd-open", 2379, 2380),
+      createOpenIngressRule("kubelet-open", 10250, 10250),
+      createResource("aws:ec2clientvpn/endpoint:Endpoint", "people", {
         description: "administrators",
         clientCidrBlock: "10.9.0.0/22",
         serverCertificateArn: arn("acm", "certificate/1"),
@@ -93,19 +96,19 @@ export const PLANTED_STACK: State = {
         ],
         connectionLogOptions: { enabled: false },
       }),
-      made(
+      createResource(
         "aws:cloudwatch/logGroup:LogGroup",
         "flows",
         { name: "/flows", retentionInDays: 400, kmsKeyId: KEY },
         { arn: arn("logs", "log-group:/flows") },
       ),
-      made("aws:ec2/flowLog:FlowLog", "flow-log", {
+      createResource("aws:ec2/flowLog:FlowLog", "flow-log", {
         vpcId: "main-1",
         trafficType: "ACCEPT",
         logDestination: arn("logs", "log-group:/flows"),
         iamRoleArn: `arn:aws:iam::${ACCOUNT}:role/flows`,
       }),
-      made(
+      createResource(
         "aws:lambda/function:Function",
         "etcd-snapshot",
         {
@@ -116,25 +119,25 @@ export const PLANTED_STACK: State = {
         },
         { arn: arn("lambda", "function:etcd-snapshot") },
       ),
-      made("aws:cloudwatch/eventRule:EventRule", "etcd-backup", {
+      createResource("aws:cloudwatch/eventRule:EventRule", "etcd-backup", {
         name: "etcd-backup",
         scheduleExpression: "rate(6 hours)",
         state: "DISABLED",
       }),
-      made("aws:cloudwatch/eventTarget:EventTarget", "etcd-backup-target", {
+      createResource("aws:cloudwatch/eventTarget:EventTarget", "etcd-backup-target", {
         rule: "etcd-backup",
         arn: arn("lambda", "function:etcd-snapshot"),
       }),
-      made("aws:ec2/launchTemplate:LaunchTemplate", "workers", {
+      createResource("aws:ec2/launchTemplate:LaunchTemplate", "workers", {
         imageId: "ami-0f1e2d3c4b5a69788",
         instanceType: "m7i.large",
         metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: 1 },
         blockDeviceMappings: [{ deviceName: "/dev/xvda", ebs: { volumeSize: 100 } }],
       }),
-      manifest("core/v1:Namespace", "Namespace", "v1", "shop", undefined, {}),
-      policy("deny-all", {}),
-      policy("allow-all", { ingress: [{}], egress: [{}] }),
-      manifest(
+      createKubernetesObject("core/v1:Namespace", "Namespace", "v1", "shop", undefined, {}),
+      createNetworkPolicy("deny-all", {}),
+      createNetworkPolicy("allow-all", { ingress: [{}], egress: [{}] }),
+      createKubernetesObject(
         "rbac.authorization.k8s.io/v1:ClusterRoleBinding",
         "ClusterRoleBinding",
         "rbac.authorization.k8s.io/v1",
@@ -145,7 +148,7 @@ export const PLANTED_STACK: State = {
           subjects: [{ apiGroup: "rbac.authorization.k8s.io", kind: "Group", name: "system:authenticated" }],
         },
       ),
-      made("kubernetes:core/v1:ServiceAccount", "shop-default", {
+      createResource("kubernetes:core/v1:ServiceAccount", "shop-default", {
         apiVersion: "v1",
         kind: "ServiceAccount",
         metadata: { name: "default", namespace: "shop" },

@@ -5,34 +5,34 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge, type State } from "../../cli/evaluate/judge";
-import { ROOT } from "../../cli/lib/root";
-import { heading, progress, table } from "../../cli/lib/terminal";
-import { RULES } from "../../policy/catalogue";
-import { type CheckovFinding, checkovRun, findCheckov, writeForCheckov } from "./checkov";
-import { copiedState } from "./copied-state";
-import { largeStackFile } from "./large-stack";
-import { PLANTED_DEFECTS, PLANTED_STACK } from "./planted-defects";
-import { processRun, spreadOf } from "./process-run";
-import { recordStaging } from "./recorded-staging";
-import { spreads } from "./spreads";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
+import { POLICIES } from "../../policy/catalogue";
+import { type CheckovFinding, ensureCheckovInstalled, runCheckov, writeCheckovInput } from "./checkov";
+import { enlargeStateWithCopies } from "./copied-state";
+import { buildLargeStackFile } from "./large-stack";
+import { PLANTED_DEFECTS, STACK_WITH_PLANTED_DEFECTS } from "./planted-defects";
+import { computeMinMedianMax, timeNodeProcess } from "./process-run";
+import { recordStagingState } from "./recorded-staging";
+import { renderTimingTable } from "./timing-table";
 
 /** The minimum number of runs for timing the pack in this process, which takes only a fraction of a second. */
-const JUDGE_RUNS = 15;
+const MIN_EVALUATION_RUNS = 15;
 /** The number of worker pool resources that brings the sample `staging` to about 5,000 resources. */
 const LARGE_POOL_RESOURCES = 4710;
-const START = join(ROOT, "cli", "start.mjs");
-const PEAK_HOOK = join(ROOT, "dev", "bench", "peak-memory.cjs");
+const START = join(PALISADE_ROOT, "cli", "start.mjs");
+const PEAK_HOOK = join(PALISADE_ROOT, "dev", "bench", "peak-memory.cjs");
 
-export async function policiesReport(runs: number): Promise<string> {
+export async function benchmarkPolicies(runs: number): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-bench-policies-"));
   try {
-    const staging = await recordStaging();
+    const staging = await recordStagingState();
     return [
-      inProcess(staging, Math.max(runs, JUDGE_RUNS)),
-      growth(staging),
-      await largeStack(folder, runs),
-      `${defects(folder)}\n`,
+      measureInProcess(staging, Math.max(runs, MIN_EVALUATION_RUNS)),
+      measureGrowth(staging),
+      await measureLargeStack(folder, runs),
+      `${comparePlantedDefects(folder)}\n`,
     ].join("\n");
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -43,22 +43,22 @@ export async function policiesReport(runs: number): Promise<string> {
  * Times the policy pack on a state in this process. The state is copied for each round, because policies cache their
  * results by its objects.
  */
-function inProcess(state: State, rounds: number): string {
+function measureInProcess(state: EvaluatedState, rounds: number): string {
   const text = JSON.stringify(state);
   const milliseconds: number[] = [];
   for (let round = 0; round <= rounds; round++) {
-    progress(`judging staging, round ${round} of ${rounds} ...`);
-    const fresh = JSON.parse(text) as State;
+    showProgressLine(`judging staging, round ${round} of ${rounds} ...`);
+    const fresh = JSON.parse(text) as EvaluatedState;
     const start = performance.now();
-    judge(fresh);
+    evaluateState(fresh);
     // The first round includes compilation, and isn't counted.
     if (round > 0) milliseconds.push(performance.now() - start);
   }
   const resources = state.deployment.resources.length;
-  const each = (spreadOf(milliseconds).median * 1000) / resources / RULES.length;
+  const each = (computeMinMedianMax(milliseconds).median * 1000) / resources / POLICIES.length;
   return [
-    heading(`The whole pack of ${RULES.length} policies in one process (ms)`),
-    spreads([[`staging, ${resources} resources`, milliseconds]]),
+    formatHeading(`The whole pack of ${POLICIES.length} policies in one process (ms)`),
+    renderTimingTable([[`staging, ${resources} resources`, milliseconds]]),
     `${each.toFixed(1)} microseconds for one policy and resource, by the median.`,
   ].join("\n");
 }
@@ -66,19 +66,19 @@ function inProcess(state: State, rounds: number): string {
 /** The numbers of resources of the growing states. The time for each resource must stay the same. */
 const SIZES = [4_000, 8_000, 40_000];
 
-function growth(state: State): string {
+function measureGrowth(state: EvaluatedState): string {
   const rows = SIZES.map((size) => {
-    progress(`judging ${size} resources ...`);
-    const large = copiedState(state, size);
+    showProgressLine(`judging ${size} resources ...`);
+    const large = enlargeStateWithCopies(state, size);
     const start = performance.now();
-    judge(large);
+    evaluateState(large);
     const seconds = (performance.now() - start) / 1000;
     const perResource = ((seconds * 1000) / size).toFixed(2);
     return [String(size), seconds.toFixed(1), perResource, String(Math.round(process.memoryUsage().rss / 2 ** 20))];
   });
   return [
-    heading("What more resources cost, in one process"),
-    table(
+    formatHeading("What more resources cost, in one process"),
+    renderTerminalTable(
       [
         { title: "RESOURCES", width: 10 },
         { title: "SECONDS", width: 8 },
@@ -91,20 +91,23 @@ function growth(state: State): string {
 }
 
 /** Times the gate on an exported state, and finds the peak memory of its processes. */
-async function largeStack(folder: string, runs: number): Promise<string> {
+async function measureLargeStack(folder: string, runs: number): Promise<string> {
   const file = join(folder, "Pulumi.bench.yaml");
-  writeFileSync(file, largeStackFile(readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8"), LARGE_POOL_RESOURCES));
-  const written = join(ROOT, ".palisade", "bench");
+  writeFileSync(
+    file,
+    buildLargeStackFile(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8"), LARGE_POOL_RESOURCES),
+  );
+  const written = join(PALISADE_ROOT, ".palisade", "bench");
   try {
-    progress("recording a stack of 5,000 resources ...");
-    const { resources } = (await processRun([START, "preview", "bench", "--config", file, "--json"])).output as {
+    showProgressLine("recording a stack of 5,000 resources ...");
+    const { resources } = (await timeNodeProcess([START, "preview", "bench", "--config", file, "--json"])).output as {
       readonly resources: number;
     };
     const peaks = join(folder, "peaks");
     const milliseconds: number[] = [];
     for (let round = 1; round <= runs; round++) {
-      progress(`gate over ${resources} resources, round ${round} of ${runs} ...`);
-      const run = await processRun([START, "gate", "--state", join(written, "state.json"), "--format", "json"], {
+      showProgressLine(`gate over ${resources} resources, round ${round} of ${runs} ...`);
+      const run = await timeNodeProcess([START, "gate", "--state", join(written, "state.json"), "--format", "json"], {
         NODE_OPTIONS: `--require ${JSON.stringify(PEAK_HOOK)}`,
         PALISADE_BENCH_PEAK: peaks,
       });
@@ -112,8 +115,8 @@ async function largeStack(folder: string, runs: number): Promise<string> {
     }
     const peak = Math.max(...readFileSync(peaks, "utf8").trim().split("\n").map(Number));
     return [
-      heading("A large stack, start to exit (ms)"),
-      spreads([[`gate --state, ${resources} resources`, milliseconds]]),
+      formatHeading("A large stack, start to exit (ms)"),
+      renderTimingTable([[`gate --state, ${resources} resources`, milliseconds]]),
       `At most ${peak} MiB of memory.`,
     ].join("\n");
   } finally {
@@ -124,21 +127,21 @@ async function largeStack(folder: string, runs: number): Promise<string> {
 /**
  * Returns a table that shows for each planted defect whether Palisade's policies and checkov find it on its resource.
  */
-function defects(folder: string): string {
-  const version = findCheckov();
+function comparePlantedDefects(folder: string): string {
+  const version = ensureCheckovInstalled();
   if (version === undefined) return "checkov could not be installed: it needs Python 3 and PyPI.";
-  writeForCheckov(join(folder, "planted"), PLANTED_STACK);
-  const theirs = checkovRun(join(folder, "planted")).findings;
-  const ours = judge(PLANTED_STACK).findings;
+  writeCheckovInput(join(folder, "planted"), STACK_WITH_PLANTED_DEFECTS);
+  const theirs = runCheckov(join(folder, "planted")).findings;
+  const ours = evaluateState(STACK_WITH_PLANTED_DEFECTS).findings;
   const rows = PLANTED_DEFECTS.map(({ item, resource, what }) => [
     item,
     what,
     ours.some(({ id, urn }) => id === item && urn.endsWith(`::${resource}`)) ? "found" : "missed",
-    checksOf(theirs, resource).join(" ") || "missed",
+    listFailedChecks(theirs, resource).join(" ") || "missed",
   ]);
   return [
-    heading("Planted defects"),
-    table(
+    formatHeading("Planted defects"),
+    renderTerminalTable(
       [
         { title: "ITEM", width: 8 },
         { title: "DEFECT", width: 46 },
@@ -154,8 +157,8 @@ function defects(folder: string): string {
  * Lists checkov's failed checks on a resource, whatever they are about. checkov names resources like "aws_vpc.main" and
  * "Namespace.default.shop".
  */
-function checksOf(findings: readonly CheckovFinding[], resource: string): readonly string[] {
-  const planted = PLANTED_STACK.deployment.resources.find(({ urn }) => urn.endsWith(`::${resource}`));
+function listFailedChecks(findings: readonly CheckovFinding[], resource: string): readonly string[] {
+  const planted = STACK_WITH_PLANTED_DEFECTS.deployment.resources.find(({ urn }) => urn.endsWith(`::${resource}`));
   const { kind = "", metadata } = (planted?.inputs ?? {}) as { readonly kind?: string; readonly metadata?: Manifest };
   // checkov names a Kubernetes object by its `metadata.name`, not by the Pulumi resource's name.
   const name = metadata?.name ?? resource;

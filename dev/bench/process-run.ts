@@ -1,10 +1,10 @@
 /** Times a Node process from start to exit, measures CPU time, and summarizes the measured values. */
 import { spawn } from "node:child_process";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 /** The duration and output of a measured process. */
-export interface Run {
+export interface TimedProcessResult {
   readonly milliseconds: number;
   /** The process's standard output, parsed as JSON. */
   readonly output: unknown;
@@ -14,11 +14,11 @@ export interface Run {
  * Runs Node with `args`, and returns its duration and JSON output. `variables` are added to the environment. Rejects if
  * the process doesn't exit with 0 (with an ExpectedError) or doesn't print JSON.
  */
-export async function processRun(
+export async function timeNodeProcess(
   args: readonly string[],
   variables: Readonly<Record<string, string>> = {},
-  cwd: string = ROOT,
-): Promise<Run> {
+  cwd: string = PALISADE_ROOT,
+): Promise<TimedProcessResult> {
   const start = performance.now();
   const child = spawn(process.execPath, args, {
     cwd,
@@ -36,14 +36,14 @@ export async function processRun(
   return { milliseconds, output: JSON.parse(Buffer.concat(printed).toString("utf8")) };
 }
 
-export interface Spread {
+export interface MinMedianMax {
   readonly min: number;
   readonly median: number;
   readonly max: number;
 }
 
 /** Returns the minimum, median and maximum of the values. Throws for an empty list. */
-export function spreadOf(values: readonly number[]): Spread {
+export function computeMinMedianMax(values: readonly number[]): MinMedianMax {
   const sorted = values.toSorted((a, b) => a - b);
   const min = sorted[0];
   const max = sorted.at(-1);
@@ -57,7 +57,7 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 /** Returns the CPU time that this process uses while `work` runs, in milliseconds. */
-export function measureCpu(work: () => unknown): number {
+export function measureCpuMilliseconds(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
   const { user, system } = process.cpuUsage(before);

@@ -3,18 +3,18 @@
  * because a process can record a program only once.
  */
 
-import type { State } from "../../cli/evaluate/judge";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
 import { recordProgram } from "../../cli/evaluate/program";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
-import { progress } from "../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { showProgressLine } from "../../cli/lib/terminal";
 import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 
-let recorded: State | undefined;
+let recorded: EvaluatedState | undefined;
 
-export async function recordStaging(): Promise<State> {
-  progress("recording staging ...");
+export async function recordStagingState(): Promise<EvaluatedState> {
+  showProgressLine("recording staging ...");
   const { stackFile } = loadEnvironment({ environment: "staging" });
-  recorded ??= (await recordProgram(stackFile, "recorded", new ThrowAwayKeys(), ROOT)).judged;
+  recorded ??= (await recordProgram(stackFile, "recorded", new ThrowAwayKeys(), PALISADE_ROOT)).withSecrets;
   return recorded;
 }

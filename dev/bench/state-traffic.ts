@@ -2,31 +2,31 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { S3 } from "@aws-sdk/client-s3";
-import { Backend } from "../../cli/commands/bootstrap/backend";
+import { S3StateBackend } from "../../cli/commands/bootstrap/backend";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
-import { heading, progress, table } from "../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { formatHeading, renderTerminalTable, showProgressLine } from "../../cli/lib/terminal";
 import { MotoProject } from "../../test/rigs/providers/moto-project";
 
 const ENVIRONMENT = "dev";
-const STACK_FILE = join(ROOT, "examples", "minimal", `Pulumi.${ENVIRONMENT}.yaml`);
+const STACK_FILE = join(PALISADE_ROOT, "examples", "minimal", `Pulumi.${ENVIRONMENT}.yaml`);
 
 interface Traffic {
   readonly uploads: number;
   readonly bytes: number;
 }
 
-export async function reportStateTraffic(): Promise<string> {
-  if (!existsSync(join(ROOT, ".palisade", "tools", "pulumi"))) {
+export async function benchmarkStateUploads(): Promise<string> {
+  if (!existsSync(join(PALISADE_ROOT, ".palisade", "tools", "pulumi"))) {
     return "\nState: the Pulumi CLI is not built; npm run test:engine builds it.\n";
   }
-  progress("the first up of the minimal example, with and without gzip ...");
+  showProgressLine("the first up of the minimal example, with and without gzip ...");
   const [plain, packed] = await Promise.all([measure({ PULUMI_DIY_BACKEND_GZIP: "false" }), measure({})]);
   const toRow = (title: string, { uploads, bytes }: Traffic) => [title, String(uploads), (bytes / 1e6).toFixed(1)];
   const columns = ["STATE", "UPLOADS", "MB"].map((title) => ({ title, width: 14 }));
   return `${[
-    heading("State traffic of the minimal example's first up, with mock providers"),
-    table(columns, [toRow("without gzip", plain), toRow("with gzip", packed)]),
+    formatHeading("State traffic of the minimal example's first up, with mock providers"),
+    renderTerminalTable(columns, [toRow("without gzip", plain), toRow("with gzip", packed)]),
     `With gzip, it uploads ${((100 * packed.bytes) / plain.bytes).toFixed(1)}% of the bytes.`,
   ].join("\n")}\n`;
 }
@@ -40,7 +40,7 @@ async function measure(variables: NodeJS.ProcessEnv): Promise<Traffic> {
   try {
     await project.start(readFileSync(STACK_FILE, "utf8"));
     await run("bootstrap");
-    const { Bucket } = new Backend(project.load().config).bucket;
+    const { Bucket } = new S3StateBackend(project.load().config).bucket;
     // Versioning is suspended, because moto would keep every version of the state in memory.
     await new S3(project.moto.settings).putBucketVersioning({
       Bucket,

@@ -2,7 +2,7 @@
  * Converts a Pulumi state's resources to checkov's input: a Terraform plan as JSON, and Kubernetes manifests. It serves
  * only to compare Palisade with checkov.
  */
-import type { State } from "../../cli/evaluate/judge";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
 
 type Properties = Readonly<Record<string, unknown>>;
 
@@ -37,20 +37,20 @@ const BLOCKS: Readonly<Record<string, string>> = {
 const MAPS = new Set(["tags", "tagsAll", "variables", "parameters"]);
 
 /** Converts a state's AWS resources to a Terraform plan. Resources of other providers are left out. */
-export function terraformPlan(state: State): Properties {
-  const made = state.deployment.resources.flatMap((resource) => {
-    const type = terraformType(resource.type);
+export function toTerraformPlan(state: EvaluatedState): Properties {
+  const converted = state.deployment.resources.flatMap((resource) => {
+    const type = toTerraformType(resource.type);
     if (type === undefined) return [];
     const name = resource.urn.slice(resource.urn.lastIndexOf("::") + 2).replace(/[^A-Za-z0-9_-]/g, "_");
     return [{ resource, address: `${type}.${name}`, type, name }];
   });
-  const resources = made.map(({ resource, ...named }) => ({
+  const resources = converted.map(({ resource, ...named }) => ({
     ...named,
     mode: "managed",
-    values: blockOf(resource.inputs),
+    values: toTerraformBlock(resource.inputs),
   }));
   const owners = new Map(
-    made.flatMap(({ resource: { id, outputs }, address }) =>
+    converted.flatMap(({ resource: { id, outputs }, address }) =>
       [id, outputs["arn"]].flatMap((identity) => (typeof identity === "string" ? [[identity, address] as const] : [])),
     ),
   );
@@ -64,10 +64,10 @@ export function terraformPlan(state: State): Properties {
     })),
     configuration: {
       root_module: {
-        resources: made.map(({ resource, ...named }) => ({
+        resources: converted.map(({ resource, ...named }) => ({
           ...named,
           mode: "managed",
-          expressions: referencesOf(resource.inputs, owners),
+          expressions: toReferenceExpressions(resource.inputs, owners),
         })),
       },
     },
@@ -78,7 +78,7 @@ export function terraformPlan(state: State): Properties {
  * Returns the Terraform expressions for the inputs that refer to other resources, which several of checkov's checks
  * need.
  */
-function referencesOf(inputs: Properties, owners: ReadonlyMap<string, string>): Properties {
+function toReferenceExpressions(inputs: Properties, owners: ReadonlyMap<string, string>): Properties {
   return Object.fromEntries(
     Object.entries(inputs).flatMap(([name, value]) => {
       const values: readonly unknown[] = Array.isArray(value) ? value : [value];
@@ -86,39 +86,39 @@ function referencesOf(inputs: Properties, owners: ReadonlyMap<string, string>): 
         const owner = typeof item === "string" ? owners.get(item) : undefined;
         return owner === undefined ? [] : [`${owner}.id`, owner];
       });
-      return references.length === 0 ? [] : [[snake(name), { references }]];
+      return references.length === 0 ? [] : [[toSnakeCase(name), { references }]];
     }),
   );
 }
 
 /** Lists the manifests of a state's Kubernetes objects, each with its apiVersion, kind and metadata. */
-export function manifests(state: State): readonly Properties[] {
+export function listKubernetesManifests(state: EvaluatedState): readonly Properties[] {
   return state.deployment.resources
     .filter(({ type, inputs }) => type.startsWith("kubernetes:") && typeof inputs["kind"] === "string")
     .map(({ inputs }) => inputs);
 }
 
-function terraformType(type: string): string | undefined {
+function toTerraformType(type: string): string | undefined {
   const [, module = "", name = ""] = /^aws:([^/]+)\/[^:]+:(.+)$/.exec(type) ?? [];
   if (name === "") return undefined;
-  return TYPES[type] ?? `aws_${WITHOUT_PREFIX.has(module) ? "" : `${module}_`}${snake(name)}`;
+  return TYPES[type] ?? `aws_${WITHOUT_PREFIX.has(module) ? "" : `${module}_`}${toSnakeCase(name)}`;
 }
 
-function snake(name: string): string {
+function toSnakeCase(name: string): string {
   return name.replace(/([a-z0-9])([A-Z])/g, "$1_$2").toLowerCase();
 }
 
-function blockOf(properties: Properties): Properties {
+function toTerraformBlock(properties: Properties): Properties {
   return Object.fromEntries(
     Object.entries(properties)
       .filter(([name]) => !name.startsWith("__"))
-      .map(([name, value]) => [BLOCKS[name] ?? snake(name), MAPS.has(name) ? value : planned(value)]),
+      .map(([name, value]) => [BLOCKS[name] ?? toSnakeCase(name), MAPS.has(name) ? value : toTerraformValue(value)]),
   );
 }
 
-function planned(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((item) => (isObject(item) ? blockOf(item) : item));
-  return isObject(value) ? [blockOf(value)] : value;
+function toTerraformValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((item) => (isObject(item) ? toTerraformBlock(item) : item));
+  return isObject(value) ? [toTerraformBlock(value)] : value;
 }
 
 function isObject(value: unknown): value is Properties {

@@ -5,43 +5,45 @@ import { parse } from "yaml";
 import { z } from "zod";
 import { ExpectedError } from "../../cli/lib/exit";
 import { downloadLines } from "./download";
-import type { Refreshed } from "./tables";
+import type { TableRefreshResult } from "./tables";
 
-const patch = z.string().regex(/^1\.\d+\.\d+$/);
-const series = z.array(
+const patchReleaseSchema = z.string().regex(/^1\.\d+\.\d+$/);
+const releaseSeriesSchema = z.array(
   z.object({
     release: z.string().regex(/^1\.\d+$/),
     endOfLifeDate: z.iso.date(),
-    finalPatchRelease: patch.optional(),
+    finalPatchRelease: patchReleaseSchema.optional(),
     /** The minor version's patch releases, newest first. */
     previousPatches: z.array(z.object({ release: z.string() })).optional(),
   }),
 );
 
-async function readSeries(url: string, key: string): Promise<z.infer<typeof series>> {
+async function readSeries(url: string, key: string): Promise<z.infer<typeof releaseSeriesSchema>> {
   const lines: string[] = [];
   for await (const line of downloadLines(url)) lines.push(line);
   // YAML's failsafe schema reads every value as a string. With another schema, an unquoted 1.30 would be the number
   // 1.3.
-  const result = series.safeParse(parse(lines.join("\n"), { schema: "failsafe" })?.[key]);
+  const result = releaseSeriesSchema.safeParse(parse(lines.join("\n"), { schema: "failsafe" })?.[key]);
   if (result.success) return result.data;
   throw new ExpectedError(`${url}: has no list of releases in "${key}"; adapt dev/refresh/kubernetes.ts to its format`);
 }
 
-export async function refreshKubernetes(source: string, origin: string): Promise<Refreshed> {
+export async function refreshKubernetesReleases(source: string, origin: string): Promise<TableRefreshResult> {
   const ended = await readSeries(`${origin}/data/releases/eol.yaml`, "branches");
   const supported = await readSeries(`${origin}/data/releases/schedule.yaml`, "schedules");
   const notes: string[] = [];
   let text = source;
-  for (const one of [...supported, ...ended]) {
-    const minor = one.release.slice("1.".length);
-    const newest = one.previousPatches?.find(({ release }) => patch.safeParse(release).success)?.release;
-    const release = one.finalPatchRelease ?? newest ?? `${one.release}.0`;
-    const row = `{ minor: ${minor}, release: "${release}", supportedUntil: "${one.endOfLifeDate}" }`;
+  for (const branch of [...supported, ...ended]) {
+    const minor = branch.release.slice("1.".length);
+    const newest = branch.previousPatches?.find(
+      ({ release }) => patchReleaseSchema.safeParse(release).success,
+    )?.release;
+    const release = branch.finalPatchRelease ?? newest ?? `${branch.release}.0`;
+    const row = `{ minor: ${minor}, release: "${release}", supportedUntil: "${branch.endOfLifeDate}" }`;
     // The pattern matches only Kubernetes' rows, because Talos' releases begin with "v".
     const current = new RegExp(`\\{ minor: ${minor}, release: "1\\.[^}]*\\}`);
     if (current.test(text)) text = text.replace(current, row);
-    else if (supported.includes(one)) notes.push(`Add ${row} when a supported Talos version runs it.`);
+    else if (supported.includes(branch)) notes.push(`Add ${row} when a supported Talos version runs it.`);
   }
   return { text, notes };
 }

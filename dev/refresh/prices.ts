@@ -4,7 +4,7 @@
  */
 import { ExpectedError } from "../../cli/lib/exit";
 import { downloadLines } from "./download";
-import type { Refreshed } from "./tables";
+import type { TableRefreshResult } from "./tables";
 
 const SERVICES = ["AmazonEC2", "AmazonVPC", "AWSELB"];
 
@@ -67,7 +67,7 @@ function findPrice(row: string, region: string, rates: readonly Rate[]): number 
   const matches = rates.filter(
     (rate) => rate.usageType === usageType && rate.operation === (operation ?? rate.operation),
   );
-  const [price, ...others] = new Set(matches.map((rate) => rate.price).filter((one) => one > 0));
+  const [price, ...others] = new Set(matches.map((rate) => rate.price).filter((amount) => amount > 0));
   if (price === undefined && !(row in CHARGES)) return null;
   if (price !== undefined && others.length === 0) return Number((price / divisor).toFixed(6));
   throw new ExpectedError(
@@ -80,7 +80,7 @@ const HEADER = `/**
  * regional ones from the AWS Price List. A price is null if the region lacks the product.
  */`;
 
-export async function refreshPrices(source: string, origin: string): Promise<Refreshed> {
+export async function refreshPrices(source: string, origin: string): Promise<TableRefreshResult> {
   const regions = /const REGIONS = \[([^\]]*)/.exec(source)?.[1]?.match(/[a-z][a-z0-9-]+/g) ?? [];
   const rates = new Map<string, readonly Rate[]>();
   let newest = "";

@@ -5,24 +5,28 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
-import { addFamilies, addRegions, listSdkInstanceTypes, listSdkRegions } from "./aws-names";
-import { refreshKubernetes } from "./kubernetes";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { addMissingInstanceFamilies, addMissingRegions, listSdkInstanceTypes, listSdkRegions } from "./aws-names";
+import { refreshKubernetesReleases } from "./kubernetes";
 import { refreshPrices } from "./prices";
-import { type Refreshed, TABLES, type Table } from "./tables";
+import { REFRESHABLE_TABLE_FILES, type RefreshableTableName, type TableRefreshResult } from "./tables";
 
-const REFRESH: Readonly<Record<Table, (text: string) => Refreshed | Promise<Refreshed>>> = {
-  families: (text) => addFamilies(text, listSdkInstanceTypes()),
-  regions: (text) => addRegions(text, listSdkRegions()),
-  kubernetes: (text) => refreshKubernetes(text, "https://raw.githubusercontent.com/kubernetes/website/main"),
+const REFRESH: Readonly<
+  Record<RefreshableTableName, (text: string) => TableRefreshResult | Promise<TableRefreshResult>>
+> = {
+  families: (text) => addMissingInstanceFamilies(text, listSdkInstanceTypes()),
+  regions: (text) => addMissingRegions(text, listSdkRegions()),
+  kubernetes: (text) => refreshKubernetesReleases(text, "https://raw.githubusercontent.com/kubernetes/website/main"),
   prices: (text) => refreshPrices(text, "https://pricing.us-east-1.amazonaws.com"),
 };
 
-export async function refresh(table: Table): Promise<number> {
-  const file = join(ROOT, TABLES[table]);
+export async function refreshDataTable(table: RefreshableTableName): Promise<number> {
+  const file = join(PALISADE_ROOT, REFRESHABLE_TABLE_FILES[table]);
   const before = readFileSync(file, "utf8");
   const { text, notes } = await REFRESH[table](before);
   if (text !== before) writeFileSync(file, text);
-  process.stdout.write(`${[`${TABLES[table]}: ${text === before ? "is current" : "written"}`, ...notes].join("\n")}\n`);
+  process.stdout.write(
+    `${[`${REFRESHABLE_TABLE_FILES[table]}: ${text === before ? "is current" : "written"}`, ...notes].join("\n")}\n`,
+  );
   return ExitCode.passed;
 }

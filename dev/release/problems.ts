@@ -5,17 +5,17 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
+import { getUpstreamSupportStatus, PRODUCT_DISPLAY_NAMES, type TalosOrKubernetes } from "../../config/schema/releases";
 
 /** The checkout that is to be released, and the time of the check. */
-export interface Candidate {
+export interface ReleaseCandidate {
   readonly root: string;
   readonly now: Date;
   /** The Git tag that started the release, if a tag did. */
   readonly tag?: string | undefined;
 }
 
-interface Release extends Candidate {
+interface Release extends ReleaseCandidate {
   readonly version: string;
   /** Returns the text of a file of the checkout, or "" if the file doesn't exist. */
   read(file: string): string;
@@ -23,7 +23,7 @@ interface Release extends Candidate {
   git(...args: readonly string[]): readonly string[];
 }
 
-export function findReleaseProblems(candidate: Candidate): readonly string[] {
+export function findReleaseProblems(candidate: ReleaseCandidate): readonly string[] {
   const { root } = candidate;
   const read = (file: string): string => (existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "");
   const git = (...args: readonly string[]): readonly string[] =>
@@ -41,7 +41,7 @@ export function findReleaseProblems(candidate: Candidate): readonly string[] {
   return checks.flatMap((check) => check({ ...candidate, version, read, git }));
 }
 
-function when(isWrong: boolean, problem: string): readonly string[] {
+function problemIf(isWrong: boolean, problem: string): readonly string[] {
   return isWrong ? [problem] : [];
 }
 
@@ -52,9 +52,9 @@ function checkGit({ version, tag, git }: Release): readonly string[] {
   const [tagged = head] = git("rev-parse", "--quiet", "--verify", `refs/tags/${name}^{commit}`);
   const changed = git("status", "--porcelain").map((line) => line.slice(3));
   return [
-    ...when(changed.length > 0, `Git: has uncommitted changes (${changed.join(", ")}); commit or remove them`),
-    ...when(tagged !== head, `tag ${name}: is on another commit (${tagged.slice(0, 7)}); choose a new version`),
-    ...when(tag !== undefined && tag !== name, `tag ${tag}: is not the version of package.json; use ${name}`),
+    ...problemIf(changed.length > 0, `Git: has uncommitted changes (${changed.join(", ")}); commit or remove them`),
+    ...problemIf(tagged !== head, `tag ${name}: is on another commit (${tagged.slice(0, 7)}); choose a new version`),
+    ...problemIf(tag !== undefined && tag !== name, `tag ${tag}: is not the version of package.json; use ${name}`),
   ];
 }
 
@@ -76,7 +76,7 @@ function checkVersions({ version, read, git }: Release): readonly string[] {
 function checkChangelog({ version, now, read }: Release): readonly string[] {
   const [heading = "nothing"] = /^## .*/m.exec(read("CHANGELOG.md")) ?? [];
   const [, named, date = ""] = /^## (\S+) - (\d{4}-\d\d-\d\d)$/.exec(heading) ?? [];
-  return when(
+  return problemIf(
     named !== version || Number.isNaN(Date.parse(date)),
     `CHANGELOG.md: begins with ${heading}; write "## ${version} - ${now.toISOString().slice(0, 10)}"`,
   );
@@ -125,7 +125,10 @@ function checkFormats({ read }: Release): readonly string[] {
     const numbers = [...new Set(read(file).match(/(?<=\bversion: (?:z\.literal\()?|_VERSION = )\d+/g))].toSorted();
     if (numbers.length === 0) return `${file}: has no format number; correct STORED_FORMATS in dev/release/problems.ts`;
     const row = `| ${name} | ${numbers.join(", ")} |`;
-    return when(!rows.some((line) => line.startsWith(row)), `CHANGELOG.md: "Stored formats" lacks "${row}"; add it`);
+    return problemIf(
+      !rows.some((line) => line.startsWith(row)),
+      `CHANGELOG.md: "Stored formats" lacks "${row}"; add it`,
+    );
   });
 }
 
@@ -133,7 +136,7 @@ function checkFormats({ read }: Release): readonly string[] {
  * Checks that the lockfile names no registry. With a URL in it, npm would ask that host instead of the user's registry.
  */
 function checkLockfile({ read }: Release): readonly string[] {
-  return when(
+  return problemIf(
     /"resolved": "http/.test(read("package-lock.json")),
     "package-lock.json: names a registry; run npm install --package-lock-only --omit-lockfile-registry-resolved",
   );
@@ -149,13 +152,16 @@ function checkSupport({ now, read, git }: Release): readonly string[] {
   const uses = [
     ...samples.flatMap((file) =>
       [...read(file).matchAll(/palisade:(talos|kubernetes):(?:\s+#.*)*[\s{]+version: "?(v?[\d.]+)/g)].map(
-        ([, product, version = ""]) => ({ file, product: product as Product, version }),
+        ([, product, version = ""]) => ({ file, product: product as TalosOrKubernetes, version }),
       ),
     ),
     { file: policy, product: "kubernetes" as const, version: `1.${/Kubernetes: (\d+)/.exec(read(policy))?.[1]}` },
   ];
   return uses.flatMap(({ file, product, version }) => {
-    const { hasEnded = true, text = "is not listed" } = describeSupport(product, version, now) ?? {};
-    return when(hasEnded, `${file}: has ${PRODUCT_NAMES[product]} ${version}, whose support ${text}; use a newer one`);
+    const { hasEnded = true, text = "is not listed" } = getUpstreamSupportStatus(product, version, now) ?? {};
+    return problemIf(
+      hasEnded,
+      `${file}: has ${PRODUCT_DISPLAY_NAMES[product]} ${version}, whose support ${text}; use a newer one`,
+    );
   });
 }

@@ -5,28 +5,28 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ExitCode } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { generateDocs } from "../docs";
 import { findReleaseProblems } from "./problems";
 import { findTarballProblems } from "./tarball";
-import { findTypeProblems } from "./types";
+import { findTypeCompatibilityProblems } from "./types";
 
-export interface ReleaseOptions {
+export interface ReleaseCheckOptions {
   readonly tag?: string;
   readonly suites?: true;
 }
 
 const SUITES = [".ci/run", ".ci/long"];
 
-export function checkRelease({ tag, suites }: ReleaseOptions): number {
-  const fails = (suite: string): boolean => spawnSync(join(ROOT, suite), { stdio: "inherit" }).status !== 0;
+export function checkRelease({ tag, suites }: ReleaseCheckOptions): number {
+  const fails = (suite: string): boolean => spawnSync(join(PALISADE_ROOT, suite), { stdio: "inherit" }).status !== 0;
   const problems = [
-    ...findReleaseProblems({ root: ROOT, now: new Date(), tag }),
+    ...findReleaseProblems({ root: PALISADE_ROOT, now: new Date(), tag }),
     ...(generateDocs({ check: true }) === ExitCode.passed
       ? []
       : ["docs: generated pages are outdated; run npm run docs"]),
-    ...findTypeProblems(ROOT),
-    ...findTarballProblems(ROOT),
+    ...findTypeCompatibilityProblems(PALISADE_ROOT),
+    ...findTarballProblems(PALISADE_ROOT),
     ...(suites ? SUITES.filter(fails).map((suite) => `${suite}: failed; see its output above`) : []),
   ];
   const lines = [

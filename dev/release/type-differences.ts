@@ -9,11 +9,11 @@ import ts from "typescript";
  * Matches the files whose types aren't compared, because the manual doesn't describe the plan's types, and programs
  * only pass their values on.
  */
-const OPAQUE =
+const UNCOMPARED_FILES =
   /\/(?:model|pki|operations|policy|components\/run)\/|\/config\/(?!schema\/(?:allow|quota-schema)\.ts)|application-home\.ts$/;
 
 /** Returns a sentence for each difference, such as "ClusterOutputs.gateways is new and required". */
-export function compareExports(program: ts.Program, oldFile: string, newFile: string): readonly string[] {
+export function listExportTypeDifferences(program: ts.Program, oldFile: string, newFile: string): readonly string[] {
   const checker = program.getTypeChecker();
   const readExports = (path: string): ReadonlyMap<string, ts.Symbol> => {
     const file = program.getSourceFile(path);
@@ -23,12 +23,13 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
     return new Map((module ? checker.getExportsOfModule(module) : []).map((one) => [one.name, resolve(one)]));
   };
   const isOpaque = (symbol: ts.Symbol | undefined): boolean =>
-    symbol?.declarations?.some((one) => OPAQUE.test(one.getSourceFile().fileName) && !isOfLibrary(one)) === true;
+    symbol?.declarations?.some((one) => UNCOMPARED_FILES.test(one.getSourceFile().fileName) && !isFromLibrary(one)) ===
+    true;
   const listMembers = (type: ts.Type): ReadonlyMap<string, ts.Symbol> =>
     new Map(
       checker
         .getPropertiesOfType(type)
-        .filter(({ declarations = [] }) => declarations.every((one) => !isOfLibrary(one) && isPublic(one)))
+        .filter(({ declarations = [] }) => declarations.every((one) => !isFromLibrary(one) && isPublic(one)))
         .map((member) => [member.name, member]),
     );
 
@@ -47,8 +48,8 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
     const isRequired = after === now;
     if (wasRequired !== isRequired) return [`${name} has become ${wasRequired ? "optional" : "required"}`];
     if (before === after) return [];
-    const inBefore = listArguments(checker, before);
-    const inAfter = listArguments(checker, after);
+    const inBefore = listComponentTypes(checker, before);
+    const inAfter = listComponentTypes(checker, after);
     if (inBefore.length > 0 && inBefore.length === inAfter.length)
       return inBefore.flatMap((type, index) => compare(name, type, inAfter[index] ?? type));
     if (!(before.flags & after.flags & ts.TypeFlags.Object)) return [`${name} has another type`];
@@ -63,10 +64,10 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
         ? []
         : added.filter(([, one]) => !isOpaque(one)).map(([key]) => `${name}.${key} is new and required`)),
       ...[...members].flatMap(([key, member]) => {
-        const twin = current.get(key);
+        const counterpart = current.get(key);
         if (isOpaque(member)) return [];
-        if (twin === undefined) return `${name}.${key} is gone`;
-        return compare(`${name}.${key}`, checker.getTypeOfSymbol(member), checker.getTypeOfSymbol(twin));
+        if (counterpart === undefined) return `${name}.${key} is gone`;
+        return compare(`${name}.${key}`, checker.getTypeOfSymbol(member), checker.getTypeOfSymbol(counterpart));
       }),
     ];
   };
@@ -81,13 +82,13 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
   return exports
     .toSorted((one, other) => isFunction(one) - isFunction(other))
     .flatMap(([name, symbol]) => {
-      const twin = current.get(name);
-      return twin === undefined ? `${name} is gone` : compare(name, readType(symbol), readType(twin));
+      const counterpart = current.get(name);
+      return counterpart === undefined ? `${name} is gone` : compare(name, readType(symbol), readType(counterpart));
     });
 }
 
 /** Returns the types that a generic type, a map or a function is built from. */
-function listArguments(checker: ts.TypeChecker, type: ts.Type): readonly ts.Type[] {
+function listComponentTypes(checker: ts.TypeChecker, type: ts.Type): readonly ts.Type[] {
   const [signature] = type.getCallSignatures();
   if (signature !== undefined)
     return [signature.getReturnType(), ...signature.parameters.map((one) => checker.getTypeOfSymbol(one))];
@@ -99,7 +100,7 @@ function listArguments(checker: ts.TypeChecker, type: ts.Type): readonly ts.Type
   return isReference && !type.isClassOrInterface() ? checker.getTypeArguments(type as ts.TypeReference) : [];
 }
 
-function isOfLibrary(declaration: ts.Declaration): boolean {
+function isFromLibrary(declaration: ts.Declaration): boolean {
   return declaration.getSourceFile().fileName.includes("/node_modules/");
 }
 

@@ -7,7 +7,7 @@ import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, sym
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import ts from "typescript";
-import { compareExports } from "./type-differences";
+import { listExportTypeDifferences } from "./type-differences";
 
 /** The commits of the releases that were an npm package, and so exported types. */
 const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf" };
@@ -16,23 +16,23 @@ const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "pr
  * The file of accepted type differences. Each line is a difference that a released version has introduced, or whose fix
  * the changelog describes.
  */
-const ACCEPTED = "dev/release/accepted-type-differences.txt";
+const ACCEPTED_DIFFERENCES_FILE = "dev/release/accepted-type-differences.txt";
 
 /** Lists the compile errors of earlier releases' programs, and the incompatible changes of exported types. */
-export function findTypeProblems(root: string): readonly string[] {
+export function findTypeCompatibilityProblems(root: string): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), "palisade-releases-"));
   try {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
-    const missing = Object.values(RELEASES).filter((commit) => !extract(root, commit, join(folder, commit)));
+    const missing = Object.values(RELEASES).filter((commit) => !extractCommit(root, commit, join(folder, commit)));
     if (missing.length > 0) return [`Git: lacks the released commits ${missing.join(", ")}; run git fetch --unshallow`];
-    return check(root, folder);
+    return checkAgainstReleases(root, folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** Extracts the files of a commit into a new folder. Returns false if that fails. */
-function extract(root: string, commit: string, target: string): boolean {
+function extractCommit(root: string, commit: string, target: string): boolean {
   mkdirSync(target);
   try {
     const input = execFileSync("git", ["archive", commit], { cwd: root, maxBuffer: 2 ** 28, stdio: "pipe" });
@@ -43,7 +43,7 @@ function extract(root: string, commit: string, target: string): boolean {
   }
 }
 
-function check(root: string, folder: string): readonly string[] {
+function checkAgainstReleases(root: string, folder: string): readonly string[] {
   // The programs to compile are those of the released projects in test/e2e/released, and each release's examples.
   const sources = [
     ...globSync("test/e2e/released/*/index.ts.txt", { cwd: root }).map((file) => join(root, file)),
@@ -74,9 +74,11 @@ function check(root: string, folder: string): readonly string[] {
       return `${name}:${line}: no longer compiles (${ts.flattenDiagnosticMessageText(messageText, " ")}); restore the type`;
     }),
   );
-  const accepted = readFileSync(join(root, ACCEPTED), "utf8").split(/\r?\n/);
+  const accepted = readFileSync(join(root, ACCEPTED_DIFFERENCES_FILE), "utf8").split(/\r?\n/);
   const differences = pairs
-    .flatMap(({ release, old, now }) => compareExports(program, old, now).map((text) => `${release} ${text}`))
+    .flatMap(({ release, old, now }) =>
+      listExportTypeDifferences(program, old, now).map((text) => `${release} ${text}`),
+    )
     .filter((text) => !accepted.includes(text));
   return [...errors, ...differences.map((text) => `types: ${text}; add an optional member instead of changing one`)];
 }

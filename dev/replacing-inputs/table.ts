@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { grouped } from "../../model/grouped";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { groupByKey } from "../../model/grouping";
 import { moduleSources } from "../../test/rigs/lab/programs";
 import {
   flatten,
@@ -16,29 +16,29 @@ import {
   readPackageVersion,
   type Shape,
 } from "../../test/rigs/providers/bridge-names";
-import type { Input, Inputs } from "./plans";
+import type { InputReplacementResults, ReplacementResultsByInput } from "./plans";
 
 type Row = readonly [module: string, name: string, entries: readonly string[]];
 
 /** Returns a name without its plural ending, because Pulumi gives lists plural names. */
-const stem = (name: string): string => flatten(name).replace(/(?:ie|y|e|s)+$/, "");
+const stripPluralEnding = (name: string): string => flatten(name).replace(/(?:ie|y|e|s)+$/, "");
 
 /**
  * Maps each of Pulumi's inputs to Terraform's attribute. Pulumi shortens some names, such as `rest_api_id` and
  * `alarm_name`.
  */
-function pairNames(shape: Shape, inputs: Inputs, renamed: Readonly<Record<string, string>> = {}) {
+function pairNames(shape: Shape, inputs: ReplacementResultsByInput, renamed: Readonly<Record<string, string>> = {}) {
   const pairs = new Map<string, string>();
   const free = new Set(Object.keys(inputs));
   const rules: readonly ((name: string, key: string) => boolean)[] = [
     (name, key) => flatten(renamed[key] ?? key) === flatten(name),
-    (name, key) => stem(key) === stem(name),
+    (name, key) => stripPluralEnding(key) === stripPluralEnding(name),
     (name, key) => flatten(key.replace(/_(?:id|arn|name)$/, "")) === flatten(name),
     (name, key) => name === "name" && key.endsWith("_name"),
   ];
   for (const matches of rules) {
-    for (const name of [...shape.keys()].filter((one) => !pairs.has(one))) {
-      const [key, other] = [...free].filter((one) => matches(name, one));
+    for (const name of [...shape.keys()].filter((candidate) => !pairs.has(candidate))) {
+      const [key, other] = [...free].filter((candidate) => matches(name, candidate));
       if (key !== undefined && other === undefined && free.delete(key)) pairs.set(name, key);
     }
   }
@@ -52,7 +52,7 @@ function pairNames(shape: Shape, inputs: Inputs, renamed: Readonly<Record<string
 function findTerraformType(
   path: string,
   shape: Shape,
-  planned: Readonly<Record<string, Inputs>>,
+  planned: Readonly<Record<string, ReplacementResultsByInput>>,
   names: ReadonlyMap<string, string>,
 ) {
   const known = path.replace(/^alb\//, "lb/").replace(/^(s3\/.*)V2$/, "$1");
@@ -72,17 +72,25 @@ function findTerraformType(
 }
 
 /** Returns whether a change of an input always, sometimes or never replaces its resource. */
-function decide({ plans: { unknown, up, down, added }, fields }: Input): "always" | "sometimes" | "never" {
+function classifyReplacement({
+  plans: { unknown, up, down, added },
+  fields,
+}: InputReplacementResults): "always" | "sometimes" | "never" {
   const answers = [unknown, up, down].filter((answer) => answer !== null);
   if (answers.length === 0) return "sometimes";
   if ((up && down) || answers.every(Boolean)) return "always";
   return answers.includes(true) || (fields && added) ? "sometimes" : "never";
 }
 
-function listAwsRows(planned: Readonly<Record<string, Inputs>>): readonly Row[] {
+function listAwsRows(planned: Readonly<Record<string, ReplacementResultsByInput>>): readonly Row[] {
   const shapes = parseInterfaces(readPackageFile("aws", "types/input.d.ts"));
   const names = new Map(Object.keys(planned).map((type) => [flatten(type), type]));
-  const listEntries = (shape: Shape, inputs: Inputs, depth: number, type = ""): readonly string[] => {
+  const listEntries = (
+    shape: Shape,
+    inputs: ReplacementResultsByInput,
+    depth: number,
+    type = "",
+  ): readonly string[] => {
     const pairs = pairNames(shape, inputs, RENAMED_ATTRIBUTES[type]);
     return [...shape].flatMap(([name, declared]) => {
       const input = inputs[pairs.get(name) ?? ""];
@@ -90,7 +98,7 @@ function listAwsRows(planned: Readonly<Record<string, Inputs>>): readonly Row[] 
       // An input without a plan may replace the resource. Either Pulumi's package is newer than the provider, or the
       // block is nested too deeply.
       if (input === undefined) return name === "tagsAll" ? [] : [`${name}?`];
-      const own = decide(input);
+      const own = classifyReplacement(input);
       // A set only may replace the resource, because a plan names the set as a whole, whichever of its fields is the
       // cause.
       if (own === "always") return [input.isSet ? `${name}?` : name];
@@ -102,7 +110,7 @@ function listAwsRows(planned: Readonly<Record<string, Inputs>>): readonly Row[] 
       return isVague ? [`${name}?`] : below.map((entry) => `${name}.${entry}`);
     });
   };
-  return readdirSync(join(ROOT, "node_modules/@pulumi/aws"), { recursive: true, encoding: "utf8" })
+  return readdirSync(join(PALISADE_ROOT, "node_modules/@pulumi/aws"), { recursive: true, encoding: "utf8" })
     .filter((file) => /^(?!types)\w+\/(?!get[A-Z])\w+\.d\.ts$/.test(file))
     .sort()
     .flatMap((file): readonly Row[] => {
@@ -146,10 +154,10 @@ function listKubernetesRows(): readonly Row[] {
   return [...rows, configMap];
 }
 
-export function renderTable(planned: Readonly<Record<string, Inputs>>): string {
-  const modules = [...grouped([...listAwsRows(planned), ...listKubernetesRows()], ([module]) => module)].map(
+export function renderReplacingInputsTable(planned: Readonly<Record<string, ReplacementResultsByInput>>): string {
+  const modules = [...groupByKey([...listAwsRows(planned), ...listKubernetesRows()], ([module]) => module)].map(
     ([module, rows]) => [module, ...rows.map(([, name, entries]) => `${name}=${entries.join()}`)].join(" "),
   );
-  const lines = [...grouped(modules, (text) => text.slice(0, "aws:a".length)).values()].map((all) => all.join(";"));
+  const lines = [...groupByKey(modules, (text) => text.slice(0, "aws:a".length)).values()].map((all) => all.join(";"));
   return [`# Generated by dev/replacing-inputs for @pulumi/aws ${readPackageVersion("aws")}`, ...lines, ""].join("\n");
 }

@@ -15,11 +15,11 @@ import { moduleSources } from "../../test/rigs/lab/programs";
 import { confineTo, installTerraformProvider } from "../../test/rigs/providers/plugins";
 
 /** Stands for a value that is unknown when Terraform plans. */
-export const UNKNOWN = Symbol("unknown");
-export const REGION = "us-east-1";
+export const TERRAFORM_UNKNOWN_VALUE = Symbol("unknown");
+export const PROVIDER_AWS_REGION = "us-east-1";
 
 /** The schema of a Terraform resource type or of a nested block, as the provider returns it. */
-export interface Block {
+export interface TerraformBlockSchema {
   readonly attributes: readonly {
     name: string;
     type: Buffer;
@@ -28,30 +28,30 @@ export interface Block {
     writeOnly: boolean;
   }[];
   /** The nested blocks. `nesting` is 1 for an object, 2 for a list, and 3 for a set. */
-  readonly blockTypes: readonly { typeName: string; block: Block; nesting: number }[];
+  readonly blockTypes: readonly { typeName: string; block: TerraformBlockSchema; nesting: number }[];
 }
 
 interface Response {
   readonly diagnostics: readonly { severity: number; summary: string }[];
-  readonly provider: { block: Block };
-  readonly resourceSchemas: Readonly<Record<string, { block: Block }>>;
+  readonly provider: { block: TerraformBlockSchema };
+  readonly resourceSchemas: Readonly<Record<string, { block: TerraformBlockSchema }>>;
   readonly requiresReplace: readonly { steps: readonly { attributeName?: string }[] }[];
 }
 
 /** Encodes a value as MessagePack. Numbers must be below 128. */
-function pack(value: unknown): readonly number[] {
+function encodeMessagePack(value: unknown): readonly number[] {
   const head = (tag: number, { length }: { length: number }) => [tag, length >> 8, length & 255];
-  if (value === UNKNOWN) return [0xd4, 0, 0];
+  if (value === TERRAFORM_UNKNOWN_VALUE) return [0xd4, 0, 0];
   if (value === null || value === undefined) return [0xc0];
   if (typeof value === "boolean") return [value ? 0xc3 : 0xc2];
   if (typeof value === "number") return [value];
   if (typeof value === "string") return [...head(0xda, value), ...Buffer.from(value)];
-  if (Array.isArray(value)) return head(0xdc, value).concat(...value.map(pack));
-  return head(0xde, Object.keys(value)).concat(...Object.entries(value).flat().map(pack));
+  if (Array.isArray(value)) return head(0xdc, value).concat(...value.map(encodeMessagePack));
+  return head(0xde, Object.keys(value)).concat(...Object.entries(value).flat().map(encodeMessagePack));
 }
 
 /** Returns the values of a block in which no attribute or nested block is set. */
-export function createEmpty({ attributes, blockTypes }: Block): Record<string, unknown> {
+export function createEmptyBlockValues({ attributes, blockTypes }: TerraformBlockSchema): Record<string, unknown> {
   return Object.fromEntries([
     ...attributes.map(({ name }) => [name, null]),
     ...blockTypes.map(({ typeName, nesting }) => [typeName, nesting === 1 ? null : []]),
@@ -61,7 +61,7 @@ export function createEmpty({ attributes, blockTypes }: Block): Record<string, u
 /**
  * Starts Terraform's AWS provider, and returns its resource schemas and the functions to plan a change and to stop it.
  */
-export async function startProvider() {
+export async function startTerraformAwsProvider() {
   const sources = moduleSources("bridge", "github.com/hashicorp/terraform-plugin-go");
   const protocol = loadSync(join(sources, "tfprotov5/internal/tfplugin5/tfplugin5.proto"));
   const program = globSync(`${installTerraformProvider("aws")}_v*`);
@@ -77,7 +77,7 @@ export async function startProvider() {
     "TF_PLUGIN_MAGIC_COOKIE=d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2",
     ...["TF_LOG_SDK=off", "TF_LOG_PROVIDER_AWS=off", "GOGC=400"],
   ];
-  const encode = (value: unknown) => ({ msgpack: Buffer.from(pack(value)) });
+  const encode = (value: unknown) => ({ msgpack: Buffer.from(encodeMessagePack(value)) });
   let client: Client;
   let stop: () => void;
   const call = (method: string, request: object, message = method) =>
@@ -99,8 +99,14 @@ export async function startProvider() {
     client = new Client(`unix:${String(line).split("|")[3]}`, credentials.createInsecure(), options);
     const schema = known ?? (await call("GetSchema", {}, "GetProviderSchema"));
     const config = encode({
-      ...createEmpty(schema.provider.block),
-      ...{ region: REGION, access_key: "test", secret_key: "test", max_retries: 1, skip_metadata_api_check: "true" },
+      ...createEmptyBlockValues(schema.provider.block),
+      ...{
+        region: PROVIDER_AWS_REGION,
+        access_key: "test",
+        secret_key: "test",
+        max_retries: 1,
+        skip_metadata_api_check: "true",
+      },
       ...{ skip_credentials_validation: true, skip_requesting_account_id: true },
     });
     const problem = (await call("Configure", { config })).diagnostics.find(({ severity }) => severity === 1);

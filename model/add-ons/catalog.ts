@@ -1,48 +1,48 @@
 /** Lists every add-on, whether or not a stack file installs it. */
 
-import { CLUSTER_DNS } from "../kubernetes/cluster-dns";
-import type { AddOn, Workload } from "./add-on";
-import { CLUSTER_AUTOSCALER } from "./autoscaler";
-import { CERT_MANAGER } from "./cert-manager";
-import { CERTIFICATE_APPROVER } from "./certificate-approver";
-import { CILIUM } from "./cilium";
-import { CLOUD_CONTROLLER } from "./cloud-controller";
-import { FALCO } from "./falco";
-import { FLUX } from "./flux";
-import { GATEWAY_API } from "./gateway-api";
-import { KUBE_BENCH } from "./kube-bench";
-import { FLUENT_BIT } from "./log-forwarder";
-import { METRICS_SERVER } from "./metrics-server";
-import type { Chart } from "./release";
-import { SNAPSHOT_CONTROLLER } from "./snapshot-controller";
-import { VOLUME_DRIVER } from "./volumes";
+import { CLUSTER_DNS_ADD_ON } from "../kubernetes/cluster-dns";
+import type { AddOn, WorkloadDefinition } from "./add-on";
+import { CLUSTER_AUTOSCALER_ADD_ON } from "./autoscaler";
+import { CERT_MANAGER_ADD_ON } from "./cert-manager";
+import { CERTIFICATE_APPROVER_ADD_ON } from "./certificate-approver";
+import { CILIUM_ADD_ON } from "./cilium";
+import { CLOUD_CONTROLLER_ADD_ON } from "./cloud-controller";
+import { FALCO_ADD_ON } from "./falco";
+import { FLUX_ADD_ON } from "./flux";
+import { GATEWAY_API_ADD_ON } from "./gateway-api";
+import { KUBE_BENCH_ADD_ON } from "./kube-bench";
+import { LOG_FORWARDER_ADD_ON } from "./log-forwarder";
+import { METRICS_SERVER_ADD_ON } from "./metrics-server";
+import type { PinnedChart } from "./release";
+import { SNAPSHOT_CONTROLLER_ADD_ON } from "./snapshot-controller";
+import { EBS_DRIVER_ADD_ON } from "./volumes";
 
 /**
  * All add-ons, each after those that it depends on, so that the first one that isn't ready is the likely cause of a
  * failure.
  */
 export const ADD_ONS: readonly AddOn[] = [
-  GATEWAY_API,
-  CLOUD_CONTROLLER,
-  CERTIFICATE_APPROVER,
-  CILIUM,
-  CLUSTER_DNS,
-  FLUENT_BIT,
-  FALCO,
-  KUBE_BENCH,
-  METRICS_SERVER,
-  SNAPSHOT_CONTROLLER,
-  VOLUME_DRIVER,
-  CLUSTER_AUTOSCALER,
-  CERT_MANAGER,
-  FLUX,
+  GATEWAY_API_ADD_ON,
+  CLOUD_CONTROLLER_ADD_ON,
+  CERTIFICATE_APPROVER_ADD_ON,
+  CILIUM_ADD_ON,
+  CLUSTER_DNS_ADD_ON,
+  LOG_FORWARDER_ADD_ON,
+  FALCO_ADD_ON,
+  KUBE_BENCH_ADD_ON,
+  METRICS_SERVER_ADD_ON,
+  SNAPSHOT_CONTROLLER_ADD_ON,
+  EBS_DRIVER_ADD_ON,
+  CLUSTER_AUTOSCALER_ADD_ON,
+  CERT_MANAGER_ADD_ON,
+  FLUX_ADD_ON,
 ];
 
 /** The pinned Helm charts of all add-ons. */
-export const CHARTS: readonly Chart[] = ADD_ONS.flatMap(({ chart }) => chart ?? []);
+export const ADD_ON_CHARTS: readonly PinnedChart[] = ADD_ONS.flatMap(({ chart }) => chart ?? []);
 
 /** A workload together with the name of the add-on that runs it. */
-export interface AddOnWorkload extends Workload {
+export interface AddOnWorkload extends WorkloadDefinition {
   readonly addOn: string;
 }
 
@@ -51,7 +51,7 @@ export const ADD_ON_WORKLOADS: readonly AddOnWorkload[] = ADD_ONS.flatMap(({ nam
 );
 
 export function getAddOn(name: string): AddOn {
-  const addOn = ADD_ONS.find((one) => one.name === name);
+  const addOn = ADD_ONS.find((candidate) => candidate.name === name);
   if (addOn === undefined) throw new Error(`the add-on ${name} is missing from ADD_ONS`);
   return addOn;
 }

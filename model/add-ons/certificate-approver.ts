@@ -5,24 +5,26 @@
 
 import type { StackConfig } from "../../config/schema/schema";
 import { getNodeDomain } from "../names";
-import { type NetworkPlan, segmentOf } from "../network/network";
-import { overrideImage } from "../registries";
-import { type AddOn, CONTROLLER, type Requests } from "./add-on";
-import { replicasOf } from "./placement";
+import { getTierPlan, type NetworkPlan } from "../network/network";
+import { applyImagePin } from "../registries";
+import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, type ContainerRequests } from "./add-on";
+import { countControllerReplicas } from "./placement";
 
 /** The name of the approver and its RBAC role. The policies find the role by this name. */
 const NAME = "kubelet-csr-approver";
-export const APPROVER_REQUESTS: Requests = { cpu: "20m", memory: "64Mi" };
+export const APPROVER_RESOURCE_REQUESTS: ContainerRequests = { cpu: "20m", memory: "64Mi" };
 
 /**
  * The add-on kubelet-csr-approver. It has no chart, because components/kubernetes/certificate-approver.ts creates its
  * objects.
  */
-export const CERTIFICATE_APPROVER = {
+export const CERTIFICATE_APPROVER_ADD_ON = {
   name: NAME,
   image:
     "ghcr.io/postfinance/kubelet-csr-approver:v1.2.15@sha256:6469ef517d2b6d3cb108fce8a913483533a48b1cd78b5d4af307fa09e04a7818",
-  workloads: [{ ...CONTROLLER, name: NAME, containers: [{ defaults: APPROVER_REQUESTS }] }],
+  workloads: [
+    { ...CONTROLLER_DEPLOYMENT_DEFAULTS, name: NAME, containers: [{ defaults: APPROVER_RESOURCE_REQUESTS }] },
+  ],
 } as const satisfies AddOn;
 
 export interface CertificateApproverPlan {
@@ -46,10 +48,10 @@ export function planCertificateApprover(config: StackConfig, network: NetworkPla
     name: NAME,
     namespace: "kube-system",
     purpose: "certificates of kubelets",
-    image: overrideImage(config, CERTIFICATE_APPROVER.image),
-    replicas: replicasOf(config),
-    names: nodeNames(config.account.region),
-    networks: segmentOf(network, "worker").cidrs,
+    image: applyImagePin(config, CERTIFICATE_APPROVER_ADD_ON.image),
+    replicas: countControllerReplicas(config),
+    names: buildNodeNamePattern(config.account.region),
+    networks: getTierPlan(network, "worker").cidrs,
   };
 }
 
@@ -57,7 +59,7 @@ export function planCertificateApprover(config: StackConfig, network: NetworkPla
  * Returns a regular expression for the DNS names that EC2 derives from an instance's address, such as
  * "ip-10-20-16-10.eu-central-1.compute.internal".
  */
-function nodeNames(region: string): string {
+function buildNodeNamePattern(region: string): string {
   const domain = getNodeDomain(region);
   return `^ip(-[0-9]{1,3}){4}\\.${domain.replaceAll(".", "\\.")}$`;
 }

@@ -3,13 +3,19 @@
  * whose instance is gone.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { overrideImage } from "../registries";
-import { type AddOn, CONTROLLER, listContainers } from "./add-on";
-import { API_ON_LOOPBACK, FROM_THE_START, ON_CONTROL_PLANES, RESTRICTED_CONTAINER, RESTRICTED_POD } from "./placement";
-import { type ReleasePlan, selectImage, tagOf } from "./release";
-import { resources } from "./value-formats";
+import { applyImagePin } from "../registries";
+import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS, describeContainersByValuesPrefix } from "./add-on";
+import {
+  CONTROL_PLANE_NODE_SELECTOR,
+  KUBE_PRISM_ENV_VARIABLES,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
+  STARTUP_TAINT_TOLERATIONS,
+} from "./placement";
+import { getImageTagAndDigest, type HelmReleasePlan, selectImageForKubernetesVersion } from "./release";
+import { acceptAnyResources } from "./value-validators";
 
-export const CLOUD_CONTROLLER = {
+export const CLOUD_CONTROLLER_ADD_ON = {
   name: "aws-cloud-controller-manager",
   chart: {
     name: "aws-cloud-controller-manager",
@@ -24,39 +30,47 @@ export const CLOUD_CONTROLLER = {
     37: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.37.0@sha256:af3cbf70e40471e334bacddb7f35bf7ade422bf2f23bc4b47513bea3f3ef1875",
   },
   workloads: [
-    { ...CONTROLLER, kind: "DaemonSet", name: "aws-cloud-controller-manager", containers: listContainers("") },
+    {
+      ...CONTROLLER_DEPLOYMENT_DEFAULTS,
+      kind: "DaemonSet",
+      name: "aws-cloud-controller-manager",
+      containers: describeContainersByValuesPrefix(""),
+    },
   ],
-  tuning: { resources },
+  tuning: { resources: acceptAnyResources },
 } as const satisfies AddOn;
 
 /**
  * The RBAC rules that the node controllers need. They replace the chart's own list, which allows everything on nodes,
  * and creating tokens for all service accounts, with which the controller's pods could act as anyone.
  */
-const RIGHTS = [
-  rights("", ["nodes"], ["get", "list", "watch", "update", "patch", "delete"]),
-  rights("", ["nodes/status"], ["patch"]),
-  rights("", ["events"], ["create", "patch", "update"]),
-  rights("coordination.k8s.io", ["leases"], ["create", "get", "update"]),
-  rights("authentication.k8s.io", ["tokenreviews"], ["create"]),
-  rights("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
+const CLUSTER_ROLE_RULES = [
+  buildRbacRule("", ["nodes"], ["get", "list", "watch", "update", "patch", "delete"]),
+  buildRbacRule("", ["nodes/status"], ["patch"]),
+  buildRbacRule("", ["events"], ["create", "patch", "update"]),
+  buildRbacRule("coordination.k8s.io", ["leases"], ["create", "get", "update"]),
+  buildRbacRule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+  buildRbacRule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
 ];
 
-function rights(group: string, resources: readonly string[], verbs: readonly string[]) {
+function buildRbacRule(group: string, resources: readonly string[], verbs: readonly string[]) {
   return { apiGroups: [group], resources, verbs };
 }
 
-export function planCloudController(config: StackConfig): ReleasePlan {
-  const image = overrideImage(config, selectImage(CLOUD_CONTROLLER.images, config.kubernetes.version));
+export function planCloudController(config: StackConfig): HelmReleasePlan {
+  const image = applyImagePin(
+    config,
+    selectImageForKubernetesVersion(CLOUD_CONTROLLER_ADD_ON.images, config.kubernetes.version),
+  );
   return {
-    name: CLOUD_CONTROLLER.name,
+    name: CLOUD_CONTROLLER_ADD_ON.name,
     namespace: "kube-system",
     after: [],
     purpose: "nodes' zones and provider IDs",
-    chart: CLOUD_CONTROLLER.chart,
+    chart: CLOUD_CONTROLLER_ADD_ON.chart,
     images: [image],
     values: {
-      image: { tag: tagOf(image) },
+      image: { tag: getImageTagAndDigest(image) },
       args: [
         "--v=2",
         "--cloud-provider=aws",
@@ -70,12 +84,12 @@ export function planCloudController(config: StackConfig): ReleasePlan {
       // The pods use the host network, because the instance metadata service doesn't respond to a client that is one
       // hop away.
       hostNetworking: true,
-      env: API_ON_LOOPBACK,
-      nodeSelector: ON_CONTROL_PLANES,
-      tolerations: FROM_THE_START,
-      clusterRoleRules: RIGHTS,
-      podSecurityContext: RESTRICTED_POD,
-      securityContext: RESTRICTED_CONTAINER,
+      env: KUBE_PRISM_ENV_VARIABLES,
+      nodeSelector: CONTROL_PLANE_NODE_SELECTOR,
+      tolerations: STARTUP_TAINT_TOLERATIONS,
+      clusterRoleRules: CLUSTER_ROLE_RULES,
+      podSecurityContext: RESTRICTED_POD_SECURITY_CONTEXT,
+      securityContext: RESTRICTED_CONTAINER_SECURITY_CONTEXT,
       resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "256Mi" } },
     },
   };

@@ -1,12 +1,12 @@
 /** Plans the Gateway API CRDs, with whose routes teams declare which requests go to which Service. */
 
 import type { AddOn } from "./add-on";
-import type { ReleasePlan } from "./release";
+import type { HelmReleasePlan } from "./release";
 
 /**
  * The add-on that installs the Gateway API CRDs. It must come before Cilium, which looks for them only when it starts.
  */
-export const GATEWAY_API = {
+export const GATEWAY_API_ADD_ON = {
   name: "gateway-api",
   chart: {
     name: "gateway-api",
@@ -17,13 +17,13 @@ export const GATEWAY_API = {
   },
 } as const satisfies AddOn;
 
-export function planGatewayApi(): ReleasePlan {
+export function planGatewayApi(): HelmReleasePlan {
   return {
-    name: GATEWAY_API.name,
+    name: GATEWAY_API_ADD_ON.name,
     namespace: "kube-system",
     after: [],
     purpose: "kinds of objects for routes",
-    chart: GATEWAY_API.chart,
+    chart: GATEWAY_API_ADD_ON.chart,
     images: [],
     values: {},
   };

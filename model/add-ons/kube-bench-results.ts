@@ -9,14 +9,14 @@
  * arguments.
  */
 
-import type { ScrapedComponent } from "../../config/schema/applications-schema";
+import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
 
 /** The versions of the CIS Kubernetes Benchmark for which the expected results are known. */
-export const KUBE_BENCH_BENCHMARKS = ["1.10", "1.11", "1.12"] as const;
-export type KubeBenchBenchmark = (typeof KUBE_BENCH_BENCHMARKS)[number];
+export const KUBE_BENCH_BENCHMARK_VERSIONS = ["1.10", "1.11", "1.12"] as const;
+export type KubeBenchBenchmarkVersion = (typeof KUBE_BENCH_BENCHMARK_VERSIONS)[number];
 
 /** A failure or warning that kube-bench reports for some controls on a correct Talos node. */
-export interface ExpectedResult {
+export interface ExpectedKubeBenchResult {
   /** The numbers of the CIS controls, such as "1.1.1". */
   readonly ids: readonly string[];
   /** The status that kube-bench reports: FAIL for a check that it decides itself, and WARN for a manual check. */
@@ -28,27 +28,28 @@ export interface ExpectedResult {
   readonly kind: "false" | "choice";
   readonly reason: string;
   /** The benchmark versions that have this result. By default, all versions have it. */
-  readonly benchmarks?: readonly KubeBenchBenchmark[];
+  readonly benchmarks?: readonly KubeBenchBenchmarkVersion[];
   /**
    * The contract of the machine configuration under which this result occurs. By default, it occurs under all
    * contracts.
    */
   readonly contract?: "1.13" | "1.14";
   /** The component that `applications.scraper.components` must list for this result to occur. */
-  readonly scraped?: ScrapedComponent;
+  readonly scraped?: MetricsScrapeComponent;
 }
 
 /** The heading under which reports and the docs list each kind of expected result. */
-export const KUBE_BENCH_KINDS: Readonly<Record<ExpectedResult["kind"], string>> = {
+export const EXPECTED_RESULT_HEADINGS: Readonly<Record<ExpectedKubeBenchResult["kind"], string>> = {
   choice: "Options that this stack does not use",
   false: "The node is correct, but kube-bench cannot see it",
 };
 
-const CONFIG_FILE = "The kubelet reads this setting from /etc/kubernetes/kubelet.yaml, which the pod does not see";
+const CONFIG_FILE_REASON =
+  "The kubelet reads this setting from /etc/kubernetes/kubelet.yaml, which the pod does not see";
 
-export const KUBE_BENCH: readonly ExpectedResult[] = [
+export const EXPECTED_KUBE_BENCH_RESULTS: readonly ExpectedKubeBenchResult[] = [
   {
-    ids: numbered("1.1", 1, 6),
+    ids: listControlIds("1.1", 1, 6),
     result: "FAIL",
     kind: "false",
     reason: "There are no manifest files: Talos passes the control plane's pods to the kubelet over loopback",
@@ -67,7 +68,7 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     reason: "etcd's data is on the host, in a folder of etcd's own user, which has a number but no name",
   },
   {
-    ids: numbered("1.1", 13, 18),
+    ids: listControlIds("1.1", 13, 18),
     result: "FAIL",
     kind: "false",
     reason: "There is no admin.conf, and no kubeconfig of a component outside the component's own folder",
@@ -176,7 +177,7 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     kind: "false",
     reason: "The kubelet's configuration has another name, and the pod does not see it",
   },
-  { ids: ["4.2.1", "4.2.2", "4.2.3"], result: "FAIL", kind: "false", reason: CONFIG_FILE },
+  { ids: ["4.2.1", "4.2.2", "4.2.3"], result: "FAIL", kind: "false", reason: CONFIG_FILE_REASON },
   {
     ids: ["4.2.7"],
     result: "WARN",
@@ -195,8 +196,8 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     kind: "false",
     reason: "The minimum is TLS 1.3, whose cipher suites are all strong, so none are listed",
   },
-  { ids: ["4.2.13"], result: "WARN", kind: "false", reason: CONFIG_FILE },
-  { ids: ["4.2.14"], result: "WARN", kind: "false", reason: CONFIG_FILE, benchmarks: ["1.11", "1.12"] },
+  { ids: ["4.2.13"], result: "WARN", kind: "false", reason: CONFIG_FILE_REASON },
+  { ids: ["4.2.14"], result: "WARN", kind: "false", reason: CONFIG_FILE_REASON, benchmarks: ["1.11", "1.12"] },
   {
     ids: ["4.2.15"],
     result: "WARN",
@@ -211,12 +212,12 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
  * Returns the expected kube-bench results for a benchmark version, a machine configuration contract and the scraped
  * components, in the order of the benchmark.
  */
-export function expectedResults(
-  benchmark: KubeBenchBenchmark,
-  contract: NonNullable<ExpectedResult["contract"]>,
-  scraped: readonly ScrapedComponent[] = [],
-): readonly ExpectedResult[] {
-  return KUBE_BENCH.filter(
+export function listExpectedKubeBenchResults(
+  benchmark: KubeBenchBenchmarkVersion,
+  contract: NonNullable<ExpectedKubeBenchResult["contract"]>,
+  scraped: readonly MetricsScrapeComponent[] = [],
+): readonly ExpectedKubeBenchResult[] {
+  return EXPECTED_KUBE_BENCH_RESULTS.filter(
     (expected) =>
       (expected.benchmarks?.includes(benchmark) ?? true) &&
       (expected.contract ?? contract) === contract &&
@@ -225,6 +226,6 @@ export function expectedResults(
 }
 
 /** Returns the numbers of a range of controls, such as "1.1.1" to "1.1.6". */
-function numbered(section: string, first: number, last: number): readonly string[] {
-  return Array.from({ length: last - first + 1 }, (_, place) => `${section}.${first + place}`);
+function listControlIds(section: string, first: number, last: number): readonly string[] {
+  return Array.from({ length: last - first + 1 }, (_, offset) => `${section}.${first + offset}`);
 }

@@ -2,25 +2,30 @@
  * Plans the CronJobs that run kube-bench daily on a control plane node and on a worker, and that print each difference
  * from the expected results.
  */
-import { OFF } from "../../config/schema/change";
-import { protection } from "../../config/schema/effects";
+import { IF_TURNED_OFF } from "../../config/schema/change-conditions";
+import { defineProtectionLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
-import { type KubernetesObject, type ObjectGroup, OURS } from "../kubernetes/object";
-import { contractOf } from "../machine/contract";
+import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "../kubernetes/object";
+import { getTalosVersionContract } from "../machine/contract";
 import { chooseImageName } from "../registries";
 import type { AddOn } from "./add-on";
-import { expectedResults } from "./kube-bench-results";
-import { CONTROL_PLANE, RESTRICTED_CONTAINER, RESTRICTED_POD, WORKING_NODES } from "./placement";
+import { listExpectedKubeBenchResults } from "./kube-bench-results";
+import {
+  CONTROL_PLANE_LABEL,
+  NODE_READINESS_ADD_ONS,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
+} from "./placement";
 
-export const KUBE_BENCH = {
+export const KUBE_BENCH_ADD_ON = {
   name: "kube-bench",
   image:
     "public.ecr.aws/aquasecurity/kube-bench:v0.15.6@sha256:861900910eec45b54a97e4a2af81b16fae7203d768f7f8e7de3b7456807870f5",
-  onChange: { enabled: [protection("turns off the daily CIS benchmark", OFF)] },
+  onChange: { enabled: [defineProtectionLossEffect("turns off the daily CIS benchmark", IF_TURNED_OFF)] },
 } as const satisfies AddOn;
 
 const BENCHMARK = "1.12";
-const ACCOUNT = { name: "kube-bench", namespace: "kube-system", labels: OURS } as const;
+const ACCOUNT = { name: "kube-bench", namespace: "kube-system", labels: MANAGED_BY_PALISADE_LABEL } as const;
 
 /**
  * The shell script that runs kube-bench and compares its results, which look like "1.2.6=FAIL", with the expected ones.
@@ -46,22 +51,22 @@ const TARGETS = [
 ] as const;
 
 /** Plans kube-bench's service account, and a CronJob for each kind of node. */
-export function kubeBench(config: StackConfig): ObjectGroup {
+export function planKubeBench(config: StackConfig): KubernetesObjectGroup {
   const scraped = config.applications.scraper?.components;
-  const expected = expectedResults(BENCHMARK, contractOf(config), scraped).flatMap(({ ids, result }) =>
-    ids.map((id) => `${id}=${result}`),
+  const expected = listExpectedKubeBenchResults(BENCHMARK, getTalosVersionContract(config), scraped).flatMap(
+    ({ ids, result }) => ids.map((id) => `${id}=${result}`),
   );
   return {
     name: "benchmark",
-    after: WORKING_NODES,
+    after: NODE_READINESS_ADD_ONS,
     objects: [
       { apiVersion: "v1", kind: "ServiceAccount", metadata: ACCOUNT, automountServiceAccountToken: false },
-      ...TARGETS.map((target) => cronJob(target, expected, chooseImageName(config, KUBE_BENCH.image))),
+      ...TARGETS.map((target) => buildCronJob(target, expected, chooseImageName(config, KUBE_BENCH_ADD_ON.image))),
     ],
   };
 }
 
-function cronJob(
+function buildCronJob(
   { role, target, section, operator }: (typeof TARGETS)[number],
   expected: readonly string[],
   image: string,
@@ -73,12 +78,12 @@ function cronJob(
     // kube-bench needs the host's PID namespace to read the arguments of the node's processes. It reads none of the
     // node's files, and it can't inspect the processes further, because it runs as a user that no other pod has.
     hostPID: true,
-    securityContext: { ...RESTRICTED_POD, runAsUser: 64_123 },
+    securityContext: { ...RESTRICTED_POD_SECURITY_CONTEXT, runAsUser: 64_123 },
     tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
     affinity: {
       nodeAffinity: {
         requiredDuringSchedulingIgnoredDuringExecution: {
-          nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_PLANE, operator }] }],
+          nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_PLANE_LABEL, operator }] }],
         },
       },
     },
@@ -89,9 +94,9 @@ function cronJob(
         command: ["sh", "-c", SCRIPT],
         env: [
           { name: "TARGET", value: target },
-          { name: "EXPECTED", value: expected.filter((one) => one.startsWith(section)).join(" ") },
+          { name: "EXPECTED", value: expected.filter((result) => result.startsWith(section)).join(" ") },
         ],
-        securityContext: RESTRICTED_CONTAINER,
+        securityContext: RESTRICTED_CONTAINER_SECURITY_CONTEXT,
         resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } },
       },
     ],

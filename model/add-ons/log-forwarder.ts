@@ -8,47 +8,62 @@
 
 import { createHash } from "node:crypto";
 import { stringify } from "yaml";
-import { OFF } from "../../config/schema/change";
-import { protection } from "../../config/schema/effects";
+import { IF_TURNED_OFF } from "../../config/schema/change-conditions";
+import { defineProtectionLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERTS, type LogGroupKey, logGroupName } from "../arns";
-import { defined } from "../defined";
-import { podIdentity } from "../iam/pod-identity";
-import { type KubernetesObject, type ObjectGroup, OURS } from "../kubernetes/object";
-import { ALERT_RULES } from "../monitoring/log-alarms";
-import { physicalName } from "../names";
+import { ALERT_LOG_GROUP_KEYS, getLogGroupName, type LogGroupKey } from "../arns";
+import { planPodIdentity } from "../iam/pod-identity";
+import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "../kubernetes/object";
+import { LOG_ALARM_RULES } from "../monitoring/log-alarms";
+import { getPhysicalName } from "../names";
+import { omitUndefined } from "../optional-properties";
 import { chooseImageName } from "../registries";
-import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "./accounts";
-import { type AddOn, AGENT, type Requests } from "./add-on";
-import { CONTROL_PLANE, ON_CONTROL_PLANES, RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
+import { type AddOn, type ContainerRequests, NODE_DAEMON_SET_DEFAULTS } from "./add-on";
+import {
+  CONTROL_PLANE_LABEL,
+  CONTROL_PLANE_NODE_SELECTOR,
+  NODE_READINESS_ADD_ONS,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+} from "./placement";
+import { CONTROL_PLANE_LOG_FORWARDER_ACCOUNT, WORKER_LOG_FORWARDER_ACCOUNT } from "./service-accounts";
 
-const REQUESTS: Requests = { cpu: "20m", memory: "64Mi" };
+const REQUESTS: ContainerRequests = { cpu: "20m", memory: "64Mi" };
 
-export const FLUENT_BIT = {
+export const LOG_FORWARDER_ADD_ON = {
   name: "logs",
   image: "ghcr.io/fluent/fluent-bit:5.1.1@sha256:a941bdd5ca552b2c6597fc7b3bccf2e61d30873939bab5700963de0e94ac6169",
   workloads: [
-    { ...AGENT, ...LOG_FORWARDER, nodes: "control-plane", containers: [{ defaults: REQUESTS }] },
-    { ...AGENT, ...WORKER_LOG_FORWARDER, nodes: "workers", containers: [{ defaults: REQUESTS }] },
+    {
+      ...NODE_DAEMON_SET_DEFAULTS,
+      ...CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
+      nodes: "control-plane",
+      containers: [{ defaults: REQUESTS }],
+    },
+    {
+      ...NODE_DAEMON_SET_DEFAULTS,
+      ...WORKER_LOG_FORWARDER_ACCOUNT,
+      nodes: "workers",
+      containers: [{ defaults: REQUESTS }],
+    },
   ],
-  onChange: { enabled: [protection("stops sending node and audit logs", OFF)] },
+  onChange: { enabled: [defineProtectionLossEffect("stops sending node and audit logs", IF_TURNED_OFF)] },
 } as const satisfies AddOn;
 
 /** The port of Fluent Bit's HTTP server, from which the `verify` command reads the forwarder's counters. */
-export const FORWARDER_PORT = 2020;
+export const LOG_FORWARDER_METRICS_PORT = 2020;
 /** The folder with the forwarder's file offsets and unsent lines. It is on the node, so that they outlive the pod. */
-const STATE = "/var/lib/log-forwarder";
-const SETTINGS = "/etc/log-forwarder";
+const STATE_FOLDER = "/var/lib/log-forwarder";
+const SETTINGS_FOLDER = "/etc/log-forwarder";
 // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of Fluent Bit.
-const NODE = "${NODE_NAME}";
+const NODE_NAME_VARIABLE = "${NODE_NAME}";
 
 /**
  * The settings with which an output retries a destination that is down. Once 1 GB of lines is waiting, the oldest lines
  * are dropped.
  */
-const PATIENT = { retry_limit: "no_limits", "storage.total_limit_size": "1G" } as const;
+const RETRY_SETTINGS = { retry_limit: "no_limits", "storage.total_limit_size": "1G" } as const;
 
-const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE, operator: "DoesNotExist" }] };
+const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE_LABEL, operator: "DoesNotExist" }] };
 
 /**
  * The two DaemonSets of the log forwarder, one for control plane nodes and one for workers. Workers have their own
@@ -56,9 +71,14 @@ const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE, operator: "
  * of the two, because they use the same state folder.
  */
 const FORWARDERS = [
-  { account: LOG_FORWARDER, role: "pod-logs", hasAuditLog: true, placement: { nodeSelector: ON_CONTROL_PLANES } },
   {
-    account: WORKER_LOG_FORWARDER,
+    account: CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
+    role: "pod-logs",
+    hasAuditLog: true,
+    placement: { nodeSelector: CONTROL_PLANE_NODE_SELECTOR },
+  },
+  {
+    account: WORKER_LOG_FORWARDER_ACCOUNT,
     role: "pod-log-forwarder-worker",
     hasAuditLog: false,
     placement: {
@@ -71,23 +91,23 @@ const FORWARDERS = [
 type Forwarder = (typeof FORWARDERS)[number];
 
 /** Plans the service accounts, ConfigMaps and DaemonSets of the log forwarder. */
-export function logForwarder(config: StackConfig): ObjectGroup {
-  const objects = FORWARDERS.flatMap((one) => listObjects(config, one));
-  return { name: FLUENT_BIT.name, after: WORKING_NODES, objects };
+export function planLogForwarder(config: StackConfig): KubernetesObjectGroup {
+  const objects = FORWARDERS.flatMap((forwarder) => listObjects(config, forwarder));
+  return { name: LOG_FORWARDER_ADD_ON.name, after: NODE_READINESS_ADD_ONS, objects };
 }
 
 function listObjects(config: StackConfig, forwarder: Forwarder): readonly KubernetesObject[] {
-  const metadata = { ...forwarder.account, labels: OURS };
+  const metadata = { ...forwarder.account, labels: MANAGED_BY_PALISADE_LABEL };
   const labels = { "app.kubernetes.io/name": metadata.name };
   const data = {
-    "fluent-bit.yaml": stringify(settings(config, forwarder), { lineWidth: 0 }),
-    ...defined({ "siem.pem": config.logs.siem?.certificates }),
+    "fluent-bit.yaml": stringify(buildFluentBitConfig(config, forwarder), { lineWidth: 0 }),
+    ...omitUndefined({ "siem.pem": config.logs.siem?.certificates }),
   };
   // The pods are annotated with a digest of their settings, so that a change of the settings restarts them.
   const annotations = {
     "palisade/settings": createHash("sha256").update(JSON.stringify(data)).digest("hex").slice(0, 16),
   };
-  const template = { metadata: { labels, annotations }, spec: pod(config, forwarder) };
+  const template = { metadata: { labels, annotations }, spec: buildPodSpec(config, forwarder) };
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false },
     { apiVersion: "v1", kind: "ConfigMap", metadata, data },
@@ -95,8 +115,8 @@ function listObjects(config: StackConfig, forwarder: Forwarder): readonly Kubern
   ];
 }
 
-function pod(config: StackConfig, { account, role, placement }: Forwarder): object {
-  const { env, volumes, volumeMounts } = podIdentity(config, role);
+function buildPodSpec(config: StackConfig, { account, role, placement }: Forwarder): object {
+  const { env, volumes, volumeMounts } = planPodIdentity(config, role);
   return {
     ...placement,
     serviceAccountName: account.name,
@@ -109,88 +129,95 @@ function pod(config: StackConfig, { account, role, placement }: Forwarder): obje
     containers: [
       {
         name: "fluent-bit",
-        image: chooseImageName(config, FLUENT_BIT.image),
-        command: ["/fluent-bit/bin/fluent-bit", `--config=${SETTINGS}/fluent-bit.yaml`],
+        image: chooseImageName(config, LOG_FORWARDER_ADD_ON.image),
+        command: ["/fluent-bit/bin/fluent-bit", `--config=${SETTINGS_FOLDER}/fluent-bit.yaml`],
         env: [...env, { name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
-        securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"], add: ["DAC_OVERRIDE"] } },
+        securityContext: {
+          ...RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+          capabilities: { drop: ["ALL"], add: ["DAC_OVERRIDE"] },
+        },
         resources: { requests: REQUESTS, limits: { memory: "512Mi" } },
-        livenessProbe: { httpGet: { path: "/", port: FORWARDER_PORT } },
+        livenessProbe: { httpGet: { path: "/", port: LOG_FORWARDER_METRICS_PORT } },
         volumeMounts: [
           ...volumeMounts,
           { name: "logs", mountPath: "/var/log", readOnly: true },
-          { name: "state", mountPath: STATE },
-          { name: "settings", mountPath: SETTINGS, readOnly: true },
+          { name: "state", mountPath: STATE_FOLDER },
+          { name: "settings", mountPath: SETTINGS_FOLDER, readOnly: true },
         ],
       },
     ],
     volumes: [
       ...volumes,
       { name: "logs", hostPath: { path: "/var/log" } },
-      { name: "state", hostPath: { path: STATE, type: "DirectoryOrCreate" } },
+      { name: "state", hostPath: { path: STATE_FOLDER, type: "DirectoryOrCreate" } },
       { name: "settings", configMap: { name: account.name } },
     ],
   };
 }
 
 /** Returns the content of fluent-bit.yaml for one of the two DaemonSets. */
-function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
-  const ofPods = (name: string, tag = `node.${name}`) =>
-    tail(name, `/var/log/pods/kube-system_${name}-*/${name}/*.log`, { tag, "multiline.parser": "cri" });
+function buildFluentBitConfig(config: StackConfig, { hasAuditLog }: Forwarder): object {
+  const tailPodLogs = (name: string, tag = `node.${name}`) =>
+    buildTailInput(name, `/var/log/pods/kube-system_${name}-*/${name}/*.log`, { tag, "multiline.parser": "cri" });
   const onWorkers = (plugin: object): readonly object[] => (hasAuditLog ? [] : [plugin]);
   return {
     service: {
       flush: 2,
       "scheduler.cap": 30,
-      "storage.path": `${STATE}/unsent`,
+      "storage.path": `${STATE_FOLDER}/unsent`,
       "storage.max_chunks_up": 64,
       http_server: true,
-      http_port: FORWARDER_PORT,
+      http_port: LOG_FORWARDER_METRICS_PORT,
     },
     parsers: [{ name: "json", format: "json" }],
     pipeline: {
       // The path patterns match rotated files too, because a file may be rotated while the forwarder is down.
       inputs: [
-        ...(hasAuditLog ? [tail("audit", "/var/log/audit/kube/*.log", { parser: "json" })] : []),
-        tail("talos", "/var/log/*.log,/var/log/*.log.1", {
+        ...(hasAuditLog ? [buildTailInput("audit", "/var/log/audit/kube/*.log", { parser: "json" })] : []),
+        buildTailInput("talos", "/var/log/*.log,/var/log/*.log.1", {
           tag: "node.talos.<service>",
           tag_regex: "(?<service>[^/]+)\\.log",
         }),
-        ofPods("falco"),
-        ofPods("kube-bench"),
+        tailPodLogs("falco"),
+        tailPodLogs("kube-bench"),
         // The gateway's log has a tag outside node.*, so that a flood of requests can't push security events out of the
         // SIEM's buffer.
-        ...onWorkers(ofPods("cilium-envoy", "gateway")),
+        ...onWorkers(tailPodLogs("cilium-envoy", "gateway")),
       ],
       filters: [
         // This filter parses the gateway's access log. Envoy's own messages aren't JSON, and pass unchanged.
         ...onWorkers({ name: "parser", match: "gateway", key_name: "log", parser: "json" }),
-        { name: "record_modifier", match: "node.*", record: [`cluster ${physicalName(config)}`, `node ${NODE}`] },
-        ...ALERTS.map((key) => ({
+        {
+          name: "record_modifier",
+          match: "node.*",
+          record: [`cluster ${getPhysicalName(config)}`, `node ${NODE_NAME_VARIABLE}`],
+        },
+        ...ALERT_LOG_GROUP_KEYS.map((key) => ({
           name: "rewrite_tag",
-          match_regex: ALERT_RULES[key].source.source,
-          rule: `$log ${ALERT_RULES[key].line.source} ${key} true`,
+          match_regex: LOG_ALARM_RULES[key].source.source,
+          rule: `$log ${LOG_ALARM_RULES[key].line.source} ${key} true`,
           "emitter_storage.type": "filesystem",
         })),
       ],
       outputs: [
         // The audit log has its own log group, so that an alarm can detect when its lines stop arriving.
-        ...(hasAuditLog ? [cloudWatch(config, "^node.audit$", "kubernetes-audit")] : []),
-        cloudWatch(config, "^node.(?!audit$).+", "nodes"),
-        ...onWorkers(cloudWatch(config, "^gateway$", "gateway")),
-        ...ALERTS.map((key) => cloudWatch(config, `^${key}$`, key)),
-        ...siem(config),
+        ...(hasAuditLog ? [buildCloudWatchOutput(config, "^node.audit$", "kubernetes-audit")] : []),
+        buildCloudWatchOutput(config, "^node.(?!audit$).+", "nodes"),
+        ...onWorkers(buildCloudWatchOutput(config, "^gateway$", "gateway")),
+        ...ALERT_LOG_GROUP_KEYS.map((key) => buildCloudWatchOutput(config, `^${key}$`, key)),
+        ...buildSiemOutputs(config),
       ],
     },
   };
 }
 
-function tail(name: string, path: string, more: object): object {
+function buildTailInput(name: string, path: string, extraSettings: object): object {
   return {
     name: "tail",
     tag: `node.${name}`,
     path,
     path_key: "file",
-    db: `${STATE}/${name}.db`,
+    db: `${STATE_FOLDER}/${name}.db`,
     read_from_head: true,
     refresh_interval: 5,
     // The buffer allows long lines, because the API server accepts requests of 3 MB, and the audit log contains some
@@ -198,11 +225,11 @@ function tail(name: string, path: string, more: object): object {
     buffer_max_size: "8M",
     skip_long_lines: true,
     "storage.type": "filesystem",
-    ...more,
+    ...extraSettings,
   };
 }
 
-function cloudWatch(config: StackConfig, tags: string, group: LogGroupKey): object {
+function buildCloudWatchOutput(config: StackConfig, tags: string, group: LogGroupKey): object {
   const { region } = config.account;
   return {
     name: "cloudwatch_logs",
@@ -210,14 +237,14 @@ function cloudWatch(config: StackConfig, tags: string, group: LogGroupKey): obje
     match_regex: tags,
     region,
     endpoint: `https://logs.${region}.amazonaws.com`,
-    log_group_name: logGroupName(config, group),
-    log_stream_prefix: `${NODE}/`,
-    ...PATIENT,
+    log_group_name: getLogGroupName(config, group),
+    log_stream_prefix: `${NODE_NAME_VARIABLE}/`,
+    ...RETRY_SETTINGS,
   };
 }
 
 /** Returns the Fluent Bit output for the SIEM, or an empty list if the stack file has no SIEM. */
-function siem({ logs: { siem: collector } }: StackConfig): readonly object[] {
+function buildSiemOutputs({ logs: { siem: collector } }: StackConfig): readonly object[] {
   if (collector === undefined) return [];
   const { hostname, port } = new URL(collector.endpoint);
   return [
@@ -232,8 +259,8 @@ function siem({ logs: { siem: collector } }: StackConfig): readonly object[] {
       tls: true,
       "tls.verify": true,
       "tls.verify_hostname": true,
-      ...(collector.certificates === undefined ? {} : { "tls.ca_file": `${SETTINGS}/siem.pem` }),
-      ...PATIENT,
+      ...(collector.certificates === undefined ? {} : { "tls.ca_file": `${SETTINGS_FOLDER}/siem.pem` }),
+      ...RETRY_SETTINGS,
     },
   ];
 }

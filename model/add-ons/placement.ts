@@ -6,45 +6,47 @@ import type { StackConfig } from "../../config/schema/schema";
 import { KUBE_PRISM_PORT } from "../machine/network";
 
 /** The key of the label and of the taint that mark a control plane node. */
-export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
+export const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 /** The key of the taint that a node has until its Cilium agent is ready. */
-export const CILIUM_NOT_READY = "node.cilium.io/agent-not-ready";
+export const CILIUM_NOT_READY_TAINT = "node.cilium.io/agent-not-ready";
 
 /**
  * The node selector for control plane nodes. Pods with permissions on nodes and certificates run only there, so that an
  * attacker who takes over a worker finds no token with such permissions.
  */
-export const ON_CONTROL_PLANES = { [CONTROL_PLANE]: "" } as const;
+export const CONTROL_PLANE_NODE_SELECTOR = { [CONTROL_PLANE_LABEL]: "" } as const;
 
 /**
  * The add-ons that must be installed before pods on the pod network can work. They provide the kubelets' certificates
  * and the network, and they remove the nodes' startup taints.
  */
-export const WORKING_NODES = ["kubelet-csr-approver", "cilium", "aws-cloud-controller-manager"] as const;
+export const NODE_READINESS_ADD_ONS = ["kubelet-csr-approver", "cilium", "aws-cloud-controller-manager"] as const;
 
 /** The toleration of the control plane taint alone, for pods that start once the nodes are ready. */
-export const TOLERATES_CONTROL_PLANES = [{ key: CONTROL_PLANE, operator: "Exists", effect: "NoSchedule" }] as const;
+export const CONTROL_PLANE_TOLERATIONS = [
+  { key: CONTROL_PLANE_LABEL, operator: "Exists", effect: "NoSchedule" },
+] as const;
 
 /**
  * The tolerations for all taints of a control plane node that has just joined. The cloud controller removes the second
  * taint, and Cilium the last two. A pod with these tolerations doesn't have to wait for either of them.
  */
-export const FROM_THE_START = [
-  { key: CONTROL_PLANE, operator: "Exists", effect: "NoSchedule" },
+export const STARTUP_TAINT_TOLERATIONS = [
+  { key: CONTROL_PLANE_LABEL, operator: "Exists", effect: "NoSchedule" },
   { key: "node.cloudprovider.kubernetes.io/uninitialized", operator: "Exists", effect: "NoSchedule" },
   { key: "node.kubernetes.io/not-ready", operator: "Exists", effect: "NoSchedule" },
-  { key: CILIUM_NOT_READY, operator: "Exists", effect: "NoSchedule" },
+  { key: CILIUM_NOT_READY_TAINT, operator: "Exists", effect: "NoSchedule" },
 ] as const;
 
 /** A pod security context that meets the restricted Pod Security Standard. */
-export const RESTRICTED_POD = {
+export const RESTRICTED_POD_SECURITY_CONTEXT = {
   runAsNonRoot: true,
   runAsUser: 65532,
   runAsGroup: 65532,
   seccompProfile: { type: "RuntimeDefault" },
 } as const;
 /** A container security context that meets the restricted Pod Security Standard, with a read-only root file system. */
-export const RESTRICTED_CONTAINER = {
+export const RESTRICTED_CONTAINER_SECURITY_CONTEXT = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ["ALL"] },
@@ -54,7 +56,7 @@ export const RESTRICTED_CONTAINER = {
  * The environment variables that point a pod on the host network at KubePrism on the node's loopback address. The API's
  * Service address works only once Cilium runs.
  */
-export const API_ON_LOOPBACK = [
+export const KUBE_PRISM_ENV_VARIABLES = [
   { name: "KUBERNETES_SERVICE_HOST", value: "127.0.0.1" },
   { name: "KUBERNETES_SERVICE_PORT", value: String(KUBE_PRISM_PORT) },
 ] as const;
@@ -63,14 +65,17 @@ export const API_ON_LOOPBACK = [
  * Returns the replica count of an add-on's controller: two, each for its own control plane node, or one if there is
  * only one such node.
  */
-export function replicasOf({ controlPlane }: StackConfig): number {
+export function countControllerReplicas({ controlPlane }: StackConfig): number {
   return Math.min(2, controlPlane.count);
 }
 
 /** Returns the number of nodes when every worker pool is at its `max`, including the control plane nodes. */
-export function countMostNodes({ controlPlane, workers }: StackConfig): number {
+export function countMaxNodes({ controlPlane, workers }: StackConfig): number {
   return workers.reduce<number>((sum, { max }) => sum + max, controlPlane.count);
 }
 
 /** The node selector and tolerations that place a controller on the control plane nodes. */
-export const CONTROLLER_PLACEMENT = { nodeSelector: ON_CONTROL_PLANES, tolerations: TOLERATES_CONTROL_PLANES } as const;
+export const CONTROLLER_PLACEMENT = {
+  nodeSelector: CONTROL_PLANE_NODE_SELECTOR,
+  tolerations: CONTROL_PLANE_TOLERATIONS,
+} as const;

@@ -6,7 +6,7 @@ export type ChartValue = string | number | boolean | readonly ChartValue[] | { r
 export type ChartValues = { readonly [key: string]: ChartValue };
 
 /** A pinned download, usually a Helm chart, with its URL and its digest. */
-export interface Chart {
+export interface PinnedChart {
   readonly name: string;
   readonly version: string;
   /** The URL at which the authors publish the file. */
@@ -20,14 +20,14 @@ export interface Chart {
   readonly isManifest?: true;
 }
 
-export interface ReleasePlan {
+export interface HelmReleasePlan {
   readonly name: string;
   readonly namespace: string;
   /** The names of the releases and object groups that must be installed before this release. */
   readonly after: readonly string[];
   /** The purpose of the release, in a few words. */
   readonly purpose: string;
-  readonly chart: Chart;
+  readonly chart: PinnedChart;
   /** Every image that the release runs, with its digest where one is pinned. */
   readonly images: readonly string[];
   readonly values: ChartValues;
@@ -39,7 +39,7 @@ export interface ReleasePlan {
  * Returns the chart with the version, URL and digest from the stack file's `pins.charts`, or the same object if that
  * list doesn't name the chart.
  */
-export function overrideChart({ pins }: Pick<StackConfig, "pins">, chart: Chart): Chart {
+export function applyChartPinOverride({ pins }: Pick<StackConfig, "pins">, chart: PinnedChart): PinnedChart {
   const override = pins?.charts?.find(({ name }) => name === chart.name);
   if (override === undefined) return chart;
   const { digest, version = chart.version, url = chart.url.replaceAll(chart.version, version) } = override;
@@ -51,7 +51,7 @@ export function overrideChart({ pins }: Pick<StackConfig, "pins">, chart: Chart)
  * local file that was verified before, because it doesn't check the digest of a download. The name contains the digest,
  * so that a preview shows when the contents change.
  */
-export function chartFile({ name, version, digest, isManifest }: Chart): string {
+export function getLocalChartPath({ name, version, digest, isManifest }: PinnedChart): string {
   return `./.palisade/charts/${name}-${version}-sha256-${digest}${isManifest ? "" : ".tgz"}`;
 }
 
@@ -59,15 +59,15 @@ export function chartFile({ name, version, digest, isManifest }: Chart): string 
  * Returns the paths of a chart's local files. The downloaded file comes first, followed by the files that the `charts`
  * command writes to wrap a manifest.
  */
-export function chartFiles(chart: Chart): readonly [published: string, ...written: string[]] {
-  const file = chartFile(chart);
+export function listLocalChartFiles(chart: PinnedChart): readonly [published: string, ...written: string[]] {
+  const file = getLocalChartPath(chart);
   return chart.isManifest
-    ? [`${file}/manifest.yaml`, ...Object.keys(aroundManifest(chart)).map((name) => `${file}/${name}`)]
+    ? [`${file}/manifest.yaml`, ...Object.keys(buildManifestWrapperFiles(chart)).map((name) => `${file}/${name}`)]
     : [file];
 }
 
 /** Returns the files that turn a manifest into a Helm chart, as their contents by their paths in the chart's folder. */
-export function aroundManifest({ name, version }: Chart): Readonly<Record<string, string>> {
+export function buildManifestWrapperFiles({ name, version }: PinnedChart): Readonly<Record<string, string>> {
   return {
     "Chart.yaml": `apiVersion: v2\nname: ${name}\nversion: ${version}\n`,
     // The template includes the manifest as a file, so that Helm doesn't look for template expressions in it.
@@ -82,7 +82,7 @@ type ImagesByMinor = Readonly<Record<number, string>>;
  * Returns the image for a Kubernetes version such as "1.36.2". If no image is pinned for that minor version, the result
  * is the newest older image, or else the oldest image.
  */
-export function selectImage(images: ImagesByMinor, kubernetesVersion: string): string {
+export function selectImageForKubernetesVersion(images: ImagesByMinor, kubernetesVersion: string): string {
   const minor = Number(kubernetesVersion.split(".")[1]);
   const newestUsable = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1];
   const image = newestUsable ?? Object.values(images)[0];
@@ -91,11 +91,11 @@ export function selectImage(images: ImagesByMinor, kubernetesVersion: string): s
 }
 
 /** Returns the tag and digest of an image reference, for charts that append them to the repository after a colon. */
-export function tagOf(image: string): string {
+export function getImageTagAndDigest(image: string): string {
   return image.slice(image.indexOf(":") + 1);
 }
 
 /** Splits an image reference into its repository and its tag with the digest, for charts that have a field for each. */
-export function partsOf(image: string): { readonly repository: string; readonly tag: string } {
-  return { repository: image.slice(0, image.indexOf(":")), tag: tagOf(image) };
+export function splitImageReference(image: string): { readonly repository: string; readonly tag: string } {
+  return { repository: image.slice(0, image.indexOf(":")), tag: getImageTagAndDigest(image) };
 }

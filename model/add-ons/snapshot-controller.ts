@@ -1,14 +1,24 @@
 /** Plans the CSI snapshot controller, which takes snapshots of volumes through the EBS driver. */
-import { OFF } from "../../config/schema/change";
-import { data } from "../../config/schema/effects";
+import { IF_TURNED_OFF } from "../../config/schema/change-conditions";
+import { defineDataLossEffect } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
-import { overrideImage } from "../registries";
-import { type AddOn, CONTROLLER, describeRelease, listContainers } from "./add-on";
-import { CONTROLLER_PLACEMENT, RESTRICTED_CONTAINER, RESTRICTED_POD, replicasOf } from "./placement";
-import { type ReleasePlan, tagOf } from "./release";
-import { count, resources } from "./value-formats";
+import { applyImagePin } from "../registries";
+import {
+  type AddOn,
+  buildReleaseDefaults,
+  CONTROLLER_DEPLOYMENT_DEFAULTS,
+  describeContainersByValuesPrefix,
+} from "./add-on";
+import {
+  CONTROLLER_PLACEMENT,
+  countControllerReplicas,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
+} from "./placement";
+import { getImageTagAndDigest, type HelmReleasePlan } from "./release";
+import { acceptAnyResources, validateCount } from "./value-validators";
 
-export const SNAPSHOT_CONTROLLER = {
+export const SNAPSHOT_CONTROLLER_ADD_ON = {
   name: "snapshot-controller",
   chart: {
     name: "snapshot-controller",
@@ -20,28 +30,32 @@ export const SNAPSHOT_CONTROLLER = {
     "registry.k8s.io/sig-storage/snapshot-controller:v8.6.0@sha256:81e79f205083f105e573ba2ebfe5964ede7f69a154e8627f53ebbbccd3ed9f70",
   workloads: [
     {
-      ...CONTROLLER,
+      ...CONTROLLER_DEPLOYMENT_DEFAULTS,
       name: "snapshot-controller",
       replicas: "controller.replicaCount",
-      containers: listContainers("controller."),
+      containers: describeContainersByValuesPrefix("controller."),
     },
   ],
-  tuning: { "controller.replicaCount": count, "controller.resources": resources },
-  onChange: { enabled: [data("may delete the VolumeSnapshot CRDs, and with them every VolumeSnapshot", OFF)] },
+  tuning: { "controller.replicaCount": validateCount, "controller.resources": acceptAnyResources },
+  onChange: {
+    enabled: [
+      defineDataLossEffect("may delete the VolumeSnapshot CRDs, and with them every VolumeSnapshot", IF_TURNED_OFF),
+    ],
+  },
 } as const satisfies AddOn;
 
-export function planSnapshotController(config: StackConfig): ReleasePlan {
-  const image = overrideImage(config, SNAPSHOT_CONTROLLER.image);
+export function planSnapshotController(config: StackConfig): HelmReleasePlan {
+  const image = applyImagePin(config, SNAPSHOT_CONTROLLER_ADD_ON.image);
   return {
-    ...describeRelease(SNAPSHOT_CONTROLLER, "snapshots of volumes"),
+    ...buildReleaseDefaults(SNAPSHOT_CONTROLLER_ADD_ON, "snapshots of volumes"),
     images: [image],
     values: {
       controller: {
-        replicaCount: replicasOf(config),
-        image: { tag: tagOf(image) },
+        replicaCount: countControllerReplicas(config),
+        image: { tag: getImageTagAndDigest(image) },
         ...CONTROLLER_PLACEMENT,
-        podSecurityContext: RESTRICTED_POD,
-        securityContext: RESTRICTED_CONTAINER,
+        podSecurityContext: RESTRICTED_POD_SECURITY_CONTEXT,
+        securityContext: RESTRICTED_CONTAINER_SECURITY_CONTEXT,
         resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } },
       },
     },

@@ -2,24 +2,39 @@
 
 import { isObject } from "../../config/read/schema-walk";
 import type { StackConfig } from "../../config/schema/schema";
-import { calledIn, type Grant, grantCalls, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
-import { arn, physicalName } from "../names";
+import {
+  createServiceGrantBuilder,
+  type DeployRoleGrant,
+  limitRetaggingToEnvironment,
+  limitToRegions,
+  protectEnvironmentTag,
+  requireEnvironmentRequestTag,
+  requireEnvironmentResourceTag,
+} from "../deploy-role/grant";
+import { buildArn, getPhysicalName } from "../names";
 import { priceInstance, priceVolume } from "./ec2";
-import { joinInputs } from "./ids";
-import type { Fee, RegionalPrices } from "./prices";
-import { column, equal, ifAny } from "./query";
-import { type AwsService, type AwsTypes, type Inputs, listCalls, listDescribeCalls, readBlock } from "./service";
+import { buildIdFromInputs } from "./ids";
+import { buildFieldQuery, matchStringField, printIdIfAnyMatch } from "./lookup-queries";
+import type { MonthlyFee, RegionalPrices } from "./prices";
+import {
+  type AwsResourceTypes,
+  type AwsService,
+  listDescribeActions,
+  listServiceActions,
+  type ResourceInputs,
+  readNestedInputs,
+} from "./service";
 
 /**
  * The actions of the trial launch that Auto Scaling performs with the caller's permissions before it accepts a launch
  * template.
  */
-const TRIAL_LAUNCH = ["ec2:RunInstances", "ec2:CreateTags", "iam:PassRole"];
+const TRIAL_LAUNCH_ACTIONS = ["ec2:RunInstances", "ec2:CreateTags", "iam:PassRole"];
 
-const TYPES: AwsTypes = {
+const TYPES: AwsResourceTypes = {
   "aws:autoscaling/group:Group": {
     calls: {
-      create: ["CreateAutoScalingGroup", "CreateOrUpdateTags", "SuspendProcesses", ...TRIAL_LAUNCH],
+      create: ["CreateAutoScalingGroup", "CreateOrUpdateTags", "SuspendProcesses", ...TRIAL_LAUNCH_ACTIONS],
       read: [
         "DescribeAutoScalingGroups",
         "DescribeScalingActivities",
@@ -37,7 +52,7 @@ const TYPES: AwsTypes = {
         "ResumeProcesses",
         "CreateOrUpdateTags",
         "DeleteTags",
-        ...TRIAL_LAUNCH,
+        ...TRIAL_LAUNCH_ACTIONS,
       ],
       delete: ["UpdateAutoScalingGroup", "DeleteAutoScalingGroup"],
     },
@@ -48,7 +63,7 @@ const TYPES: AwsTypes = {
     lookup: {
       identity: ["name"],
       command: "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {name}",
-      query: column("AutoScalingGroups", "AutoScalingGroupName"),
+      query: buildFieldQuery("AutoScalingGroups", "AutoScalingGroupName"),
     },
     price: priceWorkerGroup,
   },
@@ -59,58 +74,62 @@ const TYPES: AwsTypes = {
       update: ["PutLifecycleHook"],
       delete: ["DeleteLifecycleHook"],
     },
-    id: joinInputs("/", "autoscalingGroupName", "name"),
+    id: buildIdFromInputs("/", "autoscalingGroupName", "name"),
     mockId: ({ name }) => name("name", "hook"),
     lookup: {
       identity: ["autoscalingGroupName", "name"],
       command: "autoscaling describe-lifecycle-hooks --auto-scaling-group-name {autoscalingGroupName}",
-      query: ({ name }, id) => ifAny("LifecycleHooks", id, equal("LifecycleHookName", name())),
+      query: ({ name }, id) => printIdIfAnyMatch("LifecycleHooks", id, matchStringField("LifecycleHookName", name())),
     },
   },
 };
 
 /** Returns the ID and version of the launch template in an Auto Scaling group's mixed instances policy. */
-export function templateOf(group: Inputs): { readonly id: string; readonly version: string } {
-  const policy = readBlock(group, "mixedInstancesPolicy", "launchTemplate", "launchTemplateSpecification");
+export function readLaunchTemplateReference(group: ResourceInputs): { readonly id: string; readonly version: string } {
+  const policy = readNestedInputs(group, "mixedInstancesPolicy", "launchTemplate", "launchTemplateSpecification");
   return { id: String(policy["launchTemplateId"]), version: String(policy["version"]) };
 }
 
 /** Returns the fees of a group's instances and their volumes, at its desired capacity or else its minimum size. */
 function priceWorkerGroup(
-  inputs: Inputs,
+  inputs: ResourceInputs,
   prices: RegionalPrices,
-  templates: ReadonlyMap<string, Inputs>,
-): readonly Fee[] {
-  const template = templates.get(templateOf(inputs).id) ?? {};
+  templates: ReadonlyMap<string, ResourceInputs>,
+): readonly MonthlyFee[] {
+  const template = templates.get(readLaunchTemplateReference(inputs).id) ?? {};
   const mappings = [template["blockDeviceMappings"]].flat().filter(isObject);
-  const isMonitored = readBlock(template, "monitoring")["enabled"] === true;
+  const isMonitored = readNestedInputs(template, "monitoring")["enabled"] === true;
   const feesPerNode = [
     ...priceInstance(template["instanceType"], isMonitored, prices),
-    ...mappings.flatMap((mapping) => priceVolume(readBlock(mapping, "ebs"), prices)),
+    ...mappings.flatMap((mapping) => priceVolume(readNestedInputs(mapping, "ebs"), prices)),
   ];
   const nodeCount = [inputs["desiredCapacity"], inputs["minSize"]].find((size) => typeof size === "number") ?? 0;
   return feesPerNode.map((fee) => ({ ...fee, count: fee.count * nodeCount }));
 }
 
-const grant = grantCalls("nodes", "autoscaling");
+const grant = createServiceGrantBuilder("nodes", "autoscaling");
 
-export const AUTO_SCALING: AwsService = { prefix: "autoscaling", types: TYPES, grants: workerGroupGrants };
+export const AUTO_SCALING_SERVICE: AwsService = { prefix: "autoscaling", types: TYPES, grants: buildWorkerGroupGrants };
 
-function workerGroupGrants(config: StackConfig): readonly Grant[] {
-  const groups = arn(config, "autoscaling", `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "*")}`);
-  const reads = listDescribeCalls(TYPES);
-  const changes = listCalls(TYPES, [...reads, "CreateAutoScalingGroup", "CreateOrUpdateTags", "DeleteTags"]);
+function buildWorkerGroupGrants(config: StackConfig): readonly DeployRoleGrant[] {
+  const groups = buildArn(
+    config,
+    "autoscaling",
+    `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
+  );
+  const reads = listDescribeActions(TYPES);
+  const changes = listServiceActions(TYPES, [...reads, "CreateAutoScalingGroup", "CreateOrUpdateTags", "DeleteTags"]);
   return [
-    grant("GroupReads", reads, "*", calledIn([config.account.region])),
-    grant("GroupMake", ["CreateAutoScalingGroup"], groups, made(config)),
+    grant("GroupReads", reads, "*", limitToRegions([config.account.region])),
+    grant("GroupMake", ["CreateAutoScalingGroup"], groups, requireEnvironmentRequestTag(config)),
     // The name pattern may also match the groups of an environment with a similar name, so an existing group's tag is
     // checked too.
     grant("GroupTagMade", ["CreateOrUpdateTags"], groups, {
-      ...made(config),
-      StringEqualsIfExists: own(config)["StringEquals"] ?? {},
+      ...requireEnvironmentRequestTag(config),
+      StringEqualsIfExists: requireEnvironmentResourceTag(config)["StringEquals"] ?? {},
     }),
-    grant("GroupOwn", changes, groups, own(config)),
-    grant("GroupTagOwn", ["CreateOrUpdateTags"], groups, staysOwn(config)),
-    grant("GroupUntag", ["DeleteTags"], groups, keepsTag(own(config))),
+    grant("GroupOwn", changes, groups, requireEnvironmentResourceTag(config)),
+    grant("GroupTagOwn", ["CreateOrUpdateTags"], groups, limitRetaggingToEnvironment(config)),
+    grant("GroupUntag", ["DeleteTags"], groups, protectEnvironmentTag(requireEnvironmentResourceTag(config))),
   ];
 }

@@ -3,14 +3,23 @@
  * statements identify the environment's resources by tag.
  */
 
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import type { Tier } from "../../config/schema/vpc-schema";
-import { calledIn, ENVIRONMENT_TAG, type Grant, grantCalls, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
-import type { ConditionBlock } from "../iam/iam-document";
-import { arn } from "../names";
+import type { ExistingVpcTier } from "../../config/schema/vpc-schema";
+import {
+  createServiceGrantBuilder,
+  type DeployRoleGrant,
+  ENVIRONMENT_TAG,
+  limitRetaggingToEnvironment,
+  limitToRegions,
+  protectEnvironmentTag,
+  requireEnvironmentRequestTag,
+  requireEnvironmentResourceTag,
+} from "../deploy-role/grant";
+import type { IamConditionBlock } from "../iam/iam-document";
+import { buildArn } from "../names";
 
-const READS = [
+const READ_ACTIONS = [
   "DescribeAccountAttributes",
   "DescribeAddresses",
   "DescribeAddressesAttribute",
@@ -52,7 +61,7 @@ const READS = [
  * environment's tag (`OWNED_RESOURCE_ACTIONS`). Each group leaves out the parent types of its own actions, so that a
  * tag in the request can never make up for a missing tag on the parent.
  */
-const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const CREATE_ACTIONS_BY_SID: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   // Each group maps an action to the resource type that the action creates.
   MakeRoots: {
     CreateVpc: "vpc",
@@ -83,7 +92,7 @@ const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
  * The EC2 actions that are allowed on resources with the environment's tag. The list starts with the creating actions
  * that refer to an existing resource, followed by the actions that change, read or delete a resource.
  */
-const ON_OWN = [
+const OWNED_RESOURCE_ACTIONS = [
   "CreateSubnet",
   "CreateSecurityGroup",
   "CreateRouteTable",
@@ -165,62 +174,74 @@ const ON_OWN = [
  * The resource types that have no tags at first, and that the provider tags afterwards: a VPC's default resources, and
  * the root volumes of instances.
  */
-const TAGGED_LATER = ["network-acl", "route-table", "security-group", "volume"] as const;
+const TYPES_TAGGED_LATER = ["network-acl", "route-table", "security-group", "volume"] as const;
 const UNTAGGED = { Null: { [`aws:ResourceTag/${ENVIRONMENT_TAG}`]: "true" } } as const;
 
-const ec2 = grantCalls("ec2-new", "ec2");
-const onOwn = grantCalls("ec2-own", "ec2");
+const grantNew = createServiceGrantBuilder("ec2-new", "ec2");
+const grantOwned = createServiceGrantBuilder("ec2-own", "ec2");
 
 /** Builds the deploy role's statements for EC2 resources. */
-export function ec2Grants(config: StackConfig): readonly Grant[] {
+export function buildEc2Grants(config: StackConfig): readonly DeployRoleGrant[] {
   const { vpcId } = config.network;
   const { transitGatewayId } = config.access;
-  const of = (type: string) => arn(config, "ec2", `${type}/*`);
+  const arnOfType = (type: string) => buildArn(config, "ec2", `${type}/*`);
   // The pattern is "*" instead of "*/*", because IAM evaluators disagree on whether an ARN's resource type can be a
   // wildcard.
-  const anyType = arn(config, "ec2", "*");
+  const anyType = buildArn(config, "ec2", "*");
   const orUntagged = { StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };
-  const making = Object.values(MAKING).flatMap((types) => Object.keys(types));
+  const createActions = Object.values(CREATE_ACTIONS_BY_SID).flatMap((types) => Object.keys(types));
   return [
-    onOwn("Read", READS, "*", calledIn([config.account.region])),
-    ...Object.entries(MAKING).map(([sid, types]) =>
-      ec2(sid, Object.keys(types), [...new Set(Object.values(types))].map(of), made(config)),
+    grantOwned("Read", READ_ACTIONS, "*", limitToRegions([config.account.region])),
+    ...Object.entries(CREATE_ACTIONS_BY_SID).map(([sid, types]) =>
+      grantNew(
+        sid,
+        Object.keys(types),
+        [...new Set(Object.values(types))].map(arnOfType),
+        requireEnvironmentRequestTag(config),
+      ),
     ),
-    onOwn("Own", ON_OWN, anyType, own(config)),
+    grantOwned("Own", OWNED_RESOURCE_ACTIONS, anyType, requireEnvironmentResourceTag(config)),
     // Besides the environment's own resources, a launch needs the image, and a volume and a network interface that
     // don't exist yet.
-    ...launchSources(config),
-    ec2("LaunchWithNew", ["RunInstances"], [of("network-interface"), of("volume")], {
+    ...buildLaunchSourceGrants(config),
+    grantNew("LaunchWithNew", ["RunInstances"], [arnOfType("network-interface"), arnOfType("volume")], {
       ...UNTAGGED,
       ...orUntagged,
       ...limitSubnets(config, NODE_TIERS),
     }),
-    ...(vpcId === undefined ? [] : grantExistingVpc(config, vpcId)),
+    ...(vpcId === undefined ? [] : buildExistingVpcGrants(config, vpcId)),
     // Auto Scaling first tries a launch from the group's template, whose tags don't include the environment's tag. So
     // the launch template itself must belong to the environment.
-    ec2("LaunchFromTemplate", ["RunInstances"], of("instance"), {
+    grantNew("LaunchFromTemplate", ["RunInstances"], arnOfType("instance"), {
       Null: { "ec2:LaunchTemplate": "false" },
       ...orUntagged,
     }),
-    ec2("TagLaunched", ["CreateTags"], ["instance", "volume", "network-interface"].map(of), {
+    grantNew("TagLaunched", ["CreateTags"], ["instance", "volume", "network-interface"].map(arnOfType), {
       StringEquals: { "ec2:CreateAction": "RunInstances" },
       ...orUntagged,
     }),
-    ec2("TagMade", ["CreateTags"], anyType, made(config, { "ec2:CreateAction": [...new Set(making)] })),
-    ec2("TagOwn", ["CreateTags"], anyType, staysOwn(config)),
+    grantNew(
+      "TagMade",
+      ["CreateTags"],
+      anyType,
+      requireEnvironmentRequestTag(config, { "ec2:CreateAction": [...new Set(createActions)] }),
+    ),
+    grantNew("TagOwn", ["CreateTags"], anyType, limitRetaggingToEnvironment(config)),
     // In an existing VPC only volumes may be tagged later, because the tag would let the role take over that VPC's
     // route tables, network ACLs and security groups.
-    ec2("TagLater", ["CreateTags"], (vpcId === undefined ? TAGGED_LATER : ["volume"]).map(of), {
-      ...made(config),
+    grantNew("TagLater", ["CreateTags"], (vpcId === undefined ? TYPES_TAGGED_LATER : ["volume"]).map(arnOfType), {
+      ...requireEnvironmentRequestTag(config),
       ...UNTAGGED,
     }),
-    ec2("UntagOwn", ["DeleteTags"], anyType, keepsTag(own(config))),
+    grantNew("UntagOwn", ["DeleteTags"], anyType, protectEnvironmentTag(requireEnvironmentResourceTag(config))),
     // The provider empties a VPC's default network ACL before tagging it, so this is allowed on untagged network ACLs.
-    ...(vpcId === undefined ? [ec2("EmptyDefaultAcl", ["DeleteNetworkAclEntry"], of("network-acl"), UNTAGGED)] : []),
+    ...(vpcId === undefined
+      ? [grantNew("EmptyDefaultAcl", ["DeleteNetworkAclEntry"], arnOfType("network-acl"), UNTAGGED)]
+      : []),
     // The network interfaces that Lambda leaves behind have no tags. EC2 doesn't delete an interface that is in use.
     // The deletions of a subnet and of a security group both delete the same interface, so for the second call the
     // interface is gone and has no resource type.
-    ec2("DeleteLeft", ["DeleteNetworkInterface"], anyType, {
+    grantNew("DeleteLeft", ["DeleteNetworkInterface"], anyType, {
       ...UNTAGGED,
       ...limitSubnets(config, ["management", "provisioning"]),
     }),
@@ -228,7 +249,7 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     // deleted. EC2 then finds no resource and no tag, and would deny the call instead of answering "not found". Every
     // existing address, interface, instance, subnet, route table and internet gateway has one of the condition keys
     // below.
-    ec2("DisassociateGone", ["DetachNetworkInterface", "DisassociateAddress", "DisassociateRouteTable"], anyType, {
+    grantNew("DisassociateGone", ["DetachNetworkInterface", "DisassociateAddress", "DisassociateRouteTable"], anyType, {
       Null: {
         ...UNTAGGED.Null,
         "ec2:AllocationId": "true",
@@ -242,40 +263,44 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
 }
 
 /** Builds the statements for attaching the VPC to a transit gateway. */
-function buildTransitGatewayGrants(config: StackConfig, transitGatewayId: string): readonly Grant[] {
+function buildTransitGatewayGrants(config: StackConfig, transitGatewayId: string): readonly DeployRoleGrant[] {
   return [
     // The transit gateway may belong to another account that shares it with this account.
-    ec2("Attach", ["CreateTransitGatewayVpcAttachment"], nameShared(config, `transit-gateway/${transitGatewayId}`)),
+    grantNew(
+      "Attach",
+      ["CreateTransitGatewayVpcAttachment"],
+      buildSharedArn(config, `transit-gateway/${transitGatewayId}`),
+    ),
     // The role may change the transit gateway's route tables, but the statement `Own` limits these calls to the
     // environment's attachments.
-    ec2(
+    grantNew(
       "AttachToRoutes",
       ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"],
-      arn(config, "ec2", "transit-gateway-route-table/*"),
+      buildArn(config, "ec2", "transit-gateway-route-table/*"),
     ),
   ];
 }
 
-const NODE_TIERS: readonly Tier[] = ["control-plane", "worker", "management"];
+const NODE_TIERS: readonly ExistingVpcTier[] = ["control-plane", "worker", "management"];
 
 /**
  * Returns an ARN pattern that matches an EC2 resource in any account, because the ARN of a shared VPC or subnet
  * contains its owner's account. The IDs are unique in the region.
  */
-function nameShared({ account: { region } }: StackConfig, resource: string): string {
-  return `arn:${arnPartition(region)}:ec2:${region}:*:${resource}`;
+function buildSharedArn({ account: { region } }: StackConfig, resource: string): string {
+  return `arn:${getArnPartition(region)}:ec2:${region}:*:${resource}`;
 }
 
-function listSubnetArns(config: StackConfig, tiers: readonly Tier[]): readonly string[] {
+function listSubnetArns(config: StackConfig, tiers: readonly ExistingVpcTier[]): readonly string[] {
   const ids = (config.network.subnets ?? []).flatMap(({ tier, id }) => (tiers.includes(tier) ? [id] : []));
-  return [...new Set(ids)].sort().map((id) => nameShared(config, `subnet/${id}`));
+  return [...new Set(ids)].sort().map((id) => buildSharedArn(config, `subnet/${id}`));
 }
 
 /**
  * Returns a condition that limits a statement to the subnets of the given tiers in an existing VPC, so that it doesn't
  * cover other teams' untagged network interfaces. The condition is empty if Palisade creates the VPC.
  */
-function limitSubnets(config: StackConfig, tiers: readonly Tier[]): ConditionBlock {
+function limitSubnets(config: StackConfig, tiers: readonly ExistingVpcTier[]): IamConditionBlock {
   return config.network.vpcId === undefined ? {} : { ArnLikeIfExists: { "ec2:Subnet": listSubnetArns(config, tiers) } };
 }
 
@@ -283,10 +308,10 @@ function limitSubnets(config: StackConfig, tiers: readonly Tier[]): ConditionBlo
  * Builds the statements for an existing VPC and its subnets, which lack the environment's tag. The deploy role may only
  * create its own resources in them.
  */
-function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] {
+function buildExistingVpcGrants(config: StackConfig, vpcId: string): readonly DeployRoleGrant[] {
   return [
-    ec2("InVpc", ["CreateSecurityGroup", "GetSecurityGroupsForVpc"], nameShared(config, `vpc/${vpcId}`)),
-    ec2("InSubnets", ["CreateNetworkInterface", "RunInstances"], listSubnetArns(config, NODE_TIERS)),
+    grantNew("InVpc", ["CreateSecurityGroup", "GetSecurityGroupsForVpc"], buildSharedArn(config, `vpc/${vpcId}`)),
+    grantNew("InSubnets", ["CreateNetworkInterface", "RunInstances"], listSubnetArns(config, NODE_TIERS)),
   ];
 }
 
@@ -294,10 +319,10 @@ function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] 
  * Builds the statements with which `up` reads an existing VPC to compare it with the stack file. No resource of the
  * stack needs these reads. Returns no statements if Palisade creates the VPC.
  */
-export function grantVpcReads(config: StackConfig): readonly Grant[] {
+export function buildVpcReadGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const { vpcId } = config.network;
   if (vpcId === undefined) return [];
-  const lists = [
+  const describeActions = [
     "DescribeDhcpOptions",
     "DescribeNetworkAcls",
     "DescribeNetworkInterfaces",
@@ -307,8 +332,8 @@ export function grantVpcReads(config: StackConfig): readonly Grant[] {
     "DescribeVpcs",
   ];
   return [
-    ec2("ReadVpc", lists, "*", calledIn([config.account.region])),
-    ec2("ReadVpcAttributes", ["DescribeVpcAttribute"], nameShared(config, `vpc/${vpcId}`)),
+    grantNew("ReadVpc", describeActions, "*", limitToRegions([config.account.region])),
+    grantNew("ReadVpcAttributes", ["DescribeVpcAttribute"], buildSharedArn(config, `vpc/${vpcId}`)),
   ];
 }
 
@@ -318,21 +343,24 @@ export function grantVpcReads(config: StackConfig): readonly Grant[] {
  * other account, because AWS doesn't report which are public. Other images and snapshots of this account need the
  * environment's tag.
  */
-function launchSources(config: StackConfig): readonly Grant[] {
+function buildLaunchSourceGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const { id: account, region } = config.account;
-  const source = (type: string, id = "*") => `arn:${arnPartition(region)}:ec2:${region}::${type}/${id}`;
-  const run = (sid: string, resources: Grant["resources"], condition?: Grant["condition"]) =>
-    onOwn(sid, ["RunInstances"], resources, condition);
+  const sourceArn = (type: string, id = "*") => `arn:${getArnPartition(region)}:ec2:${region}::${type}/${id}`;
+  const grantLaunch = (
+    sid: string,
+    resources: DeployRoleGrant["resources"],
+    condition?: DeployRoleGrant["condition"],
+  ) => grantOwned(sid, ["RunInstances"], resources, condition);
   const images = [config.talos, config.access.bastion, ...config.workers].flatMap((part) => part?.image ?? []);
-  const named = new Set(images.flatMap((image) => ("id" in image ? [source("image", image.id)] : [])));
+  const named = new Set(images.flatMap((image) => ("id" in image ? [sourceArn("image", image.id)] : [])));
   const owners = new Set(images.flatMap((image) => ("id" in image || image.owner === account ? [] : [image.owner])));
   return [
-    run("LaunchFromPublic", source("image"), { Bool: { "ec2:Public": "true" } }),
-    ...(named.size === 0 ? [] : [run("LaunchFromNamed", [...named])]),
+    grantLaunch("LaunchFromPublic", sourceArn("image"), { Bool: { "ec2:Public": "true" } }),
+    ...(named.size === 0 ? [] : [grantLaunch("LaunchFromNamed", [...named])]),
     ...(owners.size === 0
       ? []
-      : [run("LaunchFromOwners", source("image"), { StringEquals: { "ec2:Owner": [...owners] } })]),
-    run("LaunchFromOthers", source("snapshot"), { StringNotEquals: { "ec2:Owner": account } }),
-    run("LaunchFromOwn", [source("image"), source("snapshot")], own(config)),
+      : [grantLaunch("LaunchFromOwners", sourceArn("image"), { StringEquals: { "ec2:Owner": [...owners] } })]),
+    grantLaunch("LaunchFromOthers", sourceArn("snapshot"), { StringNotEquals: { "ec2:Owner": account } }),
+    grantLaunch("LaunchFromOwn", [sourceArn("image"), sourceArn("snapshot")], requireEnvironmentResourceTag(config)),
   ];
 }

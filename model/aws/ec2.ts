@@ -4,38 +4,49 @@
  */
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { ec2Grants } from "./ec2-grants";
-import { joinInputs, outputArn } from "./ids";
-import { chargeHourly, chargeMonthly, type Fee, type RegionalPrices } from "./prices";
-import { column, equal, ifAny, nameTag, noneOf, raw, same } from "./query";
+import { buildEc2Grants } from "./ec2-grants";
+import { buildIdFromInputs, mockArnOutput } from "./ids";
 import {
+  buildFieldQuery,
+  excludeFieldValues,
+  matchLiteralField,
+  matchNameTag,
+  matchStringField,
+  printIdIfAnyMatch,
+  quoteJmesPathString,
+} from "./lookup-queries";
+import { buildFeeFromHourlyPrice, buildMonthlyFee, type MonthlyFee, type RegionalPrices } from "./prices";
+import {
+  type AwsResourceType,
+  type AwsResourceTypes,
   type AwsService,
-  type AwsType,
-  type AwsTypes,
-  countItems,
-  type IdForm,
-  type Inputs,
-  type Lookup,
-  type Mock,
-  readBlock,
+  countArrayItems,
+  type ImportIdFormat,
+  type MockAwsResource,
+  type RecoveryLookup,
+  type ResourceInputs,
+  readNestedInputs,
 } from "./service";
 
-const TAGS = ["CreateTags", "DeleteTags"];
+const TAG_ACTIONS = ["CreateTags", "DeleteTags"];
 /**
  * The actions with which the provider adds an attachment to a transit gateway's default route tables. The provider
  * calls them if the gateway belongs to this account and doesn't add new attachments by itself.
  */
-const GATEWAY_ROUTES = ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"];
+const TRANSIT_GATEWAY_ROUTE_ACTIONS = [
+  "AssociateTransitGatewayRouteTable",
+  "EnableTransitGatewayRouteTablePropagation",
+];
 /**
  * The actions with which the provider deletes the network interfaces that Lambda keeps for a while after a Lambda
  * function is deleted. Their subnet and security group couldn't be deleted otherwise.
  */
-const LEFT_INTERFACES = ["DescribeNetworkInterfaces", "DeleteNetworkInterface"];
+const LEFTOVER_INTERFACE_ACTIONS = ["DescribeNetworkInterfaces", "DeleteNetworkInterface"];
 /**
  * The KMS actions that EC2 calls on the volumes key, with the caller's permissions, to create a volume from an image's
  * snapshot.
  */
-const VOLUME_KEY = [
+const VOLUME_KEY_ACTIONS = [
   "kms:CreateGrant",
   "kms:Decrypt",
   "kms:DescribeKey",
@@ -45,14 +56,15 @@ const VOLUME_KEY = [
 ];
 
 /** The pattern of the hexadecimal part of an EC2 ID: eight digits in old accounts, and seventeen since 2016. */
-const DIGITS = "(?:[0-9a-f]{8}|[0-9a-f]{17})";
-const BELONGS_TO_VPC = "every VPC has one from the start: you can always clear it, and the next run adopts it again";
+const ID_DIGITS_PATTERN = "(?:[0-9a-f]{8}|[0-9a-f]{17})";
+const DEFAULT_RESOURCE_NOTE =
+  "every VPC has one from the start: you can always clear it, and the next run adopts it again";
 
-function matchId(prefix: string): IdForm {
-  return { form: new RegExp(`^${prefix}-${DIGITS}$`), example: `${prefix}-0123456789abcdef0` };
+function describeIdFormat(prefix: string): ImportIdFormat {
+  return { form: new RegExp(`^${prefix}-${ID_DIGITS_PATTERN}$`), example: `${prefix}-0123456789abcdef0` };
 }
 
-function mockIdWith(prefix: string): (one: Mock) => string {
+function mockIdWith(prefix: string): (resource: MockAwsResource) => string {
   return ({ hex }) => `${prefix}-${hex.slice(0, 17)}`;
 }
 
@@ -60,36 +72,45 @@ function mockIdWith(prefix: string): (one: Mock) => string {
  * Describes an ID that EC2 assigns, such as vpc-0123456789abcdef0. If `kind` (the resource type in the ARN) is given,
  * the offline preview also outputs the ARN.
  */
-function assignId(prefix: string, kind?: string): Pick<AwsType, "form" | "mockId" | "outputs"> {
-  return { form: matchId(prefix), mockId: mockIdWith(prefix), ...(kind && { outputs: outputArn("ec2", `${kind}/`) }) };
+function describeAssignedId(prefix: string, kind?: string): Pick<AwsResourceType, "form" | "mockId" | "outputs"> {
+  return {
+    form: describeIdFormat(prefix),
+    mockId: mockIdWith(prefix),
+    ...(kind && { outputs: mockArnOutput("ec2", `${kind}/`) }),
+  };
 }
 
 /**
  * Builds a lookup for a resource type that EC2 finds with filters. `filters` maps each filter's name to its values, and
  * the inputs that those values refer to identify the resource.
  */
-function findByFilters(operation: string, list: string, id: string, filters: Readonly<Record<string, string>>): Lookup {
+function buildLookupByFilters(
+  operation: string,
+  list: string,
+  id: string,
+  filters: Readonly<Record<string, string>>,
+): RecoveryLookup {
   const filterArguments = Object.entries(filters).map(([name, values]) => `Name=${name},Values=${values}`);
   const inputPlaceholder = /^\{(.+?)(?:\.0)?\}$/;
   return {
     identity: Object.values(filters).flatMap((values) => inputPlaceholder.exec(values)?.[1] ?? []),
     command: `ec2 ${operation} --filters ${filterArguments.join(" ")}`,
-    query: column(list, id),
+    query: buildFieldQuery(list, id),
   };
 }
 
-const NAMED = { "tag:Name": "{tags.Name}" } as const;
-const IN_VPC = { "vpc-id": "{vpcId}" } as const;
+const NAME_FILTER = { "tag:Name": "{tags.Name}" } as const;
+const VPC_FILTER = { "vpc-id": "{vpcId}" } as const;
 
-function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
+function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsResourceType {
   return {
     calls: {
       create: [`AuthorizeSecurityGroup${direction}`, "CreateTags"],
       read: ["DescribeSecurityGroupRules"],
-      update: ["ModifySecurityGroupRules", ...TAGS],
+      update: ["ModifySecurityGroupRules", ...TAG_ACTIONS],
       delete: [`RevokeSecurityGroup${direction}`],
     },
-    ...assignId("sgr", "security-group-rule"),
+    ...describeAssignedId("sgr", "security-group-rule"),
     lookup: {
       // EC2 rejects a second security group rule with the same values in these fields, even if its description differs.
       identity: [
@@ -104,23 +125,23 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
       ],
       command: "ec2 describe-security-group-rules --filters Name=group-id,Values={securityGroupId}",
       query: ({ optional }) =>
-        column(
+        buildFieldQuery(
           "SecurityGroupRules",
           "SecurityGroupRuleId",
-          same("IsEgress", String(direction === "Egress")),
-          equal("IpProtocol", optional("ipProtocol")),
-          same("FromPort", optional("fromPort")),
-          same("ToPort", optional("toPort")),
-          equal("CidrIpv4", optional("cidrIpv4")),
-          equal("CidrIpv6", optional("cidrIpv6")),
-          equal("PrefixListId", optional("prefixListId")),
-          equal("ReferencedGroupInfo.GroupId", optional("referencedSecurityGroupId")),
+          matchLiteralField("IsEgress", String(direction === "Egress")),
+          matchStringField("IpProtocol", optional("ipProtocol")),
+          matchLiteralField("FromPort", optional("fromPort")),
+          matchLiteralField("ToPort", optional("toPort")),
+          matchStringField("CidrIpv4", optional("cidrIpv4")),
+          matchStringField("CidrIpv6", optional("cidrIpv6")),
+          matchStringField("PrefixListId", optional("prefixListId")),
+          matchStringField("ReferencedGroupInfo.GroupId", optional("referencedSecurityGroupId")),
         ),
     },
   };
 }
 
-const NETWORK: AwsTypes = {
+const NETWORK_TYPES: AwsResourceTypes = {
   "aws:ec2/vpc:Vpc": {
     calls: {
       create: ["CreateVpc", "CreateTags", "ModifyVpcAttribute"],
@@ -131,10 +152,10 @@ const NETWORK: AwsTypes = {
         "DescribeRouteTables",
         "DescribeSecurityGroups",
       ],
-      update: ["ModifyVpcAttribute", ...TAGS],
+      update: ["ModifyVpcAttribute", ...TAG_ACTIONS],
       delete: ["DeleteVpc"],
     },
-    ...assignId("vpc"),
+    ...describeAssignedId("vpc"),
     outputs: ({ arn }, id) => ({
       arn: arn("ec2", `vpc/${id}`),
       defaultNetworkAclId: id.replace("vpc-", "acl-"),
@@ -142,29 +163,32 @@ const NETWORK: AwsTypes = {
       mainRouteTableId: id.replace("vpc-", "rtb-"),
       defaultSecurityGroupId: id.replace("vpc-", "sg-"),
     }),
-    lookup: findByFilters("describe-vpcs", "Vpcs", "VpcId", { cidr: "{cidrBlock}", ...NAMED }),
+    lookup: buildLookupByFilters("describe-vpcs", "Vpcs", "VpcId", { cidr: "{cidrBlock}", ...NAME_FILTER }),
   },
   "aws:ec2/subnet:Subnet": {
     calls: {
       create: ["CreateSubnet", "CreateTags"],
       read: ["DescribeSubnets"],
-      update: ["ModifySubnetAttribute", ...TAGS],
-      delete: ["DeleteSubnet", ...LEFT_INTERFACES],
+      update: ["ModifySubnetAttribute", ...TAG_ACTIONS],
+      delete: ["DeleteSubnet", ...LEFTOVER_INTERFACE_ACTIONS],
     },
-    ...assignId("subnet", "subnet"),
-    lookup: findByFilters("describe-subnets", "Subnets", "SubnetId", { ...IN_VPC, "cidr-block": "{cidrBlock}" }),
+    ...describeAssignedId("subnet", "subnet"),
+    lookup: buildLookupByFilters("describe-subnets", "Subnets", "SubnetId", {
+      ...VPC_FILTER,
+      "cidr-block": "{cidrBlock}",
+    }),
   },
   "aws:ec2/internetGateway:InternetGateway": {
     calls: {
       create: ["CreateInternetGateway", "CreateTags", "AttachInternetGateway"],
       read: ["DescribeInternetGateways"],
-      update: TAGS,
+      update: TAG_ACTIONS,
       delete: ["DetachInternetGateway", "DeleteInternetGateway"],
     },
-    ...assignId("igw", "internet-gateway"),
+    ...describeAssignedId("igw", "internet-gateway"),
     // An internet gateway is attached after its creation, so after an interruption it may have no VPC to filter by.
     lookup: {
-      ...findByFilters("describe-internet-gateways", "InternetGateways", "InternetGatewayId", NAMED),
+      ...buildLookupByFilters("describe-internet-gateways", "InternetGateways", "InternetGatewayId", NAME_FILTER),
       note: "if it exists but is not attached, the next run attaches it",
     },
   },
@@ -172,51 +196,58 @@ const NETWORK: AwsTypes = {
     calls: {
       create: ["AllocateAddress", "CreateTags"],
       read: ["DescribeAddresses", "DescribeAddressesAttribute"],
-      update: TAGS,
+      update: TAG_ACTIONS,
       delete: ["DisassociateAddress", "ReleaseAddress"],
     },
-    ...assignId("eipalloc"),
+    ...describeAssignedId("eipalloc"),
     outputs: (_, id) => ({ allocationId: id, publicIp: "192.0.2.1" }),
-    lookup: findByFilters("describe-addresses", "Addresses", "AllocationId", NAMED),
+    lookup: buildLookupByFilters("describe-addresses", "Addresses", "AllocationId", NAME_FILTER),
     price: () => [pricePublicAddresses(1)],
   },
   "aws:ec2/natGateway:NatGateway": {
     calls: {
       create: ["CreateNatGateway", "CreateTags"],
       read: ["DescribeNatGateways"],
-      update: TAGS,
+      update: TAG_ACTIONS,
       delete: ["DeleteNatGateway"],
     },
-    ...assignId("nat"),
+    ...describeAssignedId("nat"),
     lookup: {
       identity: ["allocationId"],
       command:
         "ec2 describe-nat-gateways --filter Name=subnet-id,Values={subnetId} Name=state,Values=pending,available",
       query: ({ input }) =>
-        column("NatGateways", "NatGatewayId", `NatGatewayAddresses[?AllocationId==${raw(input("allocationId"))}]`),
+        buildFieldQuery(
+          "NatGateways",
+          "NatGatewayId",
+          `NatGatewayAddresses[?AllocationId==${quoteJmesPathString(input("allocationId"))}]`,
+        ),
     },
-    price: (_, { hour }) => [chargeHourly("NAT gateways", hour.natGateway)],
+    price: (_, { hour }) => [buildFeeFromHourlyPrice("NAT gateways", hour.natGateway)],
   },
   "aws:ec2/routeTable:RouteTable": {
     calls: {
       create: ["CreateRouteTable", "CreateTags"],
       read: ["DescribeRouteTables"],
-      update: TAGS,
+      update: TAG_ACTIONS,
       delete: ["DisassociateRouteTable", "DeleteRouteTable"],
     },
-    ...assignId("rtb", "route-table"),
-    lookup: findByFilters("describe-route-tables", "RouteTables", "RouteTableId", { ...IN_VPC, ...NAMED }),
+    ...describeAssignedId("rtb", "route-table"),
+    lookup: buildLookupByFilters("describe-route-tables", "RouteTables", "RouteTableId", {
+      ...VPC_FILTER,
+      ...NAME_FILTER,
+    }),
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
-    calls: { create: ["CreateTags"], read: ["DescribeRouteTables"], update: ["DeleteRoute", ...TAGS] },
+    calls: { create: ["CreateTags"], read: ["DescribeRouteTables"], update: ["DeleteRoute", ...TAG_ACTIONS] },
     // `pulumi import` needs the ID of the VPC, not the ID of the route table.
-    form: matchId("vpc"),
+    form: describeIdFormat("vpc"),
     mockId: ({ input }) => input("defaultRouteTableId"),
     lookup: {
       identity: ["defaultRouteTableId"],
       command: "ec2 describe-route-tables --route-table-ids {defaultRouteTableId}",
-      query: column("RouteTables", "VpcId"),
-      note: BELONGS_TO_VPC,
+      query: buildFieldQuery("RouteTables", "VpcId"),
+      note: DEFAULT_RESOURCE_NOTE,
     },
   },
   "aws:ec2/route:Route": {
@@ -226,13 +257,17 @@ const NETWORK: AwsTypes = {
       update: ["ReplaceRoute"],
       delete: ["DeleteRoute"],
     },
-    id: joinInputs("_", "routeTableId", "destinationCidrBlock"),
+    id: buildIdFromInputs("_", "routeTableId", "destinationCidrBlock"),
     mockId: ({ input }) => `r-${input("routeTableId")}${crc32(input("destinationCidrBlock"))}`,
     lookup: {
       identity: ["routeTableId", "destinationCidrBlock"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) =>
-        ifAny("RouteTables[].Routes[] | ", id, equal("DestinationCidrBlock", input("destinationCidrBlock"))),
+        printIdIfAnyMatch(
+          "RouteTables[].Routes[] | ",
+          id,
+          matchStringField("DestinationCidrBlock", input("destinationCidrBlock")),
+        ),
     },
   },
   "aws:ec2/routeTableAssociation:RouteTableAssociation": {
@@ -242,52 +277,56 @@ const NETWORK: AwsTypes = {
       update: ["ReplaceRouteTableAssociation"],
       delete: ["DisassociateRouteTable"],
     },
-    id: joinInputs("/", "subnetId", "routeTableId"),
+    id: buildIdFromInputs("/", "subnetId", "routeTableId"),
     mockId: mockIdWith("rtbassoc"),
     lookup: {
       identity: ["subnetId"],
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
-      query: ({ input }, id) => ifAny("RouteTables[].Associations[] | ", id, equal("SubnetId", input("subnetId"))),
+      query: ({ input }, id) =>
+        printIdIfAnyMatch("RouteTables[].Associations[] | ", id, matchStringField("SubnetId", input("subnetId"))),
     },
   },
   "aws:ec2/networkAcl:NetworkAcl": {
     calls: {
       create: ["CreateNetworkAcl", "CreateTags", "ReplaceNetworkAclAssociation"],
       read: ["DescribeNetworkAcls"],
-      update: ["ReplaceNetworkAclAssociation", ...TAGS],
+      update: ["ReplaceNetworkAclAssociation", ...TAG_ACTIONS],
       delete: ["ReplaceNetworkAclAssociation", "DeleteNetworkAcl"],
     },
-    ...assignId("acl", "network-acl"),
-    lookup: findByFilters("describe-network-acls", "NetworkAcls", "NetworkAclId", { ...IN_VPC, ...NAMED }),
+    ...describeAssignedId("acl", "network-acl"),
+    lookup: buildLookupByFilters("describe-network-acls", "NetworkAcls", "NetworkAclId", {
+      ...VPC_FILTER,
+      ...NAME_FILTER,
+    }),
   },
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": {
     calls: {
       create: ["DeleteNetworkAclEntry", "CreateTags"],
       read: ["DescribeNetworkAcls"],
-      update: ["DeleteNetworkAclEntry", ...TAGS],
+      update: ["DeleteNetworkAclEntry", ...TAG_ACTIONS],
     },
     id: ({ input }) => input("defaultNetworkAclId"),
     lookup: {
       identity: ["defaultNetworkAclId"],
       command: "ec2 describe-network-acls --network-acl-ids {defaultNetworkAclId}",
-      query: column("NetworkAcls", "NetworkAclId"),
-      note: BELONGS_TO_VPC,
+      query: buildFieldQuery("NetworkAcls", "NetworkAclId"),
+      note: DEFAULT_RESOURCE_NOTE,
     },
   },
   "aws:ec2/networkAclRule:NetworkAclRule": {
     calls: { create: ["CreateNetworkAclEntry"], read: ["DescribeNetworkAcls"], delete: ["DeleteNetworkAclEntry"] },
-    id: joinInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
+    id: buildIdFromInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
     mockId: ({ input }) =>
       `nacl-${crc32(["networkAclId", "ruleNumber", "egress", "protocol"].map((name) => `${input(name)}-`).join(""))}`,
     lookup: {
       identity: ["networkAclId", "egress", "ruleNumber"],
       command: "ec2 describe-network-acls --network-acl-ids {networkAclId}",
       query: ({ input }, id) =>
-        ifAny(
+        printIdIfAnyMatch(
           "NetworkAcls[].Entries[] | ",
           id,
-          same("RuleNumber", input("ruleNumber")),
-          same("Egress", input("egress")),
+          matchLiteralField("RuleNumber", input("ruleNumber")),
+          matchLiteralField("Egress", input("egress")),
         ),
     },
   },
@@ -297,12 +336,12 @@ const NETWORK: AwsTypes = {
     calls: {
       create: ["CreateSecurityGroup", "CreateTags", "RevokeSecurityGroupEgress"],
       read: ["DescribeSecurityGroups"],
-      update: TAGS,
-      delete: ["DeleteSecurityGroup", ...LEFT_INTERFACES],
+      update: TAG_ACTIONS,
+      delete: ["DeleteSecurityGroup", ...LEFTOVER_INTERFACE_ACTIONS],
     },
-    ...assignId("sg", "security-group"),
-    lookup: findByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
-      ...IN_VPC,
+    ...describeAssignedId("sg", "security-group"),
+    lookup: buildLookupByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
+      ...VPC_FILTER,
       "group-name": "{name}",
     }),
   },
@@ -310,14 +349,17 @@ const NETWORK: AwsTypes = {
     calls: {
       create: ["CreateTags", "RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress"],
       read: ["DescribeSecurityGroups", "DescribeSecurityGroupRules"],
-      update: ["RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress", ...TAGS],
+      update: ["RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress", ...TAG_ACTIONS],
     },
-    form: matchId("sg"),
+    form: describeIdFormat("sg"),
     // The mock ID equals the `defaultSecurityGroupId` output of the mock VPC.
-    mockId: (one) => one.input("vpcId", mockIdWith("vpc")(one)).replace("vpc-", "sg-"),
+    mockId: (resource) => resource.input("vpcId", mockIdWith("vpc")(resource)).replace("vpc-", "sg-"),
     lookup: {
-      ...findByFilters("describe-security-groups", "SecurityGroups", "GroupId", { ...IN_VPC, "group-name": "default" }),
-      note: BELONGS_TO_VPC,
+      ...buildLookupByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
+        ...VPC_FILTER,
+        "group-name": "default",
+      }),
+      note: DEFAULT_RESOURCE_NOTE,
     },
   },
   "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule": describeSecurityGroupRule("Ingress"),
@@ -333,55 +375,55 @@ const NETWORK: AwsTypes = {
         "DescribeSubnets",
         "DescribeVpcs",
       ],
-      update: ["ModifyVpcEndpoint", ...TAGS],
+      update: ["ModifyVpcEndpoint", ...TAG_ACTIONS],
       delete: ["DeleteVpcEndpoints"],
     },
-    ...assignId("vpce"),
+    ...describeAssignedId("vpce"),
     outputs: ({ arn, input, hex }, id) => ({
       arn: arn("ec2", `vpc-endpoint/${id}`),
       ...(input("vpcEndpointType") === "Interface" ? {} : { prefixListId: `pl-${hex.slice(0, 8)}` }),
     }),
-    lookup: findByFilters("describe-vpc-endpoints", "VpcEndpoints", "VpcEndpointId", {
-      ...IN_VPC,
+    lookup: buildLookupByFilters("describe-vpc-endpoints", "VpcEndpoints", "VpcEndpointId", {
+      ...VPC_FILTER,
       "service-name": "{serviceName}",
       "vpc-endpoint-state": "pending,available",
     }),
     price: ({ vpcEndpointType, subnetIds }, { hour }) => {
-      const zones = vpcEndpointType === "Interface" ? countItems(subnetIds) : 0;
-      return [chargeHourly("interface endpoints, for each zone", hour.interfaceEndpoint, zones)];
+      const zones = vpcEndpointType === "Interface" ? countArrayItems(subnetIds) : 0;
+      return [buildFeeFromHourlyPrice("interface endpoints, for each zone", hour.interfaceEndpoint, zones)];
     },
   },
   "aws:ec2/flowLog:FlowLog": {
     calls: {
       create: ["CreateFlowLogs", "CreateTags", "iam:PassRole"],
       read: ["DescribeFlowLogs"],
-      update: TAGS,
+      update: TAG_ACTIONS,
       delete: ["DeleteFlowLogs"],
     },
-    ...assignId("fl", "vpc-flow-log"),
+    ...describeAssignedId("fl", "vpc-flow-log"),
     lookup: {
       identity: ["vpcId", "tags.Name"],
       command: "ec2 describe-flow-logs --filter Name=resource-id,Values={vpcId} Name=tag:Name,Values={tags.Name}",
-      query: column("FlowLogs", "FlowLogId"),
+      query: buildFieldQuery("FlowLogs", "FlowLogId"),
     },
   },
   "aws:ec2/getPrefixList:getPrefixList": {
     calls: { read: ["DescribePrefixLists"] },
     answer: ({ name = "", prefixListId }) => ({
-      id: String(prefixListId ?? `pl-${digest(String(name)).slice(0, 8)}`),
+      id: String(prefixListId ?? `pl-${sha256Hex(String(name)).slice(0, 8)}`),
       name: String(name),
     }),
   },
 };
 
-const WAYS_IN: AwsTypes = {
+const ACCESS_TYPES: AwsResourceTypes = {
   "aws:ec2transitgateway/vpcAttachment:VpcAttachment": {
     calls: {
       create: [
         "CreateTransitGatewayVpcAttachment",
         "CreateTags",
         "DescribeTransitGateways",
-        ...GATEWAY_ROUTES,
+        ...TRANSIT_GATEWAY_ROUTE_ACTIONS,
         "iam:CreateServiceLinkedRole",
       ],
       read: [
@@ -391,30 +433,30 @@ const WAYS_IN: AwsTypes = {
         "GetTransitGatewayRouteTableAssociations",
         "GetTransitGatewayRouteTablePropagations",
       ],
-      update: ["ModifyTransitGatewayVpcAttachment", ...GATEWAY_ROUTES, ...TAGS],
+      update: ["ModifyTransitGatewayVpcAttachment", ...TRANSIT_GATEWAY_ROUTE_ACTIONS, ...TAG_ACTIONS],
       delete: ["DeleteTransitGatewayVpcAttachment"],
     },
-    ...assignId("tgw-attach"),
-    lookup: findByFilters(
+    ...describeAssignedId("tgw-attach"),
+    lookup: buildLookupByFilters(
       "describe-transit-gateway-vpc-attachments",
       "TransitGatewayVpcAttachments",
       "TransitGatewayAttachmentId",
       {
         "transit-gateway-id": "{transitGatewayId}",
-        ...IN_VPC,
+        ...VPC_FILTER,
         state: "initiating,pending,pendingAcceptance,modifying,available",
       },
     ),
-    price: (_, { hour }) => [chargeHourly("Transit Gateway attachments", hour.transitAttachment)],
+    price: (_, { hour }) => [buildFeeFromHourlyPrice("Transit Gateway attachments", hour.transitAttachment)],
   },
   "aws:ec2clientvpn/endpoint:Endpoint": {
     calls: {
       create: ["CreateClientVpnEndpoint", "CreateTags", "iam:CreateServiceLinkedRole"],
       read: ["DescribeClientVpnEndpoints"],
-      update: ["ModifyClientVpnEndpoint", ...TAGS],
+      update: ["ModifyClientVpnEndpoint", ...TAG_ACTIONS],
       delete: ["DeleteClientVpnEndpoint"],
     },
-    ...assignId("cvpn-endpoint"),
+    ...describeAssignedId("cvpn-endpoint"),
     outputs: ({ arn, region }, id) => ({
       arn: arn("ec2", `client-vpn-endpoint/${id}`),
       dnsName: `*.${id}.prod.clientvpn.${region}.amazonaws.com`,
@@ -422,8 +464,13 @@ const WAYS_IN: AwsTypes = {
     lookup: {
       identity: ["tags.Name"],
       command: "ec2 describe-client-vpn-endpoints",
-      query: (one) =>
-        column("ClientVpnEndpoints", "ClientVpnEndpointId", nameTag(one), noneOf("Status.Code", "deleting", "deleted")),
+      query: (resource) =>
+        buildFieldQuery(
+          "ClientVpnEndpoints",
+          "ClientVpnEndpointId",
+          matchNameTag(resource),
+          excludeFieldValues("Status.Code", "deleting", "deleted"),
+        ),
     },
   },
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": {
@@ -433,7 +480,7 @@ const WAYS_IN: AwsTypes = {
       delete: ["DisassociateClientVpnTargetNetwork"],
     },
     form: {
-      form: new RegExp(`^cvpn-endpoint-${DIGITS},cvpn-assoc-${DIGITS}$`),
+      form: new RegExp(`^cvpn-endpoint-${ID_DIGITS_PATTERN},cvpn-assoc-${ID_DIGITS_PATTERN}$`),
       example: "cvpn-endpoint-0123456789abcdef0,cvpn-assoc-0123456789abcdef0",
     },
     mockId: mockIdWith("cvpn-assoc"),
@@ -441,14 +488,14 @@ const WAYS_IN: AwsTypes = {
       identity: ["clientVpnEndpointId", "subnetId"],
       command: "ec2 describe-client-vpn-target-networks --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input }) =>
-        column(
+        buildFieldQuery(
           "ClientVpnTargetNetworks",
           "join(',', [ClientVpnEndpointId, AssociationId])",
-          equal("TargetNetworkId", input("subnetId")),
-          noneOf("Status.Code", "association-failed", "disassociating", "disassociated"),
+          matchStringField("TargetNetworkId", input("subnetId")),
+          excludeFieldValues("Status.Code", "association-failed", "disassociating", "disassociated"),
         ),
     },
-    price: (_, { hour }) => [chargeHourly("Client VPN, for each zone", hour.clientVpnSubnet)],
+    price: (_, { hour }) => [buildFeeFromHourlyPrice("Client VPN, for each zone", hour.clientVpnSubnet)],
   },
   "aws:ec2clientvpn/authorizationRule:AuthorizationRule": {
     calls: {
@@ -462,27 +509,32 @@ const WAYS_IN: AwsTypes = {
       identity: ["clientVpnEndpointId", "targetNetworkCidr", "accessGroupId"],
       command: "ec2 describe-client-vpn-authorization-rules --client-vpn-endpoint-id {clientVpnEndpointId}",
       query: ({ input, optional }, id) =>
-        ifAny(
+        printIdIfAnyMatch(
           "AuthorizationRules",
           id,
-          equal("DestinationCidr", input("targetNetworkCidr")),
-          equal("GroupId", optional("accessGroupId")) ?? same("AccessAll", "true"),
-          noneOf("Status.Code", "failed", "revoking"),
+          matchStringField("DestinationCidr", input("targetNetworkCidr")),
+          matchStringField("GroupId", optional("accessGroupId")) ?? matchLiteralField("AccessAll", "true"),
+          excludeFieldValues("Status.Code", "failed", "revoking"),
         ),
     },
   },
 };
 
-const MACHINES: AwsTypes = {
+const INSTANCE_TYPES: AwsResourceTypes = {
   "aws:ec2/networkInterface:NetworkInterface": {
     calls: {
       create: ["CreateNetworkInterface", "CreateTags"],
       read: ["DescribeNetworkInterfaces"],
-      update: ["ModifyNetworkInterfaceAttribute", "AssignPrivateIpAddresses", "UnassignPrivateIpAddresses", ...TAGS],
+      update: [
+        "ModifyNetworkInterfaceAttribute",
+        "AssignPrivateIpAddresses",
+        "UnassignPrivateIpAddresses",
+        ...TAG_ACTIONS,
+      ],
       delete: ["DetachNetworkInterface", "DeleteNetworkInterface"],
     },
-    ...assignId("eni", "network-interface"),
-    lookup: findByFilters("describe-network-interfaces", "NetworkInterfaces", "NetworkInterfaceId", {
+    ...describeAssignedId("eni", "network-interface"),
+    lookup: buildLookupByFilters("describe-network-interfaces", "NetworkInterfaces", "NetworkInterfaceId", {
       "subnet-id": "{subnetId}",
       "addresses.private-ip-address": "{privateIps.0}",
     }),
@@ -495,7 +547,7 @@ const MACHINES: AwsTypes = {
         "MonitorInstances",
         "iam:PassRole",
         "iam:GetInstanceProfile",
-        ...VOLUME_KEY,
+        ...VOLUME_KEY_ACTIONS,
       ],
       read: [
         "DescribeInstances",
@@ -522,38 +574,38 @@ const MACHINES: AwsTypes = {
         "DisassociateIamInstanceProfile",
         "ReplaceIamInstanceProfileAssociation",
         "iam:PassRole",
-        ...TAGS,
+        ...TAG_ACTIONS,
       ],
       delete: ["ModifyInstanceAttribute", "TerminateInstances"],
     },
-    ...assignId("i", "instance"),
+    ...describeAssignedId("i", "instance"),
     // The lookup filters by state, because a terminated instance keeps its name for about an hour.
-    lookup: findByFilters("describe-instances", "Reservations[].Instances", "InstanceId", {
-      ...NAMED,
+    lookup: buildLookupByFilters("describe-instances", "Reservations[].Instances", "InstanceId", {
+      ...NAME_FILTER,
       "instance-state-name": "pending,running,stopping,stopped",
     }),
     price: (inputs, prices) => [
       ...priceInstance(inputs["instanceType"], inputs["monitoring"] === true, prices),
-      ...priceVolume(readBlock(inputs, "rootBlockDevice"), prices),
+      ...priceVolume(readNestedInputs(inputs, "rootBlockDevice"), prices),
     ],
   },
   "aws:ec2/launchTemplate:LaunchTemplate": {
     calls: {
       create: ["CreateLaunchTemplate", "CreateTags"],
       read: ["DescribeLaunchTemplates", "DescribeLaunchTemplateVersions"],
-      update: ["CreateLaunchTemplateVersion", "ModifyLaunchTemplate", ...TAGS],
+      update: ["CreateLaunchTemplateVersion", "ModifyLaunchTemplate", ...TAG_ACTIONS],
       delete: ["DeleteLaunchTemplate"],
     },
-    ...assignId("lt"),
+    ...describeAssignedId("lt"),
     outputs: ({ arn }, id) => ({ arn: arn("ec2", `launch-template/${id}`), latestVersion: 1, defaultVersion: 1 }),
-    lookup: findByFilters("describe-launch-templates", "LaunchTemplates", "LaunchTemplateId", {
+    lookup: buildLookupByFilters("describe-launch-templates", "LaunchTemplates", "LaunchTemplateId", {
       "launch-template-name": "{name}",
     }),
   },
   "aws:ec2/getAmi:getAmi": {
     calls: { read: ["DescribeImages"] },
     answer: (args) => {
-      const id = `ami-${digest(JSON.stringify(args)).slice(0, 17)}`;
+      const id = `ami-${sha256Hex(JSON.stringify(args)).slice(0, 17)}`;
       return { id, imageId: id, rootDeviceName: "/dev/xvda" };
     },
   },
@@ -572,23 +624,27 @@ const MACHINES: AwsTypes = {
   "aws:ec2/getInstances:getInstances": { calls: { read: ["DescribeInstances"] } },
 };
 
-export const EC2: AwsService = { prefix: "ec2", types: { ...NETWORK, ...WAYS_IN, ...MACHINES }, grants: ec2Grants };
+export const EC2_SERVICE: AwsService = {
+  prefix: "ec2",
+  types: { ...NETWORK_TYPES, ...ACCESS_TYPES, ...INSTANCE_TYPES },
+  grants: buildEc2Grants,
+};
 
-function digest(text: string): string {
+function sha256Hex(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-export function pricePublicAddresses(count: number): Fee {
-  return chargeHourly("public IPv4 addresses", 0.005, count);
+export function pricePublicAddresses(count: number): MonthlyFee {
+  return buildFeeFromHourlyPrice("public IPv4 addresses", 0.005, count);
 }
 
 /** Returns the fees of one instance: its hours and, if `monitored` is true, detailed monitoring. */
-export function priceInstance(type: unknown, monitored: boolean, prices: RegionalPrices): readonly Fee[] {
-  if (typeof type !== "string") return [chargeMonthly("instances of an unknown type", undefined)];
+export function priceInstance(type: unknown, monitored: boolean, prices: RegionalPrices): readonly MonthlyFee[] {
+  if (typeof type !== "string") return [buildMonthlyFee("instances of an unknown type", undefined)];
   return [
-    chargeHourly(`${type} instances`, prices.instanceHour(type)),
+    buildFeeFromHourlyPrice(`${type} instances`, prices.instanceHour(type)),
     // Detailed monitoring publishes seven metrics for each instance, at 0.30 USD a month each.
-    chargeMonthly("detailed monitoring of instances", 2.1, monitored ? 1 : 0),
+    buildMonthlyFee("detailed monitoring of instances", 2.1, monitored ? 1 : 0),
   ];
 }
 
@@ -596,14 +652,15 @@ export function priceInstance(type: unknown, monitored: boolean, prices: Regiona
  * Returns the fees of an EBS volume. A volume without a size, such as the bastion's, has the size of its image. That is
  * a few GiB, and isn't counted.
  */
-export function priceVolume(disk: Inputs, { gp3Month }: RegionalPrices): readonly Fee[] {
+export function priceVolume(disk: ResourceInputs, { gp3Month }: RegionalPrices): readonly MonthlyFee[] {
   const { volumeSize, volumeType, iops, throughput } = disk;
   if (typeof volumeSize !== "number") return [];
-  if (volumeType !== "gp3") return [chargeMonthly("disks that are not gp3", undefined)];
-  const above = (value: unknown, included: number) => (typeof value === "number" ? Math.max(0, value - included) : 0);
+  if (volumeType !== "gp3") return [buildMonthlyFee("disks that are not gp3", undefined)];
+  const countAbove = (value: unknown, included: number) =>
+    typeof value === "number" ? Math.max(0, value - included) : 0;
   return [
-    chargeMonthly("GiB of gp3 disks", gp3Month.gib, volumeSize),
-    chargeMonthly("IOPS of disks above 3000", gp3Month.iops, above(iops, 3000)),
-    chargeMonthly("MiB/s of disks above 125", gp3Month.throughput, above(throughput, 125)),
+    buildMonthlyFee("GiB of gp3 disks", gp3Month.gib, volumeSize),
+    buildMonthlyFee("IOPS of disks above 3000", gp3Month.iops, countAbove(iops, 3000)),
+    buildMonthlyFee("MiB/s of disks above 125", gp3Month.throughput, countAbove(throughput, 125)),
   ];
 }

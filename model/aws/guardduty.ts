@@ -3,12 +3,12 @@
  * detector. Its ID isn't known in advance, and AWS doesn't check tags on an existing detector.
  */
 
-import { grantCalls, limitToNew, made } from "../deploy-role/grant";
-import { arn } from "../names";
-import { column } from "./query";
-import { type AwsService, type AwsTypes, listCalls } from "./service";
+import { createServiceGrantBuilder, limitToNewResources, requireEnvironmentRequestTag } from "../deploy-role/grant";
+import { buildArn } from "../names";
+import { buildFieldQuery } from "./lookup-queries";
+import { type AwsResourceTypes, type AwsService, listServiceActions } from "./service";
 
-const TYPES: AwsTypes = {
+const TYPES: AwsResourceTypes = {
   "aws:guardduty/detector:Detector": {
     calls: {
       create: ["CreateDetector", "TagResource", "iam:CreateServiceLinkedRole", "iam:GetRole"],
@@ -18,18 +18,18 @@ const TYPES: AwsTypes = {
     },
     form: { form: /^[0-9a-f]{32}$/, example: "00b00fd5aecc0ab60a708659477e9617" },
     mockId: ({ hex }) => hex.slice(0, 32),
-    lookup: { identity: [], command: "guardduty list-detectors", query: column("DetectorIds", "@") },
+    lookup: { identity: [], command: "guardduty list-detectors", query: buildFieldQuery("DetectorIds", "@") },
   },
 };
 
-const grant = grantCalls("services", "guardduty");
+const grant = createServiceGrantBuilder("services", "guardduty");
 
-export const GUARDDUTY: AwsService = {
+export const GUARDDUTY_SERVICE: AwsService = {
   prefix: "guardduty",
   types: TYPES,
   grants: (config) => [
-    grant("DetectorMake", ["CreateDetector"], "*", made(config)),
-    grant("DetectorTagMade", ["TagResource"], "*", limitToNew(config, [config.account.region])),
-    grant("Detector", listCalls(TYPES, ["CreateDetector"]), arn(config, "guardduty", "detector/*")),
+    grant("DetectorMake", ["CreateDetector"], "*", requireEnvironmentRequestTag(config)),
+    grant("DetectorTagMade", ["TagResource"], "*", limitToNewResources(config, [config.account.region])),
+    grant("Detector", listServiceActions(TYPES, ["CreateDetector"]), buildArn(config, "guardduty", "detector/*")),
   ],
 };

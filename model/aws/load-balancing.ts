@@ -1,21 +1,41 @@
 /** Describes the Elastic Load Balancing resource types, and the deploy role's permissions for them. */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { calledIn, type Grant, grantCalls, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
-import { arn, physicalName } from "../names";
+import {
+  createServiceGrantBuilder,
+  type DeployRoleGrant,
+  limitRetaggingToEnvironment,
+  limitToRegions,
+  protectEnvironmentTag,
+  requireEnvironmentRequestTag,
+  requireEnvironmentResourceTag,
+} from "../deploy-role/grant";
+import { buildArn, getPhysicalName } from "../names";
 import { pricePublicAddresses } from "./ec2";
-import { joinInputs, matchArn, outputIdAsArn } from "./ids";
-import { chargeHourly } from "./prices";
-import { column, equal, findByName, ifAny, same } from "./query";
-import { type AwsService, type AwsTypes, countItems, listCalls, listDescribeCalls } from "./service";
+import { buildIdFromInputs, describeArnIdFormat, mockIdAsArnOutput } from "./ids";
+import {
+  buildFieldQuery,
+  buildLookupByName,
+  matchLiteralField,
+  matchStringField,
+  printIdIfAnyMatch,
+} from "./lookup-queries";
+import { buildFeeFromHourlyPrice } from "./prices";
+import {
+  type AwsResourceTypes,
+  type AwsService,
+  countArrayItems,
+  listDescribeActions,
+  listServiceActions,
+} from "./service";
 
 const SERVICE = "elasticloadbalancing";
-const HEX = "[0-9a-f]{16}";
+const HEX_ID_PATTERN = "[0-9a-f]{16}";
 /**
  * The EC2 reads that Elastic Load Balancing performs with the caller's permissions. The source is the managed policy
  * ElasticLoadBalancingFullAccess.
  */
-const BALANCER_LOOKUPS = [
+const LOAD_BALANCER_EC2_READS = [
   "ec2:DescribeAccountAttributes",
   "ec2:DescribeAddresses",
   "ec2:DescribeAvailabilityZones",
@@ -27,7 +47,7 @@ const BALANCER_LOOKUPS = [
   "ec2:GetSecurityGroupsForVpc",
 ];
 
-const TYPES: AwsTypes = {
+const TYPES: AwsResourceTypes = {
   "aws:lb/loadBalancer:LoadBalancer": {
     calls: {
       create: [
@@ -36,13 +56,17 @@ const TYPES: AwsTypes = {
         "ModifyLoadBalancerAttributes",
         "SetSecurityGroups",
         "iam:CreateServiceLinkedRole",
-        ...BALANCER_LOOKUPS,
+        ...LOAD_BALANCER_EC2_READS,
       ],
       read: ["DescribeLoadBalancers", "DescribeLoadBalancerAttributes", "DescribeCapacityReservation", "DescribeTags"],
       update: ["ModifyLoadBalancerAttributes", "SetSecurityGroups", "SetSubnets", "AddTags", "RemoveTags"],
       delete: ["ModifyLoadBalancerAttributes", "DeleteLoadBalancer", "ec2:DescribeNetworkInterfaces"],
     },
-    form: matchArn(SERVICE, `loadbalancer/(?:net|app)/[\\w-]+/${HEX}`, "loadbalancer/net/NAME/0123456789abcdef"),
+    form: describeArnIdFormat(
+      SERVICE,
+      `loadbalancer/(?:net|app)/[\\w-]+/${HEX_ID_PATTERN}`,
+      "loadbalancer/net/NAME/0123456789abcdef",
+    ),
     mockId: ({ arn, input, hex }) => arn(SERVICE, `loadbalancer/net/${input("name", "recorded")}/${hex.slice(0, 16)}`),
     outputs: ({ input, hex, region }, id) => ({
       arn: id,
@@ -50,10 +74,10 @@ const TYPES: AwsTypes = {
       dnsName: `${input("name", "recorded")}-${hex.slice(0, 16)}.elb.${region}.amazonaws.com`,
       zoneId: "Z3F0SRJ5LGBH90",
     }),
-    lookup: findByName("elbv2 describe-load-balancers", "LoadBalancers", "LoadBalancerName", "LoadBalancerArn"),
+    lookup: buildLookupByName("elbv2 describe-load-balancers", "LoadBalancers", "LoadBalancerName", "LoadBalancerArn"),
     price: ({ internal, subnets }, { hour }) => [
-      chargeHourly("load balancers", hour.loadBalancer),
-      pricePublicAddresses(internal === true ? 0 : countItems(subnets)),
+      buildFeeFromHourlyPrice("load balancers", hour.loadBalancer),
+      pricePublicAddresses(internal === true ? 0 : countArrayItems(subnets)),
     ],
   },
   "aws:lb/targetGroup:TargetGroup": {
@@ -63,24 +87,24 @@ const TYPES: AwsTypes = {
       update: ["ModifyTargetGroup", "ModifyTargetGroupAttributes", "AddTags", "RemoveTags"],
       delete: ["DeleteTargetGroup"],
     },
-    form: matchArn(SERVICE, `targetgroup/[\\w-]+/${HEX}`, "targetgroup/NAME/0123456789abcdef"),
+    form: describeArnIdFormat(SERVICE, `targetgroup/[\\w-]+/${HEX_ID_PATTERN}`, "targetgroup/NAME/0123456789abcdef"),
     mockId: ({ arn, input, hex }) => arn(SERVICE, `targetgroup/${input("name", "recorded")}/${hex.slice(0, 16)}`),
     outputs: (_, id) => ({ arn: id, arnSuffix: id.split(":").at(-1) ?? "" }),
-    lookup: findByName("elbv2 describe-target-groups", "TargetGroups", "TargetGroupName", "TargetGroupArn"),
+    lookup: buildLookupByName("elbv2 describe-target-groups", "TargetGroups", "TargetGroupName", "TargetGroupArn"),
   },
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": {
     calls: { create: ["RegisterTargets"], read: ["DescribeTargetHealth"], delete: ["DeregisterTargets"] },
-    id: joinInputs(",", "targetGroupArn", "targetId", "port"),
+    id: buildIdFromInputs(",", "targetGroupArn", "targetId", "port"),
     mockId: ({ input, hex }) => `${input("targetGroupArn")}-${hex.slice(0, 26)}`,
     lookup: {
       identity: ["targetGroupArn", "targetId", "port"],
       command: "elbv2 describe-target-health --target-group-arn {targetGroupArn}",
       query: ({ input }, id) =>
-        ifAny(
+        printIdIfAnyMatch(
           "TargetHealthDescriptions",
           id,
-          equal("Target.Id", input("targetId")),
-          same("Target.Port", input("port")),
+          matchStringField("Target.Id", input("targetId")),
+          matchLiteralField("Target.Port", input("port")),
         ),
     },
   },
@@ -91,40 +115,45 @@ const TYPES: AwsTypes = {
       update: ["ModifyListener", "ModifyListenerAttributes", "AddTags", "RemoveTags"],
       delete: ["DeleteListener"],
     },
-    form: matchArn(
+    form: describeArnIdFormat(
       SERVICE,
-      `listener/(?:net|app)/[\\w-]+/${HEX}/${HEX}`,
+      `listener/(?:net|app)/[\\w-]+/${HEX_ID_PATTERN}/${HEX_ID_PATTERN}`,
       "listener/net/NAME/0123456789abcdef/0123456789abcdef",
     ),
     mockId: ({ input, hex }) =>
       `${input("loadBalancerArn").replace(":loadbalancer/", ":listener/")}/${hex.slice(0, 16)}`,
-    outputs: outputIdAsArn,
+    outputs: mockIdAsArnOutput,
     lookup: {
       identity: ["loadBalancerArn", "port"],
       command: "elbv2 describe-listeners --load-balancer-arn {loadBalancerArn}",
-      query: ({ input }) => column("Listeners", "ListenerArn", same("Port", input("port"))),
+      query: ({ input }) => buildFieldQuery("Listeners", "ListenerArn", matchLiteralField("Port", input("port"))),
     },
   },
 };
 
-const grant = grantCalls("nodes", SERVICE);
+const grant = createServiceGrantBuilder("nodes", SERVICE);
 
-export const LOAD_BALANCING: AwsService = { prefix: SERVICE, types: TYPES, grants: balancerGrants };
+export const LOAD_BALANCING_SERVICE: AwsService = { prefix: SERVICE, types: TYPES, grants: buildLoadBalancerGrants };
 
-function balancerGrants(config: StackConfig): readonly Grant[] {
-  const elb = (type: string) => arn(config, SERVICE, `${type}/${physicalName(config, "*")}`);
+function buildLoadBalancerGrants(config: StackConfig): readonly DeployRoleGrant[] {
+  const elb = (type: string) => buildArn(config, SERVICE, `${type}/${getPhysicalName(config, "*")}`);
   const balancers = elb("loadbalancer/net");
   const targets = elb("targetgroup");
   const all = [balancers, targets, elb("listener/net")];
-  const reads = listDescribeCalls(TYPES);
+  const reads = listDescribeActions(TYPES);
   const creations = ["CreateLoadBalancer", "CreateTargetGroup"];
   const whileCreating = { "elasticloadbalancing:CreateAction": [...creations, "CreateListener"] };
   return [
-    grant("BalancerReads", reads, "*", calledIn([config.account.region])),
-    grant("BalancerMake", creations, [balancers, targets], made(config)),
-    grant("BalancerTagMade", ["AddTags"], all, made(config, whileCreating)),
-    grant("BalancerOwn", listCalls(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]), all, own(config)),
-    grant("BalancerTagOwn", ["AddTags"], all, staysOwn(config)),
-    grant("BalancerUntag", ["RemoveTags"], all, keepsTag(own(config))),
+    grant("BalancerReads", reads, "*", limitToRegions([config.account.region])),
+    grant("BalancerMake", creations, [balancers, targets], requireEnvironmentRequestTag(config)),
+    grant("BalancerTagMade", ["AddTags"], all, requireEnvironmentRequestTag(config, whileCreating)),
+    grant(
+      "BalancerOwn",
+      listServiceActions(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]),
+      all,
+      requireEnvironmentResourceTag(config),
+    ),
+    grant("BalancerTagOwn", ["AddTags"], all, limitRetaggingToEnvironment(config)),
+    grant("BalancerUntag", ["RemoveTags"], all, protectEnvironmentTag(requireEnvironmentResourceTag(config))),
   ];
 }

@@ -35,7 +35,7 @@ const REGIONS = [
  * proportion, within one percent.
  */
 // biome-ignore format: one family a line reads as the table it is
-const LARGE: Readonly<Record<string, readonly (number | null)[]>> = {
+const LARGE_INSTANCE_HOURLY_PRICES: Readonly<Record<string, readonly (number | null)[]>> = {
   t3:         [ 0.0832,  0.0832,  0.0832,  0.0928,   0.096,  0.0912,  0.0944,  0.0864,  0.1088,  0.0896,  0.1056,  0.1056],
   t3a:        [ 0.0752,  0.0752,  0.0752,  0.0835,  0.0864,  0.0816,   0.085,    null,  0.0979,  0.0493,  0.0944,   0.095],
   t4g:        [ 0.0672,  0.0672,  0.0672,  0.0736,  0.0768,  0.0736,  0.0752,  0.0688,  0.0864,  0.0448,  0.0848,  0.0848],
@@ -78,7 +78,7 @@ const LARGE: Readonly<Record<string, readonly (number | null)[]>> = {
  * associated with.
  */
 // biome-ignore format: one service a line reads as the table it is
-const HOURLY = {
+const NETWORK_HOURLY_PRICES = {
   natGateway:        [0.045,  0.045,  0.045,  0.05,    0.052, 0.048,  0.05,    0.046,   0.062,  0.056,  0.059,  0.059],
   interfaceEndpoint: [0.01,   0.01,   0.01,   0.011,   0.012, 0.011,  0.011,   0.0105,  0.014,  0.013,  0.013,  0.013],
   loadBalancer:      [0.0225, 0.0225, 0.0225, 0.02475, 0.027, 0.0252, 0.02646, 0.02394, 0.0243, 0.0239, 0.0252, 0.0252],
@@ -91,16 +91,16 @@ const HOURLY = {
  * `REGIONS`.
  */
 // biome-ignore format: one service a line reads as the table it is
-const GP3 = {
+const GP3_MONTHLY_PRICES = {
   gib:        [0.08,  0.08,  0.08,  0.088,  0.0952, 0.088,  0.0928, 0.0836, 0.096, 0.0912, 0.096, 0.096],
   iops:       [0.005, 0.005, 0.005, 0.0055, 0.006,  0.0055, 0.0058, 0.0052, 0.006, 0.0057, 0.006, 0.006],
   throughput: [0.04,  0.04,  0.04,  null,   0.048,  0.044,  null,   null,   0.048, null,   null,  null],
 } as const;
 
-const HOURS_A_MONTH = 730;
+const HOURS_PER_MONTH = 730;
 
 /** An item of a cost estimate: what is charged, how many units, and the monthly price of one unit. */
-export interface Fee {
+export interface MonthlyFee {
   readonly what: string;
   readonly count: number;
   /** The monthly price of one unit in USD, or undefined if the price is not known. */
@@ -108,13 +108,13 @@ export interface Fee {
 }
 
 /** Builds a fee from the monthly price of one unit, in USD. */
-export function chargeMonthly(what: string, each: number | undefined, count = 1): Fee {
+export function buildMonthlyFee(what: string, each: number | undefined, count = 1): MonthlyFee {
   return { what, count, each };
 }
 
 /** Builds a fee from the hourly price of one unit, in USD. A month counts as 730 hours. */
-export function chargeHourly(what: string, price: number | undefined, count = 1): Fee {
-  return { what, count, each: price === undefined ? undefined : price * HOURS_A_MONTH };
+export function buildFeeFromHourlyPrice(what: string, price: number | undefined, count = 1): MonthlyFee {
+  return { what, count, each: price === undefined ? undefined : price * HOURS_PER_MONTH };
 }
 
 export interface RegionalPrices {
@@ -122,32 +122,36 @@ export interface RegionalPrices {
   readonly region: string;
   /** Returns the hourly price of an instance type in USD, or undefined if the price is not known. */
   instanceHour(instanceType: string): number | undefined;
-  readonly hour: Readonly<Record<keyof typeof HOURLY, number>>;
+  readonly hour: Readonly<Record<keyof typeof NETWORK_HOURLY_PRICES, number>>;
   readonly gp3Month: { readonly gib: number; readonly iops: number; readonly throughput: number | undefined };
 }
 
 /** Returns the prices of a region, or of a nearby region if the tables lack it. */
-export function pricesOf(region: string): RegionalPrices {
-  const known = REGIONS.find((candidate) => candidate === region) ?? nearest(region);
+export function getRegionalPrices(region: string): RegionalPrices {
+  const known = REGIONS.find((candidate) => candidate === region) ?? findNearestPricedRegion(region);
   const column = REGIONS.indexOf(known);
-  const at = (row: readonly (number | null)[]) => row[column] ?? undefined;
+  const optionalPrice = (row: readonly (number | null)[]) => row[column] ?? undefined;
   const price = (row: readonly number[]) => row[column] ?? Number.NaN;
   return {
     region: known,
     instanceHour(instanceType) {
       const [family = "", size = ""] = instanceType.split(".");
-      const large = at(LARGE[family] ?? []);
-      const share = shareOfLarge(size);
+      const large = optionalPrice(LARGE_INSTANCE_HOURLY_PRICES[family] ?? []);
+      const share = getSizeFactor(size);
       return large === undefined || share === undefined ? undefined : large * share;
     },
     hour: {
-      natGateway: price(HOURLY.natGateway),
-      interfaceEndpoint: price(HOURLY.interfaceEndpoint),
-      loadBalancer: price(HOURLY.loadBalancer),
-      transitAttachment: price(HOURLY.transitAttachment),
-      clientVpnSubnet: price(HOURLY.clientVpnSubnet),
+      natGateway: price(NETWORK_HOURLY_PRICES.natGateway),
+      interfaceEndpoint: price(NETWORK_HOURLY_PRICES.interfaceEndpoint),
+      loadBalancer: price(NETWORK_HOURLY_PRICES.loadBalancer),
+      transitAttachment: price(NETWORK_HOURLY_PRICES.transitAttachment),
+      clientVpnSubnet: price(NETWORK_HOURLY_PRICES.clientVpnSubnet),
     },
-    gp3Month: { gib: price(GP3.gib), iops: price(GP3.iops), throughput: at(GP3.throughput) },
+    gp3Month: {
+      gib: price(GP3_MONTHLY_PRICES.gib),
+      iops: price(GP3_MONTHLY_PRICES.iops),
+      throughput: optionalPrice(GP3_MONTHLY_PRICES.throughput),
+    },
   };
 }
 
@@ -155,18 +159,24 @@ export function pricesOf(region: string): RegionalPrices {
  * Returns the region whose prices are used for a region without prices: Frankfurt for Europe, Africa and the Middle
  * East, Singapore for Asia and the Pacific, and otherwise Virginia.
  */
-function nearest(region: string): (typeof REGIONS)[number] {
+function findNearestPricedRegion(region: string): (typeof REGIONS)[number] {
   if (/^(?:eu|af|me|il)-/.test(region)) return "eu-central-1";
   return region.startsWith("ap-") ? "ap-southeast-1" : "us-east-1";
 }
 
-const SMALLER: Readonly<Record<string, number>> = { nano: 1 / 16, micro: 1 / 8, small: 1 / 4, medium: 1 / 2, large: 1 };
+const SMALL_SIZE_FACTORS: Readonly<Record<string, number>> = {
+  nano: 1 / 16,
+  micro: 1 / 8,
+  small: 1 / 4,
+  medium: 1 / 2,
+  large: 1,
+};
 
 /**
  * Returns the price of an instance size as a multiple of the price of `large`. Returns undefined for bare metal, which
  * is priced separately.
  */
-function shareOfLarge(size: string): number | undefined {
+function getSizeFactor(size: string): number | undefined {
   const [, times] = /^(\d*)xlarge$/.exec(size) ?? [];
-  return times === undefined ? SMALLER[size] : 2 * Number(times || 1);
+  return times === undefined ? SMALL_SIZE_FACTORS[size] : 2 * Number(times || 1);
 }

@@ -4,13 +4,19 @@
  */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
-import { type Grant, grantCalls, keyRegions } from "../deploy-role/grant";
-import { bucketArn, bucketName } from "../names";
-import { joinInputs } from "./ids";
-import { chargeMonthly } from "./prices";
-import { equal, findByName, ifAny, ifThere } from "./query";
-import { type AwsService, type AwsType, type AwsTypes, countItems, listCalls } from "./service";
+import { createServiceGrantBuilder, type DeployRoleGrant, listHomeAndBackupRegions } from "../deploy-role/grant";
+import { buildBucketArn, getBucketName } from "../names";
+import { omitUndefined } from "../optional-properties";
+import { buildIdFromInputs } from "./ids";
+import { buildLookupByName, matchStringField, printIdIfAnyMatch, printIdIfPresent } from "./lookup-queries";
+import { buildMonthlyFee } from "./prices";
+import {
+  type AwsResourceType,
+  type AwsResourceTypes,
+  type AwsService,
+  countArrayItems,
+  listServiceActions,
+} from "./service";
 
 /**
  * The actions that reading a bucket needs. The provider reads all settings of a bucket, whichever resource manages
@@ -38,7 +44,7 @@ const BUCKET_READS = [
  * The actions with which `forceDestroy` empties a bucket before deleting it. Only disposable environments use
  * `forceDestroy`, and only their deploy role may empty buckets.
  */
-const EMPTYING = [
+const EMPTY_BUCKET_ACTIONS = [
   "BypassGovernanceRetention",
   "DeleteObject",
   "DeleteObjectVersion",
@@ -49,49 +55,49 @@ const EMPTYING = [
  * The actions for tagging a bucket. Version 6 of the provider sends the tags with the bucket, and falls back to the
  * older calls if S3 rejects that.
  */
-const BUCKET_TAGS = ["TagResource", "UntagResource", "PutBucketTagging"];
+const BUCKET_TAG_ACTIONS = ["TagResource", "UntagResource", "PutBucketTagging"];
 
-const FROM_THE_START = "every bucket has one from the start, with AWS' values: the next run changes them";
+const DEFAULT_SETTING_NOTE = "every bucket has one from the start, with AWS' values: the next run changes them";
 
 /**
  * Describes a resource type that is a setting of a bucket, and whose ID is the bucket's name. The AWS CLI reports a
  * missing setting as an error.
  */
-function describeSetting(setting: string, operation: string, part: string, note?: string): AwsType {
+function describeSetting(setting: string, operation: string, part: string, note?: string): AwsResourceType {
   return {
     calls: { create: [`Put${setting}`], read: [`Get${setting}`], update: [`Put${setting}`], delete: [`Put${setting}`] },
     id: ({ input }) => input("bucket"),
     lookup: {
       identity: ["bucket"],
       command: `s3api ${operation} --bucket {bucket}`,
-      query: (_, id) => ifThere(part, id),
-      ...defined({ note }),
+      query: (_, id) => printIdIfPresent(part, id),
+      ...omitUndefined({ note }),
     },
   };
 }
 
-const OBJECT: AwsType = {
+const OBJECT_TYPE: AwsResourceType = {
   calls: {
     create: ["PutObject"],
     read: ["GetObject", "GetObjectTagging"],
     update: ["PutObject"],
     delete: ["DeleteObject", "DeleteObjectVersion", "ListBucketVersions"],
   },
-  id: joinInputs("/", "bucket", "key"),
+  id: buildIdFromInputs("/", "bucket", "key"),
   lookup: {
     identity: ["bucket", "key"],
     command: "s3api list-objects-v2 --bucket {bucket} --prefix {key}",
-    query: ({ input }, id) => ifAny("Contents", id, equal("Key", input("key"))),
+    query: ({ input }, id) => printIdIfAnyMatch("Contents", id, matchStringField("Key", input("key"))),
   },
 };
 
-const BUCKET_TYPES: AwsTypes = {
+const BUCKET_TYPES: AwsResourceTypes = {
   "aws:s3/bucket:Bucket": {
     calls: {
-      create: ["CreateBucket", "PutBucketObjectLockConfiguration", "PutBucketVersioning", ...BUCKET_TAGS],
+      create: ["CreateBucket", "PutBucketObjectLockConfiguration", "PutBucketVersioning", ...BUCKET_TAG_ACTIONS],
       read: BUCKET_READS,
-      update: BUCKET_TAGS,
-      delete: ["DeleteBucket", "ListBucket", "ListBucketVersions", ...EMPTYING],
+      update: BUCKET_TAG_ACTIONS,
+      delete: ["DeleteBucket", "ListBucket", "ListBucketVersions", ...EMPTY_BUCKET_ACTIONS],
     },
     id: ({ name }) => name("bucket"),
     outputs: ({ arn, region }, id) => ({
@@ -99,7 +105,7 @@ const BUCKET_TYPES: AwsTypes = {
       bucket: id,
       bucketRegionalDomainName: `${id}.s3.${region}.amazonaws.com`,
     }),
-    lookup: findByName("s3api list-buckets", "Buckets", "Name", "Name", "bucket"),
+    lookup: buildLookupByName("s3api list-buckets", "Buckets", "Name", "Name", "bucket"),
   },
   "aws:s3/bucketVersioning:BucketVersioning": {
     ...describeSetting("BucketVersioning", "get-bucket-versioning", "Status"),
@@ -109,11 +115,16 @@ const BUCKET_TYPES: AwsTypes = {
       "BucketPublicAccessBlock",
       "get-public-access-block",
       "PublicAccessBlockConfiguration",
-      FROM_THE_START,
+      DEFAULT_SETTING_NOTE,
     ),
   },
   "aws:s3/bucketOwnershipControls:BucketOwnershipControls": {
-    ...describeSetting("BucketOwnershipControls", "get-bucket-ownership-controls", "OwnershipControls", FROM_THE_START),
+    ...describeSetting(
+      "BucketOwnershipControls",
+      "get-bucket-ownership-controls",
+      "OwnershipControls",
+      DEFAULT_SETTING_NOTE,
+    ),
   },
   "aws:s3/bucketPolicy:BucketPolicy": {
     ...describeSetting("BucketPolicy", "get-bucket-policy", "Policy"),
@@ -129,7 +140,7 @@ const BUCKET_TYPES: AwsTypes = {
       "EncryptionConfiguration",
       "get-bucket-encryption",
       "ServerSideEncryptionConfiguration",
-      FROM_THE_START,
+      DEFAULT_SETTING_NOTE,
     ),
   },
   "aws:s3/bucketObjectLockConfiguration:BucketObjectLockConfiguration": describeSetting(
@@ -149,37 +160,41 @@ const BUCKET_TYPES: AwsTypes = {
       delete: ["PutReplicationConfiguration"],
     },
     // Each replication rule publishes four metrics, at 0.30 USD a month each.
-    price: ({ rules }) => [chargeMonthly("S3 replication metrics", 1.2, countItems(rules))],
+    price: ({ rules }) => [buildMonthlyFee("S3 replication metrics", 1.2, countArrayItems(rules))],
   },
 };
 
-const grant = grantCalls("stores", "s3");
+const grant = createServiceGrantBuilder("stores", "s3");
 
-export const S3: AwsService = {
+export const S3_SERVICE: AwsService = {
   prefix: "s3",
   types: {
     ...BUCKET_TYPES,
-    "aws:s3/bucketObject:BucketObject": OBJECT,
-    "aws:s3/bucketObjectv2:BucketObjectv2": OBJECT,
+    "aws:s3/bucketObject:BucketObject": OBJECT_TYPE,
+    "aws:s3/bucketObjectv2:BucketObjectv2": OBJECT_TYPE,
   },
-  grants: bucketGrants,
+  grants: buildBucketGrants,
 };
 
 /** Builds the deploy role's statements for S3. They name each bucket, because the plan fixes the buckets' names. */
-function bucketGrants(config: StackConfig): readonly Grant[] {
+function buildBucketGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const buckets = [
-    bucketName(config, "audit"),
-    bucketName(config, "issuer"),
-    ...keyRegions(config).map((region) => bucketName(config, "backups", region)),
-  ].map((name) => bucketArn(config, name));
-  const issuer = bucketArn(config, bucketName(config, "issuer"));
+    getBucketName(config, "audit"),
+    getBucketName(config, "issuer"),
+    ...listHomeAndBackupRegions(config).map((region) => getBucketName(config, "backups", region)),
+  ].map((name) => buildBucketArn(config, name));
+  const issuer = buildBucketArn(config, getBucketName(config, "issuer"));
   const always = [
-    grant("Buckets", listCalls(BUCKET_TYPES, ["ListBucketVersions", ...EMPTYING]), buckets),
+    grant("Buckets", listServiceActions(BUCKET_TYPES, ["ListBucketVersions", ...EMPTY_BUCKET_ACTIONS]), buckets),
     // The role lists the issuer bucket's versions, because deleting a file means deleting each of its versions.
     grant("IssuerVersions", ["ListBucketVersions"], issuer),
-    grant("IssuerFiles", listCalls([OBJECT], ["ListBucketVersions"]), `${issuer}/*`),
+    grant("IssuerFiles", listServiceActions([OBJECT_TYPE], ["ListBucketVersions"]), `${issuer}/*`),
   ];
   if (!config.protection.disposable) return always;
   const objects = buckets.map((bucket) => `${bucket}/*`);
-  return [...always, grant("EmptyBuckets", ["ListBucketVersions"], buckets), grant("EmptyObjects", EMPTYING, objects)];
+  return [
+    ...always,
+    grant("EmptyBuckets", ["ListBucketVersions"], buckets),
+    grant("EmptyObjects", EMPTY_BUCKET_ACTIONS, objects),
+  ];
 }

@@ -3,19 +3,19 @@
  * role's permissions for them.
  */
 
-import { secretArnPattern } from "../arns";
-import { grantCalls } from "../deploy-role/grant";
-import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
-import { EXAMPLE_UUID, matchArn, mockUuid } from "./ids";
-import { chargeMonthly } from "./prices";
-import { column, ifThere, nameTag, raw } from "./query";
-import { type AwsService, type AwsTypes, countItems, listCalls } from "./service";
+import { getSecretArnPattern } from "../arns";
+import { createServiceGrantBuilder } from "../deploy-role/grant";
+import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX } from "../secrets";
+import { deriveMockUuid, describeArnIdFormat, EXAMPLE_UUID } from "./ids";
+import { buildFieldQuery, matchNameTag, printIdIfPresent, quoteJmesPathString } from "./lookup-queries";
+import { buildMonthlyFee } from "./prices";
+import { type AwsResourceTypes, type AwsService, countArrayItems, listServiceActions } from "./service";
 
-const SECRET = "secret:[\\w/+=.@-]+";
+const SECRET_RESOURCE_PATTERN = "secret:[\\w/+=.@-]+";
 /** The length of the dash and the random characters that Secrets Manager appends to a secret's name in its ARN. */
-const SECRET_SUFFIX = 7;
+const SECRET_SUFFIX_LENGTH = 7;
 
-const TYPES: AwsTypes = {
+const TYPES: AwsResourceTypes = {
   // The provider completes a secret's name with a timestamp. The suffix of the mock name has the same length.
   "aws:secretsmanager/secret:Secret": {
     calls: {
@@ -24,17 +24,17 @@ const TYPES: AwsTypes = {
       update: ["UpdateSecret", "TagResource", "UntagResource", "kms:Decrypt", "kms:GenerateDataKey"],
       delete: ["DeleteSecret"],
     },
-    form: matchArn("secretsmanager", SECRET, "secret:NAME-AbCdEf"),
+    form: describeArnIdFormat("secretsmanager", SECRET_RESOURCE_PATTERN, "secret:NAME-AbCdEf"),
     mockId: ({ arn, input, hex }) =>
       arn("secretsmanager", `secret:${input("namePrefix", "recorded-")}${hex.slice(0, 26)}-${hex.slice(-6)}`),
-    outputs: (_, id) => ({ arn: id, name: id.split(":secret:")[1]?.slice(0, -SECRET_SUFFIX) ?? "" }),
+    outputs: (_, id) => ({ arn: id, name: id.split(":secret:")[1]?.slice(0, -SECRET_SUFFIX_LENGTH) ?? "" }),
     // The lookup doesn't find a secret that is scheduled for deletion, because list-secrets leaves those out.
     lookup: {
       identity: ["namePrefix"],
       command: "secretsmanager list-secrets --filters Key=name,Values={namePrefix}",
-      query: (one) => column("SecretList", "ARN", nameTag(one)),
+      query: (resource) => buildFieldQuery("SecretList", "ARN", matchNameTag(resource)),
     },
-    price: ({ replicas }) => [chargeMonthly("secrets in Secrets Manager", 0.4, 1 + countItems(replicas))],
+    price: ({ replicas }) => [buildMonthlyFee("secrets in Secrets Manager", 0.4, 1 + countArrayItems(replicas))],
   },
   "aws:secretsmanager/secretPolicy:SecretPolicy": {
     calls: {
@@ -47,7 +47,7 @@ const TYPES: AwsTypes = {
     lookup: {
       identity: ["secretArn"],
       command: "secretsmanager get-resource-policy --secret-id {secretArn}",
-      query: (_, id) => ifThere("ResourcePolicy", id),
+      query: (_, id) => printIdIfPresent("ResourcePolicy", id),
     },
   },
   "aws:secretsmanager/secretVersion:SecretVersion": {
@@ -57,28 +57,34 @@ const TYPES: AwsTypes = {
       update: ["PutSecretValue", "UpdateSecretVersionStage", "kms:Decrypt", "kms:GenerateDataKey"],
       delete: ["UpdateSecretVersionStage"],
     },
-    form: matchArn("secretsmanager", `${SECRET}\\|[\\w-]{32,64}`, `secret:NAME-AbCdEf|${EXAMPLE_UUID}`),
-    mockId: (one) => `${one.input("secretId")}|${mockUuid(one)}`,
+    form: describeArnIdFormat(
+      "secretsmanager",
+      `${SECRET_RESOURCE_PATTERN}\\|[\\w-]{32,64}`,
+      `secret:NAME-AbCdEf|${EXAMPLE_UUID}`,
+    ),
+    mockId: (resource) => `${resource.input("secretId")}|${deriveMockUuid(resource)}`,
     lookup: {
       identity: ["secretId"],
       command: "secretsmanager list-secret-version-ids --secret-id {secretId}",
       query: ({ input }) =>
-        column(
+        buildFieldQuery(
           "Versions",
-          `join('|', [${raw(input("secretId"))}, VersionId])`,
+          `join('|', [${quoteJmesPathString(input("secretId"))}, VersionId])`,
           "contains(VersionStages, 'AWSCURRENT')",
         ),
     },
   },
 };
 
-const grant = grantCalls("stores", "secretsmanager");
+const grant = createServiceGrantBuilder("stores", "secretsmanager");
 
-export const SECRETS_MANAGER: AwsService = {
+export const SECRETS_MANAGER_SERVICE: AwsService = {
   prefix: "secretsmanager",
   types: TYPES,
   grants: (config) => {
-    const secrets = [BUNDLE_SECRET, MACHINE_CONFIG_SECRET].map((name) => secretArnPattern(config, name));
-    return [grant("Secrets", listCalls(TYPES), secrets)];
+    const secrets = [BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX].map((name) =>
+      getSecretArnPattern(config, name),
+    );
+    return [grant("Secrets", listServiceActions(TYPES), secrets)];
   },
 };

@@ -1,54 +1,58 @@
 /** Defines the types with which each module of this folder describes an AWS service and its resource types. */
 import { isObject } from "../../config/read/schema-walk";
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import type { Grant } from "../deploy-role/grant";
-import type { Fee, RegionalPrices } from "./prices";
+import type { DeployRoleGrant } from "../deploy-role/grant";
+import type { MonthlyFee, RegionalPrices } from "./prices";
 
 /** An AWS service that Palisade uses: its resource types, and the deploy role's permissions for them. */
 export interface AwsService {
   /** The prefix of the service's IAM actions, such as "ec2". */
   readonly prefix: string;
-  readonly types: AwsTypes;
+  readonly types: AwsResourceTypes;
   /**
    * Builds the deploy role's statements for the service. An environment's role gets only the actions that the
    * environment's resource types call.
    */
-  readonly grants: (config: StackConfig) => readonly Grant[];
+  readonly grants: (config: StackConfig) => readonly DeployRoleGrant[];
 }
 
 /** The descriptions of resource types and data sources, keyed by Pulumi type token. */
-export type AwsTypes = Readonly<Record<string, AwsType>>;
+export type AwsResourceTypes = Readonly<Record<string, AwsResourceType>>;
 
 /** Describes a resource type or data source: its IAM actions, import ID, mocks, recovery lookup and price. */
-export interface AwsType {
-  readonly calls: Calls;
+export interface AwsResourceType {
+  readonly calls: IamActionsByOperation;
   /**
    * Returns the ID for `pulumi import`, if the ID follows from the inputs. The source is the "Import" sections of
    * @pulumi/aws 7.48.
    */
-  readonly id?: (one: Resource) => string;
+  readonly id?: (resource: ResourceInputReader) => string;
   /** The format of the ID for `pulumi import`, if AWS assigns the ID. */
-  readonly form?: IdForm;
+  readonly form?: ImportIdFormat;
   /**
    * Returns the resource's ID in the offline preview, where that differs from `id`. For example, the provider stores
    * the route `rtb-1_0.0.0.0/0` as `r-rtb-11080289494`.
    */
-  readonly mockId?: (one: Mock) => string;
+  readonly mockId?: (resource: MockAwsResource) => string;
   /** Returns the outputs that the program reads, for the offline preview. The other outputs stay unknown. */
-  readonly outputs?: (one: Mock, id: string) => Outputs;
+  readonly outputs?: (resource: MockAwsResource, id: string) => MockResourceOutputs;
   /** Returns the result of a data source in the offline preview. */
-  readonly answer?: (args: Inputs) => Outputs;
+  readonly answer?: (args: ResourceInputs) => MockResourceOutputs;
   /**
    * The AWS CLI call with which `recover` finds the resource. If a type has no lookup, `recover` asks the user to
    * search for the resource by hand.
    */
-  readonly lookup?: Lookup;
+  readonly lookup?: RecoveryLookup;
   /**
    * Returns the resource's hourly or monthly fees. `templates` holds the inputs of the stack's launch templates, keyed
    * by ID.
    */
-  readonly price?: (inputs: Inputs, prices: RegionalPrices, templates: ReadonlyMap<string, Inputs>) => readonly Fee[];
+  readonly price?: (
+    inputs: ResourceInputs,
+    prices: RegionalPrices,
+    templates: ReadonlyMap<string, ResourceInputs>,
+  ) => readonly MonthlyFee[];
 }
 
 /**
@@ -57,13 +61,15 @@ export interface AwsType {
  * test:providers` evaluates the provider's real requests. The actions in test/golden/unrecorded-actions.txt come only
  * from the provider's source and AWS' documentation.
  */
-export type Calls = Readonly<Partial<Record<"create" | "read" | "update" | "delete", readonly string[]>>>;
+export type IamActionsByOperation = Readonly<
+  Partial<Record<"create" | "read" | "update" | "delete", readonly string[]>>
+>;
 
-export type Inputs = Readonly<Record<string, unknown>>;
-export type Outputs = Readonly<Record<string, string | number>>;
+export type ResourceInputs = Readonly<Record<string, unknown>>;
+export type MockResourceOutputs = Readonly<Record<string, string | number>>;
 
 /** Reads the inputs and location of a resource, either in the offline preview or when `recover` searches for it. */
-export interface Resource {
+export interface ResourceInputReader {
   readonly region: string;
   /** Builds an ARN in the resource's partition. The region and the account default to those of the resource. */
   readonly arn: (service: string, resource: string, region?: string, account?: string) => string;
@@ -82,32 +88,32 @@ export interface Resource {
 }
 
 /** A resource in the offline preview, from which mock IDs and outputs are derived. */
-export interface Mock extends Resource {
+export interface MockAwsResource extends ResourceInputReader {
   /** The SHA-256 digest of the resource's URN, in hexadecimal. */
   readonly hex: string;
 }
 
 /** The format of an import ID that AWS assigns. */
-export interface IdForm {
+export interface ImportIdFormat {
   readonly form: RegExp;
   /** An example ID in the style of AWS' documentation. */
   readonly example: string;
 }
 
 /** The AWS CLI call with which `recover` finds a resource that an interrupted creation left behind. */
-export interface Lookup {
+export interface RecoveryLookup {
   /**
    * The inputs that identify the resource among those of its type in the account and region. A path with a dot, such as
    * "tags.Name", names a nested input.
    */
   readonly identity: readonly string[];
   /** The AWS CLI command, without the leading "aws". `{path}` is a placeholder for the input at that path. */
-  readonly command: string | ((one: Resource) => readonly string[]);
+  readonly command: string | ((resource: ResourceInputReader) => readonly string[]);
   /**
    * The JMESPath query that prints one ID on each line, or nothing if the resource doesn't exist. As a function, it
    * receives the type's `id`, if the type has one.
    */
-  readonly query: string | ((one: Resource, id: string) => string);
+  readonly query: string | ((resource: ResourceInputReader, id: string) => string);
   /** Extracts the ID from a printed line, for types whose ID the AWS CLI can't print by itself. */
   readonly idOf?: (line: string) => string;
   /** A note for the user who runs the command. */
@@ -115,11 +121,11 @@ export interface Lookup {
 }
 
 /** Returns the region of a resource, and a function that builds ARNs in its partition, region and account. */
-export function locateResource(ownRegion: string, ownAccount: string): Pick<Resource, "region" | "arn"> {
+export function createArnBuilder(ownRegion: string, ownAccount: string): Pick<ResourceInputReader, "region" | "arn"> {
   return {
     region: ownRegion,
     arn: (service, resource, region = ownRegion, account = ownAccount) =>
-      `arn:${arnPartition(ownRegion)}:${service}:${region}:${account}:${resource}`,
+      `arn:${getArnPartition(ownRegion)}:${service}:${region}:${account}:${resource}`,
   };
 }
 
@@ -127,22 +133,25 @@ export function locateResource(ownRegion: string, ownAccount: string): Pick<Reso
  * Lists the IAM actions that the resource types need from their own service, without duplicates. `except` names the
  * actions to leave out because other statements allow them.
  */
-export function listCalls(types: AwsTypes | readonly AwsType[], except: readonly string[] = []): readonly string[] {
+export function listServiceActions(
+  types: AwsResourceTypes | readonly AwsResourceType[],
+  except: readonly string[] = [],
+): readonly string[] {
   const actions = Object.values(types).flatMap(({ calls }) => Object.values(calls).flat());
   return [...new Set(actions)].filter((action) => !action.includes(":") && !except.includes(action));
 }
 
 /** Lists the `Describe...` actions of the resource types, for services that can't limit those actions to a resource. */
-export function listDescribeCalls(types: AwsTypes): readonly string[] {
-  return listCalls(types).filter((action) => action.startsWith("Describe"));
+export function listDescribeActions(types: AwsResourceTypes): readonly string[] {
+  return listServiceActions(types).filter((action) => action.startsWith("Describe"));
 }
 
 /** Returns the inputs of the nested block at `path`, or an empty object if the block isn't set. */
-export function readBlock(inputs: Inputs, ...path: readonly string[]): Inputs {
+export function readNestedInputs(inputs: ResourceInputs, ...path: readonly string[]): ResourceInputs {
   return path.reduce((block, name) => (isObject(block[name]) ? block[name] : {}), inputs);
 }
 
 /** Returns the length of an array, or 0 for any other value. */
-export function countItems(value: unknown): number {
+export function countArrayItems(value: unknown): number {
   return Array.isArray(value) ? value.length : 0;
 }

@@ -3,15 +3,15 @@
  * them.
  */
 
-import { spellDocs } from "../../policy/spelling";
-import type { JobPlan } from "../jobs";
-import { HAS_VOLUMES, HEALTH_NAMESPACE } from "../monitoring/health";
+import { formatDocsPath } from "../../policy/spelling";
+import { HAS_VOLUMES_METRIC, HEALTH_METRICS_NAMESPACE } from "../monitoring/health";
+import type { ScheduledLambdaPlan } from "../scheduled-lambdas";
 import type { StoragePlan } from "../storage";
 import type { BackupsPlan } from "./backups";
-import { SECOND_ACCOUNT } from "./second-account";
+import { SECOND_ACCOUNT_REPLICATION_RULE_ID } from "./second-account";
 
-export const VOLUME_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-snapshot");
-export const SNAPSHOTS_OVERDUE = "alert-volume-snapshots-overdue";
+export const FAILED_SNAPSHOT_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#a-failed-snapshot");
+export const SNAPSHOTS_OVERDUE_ALARM_KEY = "alert-volume-snapshots-overdue";
 
 /** A CloudWatch alarm on a metric with which an AWS service counts backup failures. */
 export interface BackupAlarmPlan<Value = string> {
@@ -30,10 +30,13 @@ export interface BackupAlarmPlan<Value = string> {
  * Plans the alarms that fire when Data Lifecycle Manager fails to create a volume snapshot or, with `hasCopies`, to
  * copy one to a backup region.
  */
-export function planVolumeAlarms<Value>(DLMPolicyId: Value, hasCopies: boolean): readonly BackupAlarmPlan<Value>[] {
+export function planSnapshotFailureAlarms<Value>(
+  DLMPolicyId: Value,
+  hasCopies: boolean,
+): readonly BackupAlarmPlan<Value>[] {
   const build = (key: BackupAlarmPlan["key"], metricName: string, verb: string): BackupAlarmPlan<Value> => ({
     key,
-    alarmDescription: `Data Lifecycle Manager could not ${verb} a volume snapshot. Runbook: ${VOLUME_RUNBOOK}`,
+    alarmDescription: `Data Lifecycle Manager could not ${verb} a volume snapshot. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}`,
     namespace: "AWS/EBS",
     metricName,
     dimensions: { DLMPolicyId },
@@ -50,7 +53,7 @@ export interface HourlyMetric<Value = string> extends Omit<BackupAlarmPlan<Value
 }
 
 /** An alarm on overdue snapshots, which fires when `expression` has been above 0 in each of the last `hours` hours. */
-export interface OverdueAlarmPlan<Value = string> extends Pick<BackupAlarmPlan, "key" | "alarmDescription"> {
+export interface OverdueSnapshotAlarmPlan<Value = string> extends Pick<BackupAlarmPlan, "key" | "alarmDescription"> {
   readonly hours: number;
   readonly expression: string;
   /** The metrics that `expression` uses, by their names in it. */
@@ -66,11 +69,11 @@ export interface OverdueAlarmPlan<Value = string> extends Pick<BackupAlarmPlan, 
  * All metrics are in the home region, which is the only one that an isolated environment reaches. The expressions use
  * only arithmetic, for which CloudWatch treats a missing value as 0 ("Using metric math" in its user guide).
  */
-export function planOverdueAlarms<Value>(
+export function planOverdueSnapshotAlarms<Value>(
   DLMPolicyId: Value,
   environment: string,
   { overdueHours, copyOverdueHours, copies }: BackupsPlan["volumes"],
-): readonly OverdueAlarmPlan<Value | string>[] {
+): readonly OverdueSnapshotAlarmPlan<Value | string>[] {
   const count = (metricName: string): HourlyMetric<Value> => ({
     namespace: "AWS/EBS",
     metricName,
@@ -78,20 +81,20 @@ export function planOverdueAlarms<Value>(
     stat: "Sum",
   });
   const volumes: HourlyMetric = {
-    namespace: HEALTH_NAMESPACE,
-    metricName: HAS_VOLUMES,
+    namespace: HEALTH_METRICS_NAMESPACE,
+    metricName: HAS_VOLUMES_METRIC,
     dimensions: { Environment: environment },
     stat: "Minimum",
   };
   const created = count("SnapshotsCreateCompleted");
-  const describe = (what: string, hours: number): Pick<OverdueAlarmPlan, "alarmDescription" | "hours"> => ({
+  const describe = (what: string, hours: number): Pick<OverdueSnapshotAlarmPlan, "alarmDescription" | "hours"> => ({
     hours,
-    alarmDescription: `${what} for ${hours} hours. Runbook: ${VOLUME_RUNBOOK}`,
+    alarmDescription: `${what} for ${hours} hours. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}`,
   });
   // The alarms are ordered by the number of backup regions that each needs: none, one and two.
-  const alarms: readonly OverdueAlarmPlan<Value | string>[] = [
+  const alarms: readonly OverdueSnapshotAlarmPlan<Value | string>[] = [
     {
-      key: SNAPSHOTS_OVERDUE,
+      key: SNAPSHOTS_OVERDUE_ALARM_KEY,
       ...describe(`No volume of ${environment} has had a snapshot`, overdueHours),
       expression: "volumes - created",
       metrics: { volumes, created },
@@ -114,22 +117,24 @@ export function planOverdueAlarms<Value>(
   return alarms.slice(0, copies.length + 1);
 }
 
-interface Watched {
+interface MonitoredBackups {
   readonly storage: StoragePlan;
-  readonly backups?: { readonly restoreTest: JobPlan };
+  readonly backups?: { readonly restoreTest: ScheduledLambdaPlan };
 }
 
 /** Plans the alarms that fire when S3 fails to replicate a backup, or when the scheduled restore test isn't run. */
-export function planBackupAlarms({ storage, backups }: Watched): readonly BackupAlarmPlan[] {
+export function planBackupAlarms({ storage, backups }: MonitoredBackups): readonly BackupAlarmPlan[] {
   const source = storage.buckets.find(({ key }) => key === "backups")?.name ?? "";
   const rules = [
     ...storage.replicas.map(({ region, bucket }) => ({ id: region, bucket })),
-    ...(storage.secondAccount ? [{ id: SECOND_ACCOUNT, bucket: storage.secondAccount.bucket }] : []),
+    ...(storage.secondAccount
+      ? [{ id: SECOND_ACCOUNT_REPLICATION_RULE_ID, bucket: storage.secondAccount.bucket }]
+      : []),
   ];
   const replication = rules.map(
     ({ id, bucket }): BackupAlarmPlan => ({
       key: `alert-replication-${id}`,
-      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${spellDocs("docs/guides/troubleshooting.md#failed-replication")}`,
+      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${formatDocsPath("docs/guides/troubleshooting.md#failed-replication")}`,
       namespace: "AWS/S3",
       // This is the only replication metric that S3 publishes in the source bucket's region.
       metricName: "OperationsFailedReplication",

@@ -1,19 +1,19 @@
 /** Plans the backups: the Lambda functions that write and test the etcd backups, and the snapshots of volumes. */
 import type { StackConfig } from "../../config/schema/schema";
-import { type Chart, overrideChart } from "../add-ons/release";
-import { keyAlias } from "../arns";
-import { listCopyRegions } from "../iam/backup-policies";
-import { type JobPlan, planJob } from "../jobs";
-import { type KeyPlan, planVolumeCopyKey } from "../keys";
-import { bucketName, clusterTags, physicalName } from "../names";
+import { applyChartPinOverride, type PinnedChart } from "../add-ons/release";
+import { getKmsKeyAlias } from "../arns";
+import { listSnapshotCopyRegions } from "../iam/backup-policies";
+import { type KmsKeyPlan, planVolumeCopyKey } from "../keys";
+import { getBucketName, getClusterTags, getPhysicalName } from "../names";
 import { type ControlPlaneNodePlan, getEtcdQuotaGiB } from "../nodes";
-import { planVolumeSchedule, type VolumeSchedule } from "./volume-schedule";
+import { planScheduledLambda, type ScheduledLambdaPlan } from "../scheduled-lambdas";
+import { planVolumeSnapshotSchedule, type VolumeSnapshotSchedule } from "./volume-schedule";
 
 /**
  * The official etcd release that the restore test runs, in the version of Talos 1.14. It is pinned and downloaded like
  * a Helm chart.
  */
-export const ETCD_RELEASE: Chart = {
+export const ETCD_RELEASE: PinnedChart = {
   name: "etcd",
   version: "3.7.1",
   url: "https://github.com/etcd-io/etcd/releases/download/v3.7.1/etcd-v3.7.1-linux-arm64.tar.gz",
@@ -23,17 +23,17 @@ export const ETCD_RELEASE: Chart = {
 export interface BackupsPlan {
   /** The age recipients to which the etcd snapshots and the secrets bundle are encrypted. */
   readonly recipients: readonly string[];
-  readonly backup: JobPlan;
-  readonly restoreTest: JobPlan;
-  readonly etcd: Chart;
-  readonly volumes: VolumeSchedule & {
+  readonly backup: ScheduledLambdaPlan;
+  readonly restoreTest: ScheduledLambdaPlan;
+  readonly etcd: PinnedChart;
+  readonly volumes: VolumeSnapshotSchedule & {
     readonly name: string;
     /** The tags that select the volumes to snapshot. Only the volumes of PVCs have them. */
     readonly targetTags: Readonly<Record<string, string>>;
     readonly keepDays: number;
     readonly prefix: string;
     readonly protect: boolean;
-    readonly copies: readonly { readonly region: string; readonly key: KeyPlan }[];
+    readonly copies: readonly { readonly region: string; readonly key: KmsKeyPlan }[];
   };
 }
 
@@ -48,16 +48,16 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
   const store = {
     ENVIRONMENT: environment,
     ...(backups.signers && { SIGNERS: backups.signers.join(",") }),
-    BUCKET: bucketName(config, "backups"),
-    TEST_KEY: keyAlias(config, "backups"),
+    BUCKET: getBucketName(config, "backups"),
+    TEST_KEY: getKmsKeyAlias(config, "backups"),
   };
   // The alarm tolerates one failed run, which happens when the control plane node that it uses is being replaced.
   const overdueHours = Math.min(2 * everyHours + 1, everyHours + 6);
-  const etcd = overrideChart(config, ETCD_RELEASE);
+  const etcd = applyChartPinOverride(config, ETCD_RELEASE);
   return {
     etcd,
     recipients: [...backups.recipients, ...backups.secretsRecipients],
-    backup: planJob(config, "etcd-backup", {
+    backup: planScheduledLambda(config, "etcd-backup", {
       description: "Saves etcd and the secrets bundle, encrypted",
       handler: "backup",
       memoryMiB,
@@ -73,7 +73,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       },
       alarm: { overdueHours, text: `No whole backup of ${environment} for ${overdueHours} hours` },
     }),
-    restoreTest: planJob(config, "restore-test", {
+    restoreTest: planScheduledLambda(config, "restore-test", {
       description: "Restores the newest snapshot into a scratch etcd",
       handler: "restoreTest",
       memoryMiB,
@@ -89,13 +89,13 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       alarm: { text: `The newest backup of ${environment} could not be restored` },
     }),
     volumes: {
-      ...planVolumeSchedule(backups.volumesEveryHours),
-      name: physicalName(config, "volumes"),
-      targetTags: clusterTags(config),
+      ...planVolumeSnapshotSchedule(backups.volumesEveryHours),
+      name: getPhysicalName(config, "volumes"),
+      targetTags: getClusterTags(config),
       keepDays: backups.keepDays,
-      prefix: physicalName(config),
+      prefix: getPhysicalName(config),
       protect: !config.protection.disposable,
-      copies: listCopyRegions(config).map((region) => ({ region, key: planVolumeCopyKey(config, region) })),
+      copies: listSnapshotCopyRegions(config).map((region) => ({ region, key: planVolumeCopyKey(config, region) })),
     },
   };
 }

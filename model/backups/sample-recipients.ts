@@ -2,13 +2,13 @@
  * Detects age recipients that were copied from a sample stack file. With them, the stack would write backups that
  * nobody can decrypt, and the restore test would still pass.
  */
-import { SAMPLE_RECIPIENTS } from "../../config/schema/backups-schema";
-import { spellDocs } from "../../policy/spelling";
+import { SAMPLE_AGE_RECIPIENTS } from "../../config/schema/backups-schema";
+import { formatDocsPath } from "../../policy/spelling";
 
 /** The example account IDs of AWS' documentation, which the sample stack files use too. */
 const SAMPLE_ACCOUNTS = ["111122223333", "444455556666"];
 
-interface Subject {
+interface AccountAndBackups {
   readonly account: { readonly id: string };
   readonly backups?: { readonly recipients: readonly string[] } | undefined;
 }
@@ -16,9 +16,9 @@ interface Subject {
 /**
  * Returns an error message if a real account's backups have an age recipient from the samples, and otherwise undefined.
  */
-export function describeSampleRecipients({ account, backups }: Subject): string | undefined {
+export function findSampleRecipientsProblem({ account, backups }: AccountAndBackups): string | undefined {
   if (backups === undefined || SAMPLE_ACCOUNTS.includes(account.id)) return undefined;
-  const samples = Object.values(SAMPLE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));
+  const samples = Object.values(SAMPLE_AGE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));
   if (samples.length === 0) return undefined;
-  return `palisade:backups: has recipients of the samples, whose identities nobody has, got ${samples.join(", ")}; make your own with age-keygen (${spellDocs("docs/guides/backups.md")})`;
+  return `palisade:backups: has recipients of the samples, whose identities nobody has, got ${samples.join(", ")}; make your own with age-keygen (${formatDocsPath("docs/guides/backups.md")})`;
 }

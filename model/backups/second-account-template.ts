@@ -4,16 +4,22 @@
  * state is involved.
  */
 
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { roleArnOf } from "../arns";
-import { allow, deny, type PolicyDocument, policy, type Statement } from "../iam/iam-document";
-import { bucketArn, rootArn } from "../names";
-import { backupsBucket } from "../storage";
-import { nameCopyBucket } from "./second-account";
+import { getRoleArn } from "../arns";
+import {
+  allowActions,
+  buildPolicyDocument,
+  denyAllPrincipals,
+  type IamPolicyStatement,
+  type PolicyDocument,
+} from "../iam/iam-document";
+import { buildBucketArn, getAccountRootArn } from "../names";
+import { planBackupsBucket } from "../storage";
+import { getSecondAccountBucketName } from "./second-account";
 
-const ACCOUNT = `\${AWS::AccountId}`;
-const REGION = `\${AWS::Region}`;
+const ACCOUNT_VARIABLE = `\${AWS::AccountId}`;
+const REGION_VARIABLE = `\${AWS::Region}`;
 const RETAINED = { DeletionPolicy: "Retain", UpdateReplacePolicy: "Retain" };
 
 /**
@@ -21,8 +27,8 @@ const RETAINED = { DeletionPolicy: "Retain", UpdateReplacePolicy: "Retain" };
  * `Fn::Sub`.
  */
 export function buildSecondAccountTemplate(config: StackConfig): object {
-  const name = nameCopyBucket(config, ACCOUNT, REGION);
-  const arn = bucketArn(config, name);
+  const name = getSecondAccountBucketName(config, ACCOUNT_VARIABLE, REGION_VARIABLE);
+  const arn = buildBucketArn(config, name);
   const keyArn = { "Fn::GetAtt": ["Key", "Arn"] };
   const requireOther = (what: string, Ref: string, value: string): object => ({
     Assert: { "Fn::Not": [{ "Fn::Equals": [{ Ref }, value] }] },
@@ -64,7 +70,7 @@ export function buildSecondAccountTemplate(config: StackConfig): object {
 }
 
 function buildBucketSettings(config: StackConfig, keyArn: object): object {
-  const { lifecycle, lockDays } = backupsBucket(config, config.account.region);
+  const { lifecycle, lockDays } = planBackupsBucket(config, config.account.region);
   const Status = "Enabled";
   return {
     VersioningConfiguration: { Status },
@@ -110,22 +116,22 @@ function buildBucketSettings(config: StackConfig, keyArn: object): object {
  * Grants a statement to the first account's replication role. The role is named in a condition, because AWS rejects a
  * principal that doesn't exist yet.
  */
-function grantReplication(config: StackConfig, statement: Statement): Statement {
+function grantReplication(config: StackConfig, statement: IamPolicyStatement): IamPolicyStatement {
   const Condition = {
     ...statement.Condition,
-    ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+    ArnEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },
   };
-  return { ...statement, Principal: { AWS: rootArn(config) }, Condition };
+  return { ...statement, Principal: { AWS: getAccountRootArn(config) }, Condition };
 }
 
 function buildKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  const owner = `arn:${arnPartition(config.account.region)}:iam::${ACCOUNT}:root`;
-  return policy(
-    { ...allow("Owner", ["kms:*"], "*"), Principal: { AWS: owner } },
+  const owner = `arn:${getArnPartition(config.account.region)}:iam::${ACCOUNT_VARIABLE}:root`;
+  return buildPolicyDocument(
+    { ...allowActions("Owner", ["kms:*"], "*"), Principal: { AWS: owner } },
     grantReplication(
       config,
-      allow("ReplicateThroughS3", ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"], "*", {
-        StringEquals: { "kms:ViaService": `s3.${REGION}.amazonaws.com` },
+      allowActions("ReplicateThroughS3", ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"], "*", {
+        StringEquals: { "kms:ViaService": `s3.${REGION_VARIABLE}.amazonaws.com` },
         ArnLike: { "kms:EncryptionContext:aws:s3:arn": [bucket, `${bucket}/*`] },
       }),
     ),
@@ -134,18 +140,18 @@ function buildKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
 
 function buildBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const objects = `${bucket}/*`;
-  return policy(
-    deny("TlsOnly", "s3:*", [bucket, objects], { Bool: { "aws:SecureTransport": "false" } }),
+  return buildPolicyDocument(
+    denyAllPrincipals("TlsOnly", "s3:*", [bucket, objects], { Bool: { "aws:SecureTransport": "false" } }),
     // Nobody may delete a version, because a replica follows its source's retention, which the first account can
     // shorten. Lifecycle rules still expire versions, because they ignore the bucket policy.
-    deny("KeepVersions", ["s3:BypassGovernanceRetention", "s3:DeleteObjectVersion"], objects),
-    deny("NamedWritersOnly", ["s3:PutObject", "s3:ReplicateObject"], objects, {
-      ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+    denyAllPrincipals("KeepVersions", ["s3:BypassGovernanceRetention", "s3:DeleteObjectVersion"], objects),
+    denyAllPrincipals("NamedWritersOnly", ["s3:PutObject", "s3:ReplicateObject"], objects, {
+      ArnNotEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },
     }),
-    grantReplication(config, allow("Replicate", ["s3:ReplicateObject", "s3:ReplicateTags"], objects)),
+    grantReplication(config, allowActions("Replicate", ["s3:ReplicateObject", "s3:ReplicateTags"], objects)),
     grantReplication(
       config,
-      allow("CheckBucket", ["s3:GetBucketObjectLockConfiguration", "s3:GetBucketVersioning"], bucket),
+      allowActions("CheckBucket", ["s3:GetBucketObjectLockConfiguration", "s3:GetBucketVersioning"], bucket),
     ),
   );
 }

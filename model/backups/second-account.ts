@@ -3,7 +3,7 @@
  * replicates into them.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { bucketArn, physicalName } from "../names";
+import { buildBucketArn, getPhysicalName } from "../names";
 
 export interface SecondAccountPlan {
   readonly id: string;
@@ -13,20 +13,20 @@ export interface SecondAccountPlan {
 }
 
 /** The ID of the S3 replication rule that copies backups to the second account. */
-export const SECOND_ACCOUNT = "second-account";
+export const SECOND_ACCOUNT_REPLICATION_RULE_ID = "second-account";
 
 /**
  * Returns the name of the bucket in the second account. The name has "copy" instead of "backups", because after a
  * disaster that account may get an environment of the same name.
  */
-export function nameCopyBucket(config: StackConfig, account: string, region: string): string {
-  return physicalName(config, "copy", account, region);
+export function getSecondAccountBucketName(config: StackConfig, account: string, region: string): string {
+  return getPhysicalName(config, "copy", account, region);
 }
 
 export function planSecondAccount(config: StackConfig): SecondAccountPlan | undefined {
   const keyArn = config.backups?.secondAccount?.keyArn;
   if (keyArn === undefined) return undefined;
   const [, , , region = "", id = ""] = keyArn.split(":");
-  const name = nameCopyBucket(config, id, region);
-  return { id, region, keyArn, bucket: { name, arn: bucketArn(config, name) } };
+  const name = getSecondAccountBucketName(config, id, region);
+  return { id, region, keyArn, bucket: { name, arn: buildBucketArn(config, name) } };
 }

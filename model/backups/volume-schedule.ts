@@ -5,7 +5,7 @@
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 
-export interface VolumeSchedule {
+export interface VolumeSnapshotSchedule {
   readonly everyHours: number;
   /** The age at which a volume's newest completed snapshot shows that a run was missed. */
   readonly overdueHours: number;
@@ -24,7 +24,7 @@ const SNAPSHOT_HOURS = 3;
  */
 const COPY_HOURS = 3;
 
-export function planVolumeSchedule(everyHours: number): VolumeSchedule {
+export function planVolumeSnapshotSchedule(everyHours: number): VolumeSnapshotSchedule {
   const overdueHours = everyHours + SNAPSHOT_HOURS;
   return { everyHours, overdueHours, copyOverdueHours: overdueHours + COPY_HOURS };
 }
@@ -37,7 +37,7 @@ const EXPECTED_VOLUMES = 100;
 /**
  * Returns a warning if the schedule keeps so many snapshots that the default EBS quota is too small for 100 volumes.
  */
-export function warnOfSnapshotQuota({ backups, disabledParts }: StackConfig): readonly Problem[] {
+export function listSnapshotQuotaWarnings({ backups, disabledParts }: StackConfig): readonly Problem[] {
   if (backups === undefined || disabledParts?.includes("volume-snapshots")) return [];
   const perVolume = (24 / backups.volumesEveryHours) * backups.keepDays;
   const volumes = Math.floor(SNAPSHOT_QUOTA / perVolume);

@@ -1,17 +1,17 @@
 /** Compares two configurations of an environment, and returns the effects of deploying the second over the first. */
 
-import type { Setting } from "../../config/schema/change";
-import { AWS_PARTS, type OptionalPart } from "../../config/schema/optional-parts";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { GATEWAY_BALANCERS } from "../control-plane/cluster-target";
-import { grouped } from "../grouped";
-import { type Comparison, createComparison } from "./comparison";
-import { type Configuration, GENERATED_KEYS, SIGNING_KEY } from "./configuration";
-import { type Effect, listWords, type Step } from "./effect";
+import type { SettingValue } from "../../config/schema/change-conditions";
+import { OPTIONAL_AWS_PARTS, type OptionalPart } from "../../config/schema/optional-parts";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { GATEWAY_LOAD_BALANCER_SUFFIXES } from "../control-plane/cluster-target";
+import { groupByKey } from "../grouping";
+import { type ConfigComparison, createConfigComparison } from "./comparison";
+import { type ConfigSnapshot, GENERATED_CLUSTER_KEYS_LABEL, SIGNING_KEY_LABEL } from "./config-snapshot";
+import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 import { compareBastions, compareControlPlane } from "./instance-effects";
-import { describeKeptImages, listNodeImages } from "./kept-images";
+import { describeUnchangedAmis, listNodeImages } from "./kept-images";
 import { findKeyEffects } from "./key-effects";
-import { comparePermissions } from "./permissions";
+import { decideWhenToRunBootstrap } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
 import { compareWorkers } from "./worker-effects";
 
@@ -19,9 +19,9 @@ import { compareWorkers } from "./worker-effects";
  * Returns the effects of changing an environment from one configuration to another. Unless the account or region
  * changes, every changed key is the cause of at least one effect.
  */
-export function compareConfigurations(before: Configuration, after: Configuration): readonly Effect[] {
-  const comparison = createComparison(before, after);
-  const declared = listDeclared(comparison);
+export function compareConfigurations(before: ConfigSnapshot, after: ConfigSnapshot): readonly ChangeEffect[] {
+  const comparison = createConfigComparison(before, after);
+  const declared = listDeclaredEffects(comparison);
   // In another account or region every node and data store would be new, so they aren't compared.
   if (declared.some(({ key }) => key === "account.id" || key === "account.region")) {
     return declared.filter(({ key }) => key !== "account.stateBucket");
@@ -40,21 +40,21 @@ export function compareConfigurations(before: Configuration, after: Configuratio
   ];
   const explained = new Set(effects.flatMap(({ kind, causes }) => (kind === "bootstrap" ? [] : causes)));
   const others = comparison.changes.filter((change) => !explained.has(change));
-  return [...effects, ...others.map((change): Effect => ({ kind: "in-place", causes: [change], text: "" }))];
+  return [...effects, ...others.map((change): ChangeEffect => ({ kind: "in-place", causes: [change], text: "" }))];
 }
 
 /**
  * Returns a message for each effect that can't be deployed, for the `up` command. Rejections of the `accepted` keys are
  * left out.
  */
-export function listRejections(
-  deployed: Configuration,
-  planned: Configuration,
+export function listRejectedChanges(
+  deployed: ConfigSnapshot,
+  planned: ConfigSnapshot,
   accepted: readonly string[] = [],
 ): readonly string[] {
   return compareConfigurations(deployed, planned).flatMap(({ kind, key = "", causes, text, fix }) => {
     if (kind !== "rejected" || accepted.includes(key)) return [];
-    return [`${nameChange(key, causes)} ${text}; ${fix}`];
+    return [`${describeKeyChange(key, causes)} ${text}; ${fix}`];
   });
 }
 
@@ -62,15 +62,15 @@ export function listRejections(
  * Returns a message for each changed key that removes serving capacity, for the `up` command. Only the keys whose
  * deployed value can be read from the state are compared.
  */
-export function listOutages(deployed: Configuration, planned: Configuration): readonly string[] {
-  return listDeclared(createComparison(deployed, planned)).flatMap(({ kind, causes, text }) =>
-    kind === "capacity" ? causes.map(({ key }) => `${nameChange(key, causes)} ${text}`) : [],
+export function listOutageWarnings(deployed: ConfigSnapshot, planned: ConfigSnapshot): readonly string[] {
+  return listDeclaredEffects(createConfigComparison(deployed, planned)).flatMap(({ kind, causes, text }) =>
+    kind === "capacity" ? causes.map(({ key }) => `${describeKeyChange(key, causes)} ${text}`) : [],
   );
 }
 
 /** Returns the start of a message about a changed key, such as "palisade:network.vpcCidr: the change from A to B". */
-function nameChange(key: string, causes: Effect["causes"]): string {
-  const format = (value: Setting): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
+function describeKeyChange(key: string, causes: ChangeEffect["causes"]): string {
+  const format = (value: SettingValue): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
   const change = causes.find((cause) => cause.key === key && cause.before !== null && cause.after !== null);
   const subject = `palisade:${key}: the change`;
   if (change === undefined || key === "network.subnets") return subject;
@@ -78,18 +78,20 @@ function nameChange(key: string, causes: Effect["causes"]): string {
 }
 
 /** Returns the effects that the changed keys declare in the schema. */
-function listDeclared({ changes, after }: Comparison): readonly Effect[] {
+function listDeclaredEffects({ changes, after }: ConfigComparison): readonly ChangeEffect[] {
   return changes.flatMap((change) =>
     (findKeyEffects(change.key) ?? []).flatMap(({ kind, describe }) => {
-      const found = describe?.(change, after.settings);
-      return found === undefined ? [] : [{ kind, causes: [change], ...found, ...(found.fix && { key: change.key }) }];
+      const description = describe?.(change, after.settings);
+      return description === undefined
+        ? []
+        : [{ kind, causes: [change], ...description, ...(description.fix && { key: change.key }) }];
     }),
   );
 }
 
 /** Returns the stack file key whose change removes a load balancer. */
-function findExposureKey(balancer: string, findChange: Comparison["findChange"]): string {
-  const namePairs = Object.values(GATEWAY_BALANCERS);
+function findExposureKey(balancer: string, findChange: ConfigComparison["findChange"]): string {
+  const namePairs = Object.values(GATEWAY_LOAD_BALANCER_SUFFIXES);
   const isFirstGateway = namePairs.some(([first]) => balancer.endsWith(`-${first}`));
   const isSecondGateway = namePairs.some(([, second]) => balancer.endsWith(`-${second}`));
   if (isSecondGateway && findChange("applications.exposure").length === 0) return "applications.secondGateway";
@@ -100,21 +102,21 @@ function findExposureKey(balancer: string, findChange: Comparison["findChange"])
  * Returns the effects of load balancers that are deleted or replaced. The AWS provider replaces a Network Load Balancer
  * that loses a subnet, unless it gains more subnets than it loses, and deletes the old one first.
  */
-function compareLoadBalancers({ before, after, findChange }: Comparison): readonly Effect[] {
+function compareLoadBalancers({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   if (before.loadBalancers === undefined || after.loadBalancers === undefined) return [];
   const lost = before.loadBalancers.flatMap(({ name, zones, isProtected }) => {
     const now = after.loadBalancers?.find((other) => other.name === name);
     const isKept = now && (now.zones.length > zones.length || zones.every((zone) => now.zones.includes(zone)));
     if (isKept) return [];
     const exposure = findExposureKey(name, findChange);
-    const step: Step = { target: "load-balancer", name, action: now === undefined ? "removed" : "replaced" };
+    const step: ResourceAction = { target: "load-balancer", name, action: now === undefined ? "removed" : "replaced" };
     return [{ key: now === undefined ? exposure : "account.zones", step, isProtected }];
   });
-  return [...grouped(lost, ({ key }) => key)].map(([key, same]) => {
-    const steps = same.map(({ step }) => step);
-    const what = `${key === "account.zones" ? "replaces" : "deletes"} ${listWords(steps.map(({ name }) => name))}`;
+  return [...groupByKey(lost, ({ key }) => key)].map(([key, group]) => {
+    const steps = group.map(({ step }) => step);
+    const what = `${key === "account.zones" ? "replaces" : "deletes"} ${joinWithAnd(steps.map(({ name }) => name))}`;
     const effect = { causes: findChange(key), steps };
-    if (!same.some(({ isProtected }) => isProtected)) {
+    if (!group.some(({ isProtected }) => isProtected)) {
       return { ...effect, kind: "capacity", text: `${what}: clients of the load balancer lose their connections` };
     }
     const fix = "first set protection.deletionProtection to false, and deploy that";
@@ -127,8 +129,8 @@ function compareLoadBalancers({ before, after, findChange }: Comparison): readon
  * store exists.
  */
 const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
-  [new RegExp(`^${GENERATED_KEYS}$`), "secretsBundle"],
-  [new RegExp(`^${SIGNING_KEY}$`), "disabledParts"],
+  [new RegExp(`^${GENERATED_CLUSTER_KEYS_LABEL}$`), "secretsBundle"],
+  [new RegExp(`^${SIGNING_KEY_LABEL}$`), "disabledParts"],
   [/\/trail$|-audit-\d{12}-/, "logs.trail.mode"],
   [/\/sessions$/, "access.bastion"],
   [/\/client-vpn$/, "access.clientVpn"],
@@ -136,28 +138,28 @@ const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Returns the effects of data stores that the change deletes. Deleting a store that Pulumi protects is rejected. */
-function compareStores({ before, after, findChange }: Comparison): readonly Effect[] {
+function compareStores({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   if (before.stores === undefined || after.stores === undefined) return [];
   const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
   // The other stores that a change can delete are the log groups of the backup Lambda functions, and the KMS keys of
   // copied volume snapshots.
   const otherKey = after.settings["backups"] === null ? "backups" : "account.backupRegions";
-  const parts: readonly OptionalPart[] = Object.values(AWS_PARTS);
+  const parts: readonly OptionalPart[] = Object.values(OPTIONAL_AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));
   const findKey = ({ name }: { readonly name: string }): string =>
     STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ?? (isOptional(name) ? "disabledParts" : otherKey);
-  return [...grouped(lost, findKey)].flatMap(([key, same]): readonly Effect[] => {
-    const steps = same.map(({ name }): Step => ({ target: "store", name, action: "removed" }));
-    const text = `deletes ${listWords(same.map(({ name }) => name))}`;
-    const deletion: Effect = { kind: "data", causes: findChange(key), text, steps };
-    if (!same.some(({ isProtected }) => isProtected)) return [deletion];
-    const fix = `first unprotect it in the state (${spellDocs("docs/guides/removal.md#remove-a-protected-resource")})`;
+  return [...groupByKey(lost, findKey)].flatMap(([key, group]): readonly ChangeEffect[] => {
+    const steps = group.map(({ name }): ResourceAction => ({ target: "store", name, action: "removed" }));
+    const text = `deletes ${joinWithAnd(group.map(({ name }) => name))}`;
+    const deletion: ChangeEffect = { kind: "data", causes: findChange(key), text, steps };
+    if (!group.some(({ isProtected }) => isProtected)) return [deletion];
+    const fix = `first unprotect it in the state (${formatDocsPath("docs/guides/removal.md#remove-a-protected-resource")})`;
     return [{ kind: "rejected", key, causes: deletion.causes, text: `${text}, which Pulumi protects`, fix }, deletion];
   });
 }
 
-function noteKeptImages({ before, after, findChange }: Comparison): readonly Effect[] {
-  const text = describeKeptImages(listNodeImages(before), listNodeImages(after));
+function noteKeptImages({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
+  const text = describeUnchangedAmis(listNodeImages(before), listNodeImages(after));
   return text === undefined ? [] : [{ kind: "nodes", causes: findChange("talos.version"), text }];
 }
 
@@ -165,7 +167,7 @@ function noteKeptImages({ before, after, findChange }: Comparison): readonly Eff
  * Notes that an upgrade from Talos 1.13 to 1.14 turns on workload isolation. Talos leaves it off when it upgrades a
  * node in place, but Palisade replaces nodes with new ones.
  */
-function noteWorkloadIsolation({ findChange }: Comparison): readonly Effect[] {
+function noteWorkloadIsolation({ findChange }: ConfigComparison): readonly ChangeEffect[] {
   return findChange("talos.version")
     .filter(({ before, after }) => String(before).startsWith("v1.13.") && String(after).startsWith("v1.14."))
     .map((change) => ({
@@ -176,14 +178,14 @@ function noteWorkloadIsolation({ findChange }: Comparison): readonly Effect[] {
 }
 
 /** Returns an effect if the change adds or removes IAM permissions, so that `bootstrap` must run again. */
-function compareDeployRole({ before, after, findCauses }: Comparison): readonly Effect[] {
+function compareDeployRole({ before, after, findCauses }: ConfigComparison): readonly ChangeEffect[] {
   if (before.permissions === undefined || after.permissions === undefined) return [];
-  const when = comparePermissions(before.permissions, after.permissions);
+  const when = decideWhenToRunBootstrap(before.permissions, after.permissions);
   if (when === undefined) return [];
-  const first = `needs new IAM permissions: an administrator runs ${spellCommand("bootstrap")} first`;
+  const first = `needs new IAM permissions: an administrator runs ${formatCliCommand("bootstrap")} first`;
   const text = {
     first,
-    afterwards: `takes IAM permissions away when an administrator runs ${spellCommand("bootstrap")}, which belongs after up`,
+    afterwards: `takes IAM permissions away when an administrator runs ${formatCliCommand("bootstrap")}, which belongs after up`,
     both: `${first}. That also takes others away, so if up needs those to delete something, split the change: add first, then remove`,
   }[when];
   return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];

@@ -1,27 +1,27 @@
 /** Pairs the configurations before and after a change with the keys that differ between them. */
 
-import type { SettingChange } from "../../config/schema/change";
-import type { Subject } from "../../config/schema/effects";
-import type { Configuration } from "./configuration";
+import type { SettingChange } from "../../config/schema/change-conditions";
+import type { AffectedPlanPart } from "../../config/schema/effects";
+import type { ConfigSnapshot } from "./config-snapshot";
 import { findKeyEffects } from "./key-effects";
-import { listChanges } from "./settings";
+import { listSettingChanges } from "./settings";
 
 /** The configurations before and after a change, and the keys that differ between them. */
-export interface Comparison {
-  readonly before: Configuration;
-  readonly after: Configuration;
+export interface ConfigComparison {
+  readonly before: ConfigSnapshot;
+  readonly after: ConfigSnapshot;
   readonly changes: readonly SettingChange[];
   /**
    * Returns the changed keys that declare an effect on a part of the environment, such as the control plane. If `pools`
    * is given, the keys of other worker pools are left out.
    */
-  findCauses(subject: Subject, pools?: readonly string[]): readonly SettingChange[];
+  findCauses(subject: AffectedPlanPart, pools?: readonly string[]): readonly SettingChange[];
   /** Returns a list with the change of one key, or an empty list if the key doesn't change. */
   findChange(key: string): readonly SettingChange[];
 }
 
-export function createComparison(before: Configuration, after: Configuration): Comparison {
-  const changes = listChanges(before.settings, after.settings);
+export function createConfigComparison(before: ConfigSnapshot, after: ConfigSnapshot): ConfigComparison {
+  const changes = listSettingChanges(before.settings, after.settings);
   return {
     before,
     after,

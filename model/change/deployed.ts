@@ -3,24 +3,24 @@
  * copy of the stack file, so that the result is also correct after a failed run, and for the state of every release.
  */
 
-import { isObject, partOf, readPath } from "../../config/read/schema-walk";
-import type { Setting } from "../../config/schema/change";
-import { architectureOf } from "../../config/schema/instance-type";
-import { CONFIGURATION_TAG } from "../control-plane/cluster-target";
-import { readFixedSettings } from "../control-plane/single-node";
-import { defined } from "../defined";
-import { resourceName, type StateResource } from "../state";
+import { getAtDottedPath, getOwnProperty, isObject } from "../../config/read/schema-walk";
+import type { SettingValue } from "../../config/schema/change-conditions";
+import { getInstanceArchitecture } from "../../config/schema/instance-type";
+import { CONFIGURATION_DIGEST_TAG } from "../control-plane/cluster-target";
+import { readImmutableNodeSettings } from "../control-plane/single-node";
+import { omitUndefined } from "../optional-properties";
+import { getResourceNameFromUrn, type StateResource } from "../state";
 import {
-  type Configuration,
-  type Copies,
-  GENERATED_KEYS,
-  type Instance,
-  nameRegionalKey,
-  SIGNING_KEY,
-  type Store,
-} from "./configuration";
+  type ConfigSnapshot,
+  type DataStoreSnapshot,
+  formatRegionalKmsKeyLabel,
+  GENERATED_CLUSTER_KEYS_LABEL,
+  type InstanceSnapshot,
+  type ReplicatedDataKind,
+  SIGNING_KEY_LABEL,
+} from "./config-snapshot";
 import type { NodeImages } from "./kept-images";
-import { digestValue } from "./settings";
+import { computeJsonDigest } from "./settings";
 
 /** A resource in the Pulumi state. It needs no `type` property, because its URN contains the type. */
 export type DeployedResource = Omit<StateResource, "type" | "inputs" | "outputs"> & {
@@ -29,7 +29,7 @@ export type DeployedResource = Omit<StateResource, "type" | "inputs" | "outputs"
 };
 
 /** What the state records about a worker Auto Scaling group and its launch template. */
-export interface DeployedGroup {
+export interface DeployedWorkerGroup {
   /** The instance type in the group's launch template. */
   readonly instanceType?: string;
   readonly imageId?: string;
@@ -44,8 +44,8 @@ export interface DeployedGroup {
 }
 
 /** What the Pulumi state records about a deployed environment. */
-export interface Deployed {
-  readonly configuration: Configuration;
+export interface DeployedEnvironment {
+  readonly configuration: ConfigSnapshot;
   /**
    * The nodes' AMIs and the Talos version of the last run. They are kept apart from `configuration`, because a revert
    * may go back from that version.
@@ -63,7 +63,7 @@ export interface Deployed {
    */
   readonly cloudController?: string | undefined;
   /** The worker groups by the name of their Auto Scaling group, which is also the name of their launch template. */
-  readonly workerGroups: Readonly<Record<string, DeployedGroup>>;
+  readonly workerGroups: Readonly<Record<string, DeployedWorkerGroup>>;
   /** The Pulumi `replacementTrigger` of each control plane instance, by resource name. */
   readonly triggers?: Readonly<Record<string, string | undefined>>;
 }
@@ -72,68 +72,72 @@ export interface Deployed {
  * Reads the deployed environment from the resources in a stack's state. Resources that are marked for deletion or
  * pending replacement are ignored.
  */
-export function readDeployed(state: readonly DeployedResource[]): Deployed {
+export function readDeployedEnvironment(state: readonly DeployedResource[]): DeployedEnvironment {
   const live = state.filter((resource) => resource.delete !== true && resource.pendingReplacement !== true);
   const own = live.filter(({ urn }) => urn.includes("palisade:index:Environment"));
   const select = (types: string): readonly DeployedResource[] => own.filter(({ urn }) => urn.includes(`${types}::`));
-  const documents = partOf(select("palisade:talos:MachineConfigs")[0]?.outputs, "documents");
+  const documents = getOwnProperty(select("palisade:talos:MachineConfigs")[0]?.outputs, "documents");
   const [existing] = select("palisade:aws:ExistingNetwork");
-  const { zones, place } =
+  const { zones, settings: vpcSettings } =
     existing === undefined
       ? readOwnVpc(select("Network$aws:ec2/vpc:Vpc")[0], select("aws:ec2/subnet:Subnet"))
       : readExistingVpc(existing);
-  const recordName = readText(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
-  // Nodes count as locked by termination protection only if the state has `MemberGuard` resources, because only a run
+  const recordName = readString(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
+  // Nodes count as locked by termination protection only if the state has `EtcdMemberGuard` resources, because only a run
   // with those guards replaces nodes. An older state first gets the option that lifts the protection.
-  const isGuarded = select("palisade:aws:MemberGuard").length > 0;
+  const hasMemberGuards = select("palisade:aws:MemberGuard").length > 0;
   const instances = select("ControlPlane$aws:ec2/instance:Instance");
   const templates = select("Workers$aws:ec2/launchTemplate:LaunchTemplate");
   const nodes = instances.map((node) =>
-    describeNode(node, select("ControlPlane$aws:ec2/networkInterface:NetworkInterface"), isGuarded),
+    describeNode(node, select("ControlPlane$aws:ec2/networkInterface:NetworkInterface"), hasMemberGuards),
   );
   // Only the cluster's first keys can be imported from a secrets bundle, so the keys of a rotation, whose names have
   // its number, are left out.
-  const keys = own.filter(({ urn }) => urn.includes("palisade:talos:Secrets$") && !/::talos-secrets-\d/.test(urn));
-  const bundleSetting = keys.length === 0 ? "secret" : null;
+  const generatedKeys = own.filter(
+    ({ urn }) => urn.includes("palisade:talos:Secrets$") && !/::talos-secrets-\d/.test(urn),
+  );
+  const bundleSetting = generatedKeys.length === 0 ? "secret" : null;
   const [first] = nodes;
-  const settings = defined({
-    ...place,
+  const settings = omitUndefined({
+    ...vpcSettings,
     "network.dnsZone":
-      readText(select("Dns$aws:route53/zone:Zone")[0]?.inputs, "name") ?? recordName?.replace(/^api\./, ""),
-    ...readFixedSettings(readText(documents, "control-plane-a") ?? ""),
+      readString(select("Dns$aws:route53/zone:Zone")[0]?.inputs, "name") ?? recordName?.replace(/^api\./, ""),
+    ...readImmutableNodeSettings(readString(documents, "control-plane-a") ?? ""),
     "talos.image": first?.image,
-    "talos.architecture": first?.instanceType && architectureOf(first.instanceType),
+    "talos.architecture": first?.instanceType && getInstanceArchitecture(first.instanceType),
     "controlPlane.volume.sizeGiB": first && Math.max(...nodes.map(({ volumeGiB = 0 }) => volumeGiB)),
     "applications.pool": findGatewayPool(select("aws:autoscaling/group:Group")),
     secretsBundle: documents === undefined ? undefined : bundleSetting,
   });
-  const stores = listDeployedStores(select, keys);
+  const stores = listDeployedStores(select, generatedKeys);
   const loadBalancers = select("aws:lb/loadBalancer:LoadBalancer").map(({ inputs, outputs }) => ({
-    name: readText(inputs, "name") ?? "",
+    name: readString(inputs, "name") ?? "",
     zones: readList(inputs, "subnets").flatMap((id) => zones.get(String(id)) ?? []),
     // The output takes precedence over the input, because a refresh records there that deletion protection was turned
     // off by hand.
-    isProtected: (partOf(outputs, "enableDeletionProtection") ?? partOf(inputs, "enableDeletionProtection")) === true,
+    isProtected:
+      (getOwnProperty(outputs, "enableDeletionProtection") ?? getOwnProperty(inputs, "enableDeletionProtection")) ===
+      true,
   }));
   const controller = select(":Release").find(
-    ({ inputs }) => readText(inputs, "name") === "aws-cloud-controller-manager",
+    ({ inputs }) => readString(inputs, "name") === "aws-cloud-controller-manager",
   );
   return {
-    cloudController: readText(readPath(controller?.inputs, "values.image"), "tag"),
+    cloudController: readString(getAtDottedPath(controller?.inputs, "values.image"), "tag"),
     isEmpty: own.length === 0,
-    hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(isUnmanaged),
+    hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(lacksClusterTag),
     configuration: { settings, controlPlane: nodes, loadBalancers, stores },
     workerGroups: describeGroups(templates, select("Workers$aws:autoscaling/group:Group")),
     triggers: Object.fromEntries(
-      instances.map((node) => [resourceName(node.urn), readText(node, "replacementTrigger")]),
+      instances.map((node) => [getResourceNameFromUrn(node.urn), readString(node, "replacementTrigger")]),
     ),
     images: {
-      talos: readText(select("palisade:index:Environment")[0]?.outputs, "talosVersion"),
+      talos: readString(select("palisade:index:Environment")[0]?.outputs, "talosVersion"),
       nodes: [
         ...nodes.map(({ image }) => ({ image })),
         ...templates.map(({ inputs }) => ({
-          pool: readText(partOf(inputs, "tags"), "palisade:pool") ?? "",
-          image: readText(inputs, "imageId"),
+          pool: readString(getOwnProperty(inputs, "tags"), "palisade:pool") ?? "",
+          image: readString(inputs, "imageId"),
         })),
       ],
     },
@@ -144,57 +148,57 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
 function listDeployedStores(
   select: (types: string) => readonly DeployedResource[],
   generatedKeys: readonly DeployedResource[],
-): Store[] {
+): DataStoreSnapshot[] {
   const stores = [
     ...select("LogGroups$aws:cloudwatch/logGroup:LogGroup").map((group) => describeStore(group, "name")),
     ...select("palisade:aws:Bucket$aws:s3/bucket:Bucket").map((bucket) => describeStore(bucket, "bucket")),
     ...select("BackupReplica$aws:kms/key:Key").map((key) => describeKey(key, "backups")),
     ...select("Backups$aws:kms/key:Key").map((key) => describeKey(key, "volume snapshots")),
     ...select("TalosAccess$aws:kms/key:Key").map(({ protect }) => ({
-      name: SIGNING_KEY,
+      name: SIGNING_KEY_LABEL,
       isProtected: protect === true,
     })),
   ];
   if (generatedKeys.length === 0) return stores;
-  return [...stores, { name: GENERATED_KEYS, isProtected: generatedKeys.some(({ protect }) => protect) }];
+  return [...stores, { name: GENERATED_CLUSTER_KEYS_LABEL, isProtected: generatedKeys.some(({ protect }) => protect) }];
 }
 
 interface DeployedVpc {
   /** The availability zone of each subnet, by subnet ID. */
   readonly zones: ReadonlyMap<string | undefined, string | undefined>;
   /** The deployed values of the stack file keys for the account and the VPC. */
-  readonly place: Readonly<Record<string, Setting | undefined>>;
+  readonly settings: Readonly<Record<string, SettingValue | undefined>>;
 }
 
 function readOwnVpc(vpc: DeployedResource | undefined, subnets: readonly DeployedResource[]): DeployedVpc {
-  const [, , , region, account] = (readText(vpc?.outputs, "arn") ?? "").split(":");
+  const [, , , region, account] = (readString(vpc?.outputs, "arn") ?? "").split(":");
   return {
-    zones: new Map(subnets.map(({ id, inputs }) => [id, readText(inputs, "availabilityZone")])),
-    place: {
+    zones: new Map(subnets.map(({ id, inputs }) => [id, readString(inputs, "availabilityZone")])),
+    settings: {
       "account.id": account || undefined,
       "account.region": region || undefined,
       "account.zones": subnets.length === 0 ? undefined : listZones(subnets),
       "network.vpcId": vpc && null,
-      "network.vpcCidr": readText(vpc?.inputs, "cidrBlock"),
+      "network.vpcCidr": readString(vpc?.inputs, "cidrBlock"),
     },
   };
 }
 
 /** Reads an existing VPC from the outputs of its component, because such a VPC has no resources in the state. */
 function readExistingVpc({ outputs }: DeployedResource): DeployedVpc {
-  const account = partOf(outputs, "account");
+  const account = getOwnProperty(outputs, "account");
   const subnets = readList(outputs, "subnets").map(String);
   return {
     zones: new Map(subnets.map((subnet) => subnet.split(" ")).map(([, zone, id]) => [id, zone])),
-    place:
+    settings:
       account === undefined
         ? {}
         : {
-            "account.id": readText(account, "id"),
-            "account.region": readText(account, "region"),
+            "account.id": readString(account, "id"),
+            "account.region": readString(account, "region"),
             "account.zones": readList(account, "zones").map(String),
-            "network.vpcId": readText(outputs, "vpcId"),
-            "network.vpcCidr": readText(outputs, "vpcCidr"),
+            "network.vpcId": readString(outputs, "vpcId"),
+            "network.vpcCidr": readString(outputs, "vpcCidr"),
             "network.subnets": subnets,
           },
   };
@@ -203,20 +207,20 @@ function readExistingVpc({ outputs }: DeployedResource): DeployedVpc {
 function describeGroups(
   templates: readonly DeployedResource[],
   groups: readonly DeployedResource[],
-): Deployed["workerGroups"] {
+): DeployedEnvironment["workerGroups"] {
   // The entries come from the launch templates, because a run can fail before the group exists, as when the AWS
   // organization requires another tag.
   const entries = templates.map(({ inputs }) => {
-    const name = readText(inputs, "name") ?? "";
-    const group = groups.find((one) => readText(one.inputs, "name") === name);
-    const used = readPath(group?.inputs, "mixedInstancesPolicy.launchTemplate.launchTemplateSpecification");
-    const tags = partOf(readList(inputs, "tagSpecifications")[0], "tags");
-    const described = defined({
-      instanceType: readText(inputs, "instanceType"),
-      imageId: readText(inputs, "imageId"),
+    const name = readString(inputs, "name") ?? "";
+    const group = groups.find((candidate) => readString(candidate.inputs, "name") === name);
+    const used = getAtDottedPath(group?.inputs, "mixedInstancesPolicy.launchTemplate.launchTemplateSpecification");
+    const tags = getOwnProperty(readList(inputs, "tagSpecifications")[0], "tags");
+    const described = omitUndefined({
+      instanceType: readString(inputs, "instanceType"),
+      imageId: readString(inputs, "imageId"),
       launchTags: isObject(tags) ? (tags as Readonly<Record<string, string>>) : undefined,
-      templateId: readText(used, "launchTemplateId"),
-      version: readText(used, "version"),
+      templateId: readString(used, "launchTemplateId"),
+      version: readString(used, "version"),
     });
     return [name, group === undefined ? { hasNoGroup: true } : described] as const;
   });
@@ -227,8 +231,8 @@ function describeGroups(
  * Returns whether an instance has no Kubernetes cluster tag, which means that release 27aa7bf created it. That release
  * left it to users to start etcd, so its state doesn't show whether a cluster exists.
  */
-function isUnmanaged({ inputs }: DeployedResource): boolean {
-  return !Object.keys(partOf(inputs, "tags") ?? {}).some((tag) => tag.startsWith("kubernetes.io/cluster/"));
+function lacksClusterTag({ inputs }: DeployedResource): boolean {
+  return !Object.keys(getOwnProperty(inputs, "tags") ?? {}).some((tag) => tag.startsWith("kubernetes.io/cluster/"));
 }
 
 /**
@@ -237,50 +241,53 @@ function isUnmanaged({ inputs }: DeployedResource): boolean {
  */
 function findGatewayPool(groups: readonly DeployedResource[]): string | undefined {
   const serving = groups.find(({ inputs }) => readList(inputs, "targetGroupArns").length > 0);
-  const tag = readList(serving?.inputs, "tags").find((one) => readText(one, "key") === "palisade:pool");
-  return readText(tag, "value");
+  const tag = readList(serving?.inputs, "tags").find((candidate) => readString(candidate, "key") === "palisade:pool");
+  return readString(tag, "value");
 }
 
 function listZones(subnets: readonly DeployedResource[]): readonly string[] {
-  const ofNodes = subnets.filter(({ urn }) => /::[^:]*control-plane-[^:]*$/.test(urn));
-  return ofNodes.flatMap(({ inputs }) => readText(inputs, "availabilityZone") ?? []).sort();
+  const controlPlaneSubnets = subnets.filter(({ urn }) => /::[^:]*control-plane-[^:]*$/.test(urn));
+  return controlPlaneSubnets.flatMap(({ inputs }) => readString(inputs, "availabilityZone") ?? []).sort();
 }
 
 function describeNode(
   { urn, inputs }: DeployedResource,
   interfaces: readonly DeployedResource[],
-  isGuarded: boolean,
-): Instance {
-  const name = resourceName(urn);
-  const [address] = readList(interfaces.find((one) => one.urn.endsWith(`::${name}`))?.inputs, "privateIps");
-  const size = partOf(partOf(inputs, "rootBlockDevice"), "volumeSize");
-  const userData = readText(inputs, "userDataBase64");
+  hasMemberGuards: boolean,
+): InstanceSnapshot {
+  const name = getResourceNameFromUrn(urn);
+  const [address] = readList(interfaces.find((candidate) => candidate.urn.endsWith(`::${name}`))?.inputs, "privateIps");
+  const size = getOwnProperty(getOwnProperty(inputs, "rootBlockDevice"), "volumeSize");
+  const userData = readString(inputs, "userDataBase64");
   return {
     name,
     place: String(address),
-    image: readText(inputs, "ami"),
-    instanceType: readText(inputs, "instanceType"),
+    image: readString(inputs, "ami"),
+    instanceType: readString(inputs, "instanceType"),
     volumeGiB: typeof size === "number" ? size : undefined,
-    configuration: readText(partOf(inputs, "tags"), CONFIGURATION_TAG),
-    userData: userData && digestValue(userData),
-    isLocked: isGuarded && partOf(inputs, "disableApiTermination") === true && partOf(inputs, "forceDestroy") !== true,
+    configuration: readString(getOwnProperty(inputs, "tags"), CONFIGURATION_DIGEST_TAG),
+    userData: userData && computeJsonDigest(userData),
+    isLocked:
+      hasMemberGuards &&
+      getOwnProperty(inputs, "disableApiTermination") === true &&
+      getOwnProperty(inputs, "forceDestroy") !== true,
   };
 }
 
-function describeKey({ inputs, protect }: DeployedResource, copies: Copies): Store {
-  return { name: nameRegionalKey(copies, readText(inputs, "region") ?? ""), isProtected: protect === true };
+function describeKey({ inputs, protect }: DeployedResource, copies: ReplicatedDataKind): DataStoreSnapshot {
+  return { name: formatRegionalKmsKeyLabel(copies, readString(inputs, "region") ?? ""), isProtected: protect === true };
 }
 
-function describeStore({ inputs, protect }: DeployedResource, input: string): Store {
-  return { name: readText(inputs, input) ?? "", isProtected: protect === true };
+function describeStore({ inputs, protect }: DeployedResource, input: string): DataStoreSnapshot {
+  return { name: readString(inputs, input) ?? "", isProtected: protect === true };
 }
 
 /**
  * Returns a property if it is a string, and otherwise undefined. A secret yields undefined too, because it stays
  * encrypted in the state.
  */
-function readText(values: unknown, name: string): string | undefined {
-  const value = partOf(values, name);
+function readString(values: unknown, name: string): string | undefined {
+  const value = getOwnProperty(values, name);
   return typeof value === "string" ? value : undefined;
 }
 

@@ -1,26 +1,26 @@
 /** Defines the effects that a configuration change has on a running environment. */
 
-import type { SettingChange } from "../../config/schema/change";
+import type { SettingChange } from "../../config/schema/change-conditions";
 import type { EffectKind } from "../../config/schema/effects";
 
 /**
  * What a change does to one instance, worker group, load balancer or data store. The action `deferred` means that a
  * later run changes it.
  */
-export interface Step {
+export interface ResourceAction {
   readonly target: "control-plane" | "workers" | "bastion" | "load-balancer" | "store";
   readonly name: string;
   readonly action: "replaced" | "restarted" | "removed" | "deferred";
 }
 
 /** One consequence of a configuration change, such as replaced nodes or deleted data. */
-export interface Effect {
+export interface ChangeEffect {
   readonly kind: EffectKind;
   /** The changed keys that cause the effect. The list is empty if no key changes, as after an upgrade of Palisade. */
   readonly causes: readonly SettingChange[];
   /** The effect in plain text, as the rest of a sentence whose subject is the change: "replaces the bastion". */
   readonly text: string;
-  readonly steps?: readonly Step[];
+  readonly steps?: readonly ResourceAction[];
   /** The stack file key by which a user can accept this effect, if the effect is a rejection. */
   readonly key?: string;
   /** The advice on how to make the change in a way that works, if the effect is a rejection. */
@@ -28,6 +28,6 @@ export interface Effect {
 }
 
 /** Joins words as an English list, such as "a, b and c". */
-export function listWords(words: readonly string[]): string {
+export function joinWithAnd(words: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(words);
 }

@@ -3,101 +3,104 @@
  * resource options that match these effects.
  */
 
-import { NEW_ENVIRONMENT } from "../../config/schema/effects";
-import { spellDocs } from "../../policy/spelling";
-import { grouped } from "../grouped";
-import type { Comparison } from "./comparison";
-import type { Instance } from "./configuration";
-import { type Effect, listWords, type Step } from "./effect";
+import { NEW_ENVIRONMENT_ADVICE } from "../../config/schema/effects";
+import { formatDocsPath } from "../../policy/spelling";
+import { groupByKey } from "../grouping";
+import type { ConfigComparison } from "./comparison";
+import type { InstanceSnapshot } from "./config-snapshot";
+import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
 
-interface Pair {
-  readonly old: Instance;
-  readonly now: Instance;
+interface InstancePair {
+  readonly old: InstanceSnapshot;
+  readonly now: InstanceSnapshot;
 }
 
 /** The properties whose change replaces an instance. */
-const REPLACING = ["place", "image", "configuration", "userData"] as const;
-const SINGLE = spellDocs("docs/guides/upgrades.md#a-single-node");
+const REPLACING_PROPERTIES = ["place", "image", "configuration", "userData"] as const;
+const SINGLE_NODE_DOCS = formatDocsPath("docs/guides/upgrades.md#a-single-node");
 /** The name of the environment variable that lets a single control plane node restart without a backup. */
-export const SKIP_BACKUP = "PALISADE_SKIP_BACKUP";
+export const SKIP_BACKUP_ENV_VAR = "PALISADE_SKIP_BACKUP";
 
 /**
  * Returns whether a property of an instance changes. A value that is unknown on either side doesn't count as a change.
  */
-function differs({ old, now }: Pair, field: keyof Instance): boolean {
+function differs({ old, now }: InstancePair, field: keyof InstanceSnapshot): boolean {
   return old[field] !== undefined && now[field] !== undefined && old[field] !== now[field];
 }
 
-function listPairs(before: readonly Instance[], after: readonly Instance[]): readonly Pair[] {
+function listPairs(before: readonly InstanceSnapshot[], after: readonly InstanceSnapshot[]): readonly InstancePair[] {
   return after.flatMap((now) => before.filter(({ name }) => name === now.name).map((old) => ({ old, now })));
 }
 
 /**
  * Returns whether `up` defers changes of control plane nodes and launch templates to a later run, even in a healthy
- * cluster (model/control-plane/roll.ts). It does so while a node is in the unavailable zone, and when the control plane
+ * cluster (model/control-plane/rolling-update.ts). It does so while a node is in the unavailable zone, and when the control plane
  * grows from or shrinks to one node.
  */
-export function holdsNodes(before: readonly Instance[] = [], after: readonly Instance[] = []): boolean {
+export function defersNodeChanges(
+  before: readonly InstanceSnapshot[] = [],
+  after: readonly InstanceSnapshot[] = [],
+): boolean {
   const growsFromSingleNode = before.length === 1 && after.length > 1;
   const shrinksToSingleNode = before.length > 1 && after.length === 1;
   return after.some(({ isHeld }) => isHeld) || growsFromSingleNode || shrinksToSingleNode;
 }
 
 /** Returns which instances a change replaces, restarts, removes or defers to a later run. */
-export function listSteps(
-  target: Step["target"],
-  before: readonly Instance[],
-  after: readonly Instance[],
-): readonly Step[] {
-  const holdsAll = target === "control-plane" && holdsNodes(before, after);
-  const kept = listPairs(before, after).flatMap((pair): readonly Step[] => {
-    const isReplaced = REPLACING.some((field) => differs(pair, field));
+export function listInstanceActions(
+  target: ResourceAction["target"],
+  before: readonly InstanceSnapshot[],
+  after: readonly InstanceSnapshot[],
+): readonly ResourceAction[] {
+  const defersAll = target === "control-plane" && defersNodeChanges(before, after);
+  const kept = listPairs(before, after).flatMap((pair): readonly ResourceAction[] => {
+    const isReplaced = REPLACING_PROPERTIES.some((field) => differs(pair, field));
     if (!isReplaced && !differs(pair, "instanceType")) return [];
-    if (pair.now.isHeld || holdsAll) return [{ target, name: pair.now.name, action: "deferred" }];
+    if (pair.now.isHeld || defersAll) return [{ target, name: pair.now.name, action: "deferred" }];
     return [{ target, name: pair.now.name, action: isReplaced ? "replaced" : "restarted" }];
   });
   const removed = before.filter(({ name }) => !after.some((now) => now.name === name));
-  return [...kept, ...removed.map(({ name }): Step => ({ target, name, action: "removed" }))];
+  return [...kept, ...removed.map(({ name }): ResourceAction => ({ target, name, action: "removed" }))];
 }
 
-const VERBS: Readonly<Record<Step["action"], string>> = {
+const VERBS: Readonly<Record<ResourceAction["action"], string>> = {
   replaced: "replaces",
   restarted: "restarts",
   removed: "removes",
   deferred: "leaves for a later run the change of",
 };
 
-function describeSteps(steps: readonly Step[], describe: (names: readonly string[]) => string): string {
-  const actions = [...grouped(steps, ({ action }) => action)];
-  return actions.map(([action, same]) => `${VERBS[action]} ${describe(same.map(({ name }) => name))}`).join(", and ");
+function describeSteps(steps: readonly ResourceAction[], describe: (names: readonly string[]) => string): string {
+  const actions = [...groupByKey(steps, ({ action }) => action)];
+  return actions.map(([action, group]) => `${VERBS[action]} ${describe(group.map(({ name }) => name))}`).join(", and ");
 }
 
-export function compareBastions({ before, after, findCauses }: Comparison): readonly Effect[] {
+export function compareBastions({ before, after, findCauses }: ConfigComparison): readonly ChangeEffect[] {
   if (before.bastions === undefined || after.bastions === undefined) return [];
-  const steps = listSteps("bastion", before.bastions, after.bastions);
-  const text = `${describeSteps(steps, listWords)}, which ends open sessions`;
+  const steps = listInstanceActions("bastion", before.bastions, after.bastions);
+  const text = `${describeSteps(steps, joinWithAnd)}, which ends open sessions`;
   return steps.length === 0 ? [] : [{ kind: "nodes", causes: findCauses("bastion"), text, steps }];
 }
 
 /**
  * Returns the effects of a change on the control plane nodes, including the rejections of changes that they can't take.
  */
-export function compareControlPlane(comparison: Comparison): readonly Effect[] {
+export function compareControlPlane(comparison: ConfigComparison): readonly ChangeEffect[] {
   const before = comparison.before.controlPlane;
   const after = comparison.after.controlPlane;
   if (before === undefined || after === undefined) return [];
   const pairs = listPairs(before, after);
   if (before.length === 1 && after.length === 1) return pairs.flatMap((pair) => compareSingleNode(comparison, pair));
-  const steps = listSteps("control-plane", before, after);
+  const steps = listInstanceActions("control-plane", before, after);
   const causes = comparison.findCauses("control-plane");
   const text = describeSteps(steps, (names) => {
     if (names.length === 1) return names.join();
-    const nodes = names.length === before.length ? `all ${names.length} control plane nodes` : listWords(names);
+    const nodes = names.length === before.length ? `all ${names.length} control plane nodes` : joinWithAnd(names);
     return `${nodes}, one at a time`;
   });
   const isDeleted = (name: string): boolean =>
     steps.some((step) => step.name === name && (step.action === "replaced" || step.action === "removed"));
-  const locked: Effect = {
+  const locked: ChangeEffect = {
     kind: "rejected",
     key: "protection.deletionProtection",
     causes,
@@ -114,18 +117,22 @@ export function compareControlPlane(comparison: Comparison): readonly Effect[] {
       ? pairs.flatMap((pair) => rejectNewDisk(comparison, pair, "deploy it before you lower controlPlane.count"))
       : rejectSmallerVolume(comparison, staying, "or lower it in a change that replaces the nodes")),
     ...(steps.length === 0 ? [] : [{ kind: "nodes" as const, causes, text, steps }]),
-    ...sizes.map((size): Effect => ({ kind: "nodes", causes: [size], text: "applies to the new nodes" })),
+    ...sizes.map((size): ChangeEffect => ({ kind: "nodes", causes: [size], text: "applies to the new nodes" })),
   ];
 }
 
-function isNewDisk(name: string): (step: Step) => boolean {
+function isNewDisk(name: string): (step: ResourceAction) => boolean {
   return (step) => step.name === name && step.action !== "restarted";
 }
 
-function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[], way: string): readonly Effect[] {
+function rejectSmallerVolume(
+  { findChange }: ConfigComparison,
+  staying: readonly InstancePair[],
+  alternative: string,
+): readonly ChangeEffect[] {
   if (!staying.some(({ old, now }) => (now.volumeGiB ?? 0) < (old.volumeGiB ?? 0))) return [];
   const key = "controlPlane.volume.sizeGiB";
-  const fix = `restore the value, ${way}`;
+  const fix = `restore the value, ${alternative}`;
   return [{ kind: "rejected", key, causes: findChange(key), text: "shrinks an EBS volume, which can only grow", fix }];
 }
 
@@ -134,14 +141,14 @@ function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[
  * that would shrink its volume.
  * @param fix The advice for a change that a control plane with several nodes could take.
  */
-function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonly Effect[] {
+function rejectNewDisk(comparison: ConfigComparison, pair: InstancePair, fix: string): readonly ChangeEffect[] {
   const rejections = comparison.findCauses("single-node").map(
-    (cause): Effect => ({
+    (cause): ChangeEffect => ({
       kind: "rejected",
       key: cause.key,
       causes: [cause],
       text: "needs a new disk, and the only control plane node has the only copy of etcd",
-      fix: `${fix} (${SINGLE})`,
+      fix: `${fix} (${SINGLE_NODE_DOCS})`,
     }),
   );
   const movesWithinVpc = differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0;
@@ -151,7 +158,7 @@ function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonl
       key: "controlPlane.placement",
       causes: comparison.findChange("controlPlane.placement"),
       text: `moves the only control plane node from ${pair.old.place} to ${pair.now.place}`,
-      fix: NEW_ENVIRONMENT.replace("the value", "account.zones and controlPlane.placement"),
+      fix: NEW_ENVIRONMENT_ADVICE.replace("the value", "account.zones and controlPlane.placement"),
     });
   }
   return [...rejections, ...rejectSmallerVolume(comparison, [pair], "or create a new environment")];
@@ -161,11 +168,11 @@ function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonl
  * Returns the effects of a change on a control plane with a single node. That node changes in place or not at all, and
  * keeps its user data.
  */
-function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[] {
+function compareSingleNode(comparison: ConfigComparison, pair: InstancePair): readonly ChangeEffect[] {
   const causes = comparison.findCauses("control-plane");
   const rejections = rejectNewDisk(comparison, pair, "first set controlPlane.count to 3, and deploy that");
   if (rejections.length > 0 || !(differs(pair, "configuration") || differs(pair, "instanceType"))) return rejections;
-  const restart: Effect = {
+  const restart: ChangeEffect = {
     kind: "nodes",
     causes,
     text: "restarts the only control plane node, and the Kubernetes API is down meanwhile",
@@ -173,6 +180,6 @@ function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[
   };
   if (comparison.after.settings["backups"] !== null) return [restart];
   const text = "restarts the only control plane node, which needs a backup";
-  const fix = `first add backups, and deploy that, or set ${SKIP_BACKUP}=true`;
+  const fix = `first add backups, and deploy that, or set ${SKIP_BACKUP_ENV_VAR}=true`;
   return [{ kind: "rejected", key: "backups", causes, text, fix }, restart];
 }

@@ -2,9 +2,9 @@
  * Finds the nodes whose AMI stays the same although `talos.version` changes. This is worth a notice, because only an
  * official AMI's name shows which Talos version it has.
  */
-import { minorOf } from "../control-plane/cluster-target";
-import type { Configuration } from "./configuration";
-import { listWords } from "./effect";
+import { getMinorVersion } from "../control-plane/cluster-target";
+import type { ConfigSnapshot } from "./config-snapshot";
+import { joinWithAnd } from "./effect";
 
 /** The Talos version of an environment, and the images that its nodes run. */
 export interface NodeImages {
@@ -16,7 +16,7 @@ export interface NodeImages {
   readonly nodes: readonly { readonly pool?: string | undefined; readonly image?: string | undefined }[];
 }
 
-export function listNodeImages({ settings, controlPlane = [], groups = [] }: Configuration): NodeImages {
+export function listNodeImages({ settings, controlPlane = [], groups = [] }: ConfigSnapshot): NodeImages {
   const talos = settings["talos.version"];
   return { talos: typeof talos === "string" ? talos : undefined, nodes: [...controlPlane, ...groups] };
 }
@@ -26,17 +26,17 @@ export function listNodeImages({ settings, controlPlane = [], groups = [] }: Con
  * is the change. Returns undefined if there are none. This is a notice and not a rejection, because the AMI may already
  * have the new version.
  */
-export function describeKeptImages(before: NodeImages, after: NodeImages): string | undefined {
+export function describeUnchangedAmis(before: NodeImages, after: NodeImages): string | undefined {
   if (before.talos === undefined || after.talos === undefined || before.talos === after.talos) return undefined;
   const kept = after.nodes.filter(
     ({ pool, image }) => image !== undefined && before.nodes.some((old) => old.pool === pool && old.image === image),
   );
   if (kept.length === 0) return undefined;
   const names = new Set(kept.map(({ pool }) => (pool === undefined ? "the control plane" : `pool ${pool}`)));
-  const minor = minorOf(after.talos);
+  const minor = getMinorVersion(after.talos);
   const result =
-    minor === minorOf(before.talos)
+    minor === getMinorVersion(before.talos)
       ? "those nodes run the AMI's release"
       : `those nodes get a configuration for Talos 1.${minor}, and don't start unless the AMI has that version`;
-  return `keeps the AMI of ${listWords([...names])}: ${result}`;
+  return `keeps the AMI of ${joinWithAnd([...names])}: ${result}`;
 }

@@ -5,17 +5,17 @@
 
 import { z } from "zod";
 import type { StackConfig } from "../../config/schema/schema";
-import { deployRoleArns } from "../arns";
-import { type BoundaryPolicy, boundaryPolicy } from "../deploy-role/boundary";
+import { listDeployRoleArns } from "../arns";
+import { buildPermissionsBoundary, type NamedIamPolicy } from "../deploy-role/boundary";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
-import { DATA_SOURCES, deployPolicies } from "../deploy-role/policies";
-import { buildInlinePolicy } from "../deploy-role/team-permissions";
-import { TYPE_ACTIONS } from "../deploy-role/type-actions";
-import { grouped } from "../grouped";
-import { arn, nameStateBucket, PROJECT } from "../names";
-import { digestValue } from "./settings";
+import { AWS_DATA_SOURCE_TYPES, buildDeployRolePolicies } from "../deploy-role/policies";
+import { buildTeamInlinePolicy } from "../deploy-role/team-permissions";
+import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../deploy-role/type-actions";
+import { groupByKey } from "../grouping";
+import { buildArn, getStateBucketName, PROJECT_NAME } from "../names";
+import { computeJsonDigest } from "./settings";
 
-export const permissionSchema = z.object({
+export const iamStatementSummarySchema = z.object({
   /** A digest of the IAM policy's holder (the role or a boundary), and of the statement's effect and condition. */
   scope: z.string(),
   /**
@@ -33,33 +33,35 @@ export const permissionSchema = z.object({
   resources: z.array(z.string()),
 });
 /** An IAM policy statement, reduced to what a comparison needs. */
-export type Permission = z.infer<typeof permissionSchema>;
+export type IamStatementSummary = z.infer<typeof iamStatementSummarySchema>;
 
 /**
  * Returns the IAM statements that `bootstrap` writes for the deploy role and the permissions boundaries, given the
  * types of the program's resources.
  */
-export function listPermissions(config: StackConfig, types: readonly string[]): Permission[] {
+export function listBootstrapIamStatements(config: StackConfig, types: readonly string[]): IamStatementSummary[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
   // A placeholder ARN represents the KMS keys, because their IDs are the same on both sides of a change.
-  const key = arn(config, "kms", "key/any");
-  const backend = { project: PROJECT, bucket: nameStateBucket(config), stateKeyArn: key, configKeyArn: key };
-  const known = [...types.filter((type) => type in TYPE_ACTIONS), ...DATA_SOURCES];
-  const role = [...deployPolicies(config, known, backend), buildInlinePolicy(config) ?? []].flat();
+  const key = buildArn(config, "kms", "key/any");
+  const backend = { project: PROJECT_NAME, bucket: getStateBucketName(config), stateKeyArn: key, configKeyArn: key };
+  const known = [...types.filter((type) => type in IAM_ACTIONS_BY_RESOURCE_TYPE), ...AWS_DATA_SOURCE_TYPES];
+  const role = [...buildDeployRolePolicies(config, known, backend), buildTeamInlinePolicy(config) ?? []].flat();
   return [
     ...role.flatMap(({ document }) => listStatements("role", document)),
-    ...(permissionsBoundaryArn ? listStatements(permissionsBoundaryArn, boundaryPolicy(config).document) : []),
+    ...(permissionsBoundaryArn
+      ? listStatements(permissionsBoundaryArn, buildPermissionsBoundary(config).document)
+      : []),
     ...(podBoundaryArn ? listStatements(podBoundaryArn, buildPodBoundary(config).document) : []),
     ...(deployBoundaryArn
       ? [{ scope: "boundary", isDenial: false, actions: ["*"], resources: [deployBoundaryArn] }]
       : []),
-    { scope: "state", isDenial: false, actions: ["kms:Decrypt"], resources: [...deployRoleArns(config)] },
+    { scope: "state", isDenial: false, actions: ["kms:Decrypt"], resources: [...listDeployRoleArns(config)] },
   ];
 }
 
-function listStatements(holder: string, document: BoundaryPolicy["document"]): readonly Permission[] {
+function listStatements(holder: string, document: NamedIamPolicy["document"]): readonly IamStatementSummary[] {
   return document.Statement.map(({ Effect, Action, Resource, Condition }) => ({
-    scope: digestValue([holder, Effect, Condition]),
+    scope: computeJsonDigest([holder, Effect, Condition]),
     ...describeCondition([holder, Effect], Condition),
     isDenial: Effect === "Deny",
     actions: [Action ?? "*"].flat(),
@@ -67,18 +69,18 @@ function listStatements(holder: string, document: BoundaryPolicy["document"]): r
   }));
 }
 
-function describeCondition(owner: unknown, condition: object = {}): Pick<Permission, "shape" | "values"> {
+function describeCondition(owner: unknown, condition: object = {}): Pick<IamStatementSummary, "shape" | "values"> {
   const entries = Object.entries(condition).flatMap(([operator, keys]: [string, object]) =>
     Object.entries(keys).map(([key, value]: [string, unknown]) => ({
       name: `${operator} ${key}`,
-      values: [value].flat().map(digestValue),
+      values: [value].flat().map(computeJsonDigest),
       // The values of a negated operator stay part of the shape, because with such an operator more values match fewer
       // requests.
       isList: !operator.includes("Not"),
     })),
   );
   return {
-    shape: digestValue([owner, entries.map(({ name, values, isList }) => (isList ? name : [name, values]))]),
+    shape: computeJsonDigest([owner, entries.map(({ name, values, isList }) => (isList ? name : [name, values]))]),
     values: Object.fromEntries(entries.flatMap(({ name, values, isList }) => (isList ? [[name, values]] : []))),
   };
 }
@@ -87,12 +89,12 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<Permiss
  * Returns when `bootstrap` must run, relative to `up`: "first" if the role only gains permissions, "afterwards" if it
  * only loses some, and "both" if one `bootstrap` would do both. Returns undefined if the permissions stay the same.
  */
-export function comparePermissions(
-  before: readonly Permission[],
-  after: readonly Permission[],
+export function decideWhenToRunBootstrap(
+  before: readonly IamStatementSummary[],
+  after: readonly IamStatementSummary[],
 ): "first" | "afterwards" | "both" | undefined {
-  const added = listMissing(after, before);
-  const removed = listMissing(before, after);
+  const added = listUncoveredStatements(after, before);
+  const removed = listUncoveredStatements(before, after);
   const gains = added.some(({ isDenial }) => !isDenial) || removed.some(({ isDenial }) => isDenial);
   const loses = removed.some(({ isDenial }) => !isDenial) || added.some(({ isDenial }) => isDenial);
   if (gains) return loses ? "both" : "first";
@@ -100,17 +102,22 @@ export function comparePermissions(
 }
 
 /** Returns the statements of `wanted` that the statements of `present` don't fully cover. */
-function listMissing(wanted: readonly Permission[], present: readonly Permission[]): readonly Permission[] {
-  const scopes = grouped(present, ({ scope }) => scope);
-  const shapes = grouped(present, ({ shape }) => shape);
+function listUncoveredStatements(
+  wanted: readonly IamStatementSummary[],
+  present: readonly IamStatementSummary[],
+): readonly IamStatementSummary[] {
+  const scopes = groupByKey(present, ({ scope }) => scope);
+  const shapes = groupByKey(present, ({ shape }) => shape);
   return wanted.filter(({ scope, shape, values = {}, actions, resources }) => {
-    const hasAllValues = (other: Permission): boolean =>
+    const hasAllValues = (other: IamStatementSummary): boolean =>
       Object.entries(values).every(([key, list]) => list.every((value) => other.values?.[key]?.includes(value)));
     const sameScope = scopes.get(scope) ?? [];
-    const sameShape: readonly Permission[] = shape ? (shapes.get(shape) ?? []) : [];
+    const sameShape: readonly IamStatementSummary[] = shape ? (shapes.get(shape) ?? []) : [];
     const wider = [...sameScope, ...sameShape.filter(hasAllValues)];
     return resources.some((resource) => {
-      const covered = new Set(wider.filter((one) => one.resources.includes(resource)).flatMap((one) => one.actions));
+      const covered = new Set(
+        wider.filter((statement) => statement.resources.includes(resource)).flatMap((statement) => statement.actions),
+      );
       return actions.some((action) => !covered.has(action));
     });
   });

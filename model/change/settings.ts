@@ -3,35 +3,35 @@
  * differs.
  */
 import { createHash } from "node:crypto";
-import { isObject, readPath } from "../../config/read/schema-walk";
-import type { Setting, SettingChange, Settings } from "../../config/schema/change";
+import { getAtDottedPath, isObject } from "../../config/read/schema-walk";
+import type { SettingChange, SettingsByKey, SettingValue } from "../../config/schema/change-conditions";
 import { GATEWAY_DEFAULTS } from "../../config/schema/gateways";
-import { SECRET_KEYS, type StackConfig } from "../../config/schema/schema";
-import type { PatchStep } from "../../config/talos/patch-reader";
-import { deployRoleArns } from "../arns";
-import { selectRef } from "../kubernetes/git-ops";
-import { nameStateBucket } from "../names";
+import { SECRET_CONFIG_KEYS, type StackConfig } from "../../config/schema/schema";
+import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import { listDeployRoleArns } from "../arns";
+import { selectFluxSourceRef } from "../kubernetes/git-ops";
+import { getStateBucketName } from "../names";
 import { getEtcdQuotaGiB } from "../nodes";
 import type { Plan } from "../plan";
-import { hasKeysBelow, KEY_EFFECTS } from "./key-effects";
+import { CHANGE_EFFECTS_BY_KEY, hasChildKeysWithEffects } from "./key-effects";
 
 /** Maps each list whose entries are compared one by one to the key that identifies an entry. */
-const NAMED_BY: Readonly<Record<string, string>> = {
+const ENTRY_NAME_KEYS: Readonly<Record<string, string>> = {
   workers: "name",
   "network.destinations": "name",
   "gitOps.repositories": "namespace",
 };
 
 /** Matches the keys of the lists whose order matters. Every other list is sorted before it is compared. */
-const ORDERED = /(?:\.placement|\.imageVerification|\.additionalInstanceTypes|[pP]atches)$/;
+const ORDERED_LIST_KEYS = /(?:\.placement|\.imageVerification|\.additionalInstanceTypes|[pP]atches)$/;
 
 /** Returns the first 16 hexadecimal digits of the SHA-256 digest of a value's JSON. */
-export function digestValue(value: unknown): string {
+export function computeJsonDigest(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 }
 
 /** Returns an image's AMI ID, or else its name and owner. */
-export function nameImage(image: StackConfig["talos"]["image"]): string {
+export function formatImageName(image: StackConfig["talos"]["image"]): string {
   return "id" in image ? image.id : `${image.name} of ${image.owner}`;
 }
 
@@ -39,28 +39,32 @@ export function nameImage(image: StackConfig["talos"]["image"]): string {
  * Returns the normalized value of every stack file key that a comparison checks.
  * @param secrets A digest of the ciphertext of each secret key.
  */
-export function listSettings(config: StackConfig, plan: Plan, secrets: Readonly<Record<string, string>>): Settings {
-  const settings: Record<string, Setting> = {};
+export function buildComparableSettings(
+  config: StackConfig,
+  plan: Plan,
+  secrets: Readonly<Record<string, string>>,
+): SettingsByKey {
+  const settings: Record<string, SettingValue> = {};
   const resolved = resolveDefaults(config, plan);
-  for (const [path, nameKey] of Object.entries(NAMED_BY)) {
-    const entries = readPath(resolved, path);
+  for (const [path, nameKey] of Object.entries(ENTRY_NAME_KEYS)) {
+    const entries = getAtDottedPath(resolved, path);
     for (const entry of Array.isArray(entries) ? entries : []) {
-      const name = `${path}[${String(readPath(entry, nameKey))}]`;
+      const name = `${path}[${String(getAtDottedPath(entry, nameKey))}]`;
       settings[name] = true;
-      for (const key of Object.keys(KEY_EFFECTS).filter((one) => one.startsWith(`${path}[].`))) {
+      for (const key of Object.keys(CHANGE_EFFECTS_BY_KEY).filter((candidate) => candidate.startsWith(`${path}[].`))) {
         const below = key.slice(`${path}[].`.length);
-        settings[`${name}.${below}`] = normalize(key, readPath(entry, below));
+        settings[`${name}.${below}`] = normalize(key, getAtDottedPath(entry, below));
       }
     }
     // This marker shows that the list is known, so that a missing entry counts as absent and not as unknown.
     settings[`${path}[]`] = true;
   }
-  for (const key of Object.keys(KEY_EFFECTS).filter((one) => !one.includes("[]"))) {
-    const value = readPath(resolved, key);
-    settings[key] = hasKeysBelow(key) ? value !== undefined || null : normalize(key, value);
+  for (const key of Object.keys(CHANGE_EFFECTS_BY_KEY).filter((candidate) => !candidate.includes("[]"))) {
+    const value = getAtDottedPath(resolved, key);
+    settings[key] = hasChildKeysWithEffects(key) ? value !== undefined || null : normalize(key, value);
     if (/^addOns\..*\.enabled$/.test(key)) settings[key] ??= true;
   }
-  for (const key of SECRET_KEYS) settings[key] = secrets[key] === undefined ? null : `secret ${secrets[key]}`;
+  for (const key of SECRET_CONFIG_KEYS) settings[key] = secrets[key] === undefined ? null : `secret ${secrets[key]}`;
   return settings;
 }
 
@@ -76,7 +80,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     plan.network.segments.find((segment) => segment.name === name)?.subnets.map(({ zone }) => zone);
   return {
     ...config,
-    account: { ...account, deployRoleArns: deployRoleArns(config), stateBucket: nameStateBucket(config) },
+    account: { ...account, deployRoleArns: listDeployRoleArns(config), stateBucket: getStateBucketName(config) },
     network: {
       ...network,
       dnsZone: plan.dns.zone,
@@ -85,34 +89,34 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     },
     access: {
       ...access,
-      bastion: access.bastion && { ...access.bastion, image: nameImage(access.bastion.image) },
+      bastion: access.bastion && { ...access.bastion, image: formatImageName(access.bastion.image) },
     },
     talos: {
       ...talos,
-      image: nameImage(talos.image),
+      image: formatImageName(talos.image),
       discovery: plan.machines.cluster.discovery,
-      trustedRoots: talos.trustedRoots.map(({ name, certificates }) => `${name} (${digestValue(certificates)})`),
-      patches: namePatches("talos.patches", talos.patches, steps),
-      workerPatches: namePatches("talos.workerPatches", talos.workerPatches, steps),
+      trustedRoots: talos.trustedRoots.map(({ name, certificates }) => `${name} (${computeJsonDigest(certificates)})`),
+      patches: labelPatches("talos.patches", talos.patches, steps),
+      workerPatches: labelPatches("talos.workerPatches", talos.workerPatches, steps),
     },
     controlPlane: {
       ...controlPlane,
       etcdQuotaGiB: getEtcdQuotaGiB(config),
       placement: plan.controlPlane.nodes.map(({ zone }) => zone),
-      patches: namePatches("controlPlane.patches", controlPlane.patches, steps),
+      patches: labelPatches("controlPlane.patches", controlPlane.patches, steps),
     },
     workers: config.workers.map((pool, index) => ({
       ...pool,
       architecture: pool.architecture === talos.architecture ? undefined : pool.architecture,
-      image: pool.image && nameImage(pool.image),
-      patches: namePatches(`workers[${index}].patches`, pool.patches, steps),
+      image: pool.image && formatImageName(pool.image),
+      patches: labelPatches(`workers[${index}].patches`, pool.patches, steps),
     })),
     gitOps: {
       ...config.gitOps,
-      repositories: config.gitOps.repositories.map((one) => ({
-        ...one,
-        ...selectRef(one),
-        path: one.path.replace(/(?<=[^./])\/+$/, ""),
+      repositories: config.gitOps.repositories.map((repository) => ({
+        ...repository,
+        ...selectFluxSourceRef(repository),
+        path: repository.path.replace(/(?<=[^./])\/+$/, ""),
       })),
     },
     // The defaults of these `applications` keys aren't in the schema, because validation rules and warnings check
@@ -124,7 +128,10 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     },
     logs: {
       ...logs,
-      siem: logs.siem && { ...logs.siem, certificates: logs.siem.certificates && digestValue(logs.siem.certificates) },
+      siem: logs.siem && {
+        ...logs.siem,
+        certificates: logs.siem.certificates && computeJsonDigest(logs.siem.certificates),
+      },
     },
   };
 }
@@ -133,13 +140,17 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
  * Returns a label for each patch, such as "@patches/sysctls.yaml (0a1b2c3d)". The digest covers what the patch does, so
  * a new comment in the patch changes nothing.
  */
-function namePatches(key: string, entries: readonly unknown[] = [], steps: readonly PatchStep[]): readonly string[] {
+function labelPatches(
+  key: string,
+  entries: readonly unknown[] = [],
+  steps: readonly TalosPatchStep[],
+): readonly string[] {
   return entries.map((entry, index) => {
     // The set removes duplicates, because every pool repeats the steps of the shared patches.
     const own = [...new Set(steps.filter(({ where }) => where.startsWith(`palisade:${key}[${index}]`)))];
     const isFile = typeof entry === "string" && !/[\n ]|^[[{]/.test(entry);
     const name = isFile ? entry : [...new Set(own.map(({ kind }) => kind || "v1alpha1"))].join(", ");
-    return `${name} (${digestValue(own.map(({ where: _, ...step }) => step)).slice(0, 8)})`;
+    return `${name} (${computeJsonDigest(own.map(({ where: _, ...step }) => step)).slice(0, 8)})`;
   });
 }
 
@@ -147,17 +158,17 @@ function namePatches(key: string, entries: readonly unknown[] = [], steps: reado
  * Sorts the keys of a value, and a list whose order doesn't matter. An empty list or map becomes null, like a key that
  * isn't set.
  */
-function normalize(key: string, value: unknown): Setting {
+function normalize(key: string, value: unknown): SettingValue {
   const sorted = sortKeys(value);
   if (typeof sorted !== "object" || sorted === null) return sorted;
   if (Object.keys(sorted).length === 0) return null;
-  if (!Array.isArray(sorted) || ORDERED.test(key)) return sorted;
-  return sorted.toSorted((one, other) => (JSON.stringify(one) < JSON.stringify(other) ? -1 : 1));
+  if (!Array.isArray(sorted) || ORDERED_LIST_KEYS.test(key)) return sorted;
+  return sorted.toSorted((left, right) => (JSON.stringify(left) < JSON.stringify(right) ? -1 : 1));
 }
 
-function sortKeys(value: unknown): Setting {
+function sortKeys(value: unknown): SettingValue {
   if (Array.isArray(value)) return value.map(sortKeys);
-  if (!isObject(value)) return (value ?? null) as Setting;
+  if (!isObject(value)) return (value ?? null) as SettingValue;
   const keys = Object.keys(value).filter((key) => value[key] !== undefined);
   return Object.fromEntries(keys.sort().map((key) => [key, sortKeys(value[key])]));
 }
@@ -166,8 +177,8 @@ function sortKeys(value: unknown): Setting {
  * Returns the changes of the keys that both sides know. A section or list entry that appears or disappears is a single
  * change.
  */
-export function listChanges(before: Settings, after: Settings): readonly SettingChange[] {
-  const read = (side: Settings, key: string): Setting | undefined => {
+export function listSettingChanges(before: SettingsByKey, after: SettingsByKey): readonly SettingChange[] {
+  const read = (side: SettingsByKey, key: string): SettingValue | undefined => {
     if (key in side) return side[key];
     // A missing list entry is absent (null) if its list has a marker, and otherwise unknown (undefined).
     const listMarker = side[key.replace(/\[[^\]]+\]$/, "[]")];
@@ -179,8 +190,8 @@ export function listChanges(before: Settings, after: Settings): readonly Setting
     if (old === undefined || now === undefined || JSON.stringify(old) === JSON.stringify(now)) return [];
     return [{ key, before: old, after: now }];
   });
-  const sections = changes.filter(({ key }) => hasKeysBelow(key.replace(/\[[^\]]*\]$/, "")));
-  const collect = (side: Settings, key: string): Setting => {
+  const sections = changes.filter(({ key }) => hasChildKeysWithEffects(key.replace(/\[[^\]]*\]$/, "")));
+  const collect = (side: SettingsByKey, key: string): SettingValue => {
     const below = Object.entries(side).filter(([name, value]) => name.startsWith(`${key}.`) && value !== null);
     const entries = below.map(([name, value]) => [name.slice(key.length + 1), value] as const);
     return read(side, key) ? Object.fromEntries(entries) : null;

@@ -1,10 +1,10 @@
 /** Finds the changes of an existing VPC's subnets that a running cluster can't follow. */
 
-import type { Setting } from "../../config/schema/change";
-import type { Comparison } from "./comparison";
-import { type Effect, listWords } from "./effect";
+import type { SettingValue } from "../../config/schema/change-conditions";
+import type { ConfigComparison } from "./comparison";
+import { type ChangeEffect, joinWithAnd } from "./effect";
 
-function toWords(value: Setting | undefined): readonly string[] {
+function toStrings(value: SettingValue | undefined): readonly string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 
@@ -13,24 +13,26 @@ function toWords(value: Setting | undefined): readonly string[] {
  * replaced one at a time, so old and new nodes must both know the subnets of every zone that either of them is in.
  * Public and database subnets may change, because they have no nodes.
  */
-export function compareSubnets({ before, after, findChange }: Comparison): readonly Effect[] {
+export function compareSubnets({ before, after, findChange }: ConfigComparison): readonly ChangeEffect[] {
   const key = "network.subnets";
   const [change] = findChange(key);
   if (change === undefined || findChange("network.vpcId").length > 0) return [];
-  const old = toWords(change.before);
-  const now = toWords(change.after);
-  const used = [before, after].flatMap(({ settings }) => toWords(settings["account.zones"]));
-  const changed = [...old.filter((one) => !now.includes(one)), ...now.filter((one) => !old.includes(one))];
+  const old = toStrings(change.before);
+  const now = toStrings(change.after);
+  const usedZones = [before, after].flatMap(({ settings }) => toStrings(settings["account.zones"]));
+  const changed = [...old.filter((subnet) => !now.includes(subnet)), ...now.filter((subnet) => !old.includes(subnet))];
   const zones = changed
     .map((entry) => entry.split(" "))
-    .flatMap(([tier, zone = ""]) => (tier !== "public" && tier !== "database" && used.includes(zone) ? [zone] : []));
+    .flatMap(([tier, zone = ""]) =>
+      tier !== "public" && tier !== "database" && usedZones.includes(zone) ? [zone] : [],
+    );
   if (zones.length === 0) return [];
   return [
     {
       kind: "rejected",
       key,
       causes: [change],
-      text: `changes subnets in ${listWords([...new Set(zones)])} while the cluster uses them, which cuts old and new nodes off from each other`,
+      text: `changes subnets in ${joinWithAnd([...new Set(zones)])} while the cluster uses them, which cuts old and new nodes off from each other`,
       fix: "change a zone's subnets in a run of their own, while it is not in account.zones, or create a new environment",
     },
   ];

@@ -1,49 +1,55 @@
 /** Computes what a change does to the Auto Scaling groups of workers. */
-import { grouped } from "../grouped";
-import type { Comparison } from "./comparison";
-import type { Group } from "./configuration";
-import { type Effect, listWords, type Step } from "./effect";
-import { holdsNodes } from "./instance-effects";
+import { groupByKey } from "../grouping";
+import type { ConfigComparison } from "./comparison";
+import type { WorkerGroupSnapshot } from "./config-snapshot";
+import { type ChangeEffect, joinWithAnd, type ResourceAction } from "./effect";
+import { defersNodeChanges } from "./instance-effects";
 
-interface Pair {
-  readonly old: Group;
+interface GroupPair {
+  readonly old: WorkerGroupSnapshot;
   /** The Auto Scaling group after the change, or undefined if the change removes it. */
-  readonly now: Group | undefined;
+  readonly now: WorkerGroupSnapshot | undefined;
 }
 
 /** Returns the effects of a change on workers: the nodes that it replaces, and the capacity that it removes. */
-export function compareWorkers(comparison: Comparison): readonly Effect[] {
+export function compareWorkers(comparison: ConfigComparison): readonly ChangeEffect[] {
   const before = comparison.before.groups;
   const after = comparison.after.groups;
   if (before === undefined || after === undefined) return [];
   const current = new Map(after.map((group) => [group.name, group]));
   const pairs = before.map((old) => ({ old, now: current.get(old.name) }));
-  const pools = [...grouped(pairs, ({ old }) => old.pool)];
+  const pools = [...groupByKey(pairs, ({ old }) => old.pool)];
   const kept = pairs.flatMap(({ old, now }) => (now === undefined ? [] : [{ old, now }]));
   const refreshed = kept.filter(({ old, now }) => old.template !== now.template);
-  const isHeld = holdsNodes(comparison.before.controlPlane, comparison.after.controlPlane);
-  const remixed = kept.filter(({ old, now }) => (isHeld || old.template === now.template) && old.mix !== now.mix);
-  const verb = isHeld ? "leaves for a later run the change of" : "replaces";
-  const describe = (groups: readonly Pair[], text: (pools: string) => string, hasSteps = false): readonly Effect[] => {
+  const isDeferred = defersNodeChanges(comparison.before.controlPlane, comparison.after.controlPlane);
+  const withChangedMix = kept.filter(
+    ({ old, now }) => (isDeferred || old.template === now.template) && old.mix !== now.mix,
+  );
+  const verb = isDeferred ? "leaves for a later run the change of" : "replaces";
+  const describe = (
+    groups: readonly GroupPair[],
+    text: (pools: string) => string,
+    hasSteps = false,
+  ): readonly ChangeEffect[] => {
     const names = [...new Set(groups.map(({ old }) => old.pool))];
     if (names.length === 0) return [];
     return [
       {
         kind: "nodes",
         causes: comparison.findCauses("workers", names),
-        text: text(`${names.length === 1 ? "pool" : "pools"} ${listWords(names)}`),
-        ...(hasSteps && { steps: toSteps(groups, isHeld ? "deferred" : "replaced") }),
+        text: text(`${names.length === 1 ? "pool" : "pools"} ${joinWithAnd(names)}`),
+        ...(hasSteps && { steps: toSteps(groups, isDeferred ? "deferred" : "replaced") }),
       },
     ];
   };
   return [
     ...describe(refreshed, (names) => `${verb} the workers of ${names}`, true),
-    ...describe(remixed, (names) => `replaces those workers of ${names} that no longer fit`),
+    ...describe(withChangedMix, (names) => `replaces those workers of ${names} that no longer fit`),
     ...pools.flatMap(([pool, groups]) => compareBounds(comparison, pool, groups)),
   ];
 }
 
-function toSteps(groups: readonly Pair[], action: Step["action"]): readonly Step[] {
+function toSteps(groups: readonly GroupPair[], action: ResourceAction["action"]): readonly ResourceAction[] {
   return groups.map(({ old }) => ({ target: "workers", name: old.name, action }));
 }
 
@@ -51,7 +57,11 @@ function toSteps(groups: readonly Pair[], action: Step["action"]): readonly Step
  * Returns the capacity that a pool loses because its groups are removed or get a lower `max`. A change of `size` has no
  * such effect, because a group keeps its current size until a bound cuts it.
  */
-function compareBounds({ findCauses }: Comparison, pool: string, groups: readonly Pair[]): readonly Effect[] {
+function compareBounds(
+  { findCauses }: ConfigComparison,
+  pool: string,
+  groups: readonly GroupPair[],
+): readonly ChangeEffect[] {
   const removed = groups.filter(({ now }) => now === undefined);
   const cut = groups.filter(({ old, now }) => (now?.max ?? 0) < old.max);
   if (removed.length + cut.length === 0) return [];
@@ -63,7 +73,7 @@ function compareBounds({ findCauses }: Comparison, pool: string, groups: readonl
   if (removed.length === groups.length) {
     return [{ ...effect, text: `removes pool ${pool}: all its nodes drain at once` }];
   }
-  const sum = (count: (pair: Pair) => number): number => groups.reduce((total, pair) => total + count(pair), 0);
+  const sum = (count: (pair: GroupPair) => number): number => groups.reduce((total, pair) => total + count(pair), 0);
   const countAbove = (field: "size" | "max"): number =>
     sum(({ old, now }) => Math.max(0, old[field] - (now?.max ?? 0)));
   const emptied = cut.filter(({ now }) => (now?.max ?? 0) === 0).map(({ old }) => old.zone);
@@ -71,7 +81,7 @@ function compareBounds({ findCauses }: Comparison, pool: string, groups: readonl
     `terminates up to ${countAbove("max")} of pool ${pool}'s nodes (${countAbove("size")} at its configured size)`,
     ...(emptied.length === 0
       ? []
-      : [`leaves it none in ${listWords(emptied)}, where its pods with an EBS volume stay Pending`]),
+      : [`leaves it none in ${joinWithAnd(emptied)}, where its pods with an EBS volume stay Pending`]),
   ];
   return [{ ...effect, text: texts.join(", and ") }];
 }

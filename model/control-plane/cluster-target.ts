@@ -4,18 +4,18 @@
  * cluster's status.
  */
 import { z } from "zod";
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 
 /** The name of the `reconcile` Lambda function's environment variable that contains the `ClusterTarget` as JSON. */
-export const CLUSTER_TARGET_VARIABLE = "PALISADE_CLUSTER";
+export const CLUSTER_TARGET_ENV_VARIABLE = "PALISADE_CLUSTER";
 
 /** The EC2 tag that records the digest of a control plane instance's machine configuration. */
-export const CONFIGURATION_TAG = "palisade:configuration";
+export const CONFIGURATION_DIGEST_TAG = "palisade:configuration";
 /** The EC2 tag that marks a node that the `isolate` command has cut off, and the snapshots of that node. */
-export const ISOLATED_TAG = "palisade:isolated";
+export const ISOLATED_NODE_TAG = "palisade:isolated";
 
 /** Returns the name of the lifecycle hook at which an Auto Scaling group's new workers wait until they are Ready. */
-export function arrivalHookOf(group: string): string {
+export function getLaunchLifecycleHookName(group: string): string {
   return `${group}-ready`;
 }
 
@@ -23,26 +23,29 @@ export function arrivalHookOf(group: string): string {
  * The name suffixes of the gateways' load balancers, by kind of gateway: one for the first gateway and one for the
  * second. All four differ, so that a new load balancer can be created before an old one is deleted.
  */
-export const GATEWAY_BALANCERS = { internal: ["web", "web2"], public: ["web-public", "web2-pub"] } as const;
+export const GATEWAY_LOAD_BALANCER_SUFFIXES = {
+  internal: ["web", "web2"],
+  public: ["web-public", "web2-pub"],
+} as const;
 
 /**
  * Returns every name that a gateway's target group can have. Unused names are included, so that adding a gateway
  * changes neither the `reconcile` Lambda function nor the permissions boundary.
  */
-export function listGatewayTargetGroups(clusterName: string): readonly string[] {
-  return Object.values(GATEWAY_BALANCERS)
+export function listGatewayTargetGroupNames(clusterName: string): readonly string[] {
+  return Object.values(GATEWAY_LOAD_BALANCER_SUFFIXES)
     .flat()
     .map((name) => `${clusterName}-${name}`);
 }
 
 /** The Talos and Kubernetes versions of a cluster. */
-export interface Releases {
+export interface ClusterVersions {
   readonly talos: string;
   readonly kubernetes: string;
 }
 
 /** A planned control plane node, as the `reconcile` Lambda function receives it in its cluster target. */
-export interface ControlPlaneTarget {
+export interface ControlPlaneNodeTarget {
   /** The node's letter ("a", "b", "c", ...), which is the value of the instance's `palisade:identity` tag. */
   readonly identity: string;
   /** The value of the instance's `Name` tag. */
@@ -67,7 +70,7 @@ export interface ClusterTarget {
   readonly clusterName: string;
   /** The HTTPS URL of the Kubernetes API, as written in the machine configurations. */
   readonly endpoint: string;
-  readonly controlPlanes: readonly ControlPlaneTarget[];
+  readonly controlPlanes: readonly ControlPlaneNodeTarget[];
   /** The S3 bucket with the marker object that records that etcd was bootstrapped, which happens only once. */
   readonly markerBucket: string;
   /** The prefix of the bootstrap marker's S3 key, including the trailing slash: "cluster/". */
@@ -105,13 +108,13 @@ export type ClusterState = (typeof CLUSTER_STATES)[number];
  * - `learning`: the node is an etcd learner, which doesn't vote yet.
  * - `voting`: the node is a voting member of etcd.
  */
-export const CONTROL_PLANE_STATES = ["absent", "booting", "waiting", "configured", "learning", "voting"] as const;
-export type ControlPlaneState = (typeof CONTROL_PLANE_STATES)[number];
+export const CONTROL_PLANE_NODE_STATES = ["absent", "booting", "waiting", "configured", "learning", "voting"] as const;
+export type ControlPlaneNodeState = (typeof CONTROL_PLANE_NODE_STATES)[number];
 
 /** The observed state of one planned control plane node. */
-export interface ControlPlaneStatus {
+export interface ControlPlaneNodeStatus {
   readonly identity: string;
-  readonly state: ControlPlaneState;
+  readonly state: ControlPlaneNodeState;
   /** The ID of the node's EC2 instance, if there is one. */
   readonly instance?: string;
   /** The digest of the node's machine configuration, read from the instance's `palisade:configuration` tag. */
@@ -145,7 +148,7 @@ export interface ClusterStatus {
   readonly cluster: ClusterState;
   /**
    * Whether every etcd member votes (planned or not), no other member is about to join, and etcd has no alarm. The
-   * value is also true if etcd was never started. A planned node may still be missing, so model/control-plane/roll.ts
+   * value is also true if etcd was never started. A planned node may still be missing, so model/control-plane/rolling-update.ts
    * has the full condition for changing nodes.
    */
   readonly settled: boolean;
@@ -172,7 +175,7 @@ export interface ClusterStatus {
     readonly nodes?: Readonly<Record<string, readonly string[]>>;
   };
   /** The status of every planned control plane node, in the order of the plan. */
-  readonly controlPlanes: readonly ControlPlaneStatus[];
+  readonly controlPlanes: readonly ControlPlaneNodeStatus[];
   /** The names of the etcd members that aren't in the plan. */
   readonly extraMembers: readonly string[];
   /**
@@ -192,11 +195,11 @@ export class ClusterTargetError extends Error {
   override readonly name = "ClusterTargetError";
 }
 
-const words = z.string().min(1);
+const nonEmptyStringSchema = z.string().min(1);
 
-const controlPlaneTarget = z.strictObject({
+const controlPlaneNodeTargetSchema = z.strictObject({
   identity: z.string().regex(/^[a-z0-9]{1,8}$/, "must be an identity such as a"),
-  name: words,
+  name: nonEmptyStringSchema,
   address: z.ipv4("must be an IPv4 address"),
   configSecret: z
     .string()
@@ -204,56 +207,66 @@ const controlPlaneTarget = z.strictObject({
   isUnavailable: z.literal(true).exactOptional(),
 });
 
-const clusterTarget = z.strictObject({
+const clusterTargetSchema = z.strictObject({
   version: z.literal(1),
-  environment: words,
-  region: words,
-  clusterName: words,
+  environment: nonEmptyStringSchema,
+  region: nonEmptyStringSchema,
+  clusterName: nonEmptyStringSchema,
   endpoint: z.url({ protocol: /^https$/, error: "must be an https URL" }),
   controlPlanes: z
-    .array(controlPlaneTarget)
+    .array(controlPlaneNodeTargetSchema)
     .min(1)
     .refine(
       (nodes) => ["identity", "name", "address", "configSecret"].every((key) => isDistinct(nodes, key)),
       "must each have their own identity, name, address and secret",
     ),
-  targetGroups: z.array(words).exactOptional(),
-  backupFunction: words.exactOptional(),
-  markerBucket: words,
+  targetGroups: z.array(nonEmptyStringSchema).exactOptional(),
+  backupFunction: nonEmptyStringSchema.exactOptional(),
+  markerBucket: nonEmptyStringSchema,
   markerPrefix: z.string().regex(/^(?:[\w.-]+\/)+$/, "must end with a slash"),
   autoHeal: z.boolean().exactOptional(),
   withoutLogForwarder: z.literal(true).exactOptional(),
   withoutFalco: z.literal(true).exactOptional(),
 }) satisfies z.ZodType<ClusterTarget>;
 
-const status = z.strictObject({
+const clusterStatusSchema = z.strictObject({
   version: z.literal(1),
   cluster: z.enum(CLUSTER_STATES),
   settled: z.boolean(),
   apiReady: z.boolean(),
-  kubernetes: words.exactOptional(),
-  talos: words.exactOptional(),
-  authority: words.exactOptional(),
-  keys: z.record(words, words).exactOptional(),
-  rotation: z.object({ stored: words, nodes: z.record(z.string(), z.array(words)).exactOptional() }).exactOptional(),
+  kubernetes: nonEmptyStringSchema.exactOptional(),
+  talos: nonEmptyStringSchema.exactOptional(),
+  authority: nonEmptyStringSchema.exactOptional(),
+  keys: z.record(nonEmptyStringSchema, nonEmptyStringSchema).exactOptional(),
+  rotation: z
+    .object({
+      stored: nonEmptyStringSchema,
+      nodes: z.record(z.string(), z.array(nonEmptyStringSchema)).exactOptional(),
+    })
+    .exactOptional(),
   // The nodes' schema allows unknown keys, because `pulumi up` first calls the Lambda function of the previous release.
   controlPlanes: z.array(
     z.object({
-      identity: words,
-      state: z.enum(CONTROL_PLANE_STATES),
+      identity: nonEmptyStringSchema,
+      state: z.enum(CONTROL_PLANE_NODE_STATES),
       instance: z.string().exactOptional(),
-      configuration: words.exactOptional(),
+      configuration: nonEmptyStringSchema.exactOptional(),
       apiDown: z.literal(true).exactOptional(),
-      unready: z.array(words).exactOptional(),
+      unready: z.array(nonEmptyStringSchema).exactOptional(),
       isolated: z.literal(true).exactOptional(),
       dispensable: z.literal(true).exactOptional(),
     }),
   ),
   extraMembers: z.array(z.string()),
-  unregistered: z.array(words).exactOptional(),
+  unregistered: z.array(nonEmptyStringSchema).exactOptional(),
   guardsMembers: z.literal(true).exactOptional(),
   problem: z
-    .strictObject({ node: z.string().exactOptional(), step: words, message: words, next: words })
+    .strictObject({
+      node: z.string().exactOptional(),
+      step: nonEmptyStringSchema,
+      message: nonEmptyStringSchema,
+      next: nonEmptyStringSchema,
+    })
     .exactOptional(),
 }) satisfies z.ZodType<ClusterStatus>;
 
@@ -261,7 +274,12 @@ const status = z.strictObject({
  * Parses the cluster target from the text of its environment variable. Throws a `ClusterTargetError` if it is invalid.
  */
 export function parseClusterTarget(text: string | undefined): ClusterTarget {
-  return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, `run ${spellCommand("up")} to write it`);
+  return parseWithSchema(
+    clusterTargetSchema,
+    text,
+    CLUSTER_TARGET_ENV_VARIABLE,
+    `run ${formatCliCommand("up")} to write it`,
+  );
 }
 
 /**
@@ -269,18 +287,18 @@ export function parseClusterTarget(text: string | undefined): ClusterTarget {
  * status, such as the error report of a crashed Lambda function.
  */
 export function parseClusterStatus(text: string | undefined): ClusterStatus {
-  return parsed(status, text, "the answer of the function", "read the function's log");
+  return parseWithSchema(clusterStatusSchema, text, "the answer of the function", "read the function's log");
 }
 
-function parsed<T>(schema: z.ZodType<T>, text: string | undefined, subject: string, next: string): T {
+function parseWithSchema<T>(schema: z.ZodType<T>, text: string | undefined, subject: string, next: string): T {
   if (text === undefined || text === "") throw new ClusterTargetError(`${subject} is empty; ${next}`);
-  const result = schema.safeParse(jsonOf(text, subject, next));
+  const result = schema.safeParse(parseJson(text, subject, next));
   if (result.success) return result.data;
   const problems = result.error.issues.map(({ path, message }) => `  ${path.join(".") || "value"}: ${message}`);
   throw new ClusterTargetError([`${subject} cannot be used; ${next}:`, ...problems].join("\n"));
 }
 
-function jsonOf(text: string, subject: string, next: string): unknown {
+function parseJson(text: string, subject: string, next: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -289,15 +307,15 @@ function jsonOf(text: string, subject: string, next: string): unknown {
 }
 
 /** Compares two versions numerically, to sort the oldest first: "v1.36.2" comes before "v1.36.10". */
-export function byRelease(one: string, other: string): number {
-  return one.localeCompare(other, "en", { numeric: true });
+export function compareReleaseVersions(left: string, right: string): number {
+  return left.localeCompare(right, "en", { numeric: true });
 }
 
 /** Returns the minor number of a version: 36 for "v1.36.2". */
-export function minorOf(release: string): number {
+export function getMinorVersion(release: string): number {
   return Number(release.split(".")[1]);
 }
 
-function isDistinct(nodes: readonly ControlPlaneTarget[], key: string): boolean {
-  return new Set(nodes.map((node) => node[key as keyof ControlPlaneTarget])).size === nodes.length;
+function isDistinct(nodes: readonly ControlPlaneNodeTarget[], key: string): boolean {
+  return new Set(nodes.map((node) => node[key as keyof ControlPlaneNodeTarget])).size === nodes.length;
 }

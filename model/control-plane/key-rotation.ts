@@ -3,37 +3,47 @@
  * ordinary rolling update: each machine configuration names its stage in a Node annotation, so a new stage replaces the
  * node, and every Node shows the stage that it runs.
  */
-import { isAllowedStep, type KeySettings, parseRotation, ROTATION_RUNBOOK } from "../../config/schema/keys-schema";
+import {
+  isAllowedRotationChange,
+  KEY_ROTATION_RUNBOOK_LINK,
+  type KeyRotationSettings,
+  parseKeyRotation,
+} from "../../config/schema/keys-schema";
 import type { ClusterStatus } from "./cluster-target";
 
-export { parseRotation };
+export { parseKeyRotation };
 
 /** The Node annotation that names the key rotation stage that the node runs. */
-export const KEYS_ANNOTATION = "palisade/keys";
+export const ROTATION_STAGE_ANNOTATION = "palisade/keys";
 /**
  * The rotation stage of a node that has no `palisade/keys` annotation, and so still has the cluster's original keys.
  */
-export const FIRST_KEYS = "original";
+export const ORIGINAL_ROTATION_STAGE = "original";
 /** The rotation stage that is reported for an EC2 instance that has no Kubernetes Node. */
-export const UNKNOWN_KEYS = "unknown";
+export const UNKNOWN_ROTATION_STAGE = "unknown";
 
 /**
  * Returns the name of the rotation stage in the `keys` setting, such as "2-issue" or "2-drop, renewed on 2026-12-01".
  */
-export function nameKeys({ rotation = FIRST_KEYS, renewedOn }: KeySettings = {}): string {
+export function formatRotationStage({
+  rotation = ORIGINAL_ROTATION_STAGE,
+  renewedOn,
+}: KeyRotationSettings = {}): string {
   return renewedOn === undefined ? rotation : `${rotation}, renewed on ${renewedOn}`;
 }
 
 /** Returns the Node annotation that names the rotation stage, or undefined if the stack file has no `keys` setting. */
-export function annotateKeys(keys: KeySettings | undefined): Readonly<Record<string, string>> | undefined {
-  return keys && { [KEYS_ANNOTATION]: nameKeys(keys) };
+export function buildRotationStageAnnotation(
+  keys: KeyRotationSettings | undefined,
+): Readonly<Record<string, string>> | undefined {
+  return keys && { [ROTATION_STAGE_ANNOTATION]: formatRotationStage(keys) };
 }
 
 /**
  * Returns a phrase such as "10.0.1.5 and 2 more are at 1-accept" for each rotation stage that `isListed` accepts.
  * `nodes` contains the nodes' addresses by stage.
  */
-export function describeNodes(
+export function describeNodesByRotationStage(
   nodes: Readonly<Record<string, readonly string[]>>,
   isListed: (keys: string) => boolean,
 ): readonly string[] {
@@ -41,13 +51,13 @@ export function describeNodes(
     .filter(([keys]) => isListed(keys))
     .map(([keys, [first, ...more]]) => {
       const subject = more.length === 0 ? `${first} is` : `${first} and ${more.length} more are`;
-      const stage = keys === UNKNOWN_KEYS ? "not in Kubernetes" : `at ${keys}`;
+      const stage = keys === UNKNOWN_ROTATION_STAGE ? "not in Kubernetes" : `at ${keys}`;
       return `${subject} ${stage}`;
     });
 }
 
 interface KeyChange {
-  readonly keys: KeySettings | undefined;
+  readonly keys: KeyRotationSettings | undefined;
   readonly controlPlaneCount: number;
   /** True if this run only repairs nodes, and leaves the other nodes as they are. */
   readonly isHeld?: boolean;
@@ -61,11 +71,11 @@ export function listRotationRejections(
   { rotation }: ClusterStatus,
   { keys, controlPlaneCount, isHeld }: KeyChange,
 ): readonly string[] {
-  const stored = rotation?.stored ?? FIRST_KEYS;
-  const planned = nameKeys(keys);
-  const countSteps = (from: string): number => parseRotation(planned).position - parseRotation(from).position;
+  const stored = rotation?.stored ?? ORIGINAL_ROTATION_STAGE;
+  const planned = formatRotationStage(keys);
+  const countSteps = (from: string): number => parseKeyRotation(planned).position - parseKeyRotation(from).position;
   const reject = (reason: string, fix: string): readonly string[] => [
-    `palisade:keys: cannot go from ${stored} to ${planned}, because ${reason}; ${fix} (${ROTATION_RUNBOOK})`,
+    `palisade:keys: cannot go from ${stored} to ${planned}, because ${reason}; ${fix} (${KEY_ROTATION_RUNBOOK_LINK})`,
   ];
   const repair = "restore the value, and deploy that until every node runs it";
   if (stored === planned) return [];
@@ -74,7 +84,7 @@ export function listRotationRejections(
       "the only control plane node cannot be replaced",
       "restore the value, and deploy controlPlane.count 3",
     );
-  if (!isAllowedStep(stored, planned))
+  if (!isAllowedRotationChange(stored, planned))
     return reject(
       "that skips a stage, or reverts one unsafely",
       "update your checkout, and let the command rotate write this key",
@@ -88,6 +98,9 @@ export function listRotationRejections(
       "the Kubernetes API does not show the nodes' stages",
       "restore the value, and repair the control plane first",
     );
-  const far = describeNodes(rotation.nodes, (name) => name !== UNKNOWN_KEYS && Math.abs(countSteps(name)) > 1);
-  return far.length === 0 ? [] : reject(far.join(", and "), repair);
+  const distantStages = describeNodesByRotationStage(
+    rotation.nodes,
+    (name) => name !== UNKNOWN_ROTATION_STAGE && Math.abs(countSteps(name)) > 1,
+  );
+  return distantStages.length === 0 ? [] : reject(distantStages.join(", and "), repair);
 }

@@ -2,35 +2,35 @@
  * Plans the `reconcile` Lambda function, which joins control plane nodes to the cluster: its input and its triggers.
  */
 
-import { isEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { CLUSTER_MARKERS, functionArn, functionName } from "../arns";
-import { defined } from "../defined";
+import { CLUSTER_MARKERS_S3_PREFIX, getLambdaFunctionArn, getLambdaFunctionName } from "../arns";
 import type { ClusterPlan } from "../machine/plan";
-import { arn, bucketName, physicalName } from "../names";
+import { buildArn, getBucketName, getPhysicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import type { ControlPlaneNodePlan } from "../nodes";
-import type { ClusterTarget, ControlPlaneTarget, Releases } from "./cluster-target";
+import { omitUndefined } from "../optional-properties";
+import type { ClusterTarget, ClusterVersions, ControlPlaneNodeTarget } from "./cluster-target";
 
 /**
  * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. AWS keeps
  * an instance waiting for at most 100 timeouts, and at most 48 hours. A destroy can delete the Lambda function's
  * trigger before the Auto Scaling groups, and then waits for one timeout.
  */
-export const DRAIN_SECONDS = { protected: 1800, disposable: 420 } as const;
+export const DRAIN_HOOK_TIMEOUT_SECONDS = { protected: 1800, disposable: 420 } as const;
 /** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */
-export const ARRIVAL_SECONDS = 1800;
+export const WORKER_READY_TIMEOUT_SECONDS = 1800;
 
 /**
  * The `ClusterTarget` as far as it is known at preview. It lacks the ARNs of secrets, because AWS chooses their
  * suffixes.
  */
-export interface PlannedTarget extends Omit<ClusterTarget, "controlPlanes"> {
-  readonly controlPlanes: readonly Omit<ControlPlaneTarget, "configSecret">[];
+export interface PlannedClusterTarget extends Omit<ClusterTarget, "controlPlanes"> {
+  readonly controlPlanes: readonly Omit<ControlPlaneNodeTarget, "configSecret">[];
 }
 
 /** An EventBridge rule that invokes the `reconcile` Lambda function. */
-export interface TriggerPlan {
+export interface ReconcileTriggerPlan {
   readonly key: `reconcile-${string}`;
   readonly name: string;
   readonly arn: string;
@@ -39,24 +39,24 @@ export interface TriggerPlan {
 }
 
 /** The plan of the `reconcile` Lambda function: its name, its cluster target and its EventBridge rules. */
-export interface ReconcilePlan {
+export interface ReconcileLambdaPlan {
   readonly name: string;
   readonly arn: string;
   readonly description: string;
-  readonly target: PlannedTarget;
-  readonly releases: Releases;
-  readonly triggers: readonly TriggerPlan[];
+  readonly target: PlannedClusterTarget;
+  readonly releases: ClusterVersions;
+  readonly triggers: readonly ReconcileTriggerPlan[];
 }
 
 /** Plans the `reconcile` Lambda function, with its cluster target and the EventBridge rules that invoke it. */
-export function planReconcile(
+export function planReconcileLambda(
   config: StackConfig,
   cluster: Pick<ClusterPlan, "name" | "endpoint">,
   nodes: readonly ControlPlaneNodePlan[],
-): ReconcilePlan {
+): ReconcileLambdaPlan {
   return {
-    name: functionName(config, "reconcile"),
-    arn: functionArn(config, "reconcile"),
+    name: getLambdaFunctionName(config, "reconcile"),
+    arn: getLambdaFunctionArn(config, "reconcile"),
     description: "Configures control planes, starts etcd once, and replaces members that are gone",
     releases: { talos: config.talos.version, kubernetes: config.kubernetes.version },
     target: {
@@ -69,18 +69,18 @@ export function planReconcile(
         identity,
         name,
         address,
-        ...defined({ isUnavailable }),
+        ...omitUndefined({ isUnavailable }),
       })),
-      markerBucket: bucketName(config, "backups"),
-      markerPrefix: CLUSTER_MARKERS,
+      markerBucket: getBucketName(config, "backups"),
+      markerPrefix: CLUSTER_MARKERS_S3_PREFIX,
       autoHeal: config.controlPlane.autoHeal,
-      ...(isEnabled(config, "falco") ? {} : { withoutFalco: true }),
-      ...(isEnabled(config, "logs") ? {} : { withoutLogForwarder: true }),
+      ...(isAddOnOrPartEnabled(config, "falco") ? {} : { withoutFalco: true }),
+      ...(isAddOnOrPartEnabled(config, "logs") ? {} : { withoutLogForwarder: true }),
       targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
-      ...(config.backups === undefined ? {} : { backupFunction: functionName(config, "etcd-backup") }),
+      ...(config.backups === undefined ? {} : { backupFunction: getLambdaFunctionName(config, "etcd-backup") }),
     },
     triggers: [
-      trigger(config, "reconcile-instances", "An instance started: it may be a control plane", {
+      planTrigger(config, "reconcile-instances", "An instance started: it may be a control plane", {
         // EC2's state-change event has no tags, so the rule matches every instance, and the Lambda function looks up
         // whether the instance is one of the cluster's.
         eventPattern: {
@@ -89,31 +89,31 @@ export function planReconcile(
           detail: { state: ["running"] },
         },
       }),
-      trigger(config, "reconcile-arrivals", "A worker was launched: its group waits until it is Ready", {
+      planTrigger(config, "reconcile-arrivals", "A worker was launched: its group waits until it is Ready", {
         eventPattern: { source: ["aws.autoscaling"], "detail-type": ["EC2 Instance-launch Lifecycle Action"] },
       }),
-      trigger(config, "reconcile-departures", "AWS reclaims a Spot Instance: it may be a worker", {
+      planTrigger(config, "reconcile-departures", "AWS reclaims a Spot Instance: it may be a worker", {
         eventPattern: { source: ["aws.ec2"], "detail-type": ["EC2 Spot Instance Interruption Warning"] },
       }),
-      trigger(config, "reconcile-drains", "Drains terminating workers, one at a time", {
+      planTrigger(config, "reconcile-drains", "Drains terminating workers, one at a time", {
         scheduleExpression: "rate(1 minute)",
       }),
-      trigger(config, "reconcile-schedule", "Control planes are looked after, whatever event was missed", {
+      planTrigger(config, "reconcile-schedule", "Control planes are looked after, whatever event was missed", {
         scheduleExpression: "rate(5 minutes)",
       }),
-      trigger(config, "reconcile-health", "Publishes the metrics of the health alarms, and starts repairs", {
+      planTrigger(config, "reconcile-health", "Publishes the metrics of the health alarms, and starts repairs", {
         scheduleExpression: "rate(1 minute)",
       }),
     ],
   };
 }
 
-function trigger(
+function planTrigger(
   config: StackConfig,
-  key: TriggerPlan["key"],
+  key: ReconcileTriggerPlan["key"],
   description: string,
-  when: TriggerPlan["when"],
-): TriggerPlan {
-  const name = physicalName(config, key);
-  return { key, name, arn: arn(config, "events", `rule/${name}`), description, when };
+  when: ReconcileTriggerPlan["when"],
+): ReconcileTriggerPlan {
+  const name = getPhysicalName(config, key);
+  return { key, name, arn: buildArn(config, "events", `rule/${name}`), description, when };
 }

@@ -3,28 +3,28 @@ import { type Document, parseAllDocuments } from "yaml";
 import { z } from "zod";
 
 /** The settings that a single control plane node's disk or the objects in etcd depend on, by their stack file keys. */
-const fixedSettings = z.object({
+const immutableSettingsSchema = z.object({
   "encryption.diskKey": z.string().optional(),
   "network.podCidr": z.string().optional(),
   "network.serviceCidr": z.string().optional(),
 });
 
 /** The schema of the `reconcile` Lambda function's response to a `single-node` request. */
-export const nodeReportSchema = z.object({
+export const singleNodeReportSchema = z.object({
   /**
    * Whether the node's machine configuration equals the stored one. The value is `unknown` if the node doesn't respond.
    */
   configuration: z.enum(["current", "outdated", "unknown"]),
   apiReady: z.boolean(),
-  fixed: fixedSettings,
+  fixed: immutableSettingsSchema,
 });
-export type NodeReport = z.infer<typeof nodeReportSchema>;
+export type SingleNodeReport = z.infer<typeof singleNodeReportSchema>;
 
 /**
  * Reads the settings that can't change in place (the disk key, and the pod and service CIDRs) from the YAML text of a
  * machine configuration.
  */
-export function readFixedSettings(text: string): NodeReport["fixed"] {
+export function readImmutableNodeSettings(text: string): SingleNodeReport["fixed"] {
   const documents = parseAllDocuments(text) as Document[];
   // Talos 1.14 keeps the subnets in a separate document, and Talos 1.13 keeps them in `cluster.network`.
   const readSubnet = (name: string): string | undefined =>

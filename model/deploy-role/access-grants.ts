@@ -4,51 +4,64 @@
  */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { CLUSTER_MARKERS, FUNCTIONS, listEventRegions, roleArnOf, topicArn, viaService } from "../arns";
-import { arn, bucketArn, bucketName, pathName, physicalName } from "../names";
+import {
+  CLUSTER_MARKERS_S3_PREFIX,
+  getAlarmTopicArn,
+  getKmsViaService,
+  getRoleArn,
+  LAMBDA_FUNCTION_KEYS,
+  listCloudTrailEventRegions,
+} from "../arns";
+import { buildArn, buildBucketArn, getBucketName, getEnvironmentPathName, getPhysicalName } from "../names";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
-import { calledIn, ENVIRONMENT_TAG, type Grant, granting, own } from "./grant";
+import {
+  createGrantBuilder,
+  type DeployRoleGrant,
+  ENVIRONMENT_TAG,
+  limitToRegions,
+  requireEnvironmentResourceTag,
+} from "./grant";
 
-const access = granting("state");
+const grantAccess = createGrantBuilder("state");
 
 /** Builds the deploy role's statements for connecting to the cluster and diagnosing it. */
-export function accessGrants(config: StackConfig): readonly Grant[] {
+export function buildClusterAccessGrants(config: StackConfig): readonly DeployRoleGrant[] {
   return [
     // Secrets must be listed because the secrets bundle's name ends with a suffix that AWS chooses. The call returns
     // names, not values.
-    access("SecretNames", "secretsmanager", ["ListSecrets"], "*", calledIn([config.account.region])),
+    grantAccess("SecretNames", "secretsmanager", ["ListSecrets"], "*", limitToRegions([config.account.region])),
     // Lambda's concurrency limit shows whether the account is new, which explains some failures of `up`.
-    access("AccountLimits", "lambda", ["GetAccountSettings"], "*", calledIn([config.account.region])),
-    ...firstContactGrants(config),
-    access(
+    grantAccess("AccountLimits", "lambda", ["GetAccountSettings"], "*", limitToRegions([config.account.region])),
+    ...buildClusterMarkerGrants(config),
+    grantAccess(
       "Talosconfigs",
       "sts",
       ["AssumeRole"],
-      TALOS_ROLE_NAMES.map((name) => roleArnOf(config, `talos-${name}`)),
+      TALOS_ROLE_NAMES.map((name) => getRoleArn(config, `talos-${name}`)),
     ),
     // The `verify` and `diagnose` commands check that log lines arrive in these log groups, and alarms and runbooks
     // send users to them. The final "*" matches both forms of a log group's ARN, with and without ":*".
-    access(
+    grantAccess(
       "AuditLog",
       "logs",
       ["FilterLogEvents"],
-      ["kubernetes-audit", "nodes", "gateway", "alert-", ...FUNCTIONS].map((prefix) =>
-        arn(config, "logs", `log-group:${pathName(config, prefix)}*`),
+      ["kubernetes-audit", "nodes", "gateway", "alert-", ...LAMBDA_FUNCTION_KEYS].map((prefix) =>
+        buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, prefix)}*`),
       ),
     ),
-    ...diagnosisGrants(config),
-    ...(config.access.bastion === undefined ? [] : tunnelGrants(config)),
-    ...(config.access.clientVpn?.revocationList === undefined ? [] : [grantRevocationList(config)]),
+    ...buildDiagnosisGrants(config),
+    ...(config.access.bastion === undefined ? [] : buildBastionTunnelGrants(config)),
+    ...(config.access.clientVpn?.revocationList === undefined ? [] : [buildRevocationListGrant(config)]),
   ];
 }
 
-function grantRevocationList(config: StackConfig): Grant {
-  return granting("incidents")(
+function buildRevocationListGrant(config: StackConfig): DeployRoleGrant {
+  return createGrantBuilder("incidents")(
     "VpnRevocations",
     "ec2",
     ["ExportClientVpnClientCertificateRevocationList", "ImportClientVpnClientCertificateRevocationList"],
-    arn(config, "ec2", "client-vpn-endpoint/*"),
-    own(config),
+    buildArn(config, "ec2", "client-vpn-endpoint/*"),
+    requireEnvironmentResourceTag(config),
   );
 }
 
@@ -56,12 +69,18 @@ function grantRevocationList(config: StackConfig): Grant {
  * Builds the statements for what the `diagnose` command reads. The incident commands also use one of them, to read the
  * consoles of control plane nodes.
  */
-function diagnosisGrants(config: StackConfig): readonly Grant[] {
+function buildDiagnosisGrants(config: StackConfig): readonly DeployRoleGrant[] {
   return [
-    access("Consoles", "ec2", ["GetConsoleOutput"], arn(config, "ec2", "instance/*"), own(config)),
-    access("Events", "cloudtrail", ["LookupEvents"], "*", calledIn(listEventRegions(config))),
-    access("Metrics", "cloudwatch", ["GetMetricStatistics"], "*", calledIn([config.account.region])),
-    access("Subscribers", "sns", ["ListSubscriptionsByTopic"], topicArn(config)),
+    grantAccess(
+      "Consoles",
+      "ec2",
+      ["GetConsoleOutput"],
+      buildArn(config, "ec2", "instance/*"),
+      requireEnvironmentResourceTag(config),
+    ),
+    grantAccess("Events", "cloudtrail", ["LookupEvents"], "*", limitToRegions(listCloudTrailEventRegions(config))),
+    grantAccess("Metrics", "cloudwatch", ["GetMetricStatistics"], "*", limitToRegions([config.account.region])),
+    grantAccess("Subscribers", "sns", ["ListSubscriptionsByTopic"], getAlarmTopicArn(config)),
   ];
 }
 
@@ -70,27 +89,32 @@ function diagnosisGrants(config: StackConfig): readonly Grant[] {
  * function has the same permissions (model/iam/reconcile-policies.ts). The permissions to read instances, secrets and
  * the Lambda function are defined elsewhere, because `pulumi up` needs them too.
  */
-function firstContactGrants(config: StackConfig): readonly Grant[] {
-  const records = `${bucketArn(config, bucketName(config, "backups"))}/${CLUSTER_MARKERS}*`;
+function buildClusterMarkerGrants(config: StackConfig): readonly DeployRoleGrant[] {
+  const records = `${buildBucketArn(config, getBucketName(config, "backups"))}/${CLUSTER_MARKERS_S3_PREFIX}*`;
   return [
-    access("RecordRead", "s3", ["GetObject"], records),
-    access("RecordOnce", "s3", ["PutObject"], records, { Null: { "s3:if-none-match": "false" } }),
-    access(
+    grantAccess("RecordRead", "s3", ["GetObject"], records),
+    grantAccess("RecordOnce", "s3", ["PutObject"], records, { Null: { "s3:if-none-match": "false" } }),
+    grantAccess(
       "RecordKey",
       "kms",
       ["Decrypt", "GenerateDataKey"],
-      arn(config, "kms", "key/*"),
-      own(config, { "kms:ViaService": viaService(config, "s3") }),
+      buildArn(config, "kms", "key/*"),
+      requireEnvironmentResourceTag(config, { "kms:ViaService": getKmsViaService(config, "s3") }),
     ),
   ];
 }
 
 /** Builds the statements for opening port-forwarding sessions through the bastion. */
-export function tunnelGrants(config: StackConfig): readonly Grant[] {
-  const sessions = arn(config, "ssm", "session/*");
+export function buildBastionTunnelGrants(config: StackConfig): readonly DeployRoleGrant[] {
+  const sessions = buildArn(config, "ssm", "session/*");
   return [
-    access("Tunnels", "ssm", ["StartSession"], arn(config, "ssm", `document/${physicalName(config, "tunnel")}`)),
-    access("TunnelBastion", "ssm", ["StartSession"], arn(config, "ec2", "instance/*"), {
+    grantAccess(
+      "Tunnels",
+      "ssm",
+      ["StartSession"],
+      buildArn(config, "ssm", `document/${getPhysicalName(config, "tunnel")}`),
+    ),
+    grantAccess("TunnelBastion", "ssm", ["StartSession"], buildArn(config, "ec2", "instance/*"), {
       StringEquals: {
         [`ssm:resourceTag/${ENVIRONMENT_TAG}`]: config.environment,
         "ssm:resourceTag/palisade:role": "bastion",
@@ -101,8 +125,8 @@ export function tunnelGrants(config: StackConfig): readonly Grant[] {
     }),
     // The Session Manager plugin has signed this call since release 1.2.764. It also sends the session's own token,
     // which only StartSession returns.
-    access("TunnelData", "ssmmessages", ["OpenDataChannel"], sessions),
-    access("OwnSessions", "ssm", ["ResumeSession", "TerminateSession"], sessions, {
+    grantAccess("TunnelData", "ssmmessages", ["OpenDataChannel"], sessions),
+    grantAccess("OwnSessions", "ssm", ["ResumeSession", "TerminateSession"], sessions, {
       // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of IAM.
       StringEquals: { "ssm:resourceTag/aws:ssmmessages:session-id": "${aws:userid}" },
     }),

@@ -1,14 +1,21 @@
 /** Builds the permissions boundary of the environment's IAM roles, which limits them whatever policies they get. */
 
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { grouped } from "../grouped";
-import { type PolicyDocument, policy, type Unnamed } from "../iam/iam-document";
+import { groupByKey } from "../grouping";
+import { buildPolicyDocument, type PolicyDocument, type StatementWithoutSid } from "../iam/iam-document";
 import { planRoles, type RolePlan } from "../iam/roles";
-import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
+import {
+  buildArn,
+  buildBucketArn,
+  buildRoleArn,
+  getBucketName,
+  getEnvironmentPathName,
+  getPhysicalName,
+} from "../names";
 import { compactStatements } from "./compaction";
-import { own } from "./grant";
-import { POLICY_LIMITS } from "./policies";
+import { requireEnvironmentResourceTag } from "./grant";
+import { MANAGED_POLICY_LIMITS } from "./policies";
 
 /**
  * Builds the permissions boundary: one document with everything that the plan's roles are allowed, compacted if it
@@ -18,40 +25,40 @@ import { POLICY_LIMITS } from "./policies";
  * roles, because one role needs what another is denied. The name is "palisade-<environment>-boundary", even if the
  * configuration names another boundary: it must differ from the names of the deploy role's own policies.
  */
-export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
-  const exact = buildExactBoundary(config);
+export function buildPermissionsBoundary(config: StackConfig): NamedIamPolicy {
+  const exact = buildUncompactedBoundary(config);
   const { Statement } = exact.document;
-  const compact = (statements: readonly Unnamed[]): BoundaryPolicy => ({
+  const compact = (statements: readonly StatementWithoutSid[]): NamedIamPolicy => ({
     ...exact,
-    document: policy(...compactStatements(statements)),
+    document: buildPolicyDocument(...compactStatements(statements)),
   });
-  const fitsSizeLimit = ({ document }: BoundaryPolicy): boolean =>
-    JSON.stringify(document).length <= POLICY_LIMITS.characters;
+  const fitsSizeLimit = ({ document }: NamedIamPolicy): boolean =>
+    JSON.stringify(document).length <= MANAGED_POLICY_LIMITS.characters;
   const fitting = [exact, compact(Statement)].find(fitsSizeLimit);
   return fitting ?? compact(Statement.map((statement) => widenResources(config, statement)));
 }
 
 /** Builds the permissions boundary without compacting it, so the document may exceed IAM's size limit. */
-export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
+export function buildUncompactedBoundary(config: StackConfig): NamedIamPolicy {
   const isForPods = ({ key }: RolePlan) => key.startsWith("pod-");
   const roles = planRoles(config);
   const podRoles = roles.filter(isForPods);
   const otherRoles = roles.filter((role) => !isForPods(role));
-  const statements = [...merged(config, otherRoles), ofPods(config, podRoles)];
-  return { name: physicalName(config, "boundary"), document: policy(...statements) };
+  const statements = [...mergeRoleStatements(config, otherRoles), buildPodRolesStatement(config, podRoles)];
+  return { name: getPhysicalName(config, "boundary"), document: buildPolicyDocument(...statements) };
 }
 
 /** An IAM policy's name and document, whose statements have no Sid. */
-export interface BoundaryPolicy {
+export interface NamedIamPolicy {
   readonly name: string;
-  readonly document: PolicyDocument<Unnamed>;
+  readonly document: PolicyDocument<StatementWithoutSid>;
 }
 
 /**
  * Builds one statement that allows every action of the pods' roles, and applies only to those roles. The roles' own
  * policies name the resources.
  */
-function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
+function buildPodRolesStatement(config: StackConfig, roles: readonly RolePlan[]): StatementWithoutSid {
   const actions = roles.flatMap(({ policies }) =>
     policies.flatMap(({ document }) => document.Statement.flatMap(({ Action }) => Action)),
   );
@@ -59,7 +66,7 @@ function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
     Effect: "Allow",
     Action: [...new Set(actions)].sort(),
     Resource: "*",
-    Condition: { ArnLike: { "aws:PrincipalArn": roleArn(config, physicalName(config, "pod-*")) } },
+    Condition: { ArnLike: { "aws:PrincipalArn": buildRoleArn(config, getPhysicalName(config, "pod-*")) } },
   };
 }
 
@@ -67,19 +74,20 @@ function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
  * Collects the Allow statements of the roles, and merges those that differ only in their resources or only in their
  * actions.
  */
-function merged(config: StackConfig, roles: readonly RolePlan[]): readonly Unnamed[] {
+function mergeRoleStatements(config: StackConfig, roles: readonly RolePlan[]): readonly StatementWithoutSid[] {
   const allowed = roles
     .flatMap(({ policies }) => policies.flatMap(({ document }) => document.Statement))
     .filter(({ Effect }) => Effect !== "Deny")
     .map(({ Sid: _, ...statement }) => statement);
-  const widened = unite(allowed, "Resource", "Action").map((one) => shortened(config, one));
-  const statements = unite(widened, "Action", "Resource");
+  const widened = mergeStatements(allowed, "Resource", "Action").map((entry) => shortenResources(config, entry));
+  const statements = mergeStatements(widened, "Action", "Resource");
   return statements.filter((statement) => !statements.some((other) => supersedes(other, statement)));
 }
 
 /** Returns whether `wide` allows without a condition everything that `narrow` allows with a condition. */
-function supersedes(wide: Unnamed, narrow: Unnamed): boolean {
-  const includes = (part: Part): boolean => [narrow[part]].flat().every((entry) => [wide[part]].flat().includes(entry));
+function supersedes(wide: StatementWithoutSid, narrow: StatementWithoutSid): boolean {
+  const includes = (part: StatementElement): boolean =>
+    [narrow[part]].flat().every((entry) => [wide[part]].flat().includes(entry));
   return wide.Condition === undefined && narrow.Condition !== undefined && includes("Action") && includes("Resource");
 }
 
@@ -87,15 +95,20 @@ function supersedes(wide: Unnamed, narrow: Unnamed): boolean {
  * Replaces the resources of a statement with a shorter, wider pattern. The boundary has no room to name each KMS key
  * and log group, so it allows all of the environment's. Key policies still apply.
  */
-function shortened(config: StackConfig, statement: Unnamed): Unnamed {
+function shortenResources(config: StackConfig, statement: StatementWithoutSid): StatementWithoutSid {
   const { Effect, Action } = statement;
   const actions = [Action].flat();
   if (statement.Resource === config.backups?.secondAccount?.keyArn) return statement;
   if (actions.every((action) => action.startsWith("kms:")))
-    return { Effect, Action, Resource: arn(config, "kms", "key/*", "*"), Condition: own(config) };
+    return {
+      Effect,
+      Action,
+      Resource: buildArn(config, "kms", "key/*", "*"),
+      Condition: requireEnvironmentResourceTag(config),
+    };
   // Reads cover the whole backups bucket, because there is no room for each reader's prefix, and replication reads all
   // of it anyway.
-  const backups = bucketArn(config, bucketName(config, "backups"));
+  const backups = buildBucketArn(config, getBucketName(config, "backups"));
   const onlyReadsBackups =
     actions.every((action) => /^s3:(?:Get|List)/.test(action)) &&
     [statement.Resource].flat().every((resource) => resource.startsWith(backups));
@@ -104,7 +117,7 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
   // repositories, so a new image source needs no new boundary.
   if (actions.every((action) => action.startsWith("ecr:"))) return { Effect, Action, Resource: "*" };
   if (actions.includes("logs:PutLogEvents"))
-    return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
+    return { Effect, Action, Resource: buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, "*")}`) };
   return statement;
 }
 
@@ -112,22 +125,29 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
  * Replaces the snapshot ARNs of each backup region, or the ARNs of target groups, with one pattern. This is the last
  * resort when the compacted boundary is still too large.
  */
-function widenResources(config: StackConfig, statement: Unnamed): Unnamed {
+function widenResources(config: StackConfig, statement: StatementWithoutSid): StatementWithoutSid {
   const resources = [statement.Resource].flat();
   if (resources.length > 1 && resources.every((resource) => resource.endsWith("::snapshot/*")))
-    return { ...statement, Resource: `arn:${arnPartition(config.account.region)}:ec2:*::snapshot/*` };
+    return { ...statement, Resource: `arn:${getArnPartition(config.account.region)}:ec2:*::snapshot/*` };
   if (resources.every((resource) => resource.includes(":targetgroup/"))) {
-    const Resource = arn(config, "elasticloadbalancing", `targetgroup/${physicalName(config, "*")}`);
-    return { ...statement, Resource, Condition: own(config) };
+    const Resource = buildArn(config, "elasticloadbalancing", `targetgroup/${getPhysicalName(config, "*")}`);
+    return { ...statement, Resource, Condition: requireEnvironmentResourceTag(config) };
   }
   return statement;
 }
 
 /** Merges the `part` (actions or resources) of statements that have the same condition and the same `shared` part. */
-function unite(statements: readonly Unnamed[], part: Part, shared: Part): readonly Unnamed[] {
-  const groups = grouped(statements, (one) => JSON.stringify([[one[shared]].flat().sort(), one.Condition]));
-  const join = (one: Unnamed, other: Unnamed) => ({ ...one, [part]: [...new Set([one[part], other[part]].flat())] });
+function mergeStatements(
+  statements: readonly StatementWithoutSid[],
+  part: StatementElement,
+  shared: StatementElement,
+): readonly StatementWithoutSid[] {
+  const groups = groupByKey(statements, (entry) => JSON.stringify([[entry[shared]].flat().sort(), entry.Condition]));
+  const join = (entry: StatementWithoutSid, other: StatementWithoutSid) => ({
+    ...entry,
+    [part]: [...new Set([entry[part], other[part]].flat())],
+  });
   return [...groups.values()].map((group) => group.reduce(join));
 }
 
-type Part = "Action" | "Resource";
+type StatementElement = "Action" | "Resource";

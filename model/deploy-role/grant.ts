@@ -1,11 +1,11 @@
 /** Defines a grant (one IAM statement of the deploy role), and builds grants and their conditions. */
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
-import type { ConditionBlock } from "../iam/iam-document";
-import { arn } from "../names";
+import type { IamConditionBlock } from "../iam/iam-document";
+import { buildArn } from "../names";
+import { omitUndefined } from "../optional-properties";
 
 /** The name suffixes of the deploy role's managed policies: "palisade-<environment>-deploy-<suffix>". */
-export const SUBJECTS = [
+export const DEPLOY_POLICY_SUFFIXES = [
   "ec2-new",
   "ec2-own",
   "nodes",
@@ -17,17 +17,17 @@ export const SUBJECTS = [
   "state",
   "incidents",
 ] as const;
-export type Subject = (typeof SUBJECTS)[number];
+export type DeployPolicySuffix = (typeof DEPLOY_POLICY_SUFFIXES)[number];
 
 /** One IAM statement of the deploy role. A configuration may need only some of its actions. */
-export interface Grant {
+export interface DeployRoleGrant {
   /** The managed policy that the statement goes into. */
-  readonly subject: Subject;
+  readonly subject: DeployPolicySuffix;
   readonly sid: string;
   readonly effect?: "Deny";
   readonly actions: readonly string[];
   readonly resources: string | readonly string[];
-  readonly condition?: ConditionBlock;
+  readonly condition?: IamConditionBlock;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface Grant {
 export const ENVIRONMENT_TAG = "palisade:environment";
 
 /** Adds a service's prefix to the names of its IAM actions. */
-export function actions(service: string, actionNames: readonly string[]): readonly string[] {
+export function addServicePrefix(service: string, actionNames: readonly string[]): readonly string[] {
   return actionNames.map((name) => `${service}:${name}`);
 }
 
@@ -45,19 +45,19 @@ export function actions(service: string, actionNames: readonly string[]): readon
  * Returns a function that builds grants for one managed policy, from a Sid, a service, the service's actions, their
  * resources and an optional condition.
  */
-export function granting(subject: Subject) {
+export function createGrantBuilder(subject: DeployPolicySuffix) {
   return (
     sid: string,
     service: string,
     actionNames: readonly string[],
-    resources: Grant["resources"],
-    condition?: ConditionBlock,
-  ): Grant => ({
+    resources: DeployRoleGrant["resources"],
+    condition?: IamConditionBlock,
+  ): DeployRoleGrant => ({
     subject,
     sid,
-    actions: actions(service, actionNames),
+    actions: addServicePrefix(service, actionNames),
     resources,
-    ...defined({ condition }),
+    ...omitUndefined({ condition }),
   });
 }
 
@@ -65,23 +65,23 @@ export function granting(subject: Subject) {
  * Returns a function that builds grants for one service in one managed policy. A role can have only ten managed
  * policies, so each service uses a policy that has room.
  */
-export function grantCalls(subject: Subject, service: string) {
+export function createServiceGrantBuilder(subject: DeployPolicySuffix, service: string) {
   return (
     sid: string,
     actionNames: readonly string[],
-    resources: Grant["resources"],
-    condition?: ConditionBlock,
-  ): Grant => granting(subject)(sid, service, actionNames, resources, condition);
+    resources: DeployRoleGrant["resources"],
+    condition?: IamConditionBlock,
+  ): DeployRoleGrant => createGrantBuilder(subject)(sid, service, actionNames, resources, condition);
 }
 
 /**
  * Returns an IAM condition that matches existing resources with this environment's tag. `more` adds `StringEquals`
  * entries.
  */
-export function own(
+export function requireEnvironmentResourceTag(
   config: StackConfig,
   more: Readonly<Record<string, string | readonly string[]>> = {},
-): ConditionBlock {
+): IamConditionBlock {
   return { StringEquals: { [`aws:ResourceTag/${ENVIRONMENT_TAG}`]: config.environment, ...more } };
 }
 
@@ -89,10 +89,10 @@ export function own(
  * Returns an IAM condition that matches requests that create or tag a resource with this environment's tag. `more` adds
  * `StringEquals` entries.
  */
-export function made(
+export function requireEnvironmentRequestTag(
   config: StackConfig,
   more: Readonly<Record<string, string | readonly string[]>> = {},
-): ConditionBlock {
+): IamConditionBlock {
   return { StringEquals: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment, ...more } };
 }
 
@@ -101,10 +101,13 @@ export function made(
  * tagging may be authorized against "*" too. Such a request has either the new resource's account and tag, or neither.
  * AWS doesn't document which.
  */
-export function limitToNew(config: StackConfig, regions: readonly string[]): ConditionBlock {
+export function limitToNewResources(config: StackConfig, regions: readonly string[]): IamConditionBlock {
   return {
-    ...made(config, { "aws:RequestedRegion": regions }),
-    StringEqualsIfExists: { ...own(config)["StringEquals"], "aws:ResourceAccount": config.account.id },
+    ...requireEnvironmentRequestTag(config, { "aws:RequestedRegion": regions }),
+    StringEqualsIfExists: {
+      ...requireEnvironmentResourceTag(config)["StringEquals"],
+      "aws:ResourceAccount": config.account.id,
+    },
   };
 }
 
@@ -112,15 +115,18 @@ export function limitToNew(config: StackConfig, regions: readonly string[]): Con
  * Returns an IAM condition that allows tagging the environment's resources, unless the new tags would move a resource
  * to another environment.
  */
-export function staysOwn(config: StackConfig): ConditionBlock {
-  return { ...own(config), StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };
+export function limitRetaggingToEnvironment(config: StackConfig): IamConditionBlock {
+  return {
+    ...requireEnvironmentResourceTag(config),
+    StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment },
+  };
 }
 
 /**
  * Extends an IAM condition so that any tag may be removed except the environment's tag. The request must name tag keys,
  * because "ForAllValues" is also true without keys, and a call without keys removes all tags.
  */
-export function keepsTag(condition: ConditionBlock = {}): ConditionBlock {
+export function protectEnvironmentTag(condition: IamConditionBlock = {}): IamConditionBlock {
   return {
     ...condition,
     Null: { ...condition["Null"], "aws:TagKeys": "false" },
@@ -129,21 +135,21 @@ export function keepsTag(condition: ConditionBlock = {}): ConditionBlock {
 }
 
 /** Returns an IAM condition that limits the region of a call, for actions that AWS can't limit to a resource. */
-export function calledIn(regions: readonly string[]): ConditionBlock {
+export function limitToRegions(regions: readonly string[]): IamConditionBlock {
   return { StringEquals: { "aws:RequestedRegion": regions } };
 }
 
 /** Lists the home region and the regions with backup replicas. */
-export function keyRegions(config: StackConfig): readonly string[] {
+export function listHomeAndBackupRegions(config: StackConfig): readonly string[] {
   return [config.account.region, ...config.account.backupRegions];
 }
 
 /** Returns the ARN of a resource in each of the given regions. */
-export function arnsIn(
+export function listArnsInRegions(
   config: StackConfig,
   regions: readonly string[],
   service: string,
   resource: string,
 ): readonly string[] {
-  return regions.map((region) => arn(config, service, resource, region));
+  return regions.map((region) => buildArn(config, service, resource, region));
 }

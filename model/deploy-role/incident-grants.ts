@@ -1,73 +1,97 @@
 /** Builds the deploy role's statements that the backup and incident commands need beyond those of `pulumi up`. */
 
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { BACKUPS, INCIDENTS, incidentsBucket, viaService } from "../arns";
-import { arn, bucketArn, bucketName, physicalName } from "../names";
-import { arnsIn, calledIn, type Grant, granting, keyRegions, made, own } from "./grant";
+import { BACKUPS_S3_PREFIX, getIncidentsBucketName, getKmsViaService, INCIDENTS_S3_PREFIX } from "../arns";
+import { buildArn, buildBucketArn, getBucketName, getPhysicalName } from "../names";
+import {
+  createGrantBuilder,
+  type DeployRoleGrant,
+  limitToRegions,
+  listArnsInRegions,
+  listHomeAndBackupRegions,
+  requireEnvironmentRequestTag,
+  requireEnvironmentResourceTag,
+} from "./grant";
 
-const grant = granting("incidents");
+const grant = createGrantBuilder("incidents");
 
-export function incidentGrants(config: StackConfig): readonly Grant[] {
+export function buildIncidentGrants(config: StackConfig): readonly DeployRoleGrant[] {
   const { region } = config.account;
-  const regions = keyRegions(config);
-  const of = (type: string) => arn(config, "ec2", `${type}/*`);
-  const shared = (type: string) => `arn:${arnPartition(region)}:ec2:${region}::${type}/*`;
-  const snapshots = shared("snapshot");
-  const groups = arn(config, "autoscaling", `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "*")}`);
+  const regions = listHomeAndBackupRegions(config);
+  const arnOfType = (type: string) => buildArn(config, "ec2", `${type}/*`);
+  const arnWithoutAccount = (type: string) => `arn:${getArnPartition(region)}:ec2:${region}::${type}/*`;
+  const snapshots = arnWithoutAccount("snapshot");
+  const groups = buildArn(
+    config,
+    "autoscaling",
+    `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "*")}`,
+  );
   return [
     // Backups are also encrypted with age, so reading them reveals nothing without an age identity.
     grant(
       "Backups",
       "s3",
       ["GetObject", "GetObjectVersion"],
-      regions.map((one) => `${bucketArn(config, bucketName(config, "backups", one))}/${BACKUPS}*`),
+      regions.map(
+        (backupRegion) =>
+          `${buildBucketArn(config, getBucketName(config, "backups", backupRegion))}/${BACKUPS_S3_PREFIX}*`,
+      ),
     ),
     grant(
       "BackupVersions",
       "s3",
       ["ListBucketVersions"],
-      regions.map((one) => bucketArn(config, bucketName(config, "backups", one))),
+      regions.map((backupRegion) => buildBucketArn(config, getBucketName(config, "backups", backupRegion))),
     ),
     grant(
       "BackupKeys",
       "kms",
       ["Decrypt"],
-      arnsIn(config, regions, "kms", "key/*"),
-      own(config, { "kms:ViaService": regions.map((one) => viaService(config, "s3", one)) }),
+      listArnsInRegions(config, regions, "kms", "key/*"),
+      requireEnvironmentResourceTag(config, {
+        "kms:ViaService": regions.map((backupRegion) => getKmsViaService(config, "s3", backupRegion)),
+      }),
     ),
-    grant("Records", "s3", ["PutObject"], `${bucketArn(config, incidentsBucket(config))}/${INCIDENTS}*`),
+    grant(
+      "Records",
+      "s3",
+      ["PutObject"],
+      `${buildBucketArn(config, getIncidentsBucketName(config))}/${INCIDENTS_S3_PREFIX}*`,
+    ),
     grant(
       "Find",
       "ec2",
       ["DescribeReplaceRootVolumeTasks", "DescribeSnapshots", "DescribeVolumes"],
       "*",
-      calledIn(regions),
+      limitToRegions(regions),
     ),
-    grant("Detach", "autoscaling", ["DetachInstances"], groups, own(config)),
+    grant("Detach", "autoscaling", ["DetachInstances"], groups, requireEnvironmentResourceTag(config)),
     grant(
       "OfOwnNodes",
       "ec2",
       ["CreateReplaceRootVolumeTask", "CreateSnapshots", "RebootInstances"],
-      of("instance"),
-      own(config),
+      arnOfType("instance"),
+      requireEnvironmentResourceTag(config),
     ),
     // The next two statements have no tag condition, because workers' volumes lack the environment's tag. AWS also
     // authorizes both calls against the instance.
-    grant("TheirVolumes", "ec2", ["CreateSnapshots"], of("volume")),
+    grant("TheirVolumes", "ec2", ["CreateSnapshots"], arnOfType("volume")),
     grant(
       "NewDisks",
       "ec2",
       ["CreateReplaceRootVolumeTask"],
-      [of("volume"), of("replace-root-volume-task"), snapshots, shared("image")],
+      [arnOfType("volume"), arnOfType("replace-root-volume-task"), snapshots, arnWithoutAccount("image")],
     ),
-    grant("NewEvidence", "ec2", ["CopySnapshot", "CreateSnapshots"], snapshots, made(config)),
+    grant("NewEvidence", "ec2", ["CopySnapshot", "CreateSnapshots"], snapshots, requireEnvironmentRequestTag(config)),
     grant(
       "TagNew",
       "ec2",
       ["CreateTags"],
-      [snapshots, of("volume")],
-      made(config, { "ec2:CreateAction": ["CopySnapshot", "CreateReplaceRootVolumeTask", "CreateSnapshots"] }),
+      [snapshots, arnOfType("volume")],
+      requireEnvironmentRequestTag(config, {
+        "ec2:CreateAction": ["CopySnapshot", "CreateReplaceRootVolumeTask", "CreateSnapshots"],
+      }),
     ),
     // Only the source snapshots of evidence may be deleted. The deploy role can't delete their copies under the
     // forensics key.
@@ -76,7 +100,7 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
       "ec2",
       ["CopySnapshot", "DeleteSnapshot"],
       snapshots,
-      own(config, { "aws:ResourceTag/palisade:role": "evidence-source" }),
+      requireEnvironmentResourceTag(config, { "aws:ResourceTag/palisade:role": "evidence-source" }),
     ),
   ];
 }

@@ -3,17 +3,20 @@
  * environment's boundary, so that no team's entry can widen or break their roles.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { policy } from "../iam/iam-document";
-import { physicalName } from "../names";
-import { type BoundaryPolicy, boundaryPolicy } from "./boundary";
-import { toStatements } from "./team-permissions";
+import { buildPolicyDocument } from "../iam/iam-document";
+import { getPhysicalName } from "../names";
+import { buildPermissionsBoundary, type NamedIamPolicy } from "./boundary";
+import { toAllowStatements } from "./team-permissions";
 
 /** Builds the permissions boundary of applications' roles from `account.podPermissions`. */
-export function buildPodBoundary(config: StackConfig): BoundaryPolicy {
+export function buildPodBoundary(config: StackConfig): NamedIamPolicy {
   // IAM rejects a policy without statements, so the boundary always allows sts:GetCallerIdentity, which needs no
   // permission anyway.
   const entries = [{ actions: ["sts:GetCallerIdentity"], resources: ["*"] }, ...(config.account.podPermissions ?? [])];
-  return { name: physicalName(config, "pod-boundary"), document: policy(...toStatements(entries)) };
+  return {
+    name: getPhysicalName(config, "pod-boundary"),
+    document: buildPolicyDocument(...toAllowStatements(entries)),
+  };
 }
 
 /** The permissions boundary that applications' roles get, if the configuration has one. */
@@ -23,7 +26,7 @@ export interface PodBoundary {
    * The boundary's name and document, and whether the environment's other roles share it. This is absent if the
    * boundary's name isn't the one that Palisade gives it, because the document is then the team's own.
    */
-  readonly knownBoundary?: BoundaryPolicy & { readonly isShared: boolean };
+  readonly knownBoundary?: NamedIamPolicy & { readonly isShared: boolean };
 }
 
 /** Selects the boundary for applications' roles: `account.podBoundaryArn`, or else `account.permissionsBoundaryArn`. */
@@ -32,7 +35,7 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
   const permissionsBoundary = podBoundaryArn ?? permissionsBoundaryArn;
   if (permissionsBoundary === undefined) return {};
   const isShared = podBoundaryArn === undefined;
-  const boundary = isShared ? boundaryPolicy(config) : buildPodBoundary(config);
+  const boundary = isShared ? buildPermissionsBoundary(config) : buildPodBoundary(config);
   if (!permissionsBoundary.endsWith(`/${boundary.name}`)) return { permissionsBoundary };
   return { permissionsBoundary, knownBoundary: { ...boundary, isShared } };
 }
@@ -42,13 +45,15 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
  * NotResource are not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket
  * with objects), so each action and each resource needs only one covered pair.
  */
-export function findUncovered(given: unknown, { document }: BoundaryPolicy): readonly string[] {
+export function findPermissionsOutsideBoundary(iamPolicy: unknown, { document }: NamedIamPolicy): readonly string[] {
   const covers = (action: string, resource: string): boolean =>
-    document.Statement.some(({ Action, Resource }) => matches(Action, action, "i") && matches(Resource, resource, ""));
-  return readList(given, "Statement").flatMap((statement) => {
-    if (!readList(statement, "Effect").includes("Allow")) return [];
-    const actions = readList(statement, "Action").map(String);
-    const resources = readList(statement, "Resource").map(String);
+    document.Statement.some(
+      ({ Action, Resource }) => matchesIamPattern(Action, action, "i") && matchesIamPattern(Resource, resource, ""),
+    );
+  return readPolicyElementList(iamPolicy, "Statement").flatMap((statement) => {
+    if (!readPolicyElementList(statement, "Effect").includes("Allow")) return [];
+    const actions = readPolicyElementList(statement, "Action").map(String);
+    const resources = readPolicyElementList(statement, "Resource").map(String);
     const denied = actions.filter((action) => !resources.some((resource) => covers(action, resource)));
     return resources.flatMap((resource) => {
       const isResourceCovered = actions.some((action) => covers(action, resource));
@@ -59,7 +64,7 @@ export function findUncovered(given: unknown, { document }: BoundaryPolicy): rea
 }
 
 /** Reads a property of an IAM policy or statement as a list, whether it is missing, a single value or an array. */
-export function readList(element: unknown, name: string): readonly unknown[] {
+export function readPolicyElementList(element: unknown, name: string): readonly unknown[] {
   return [(element as Readonly<Record<string, unknown>> | null)?.[name] ?? []].flat();
 }
 
@@ -67,7 +72,7 @@ export function readList(element: unknown, name: string): readonly unknown[] {
  * Returns whether `text` matches one of the IAM patterns, in which "*" and "?" are wildcards. `flags` are regular
  * expression flags.
  */
-export function matches(patterns: string | readonly string[], text: string, flags: string): boolean {
+export function matchesIamPattern(patterns: string | readonly string[], text: string, flags: string): boolean {
   return [patterns].flat().some((pattern) => {
     const source = pattern
       .replace(/[.+^${}()|[\]\\]/g, "\\$&")

@@ -3,8 +3,8 @@
  * program creates.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { bucketArn, PROJECT } from "../names";
-import { type Grant, granting } from "./grant";
+import { buildBucketArn, PROJECT_NAME } from "../names";
+import { createGrantBuilder, type DeployRoleGrant } from "./grant";
 
 /** The S3 bucket and the KMS keys of Pulumi's state. */
 export interface StateBackend {
@@ -22,10 +22,10 @@ export interface StateBackend {
 }
 
 /** The folder that Pulumi 3 uses in the state bucket. Its `meta.yaml` records the layout for all projects. */
-const FOLDER = ".pulumi";
+const STATE_FOLDER = ".pulumi";
 
 /** The actions that administer a KMS key. The list has no action that encrypts or decrypts. */
-const KEY_CHANGES = [
+const KEY_ADMINISTRATION_ACTIONS = [
   "CreateAlias",
   "CreateGrant",
   "DeleteAlias",
@@ -42,21 +42,21 @@ const KEY_CHANGES = [
 ];
 
 /** Builds the deploy role's statements for the stack's files in the state bucket, and for the state's KMS keys. */
-export function stateGrants(config: StackConfig, backend: StateBackend): readonly Grant[] {
-  const bucket = bucketArn(config, backend.bucket);
-  const stack = `${backend.project ?? PROJECT}/${config.environment}`;
+export function buildStateBackendGrants(config: StackConfig, backend: StateBackend): readonly DeployRoleGrant[] {
+  const bucket = buildBucketArn(config, backend.bucket);
+  const stack = `${backend.project ?? PROJECT_NAME}/${config.environment}`;
   const region = backend.stateKeyArn.split(":")[3] ?? "";
-  const state = granting("state");
+  const grantState = createGrantBuilder("state");
   return [
     // Listing is also allowed without a prefix. S3 reports a missing object as missing, instead of forbidden, only if
     // the caller has s3:ListBucket, and S3 checks that permission without a prefix.
-    state("StateList", "s3", ["ListBucket"], bucket, {
-      StringLikeIfExists: { "s3:prefix": [FOLDER, `${FOLDER}/*`] },
+    grantState("StateList", "s3", ["ListBucket"], bucket, {
+      StringLikeIfExists: { "s3:prefix": [STATE_FOLDER, `${STATE_FOLDER}/*`] },
     }),
     // The role may only read meta.yaml. Pulumi would create the file if it were missing, and a wrong file would stop
     // every environment in the bucket.
-    state("StateLayout", "s3", ["GetObject"], `${bucket}/${FOLDER}/meta.yaml`),
-    state(
+    grantState("StateLayout", "s3", ["GetObject"], `${bucket}/${STATE_FOLDER}/meta.yaml`),
+    grantState(
       "State",
       "s3",
       ["DeleteObject", "GetObject", "PutObject"],
@@ -66,18 +66,18 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
         `history/${stack}/*`,
         `backups/${stack}/*`,
         `locks/organization/${stack}/*`,
-      ].map((path) => `${bucket}/${FOLDER}/${path}`),
+      ].map((path) => `${bucket}/${STATE_FOLDER}/${path}`),
     ),
-    state("StateKey", "kms", ["Decrypt", "GenerateDataKey"], backend.stateKeyArn, {
+    grantState("StateKey", "kms", ["Decrypt", "GenerateDataKey"], backend.stateKeyArn, {
       StringEquals: { "kms:ViaService": `s3.${region}.amazonaws.com` },
     }),
-    state("ConfigKey", "kms", ["Decrypt", "Encrypt"], backend.configKeyArn, {
+    grantState("ConfigKey", "kms", ["Decrypt", "Encrypt"], backend.configKeyArn, {
       StringEquals: { "kms:EncryptionContext:stack": config.environment },
     }),
     // Changes to the state's keys are denied whatever tags they get, because losing a key means losing the state, or
     // every secret in it.
     {
-      ...state("NeverTheirKeys", "kms", KEY_CHANGES, [backend.stateKeyArn, backend.configKeyArn]),
+      ...grantState("NeverTheirKeys", "kms", KEY_ADMINISTRATION_ACTIONS, [backend.stateKeyArn, backend.configKeyArn]),
       effect: "Deny",
     },
   ];

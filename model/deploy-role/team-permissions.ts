@@ -4,42 +4,42 @@
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { AWS_SERVICES } from "../aws/services";
-import { defined } from "../defined";
-import type { Statement } from "../iam/iam-document";
-import { physicalName } from "../names";
-import type { BoundaryPolicy } from "./boundary";
+import type { IamPolicyStatement } from "../iam/iam-document";
+import { getPhysicalName } from "../names";
+import { omitUndefined } from "../optional-properties";
+import type { NamedIamPolicy } from "./boundary";
 
 type Permissions = NonNullable<StackConfig["account"]["deployPermissions"]>;
 
 /** Converts permission entries of the stack file to IAM Allow statements. */
-export function toStatements(permissions: Permissions): readonly Omit<Statement, "Sid">[] {
+export function toAllowStatements(permissions: Permissions): readonly Omit<IamPolicyStatement, "Sid">[] {
   return permissions.map(({ actions, resources, condition }) => ({
     Effect: "Allow",
     Action: actions,
     Resource: resources,
-    ...defined({ Condition: condition }),
+    ...omitUndefined({ Condition: condition }),
   }));
 }
 
-export function nameInlinePolicy(config: StackConfig): string {
-  return physicalName(config, "team-permissions");
+export function getTeamPolicyName(config: StackConfig): string {
+  return getPhysicalName(config, "team-permissions");
 }
 
 /**
  * Builds the deploy role's inline policy from `account.deployPermissions`, or returns undefined if that has no entries.
  * The policy is inline because the role already has the 10 managed policies that IAM allows by default.
  */
-export function buildInlinePolicy(config: StackConfig): BoundaryPolicy | undefined {
-  const Statement = toStatements(config.account.deployPermissions ?? []);
+export function buildTeamInlinePolicy(config: StackConfig): NamedIamPolicy | undefined {
+  const Statement = toAllowStatements(config.account.deployPermissions ?? []);
   if (Statement.length === 0) return undefined;
-  return { name: nameInlinePolicy(config), document: { Version: "2012-10-17", Statement } };
+  return { name: getTeamPolicyName(config), document: { Version: "2012-10-17", Statement } };
 }
 
 /**
  * Describes the deploy role for the policy pack, which can't inspect the role because it isn't a resource of the stack.
  */
 export function describeDeployRole(config: StackConfig): { readonly hasBoundary: boolean; readonly policy?: string } {
-  const inline = buildInlinePolicy(config);
+  const inline = buildTeamInlinePolicy(config);
   return {
     hasBoundary: config.account.permissionsBoundaryArn !== undefined,
     ...(inline && { policy: JSON.stringify(inline.document) }),
@@ -47,7 +47,7 @@ export function describeDeployRole(config: StackConfig): { readonly hasBoundary:
 }
 
 /** The IAM service prefixes of common modules of the AWS provider whose names differ from the prefix. */
-const PREFIXES: Readonly<Record<string, readonly string[]>> = {
+const IAM_PREFIXES_BY_MODULE: Readonly<Record<string, readonly string[]>> = {
   alb: ["elasticloadbalancing"],
   amp: ["aps"],
   apigatewayv2: ["apigateway"],
@@ -71,7 +71,7 @@ const PREFIXES: Readonly<Record<string, readonly string[]>> = {
  * name only its own resources, except those for EC2 and KMS keys, which match by the environment's tag. This doesn't
  * check whether an entry of the stack file has all the actions and ARNs that the provider needs.
  */
-export function findUncoveredTypes(
+export function findTypesWithoutDeployPermission(
   config: StackConfig,
   resources: readonly { readonly type: string; readonly urn: string }[],
 ): readonly string[] {
@@ -81,10 +81,10 @@ export function findUncoveredTypes(
   const uncovered = resources.filter(({ type, urn }) => {
     const [, module] = /^aws:([^/:]+)/.exec(type) ?? [];
     const known = AWS_SERVICES.find(({ types }) => type in types);
-    const isOurs = /(?:^|\$)palisade:/.test(urn.split("::")[2] ?? "");
-    if (module === undefined || (known !== undefined && isOurs)) return false;
+    const isPalisadeResource = /(?:^|\$)palisade:/.test(urn.split("::")[2] ?? "");
+    if (module === undefined || (known !== undefined && isPalisadeResource)) return false;
     if (known?.prefix === "ec2" || type === "aws:kms/key:Key") return false;
-    const iamPrefixes = known ? [known.prefix] : (PREFIXES[module] ?? [module]);
+    const iamPrefixes = known ? [known.prefix] : (IAM_PREFIXES_BY_MODULE[module] ?? [module]);
     return !iamPrefixes.some((prefix) => services.has(prefix));
   });
   return [...new Set(uncovered.map(({ type }) => type))].sort();

@@ -1,42 +1,53 @@
 /** Builds the S3 bucket policies, which require TLS, deny other accounts, and limit who may write. */
 
-import { isEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { BACKUPS, deployRoleArns, roleArnOf, trailArn } from "../arns";
-import { bucketArn, bucketName } from "../names";
-import { allowFor, deny, type PolicyDocument, policy, type Statement } from "./iam-document";
+import { BACKUPS_S3_PREFIX, getRoleArn, getTrailArn, listDeployRoleArns } from "../arns";
+import { buildBucketArn, getBucketName } from "../names";
+import {
+  allowPrincipal,
+  buildPolicyDocument,
+  denyAllPrincipals,
+  type IamPolicyStatement,
+  type PolicyDocument,
+} from "./iam-document";
 
 /**
  * The paths of the token issuer's two files. Clients request `configuration` at its well-known path, and find the URL
  * of `keys` in it.
  */
-export const ISSUER_FILES = { configuration: ".well-known/openid-configuration", keys: "openid/v1/jwks" } as const;
+export const OIDC_ISSUER_FILE_PATHS = {
+  configuration: ".well-known/openid-configuration",
+  keys: "openid/v1/jwks",
+} as const;
 
 /** The key of the object in the backups bucket that holds the result of the last restore test. */
-export const RESTORE_TEST_RECORD = `${BACKUPS}restore-test.json`;
+export const RESTORE_TEST_RECORD_KEY = `${BACKUPS_S3_PREFIX}restore-test.json`;
 
 /**
  * Builds the Deny statements that every bucket policy starts with. `ownOnly` lists the ARNs that other accounts are
  * always denied.
  */
-function baseline(
+function buildBaselineStatements(
   config: StackConfig,
   bucket: string,
-  ownOnly: readonly string[] = [bucketArn(config, bucket), `${bucketArn(config, bucket)}/*`],
-): readonly Statement[] {
-  const arn = bucketArn(config, bucket);
+  ownOnly: readonly string[] = [buildBucketArn(config, bucket), `${buildBucketArn(config, bucket)}/*`],
+): readonly IamPolicyStatement[] {
+  const arn = buildBucketArn(config, bucket);
   const everything = [arn, `${arn}/*`];
   return [
-    deny("TlsOnly", "s3:*", everything, { Bool: { "aws:SecureTransport": "false" } }),
+    denyAllPrincipals("TlsOnly", "s3:*", everything, { Bool: { "aws:SecureTransport": "false" } }),
     // AWS services are exempt, because their calls carry no account. Allow statements with a source condition limit
     // what each service may do.
-    deny("ThisAccountOnly", "s3:*", ownOnly, {
+    denyAllPrincipals("ThisAccountOnly", "s3:*", ownOnly, {
       StringNotEquals: { "aws:PrincipalAccount": config.account.id },
       BoolIfExists: { "aws:PrincipalIsAWSService": "false" },
     }),
     // A disposable environment needs to bypass retention to empty its buckets. In other environments, a user would
     // first have to change this bucket policy, which is audited.
-    ...(config.protection.disposable ? [] : [deny("KeepRetention", "s3:BypassGovernanceRetention", `${arn}/*`)]),
+    ...(config.protection.disposable
+      ? []
+      : [denyAllPrincipals("KeepRetention", "s3:BypassGovernanceRetention", `${arn}/*`)]),
   ];
 }
 
@@ -44,20 +55,20 @@ function baseline(
  * Builds the audit bucket's policy. Only the environment's own trail may write log files, because a forged log would be
  * as bad as a lost log. The deploy role may write incident records beside them.
  */
-export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  const arn = bucketArn(config, bucket);
+export function buildAuditBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  const arn = buildBucketArn(config, bucket);
   const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
   const notTrail = { "aws:PrincipalServiceName": cloudTrail.Service };
-  const fromTrail = { "aws:SourceArn": trailArn(config) };
-  return policy(
-    ...baseline(config, bucket),
-    deny("TrailWritesOnly", "s3:PutObject", `${arn}/AWSLogs/*`, { StringNotEquals: notTrail }),
-    deny("NamedWritersOnly", "s3:PutObject", `${arn}/*`, {
+  const fromTrail = { "aws:SourceArn": getTrailArn(config) };
+  return buildPolicyDocument(
+    ...buildBaselineStatements(config, bucket),
+    denyAllPrincipals("TrailWritesOnly", "s3:PutObject", `${arn}/AWSLogs/*`, { StringNotEquals: notTrail }),
+    denyAllPrincipals("NamedWritersOnly", "s3:PutObject", `${arn}/*`, {
       StringNotEquals: notTrail,
-      ArnNotEquals: { "aws:PrincipalArn": deployRoleArns(config) },
+      ArnNotEquals: { "aws:PrincipalArn": listDeployRoleArns(config) },
     }),
-    allowFor("TrailChecksBucket", cloudTrail, "s3:GetBucketAcl", arn, { StringEquals: fromTrail }),
-    allowFor("TrailWrites", cloudTrail, "s3:PutObject", `${arn}/AWSLogs/${config.account.id}/*`, {
+    allowPrincipal("TrailChecksBucket", cloudTrail, "s3:GetBucketAcl", arn, { StringEquals: fromTrail }),
+    allowPrincipal("TrailWrites", cloudTrail, "s3:PutObject", `${arn}/AWSLogs/${config.account.id}/*`, {
       StringEquals: { ...fromTrail, "s3:x-amz-acl": "bucket-owner-full-control" },
     }),
   );
@@ -71,17 +82,17 @@ export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDo
  * without a header passes, and a request that names an algorithm or key doesn't. The policy doesn't name the key,
  * because a key's ID exists only after its creation, and the document wouldn't be known in a preview.
  */
-export function backupsBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  const objects = `${bucketArn(config, bucket)}/*`;
-  return policy(
-    ...baseline(config, bucket),
+export function buildBackupsBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  const objects = `${buildBucketArn(config, bucket)}/*`;
+  return buildPolicyDocument(
+    ...buildBaselineStatements(config, bucket),
     ...restrictBackupWriters(config, bucket),
-    deny("DefaultEncryptionOnly", "s3:PutObject", objects, {
+    denyAllPrincipals("DefaultEncryptionOnly", "s3:PutObject", objects, {
       Null: { "s3:x-amz-server-side-encryption": "false" },
       // The replication role is exempt, because replication names the replica's key. That role may use no other key.
-      ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+      ArnNotEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },
     }),
-    deny("NoCustomerProvidedKeys", "s3:PutObject", objects, {
+    denyAllPrincipals("NoCustomerProvidedKeys", "s3:PutObject", objects, {
       Null: { "s3:x-amz-server-side-encryption-customer-algorithm": "false" },
     }),
   );
@@ -91,19 +102,19 @@ export function backupsBucketPolicy(config: StackConfig, bucket: string): Policy
  * Builds the statements that limit who may write to a backups bucket. They also deny s3:ReplicateObject, because
  * denying only s3:PutObject would let any other bucket replicate into this bucket.
  */
-function restrictBackupWriters(config: StackConfig, bucket: string): readonly Statement[] {
-  const allowOnly = (sid: string, keys: string, roles: readonly string[]): Statement =>
-    deny(sid, ["s3:PutObject", "s3:ReplicateObject"], `${bucketArn(config, bucket)}/${keys}`, {
+function restrictBackupWriters(config: StackConfig, bucket: string): readonly IamPolicyStatement[] {
+  const allowOnly = (sid: string, keys: string, roles: readonly string[]): IamPolicyStatement =>
+    denyAllPrincipals(sid, ["s3:PutObject", "s3:ReplicateObject"], `${buildBucketArn(config, bucket)}/${keys}`, {
       ArnNotEquals: { "aws:PrincipalArn": roles },
     });
-  if (bucket !== bucketName(config, "backups"))
-    return [allowOnly("NamedWritersOnly", "*", [roleArnOf(config, "backup-replication")])];
-  const functions = (["etcd-backup", "restore-test", "provisioning"] as const).map((key) => roleArnOf(config, key));
+  if (bucket !== getBucketName(config, "backups"))
+    return [allowOnly("NamedWritersOnly", "*", [getRoleArn(config, "backup-replication")])];
+  const functions = (["etcd-backup", "restore-test", "provisioning"] as const).map((key) => getRoleArn(config, key));
   return [
     // Roles other than the backup function's may write too, because the home bucket also holds cluster markers and
     // records.
-    allowOnly("NamedWritersOnly", "*", [...functions, ...deployRoleArns(config)]),
-    allowOnly("BackupFunctionOnly", `${BACKUPS}*/*`, [roleArnOf(config, "etcd-backup")]),
+    allowOnly("NamedWritersOnly", "*", [...functions, ...listDeployRoleArns(config)]),
+    allowOnly("BackupFunctionOnly", `${BACKUPS_S3_PREFIX}*/*`, [getRoleArn(config, "etcd-backup")]),
   ];
 }
 
@@ -111,16 +122,16 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly St
  * Builds the policy of the token issuer's bucket. With IRSA, everyone may read the two files with which AWS verifies
  * service account tokens. No statement allows other accounts anything else.
  */
-export function issuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  const arn = bucketArn(config, bucket);
-  if (!isEnabled(config, "irsa")) return policy(...baseline(config, bucket));
-  return policy(
-    ...baseline(config, bucket, [arn]),
-    allowFor(
+export function buildIssuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  const arn = buildBucketArn(config, bucket);
+  if (!isAddOnOrPartEnabled(config, "irsa")) return buildPolicyDocument(...buildBaselineStatements(config, bucket));
+  return buildPolicyDocument(
+    ...buildBaselineStatements(config, bucket, [arn]),
+    allowPrincipal(
       "PublicFiles",
       "*",
       "s3:GetObject",
-      Object.values(ISSUER_FILES).map((path) => `${arn}/${path}`),
+      Object.values(OIDC_ISSUER_FILE_PATHS).map((path) => `${arn}/${path}`),
     ),
   );
 }

@@ -1,30 +1,35 @@
 /** Builds the IAM permissions with which the `reconcile` Lambda function starts and reboots control plane nodes. */
 import type { StackConfig } from "../../config/schema/schema";
-import { keyAlias, viaService } from "../arns";
-import { ISOLATED_TAG } from "../control-plane/cluster-target";
-import { own } from "../deploy-role/grant";
-import { arn } from "../names";
-import { allow, type Statement } from "./iam-document";
+import { getKmsKeyAlias, getKmsViaService } from "../arns";
+import { ISOLATED_NODE_TAG } from "../control-plane/cluster-target";
+import { requireEnvironmentResourceTag } from "../deploy-role/grant";
+import { buildArn } from "../names";
+import { allowActions, type IamPolicyStatement } from "./iam-document";
 
 /**
  * Builds the statements for rebooting control plane nodes and, with `controlPlane.autoHeal`, for starting them.
  * Isolated nodes are excluded, to preserve evidence.
  */
-export function listHealingStatements(config: StackConfig): readonly Statement[] {
+export function buildAutoHealStatements(config: StackConfig): readonly IamPolicyStatement[] {
   const { autoHeal, count } = config.controlPlane;
   // A single control plane node needs the reboot permission even without `autoHeal`, because it reboots for in-place
   // changes.
   if (!autoHeal && count > 1) return [];
   const actions = ["ec2:RebootInstances", ...(autoHeal ? ["ec2:StartInstances"] : [])];
-  const instances = arn(config, "ec2", "instance/*");
+  const instances = buildArn(config, "ec2", "instance/*");
   return [
-    allow("Repair", actions, instances, own(config, { "aws:ResourceTag/palisade:role": "control-plane" })),
+    allowActions(
+      "Repair",
+      actions,
+      instances,
+      requireEnvironmentResourceTag(config, { "aws:ResourceTag/palisade:role": "control-plane" }),
+    ),
     {
       Sid: "KeepEvidence",
       Effect: "Deny",
       Action: actions,
       Resource: instances,
-      Condition: { Null: { [`aws:ResourceTag/${ISOLATED_TAG}`]: "false" } },
+      Condition: { Null: { [`aws:ResourceTag/${ISOLATED_NODE_TAG}`]: "false" } },
     },
     ...(autoHeal ? [allowVolumeKey(config)] : []),
   ];
@@ -34,10 +39,15 @@ export function listHealingStatements(config: StackConfig): readonly Statement[]
  * Builds the statement for the volumes key. To start an instance, EC2 creates a grant for its encrypted volume with the
  * caller's permissions.
  */
-function allowVolumeKey(config: StackConfig): Statement {
-  return allow("RootVolumeKey", ["kms:CreateGrant", "kms:Decrypt", "kms:DescribeKey"], arn(config, "kms", "key/*"), {
-    StringEquals: { "kms:ViaService": viaService(config, "ec2") },
-    BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
-    "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") },
-  });
+function allowVolumeKey(config: StackConfig): IamPolicyStatement {
+  return allowActions(
+    "RootVolumeKey",
+    ["kms:CreateGrant", "kms:Decrypt", "kms:DescribeKey"],
+    buildArn(config, "kms", "key/*"),
+    {
+      StringEquals: { "kms:ViaService": getKmsViaService(config, "ec2") },
+      BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
+      "ForAnyValue:StringEquals": { "kms:ResourceAliases": getKmsKeyAlias(config, "volumes") },
+    },
+  );
 }

@@ -1,22 +1,22 @@
 /** Finds settings of the stack file that lead to IAM policies that AWS would reject or ignore. */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
-import { spellDocs } from "../../policy/spelling";
+import { formatDocsPath } from "../../policy/spelling";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
-import { buildInlinePolicy } from "../deploy-role/team-permissions";
-import { physicalName } from "../names";
-import { talosRoleTrust } from "../talos-access";
+import { buildTeamInlinePolicy } from "../deploy-role/team-permissions";
+import { getPhysicalName } from "../names";
+import { buildTalosRoleTrustPolicy } from "../talos-access";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
-import { IAM_LIMITS, measurePolicy } from "./iam-document";
+import { countPolicyCharacters, IAM_LIMITS } from "./iam-document";
 import { planWorkerRole } from "./roles";
 
 /**
  * Warns of Talos roles whose trust policy exceeds IAM's default size quota. This is only a warning, because an account
  * can have the quota raised.
  */
-export function warnOfTrustPolicies(config: StackConfig): readonly Problem[] {
+export function warnOfOversizedTrustPolicies(config: StackConfig): readonly Problem[] {
   return TALOS_ROLE_NAMES.flatMap((role) => {
-    const size = measurePolicy(talosRoleTrust(config, role));
+    const size = countPolicyCharacters(buildTalosRoleTrustPolicy(config, role));
     if (size <= IAM_LIMITS.trust) return [];
     return {
       path: `palisade:access.talos.${role}`,
@@ -61,20 +61,25 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn, podPermissions = [] } = config.account;
   const problems: Problem[] = [];
   const checkSize = (path: string, document: object, kind: "managed" | "inline", fix: string): void => {
-    const size = measurePolicy(document);
+    const size = countPolicyCharacters(document);
     const limit = IAM_LIMITS[kind];
     const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
     if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
   };
   checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
-  checkSize("account.deployPermissions", buildInlinePolicy(config)?.document ?? {}, "inline", "combine entries with *");
-  const ofWorkers = planWorkerRole(config).policies.map(({ document }) => document);
-  checkSize("applications.images", ofWorkers, "inline", "name ECR repositories by a shorter common path");
+  checkSize(
+    "account.deployPermissions",
+    buildTeamInlinePolicy(config)?.document ?? {},
+    "inline",
+    "combine entries with *",
+  );
+  const workerDocuments = planWorkerRole(config).policies.map(({ document }) => document);
+  checkSize("applications.images", workerDocuments, "inline", "name ECR repositories by a shorter common path");
   if (podBoundaryArn === undefined && podPermissions.length > 0) {
     problems.push({
       path: "palisade:account.podPermissions",
       message: "has no effect without account.podBoundaryArn",
-      fix: `set that key too (${spellDocs("docs/guides/iam.md")}), or remove this one`,
+      fix: `set that key too (${formatDocsPath("docs/guides/iam.md")}), or remove this one`,
     });
   }
   const hasSeparateBoundary = permissionsBoundaryArn !== undefined && permissionsBoundaryArn !== podBoundaryArn;
@@ -82,10 +87,10 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     problems.push({
       path: "palisade:account.podBoundaryArn",
       message: "needs a different policy in account.permissionsBoundaryArn",
-      fix: `set both keys (${spellDocs("docs/guides/iam.md")}), or remove this one`,
+      fix: `set both keys (${formatDocsPath("docs/guides/iam.md")}), or remove this one`,
     });
   }
-  const roleBoundaryNames = [physicalName(config, "boundary"), physicalName(config, "pod-boundary")];
+  const roleBoundaryNames = [getPhysicalName(config, "boundary"), getPhysicalName(config, "pod-boundary")];
   if (roleBoundaryNames.some((name) => deployBoundaryArn?.endsWith(`:policy/${name}`))) {
     problems.push({
       path: "palisade:account.deployBoundaryArn",

@@ -4,28 +4,34 @@
  */
 import type { StackConfig } from "../../config/schema/schema";
 import {
-  autoscalingRoleArn,
-  deployRoleArns,
-  functionArn,
+  getAlarmTopicArn,
+  getAutoScalingRoleArn,
+  getKmsViaService,
+  getLambdaFunctionArn,
+  getRoleArn,
+  getSecretArnPattern,
+  getTrailArn,
   hasOwnTrail,
-  type JobKey,
-  jobsOf,
-  RESTORE_TEST_CONDITION,
-  roleArnOf,
-  secretArnPattern,
-  topicArn,
-  trailArn,
-  viaService,
+  listDeployRoleArns,
+  listScheduledLambdas,
+  RESTORE_TEST_KMS_CONDITION,
+  type ScheduledLambdaKey,
 } from "../arns";
-import { arn, bucketArn, pathName, rootArn } from "../names";
-import { allowFor, type ConditionBlock, type PolicyDocument, policy, type Statement } from "./iam-document";
+import { buildArn, buildBucketArn, getAccountRootArn, getEnvironmentPathName } from "../names";
+import {
+  allowPrincipal,
+  buildPolicyDocument,
+  type IamConditionBlock,
+  type IamPolicyStatement,
+  type PolicyDocument,
+} from "./iam-document";
 
 /**
  * The actions that the account's IAM administrators get on every key. They can manage the key's whole lifecycle, but
  * not use the key. Without these actions, only AWS Support could repair a key with a wrong policy. With kms:*, any
  * administrator could decrypt.
  */
-export const KEY_ADMINISTRATION = [
+export const KMS_KEY_ADMINISTRATION_ACTIONS = [
   "kms:CancelKeyDeletion",
   "kms:CreateAlias",
   "kms:DeleteAlias",
@@ -50,7 +56,13 @@ export const KEY_ADMINISTRATION = [
   "kms:UpdateKeyDescription",
 ] as const;
 
-const VOLUME_USE = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"] as const;
+const VOLUME_KEY_ACTIONS = [
+  "kms:Encrypt",
+  "kms:Decrypt",
+  "kms:ReEncrypt*",
+  "kms:GenerateDataKey*",
+  "kms:DescribeKey",
+] as const;
 
 /** The `Resource` of a key policy's statements, in which "*" means the key itself. */
 const THIS_KEY = "*";
@@ -60,44 +72,55 @@ const THIS_KEY = "*";
  * roles' IAM policies recognize the environment's keys by a tag, but a new key's tag may take five minutes to take
  * effect. If the roles weren't named here, the first `up` would be denied access to the keys that it has just created.
  */
-function accountAndProgram(config: StackConfig): NonNullable<Statement["Principal"]> {
-  return { AWS: [rootArn(config), ...deployRoleArns(config)] };
+function getAccountAndDeployRoles(config: StackConfig): NonNullable<IamPolicyStatement["Principal"]> {
+  return { AWS: [getAccountRootArn(config), ...listDeployRoleArns(config)] };
 }
 
 /**
  * Builds a statement that allows the account and also names the deploy roles. It is meant for uses that `up` itself
  * needs, such as creating volumes or secrets with a new key.
  */
-function forProgramToo(config: StackConfig, sid: string, actions: readonly string[], when: ConditionBlock): Statement {
-  return { ...forAccount(config, sid, actions, when), Principal: accountAndProgram(config) };
+function allowAccountAndDeployRoles(
+  config: StackConfig,
+  sid: string,
+  actions: readonly string[],
+  condition: IamConditionBlock,
+): IamPolicyStatement {
+  return { ...allowAccount(config, sid, actions, condition), Principal: getAccountAndDeployRoles(config) };
 }
 
 /** Builds a key policy from the administration statement and the given statements for using the key. */
-function keyPolicy(config: StackConfig, use: readonly Statement[]): PolicyDocument {
-  return policy(allowFor("Administration", accountAndProgram(config), KEY_ADMINISTRATION, THIS_KEY), ...use);
+function buildKeyPolicy(config: StackConfig, use: readonly IamPolicyStatement[]): PolicyDocument {
+  return buildPolicyDocument(
+    allowPrincipal("Administration", getAccountAndDeployRoles(config), KMS_KEY_ADMINISTRATION_ACTIONS, THIS_KEY),
+    ...use,
+  );
 }
 
 /**
  * Builds a statement that allows the account's principals, as far as their own IAM policies allow. Naming the account
  * root as the principal delegates the decision to IAM.
  */
-function forAccount(
+function allowAccount(
   config: StackConfig,
   sid: string,
   actions: readonly string[],
-  condition: ConditionBlock,
-): Statement {
-  return allowFor(sid, { AWS: rootArn(config) }, actions, THIS_KEY, {
+  condition: IamConditionBlock,
+): IamPolicyStatement {
+  return allowPrincipal(sid, { AWS: getAccountRootArn(config) }, actions, THIS_KEY, {
     ...condition,
     StringEquals: { "kms:CallerAccount": config.account.id, ...condition["StringEquals"] },
   });
 }
 
-function ec2Use(config: StackConfig, region: string = config.account.region): readonly Statement[] {
-  const throughEc2 = { "kms:ViaService": viaService(config, "ec2", region) };
+function allowUseThroughEc2(
+  config: StackConfig,
+  region: string = config.account.region,
+): readonly IamPolicyStatement[] {
+  const throughEc2 = { "kms:ViaService": getKmsViaService(config, "ec2", region) };
   return [
-    forProgramToo(config, "UseThroughEc2", VOLUME_USE, { StringEquals: throughEc2 }),
-    forProgramToo(config, "GrantThroughEc2", ["kms:CreateGrant"], {
+    allowAccountAndDeployRoles(config, "UseThroughEc2", VOLUME_KEY_ACTIONS, { StringEquals: throughEc2 }),
+    allowAccountAndDeployRoles(config, "GrantThroughEc2", ["kms:CreateGrant"], {
       StringEquals: throughEc2,
       Bool: { "kms:GrantIsForAWSResource": "true" },
     }),
@@ -108,11 +131,11 @@ function ec2Use(config: StackConfig, region: string = config.account.region): re
  * Builds the policy of the key that signs certificates for the Talos API. Only two Lambda functions may sign, and the
  * program reads the public key.
  */
-export function signingKeyPolicy(config: StackConfig): PolicyDocument {
-  const signers = (["talosconfig", "certificate-monitor"] as const).map((key) => roleArnOf(config, key));
-  return keyPolicy(config, [
-    forAccount(config, "Sign", ["kms:Sign"], { ArnEquals: { "aws:PrincipalArn": signers } }),
-    forProgramToo(config, "PublicKey", ["kms:GetPublicKey"], {}),
+export function buildSigningKeyPolicy(config: StackConfig): PolicyDocument {
+  const signers = (["talosconfig", "certificate-monitor"] as const).map((key) => getRoleArn(config, key));
+  return buildKeyPolicy(config, [
+    allowAccount(config, "Sign", ["kms:Sign"], { ArnEquals: { "aws:PrincipalArn": signers } }),
+    allowAccountAndDeployRoles(config, "PublicKey", ["kms:GetPublicKey"], {}),
   ]);
 }
 
@@ -121,21 +144,21 @@ export function signingKeyPolicy(config: StackConfig): PolicyDocument {
  * policy names no role of the cluster, and IAM decides who may use the key through EC2.
  */
 export function buildSnapshotKeyPolicy(config: StackConfig, region?: string): PolicyDocument {
-  return keyPolicy(config, ec2Use(config, region));
+  return buildKeyPolicy(config, allowUseThroughEc2(config, region));
 }
 
 /**
  * Builds the policy of the key for EBS volumes. Everyone who may launch instances can use the key, but only through
  * EC2. The environment's own Auto Scaling role can use it too.
  */
-export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
-  const autoscaling = { AWS: autoscalingRoleArn(config) };
-  return keyPolicy(config, [
-    ...ec2Use(config),
-    allowFor("UseByAutoScaling", autoscaling, VOLUME_USE, THIS_KEY, {
+export function buildVolumesKeyPolicy(config: StackConfig): PolicyDocument {
+  const autoscaling = { AWS: getAutoScalingRoleArn(config) };
+  return buildKeyPolicy(config, [
+    ...allowUseThroughEc2(config),
+    allowPrincipal("UseByAutoScaling", autoscaling, VOLUME_KEY_ACTIONS, THIS_KEY, {
       StringEquals: { "kms:CallerAccount": config.account.id },
     }),
-    allowFor("GrantByAutoScaling", autoscaling, "kms:CreateGrant", THIS_KEY, {
+    allowPrincipal("GrantByAutoScaling", autoscaling, "kms:CreateGrant", THIS_KEY, {
       StringEquals: { "kms:CallerAccount": config.account.id },
       Bool: { "kms:GrantIsForAWSResource": "true" },
     }),
@@ -146,14 +169,18 @@ export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
  * The encryption context value that Secrets Manager sends in place of a secret's ARN when it tests, with the caller's
  * permissions, whether a new secret's key can be used.
  */
-const KEY_TEST = "RequestToValidateKeyAccess";
+const KEY_VALIDATION_CONTEXT = "RequestToValidateKeyAccess";
 
 /**
  * Builds the policy of a key for the secrets whose names start with `secret`. Only the named roles may use the key, and
  * only through Secrets Manager. Writing a secret needs both kms:Decrypt and kms:GenerateDataKey.
  */
-export function secretsKeyPolicy(config: StackConfig, secret: string, roleArns: readonly string[]): PolicyDocument {
-  return keyPolicy(config, [secretUse(config, secret, roleArns)]);
+export function buildSecretsKeyPolicy(
+  config: StackConfig,
+  secret: string,
+  roleArns: readonly string[],
+): PolicyDocument {
+  return buildKeyPolicy(config, [allowUseThroughSecretsManager(config, secret, roleArns)]);
 }
 
 /**
@@ -161,74 +188,83 @@ export function secretsKeyPolicy(config: StackConfig, secret: string, roleArns: 
  * functions. Lambda encrypts the variables with the permissions of whoever deploys the function, and gives the
  * function's role a grant to read them.
  */
-export function machineConfigsKeyPolicy(
+export function buildMachineConfigsKeyPolicy(
   config: StackConfig,
   secret: string,
   roleArns: readonly string[],
 ): PolicyDocument {
-  const throughLambda = { "kms:ViaService": viaService(config, "lambda") };
-  const jobs = [...jobsOf(config), "talosconfig" as const];
-  const byRoles = { ArnEquals: { "aws:PrincipalArn": [...roleArns, ...jobs.map((key) => roleArnOf(config, key))] } };
-  const functionArns = (["reconcile", ...jobs] as const).map((key) => functionArn(config, key));
-  return keyPolicy(config, [
-    secretUse(config, secret, roleArns),
-    forProgramToo(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
+  const throughLambda = { "kms:ViaService": getKmsViaService(config, "lambda") };
+  const jobs = [...listScheduledLambdas(config), "talosconfig" as const];
+  const byRoles = { ArnEquals: { "aws:PrincipalArn": [...roleArns, ...jobs.map((key) => getRoleArn(config, key))] } };
+  const functionArns = (["reconcile", ...jobs] as const).map((key) => getLambdaFunctionArn(config, key));
+  return buildKeyPolicy(config, [
+    allowUseThroughSecretsManager(config, secret, roleArns),
+    allowAccountAndDeployRoles(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
       StringEquals: {
         ...throughLambda,
         "kms:EncryptionContext:aws:lambda:FunctionArn": functionArns,
       },
       ...byRoles,
     }),
-    forProgramToo(config, "GrantThroughLambda", ["kms:CreateGrant"], { StringEquals: throughLambda, ...byRoles }),
+    allowAccountAndDeployRoles(config, "GrantThroughLambda", ["kms:CreateGrant"], {
+      StringEquals: throughLambda,
+      ...byRoles,
+    }),
   ]);
 }
 
-function secretUse(config: StackConfig, secret: string, roleArns: readonly string[]): Statement {
-  return forProgramToo(config, "UseThroughSecretsManager", ["kms:Decrypt", "kms:GenerateDataKey"], {
-    StringEquals: { "kms:ViaService": viaService(config, "secretsmanager") },
-    StringLike: { "kms:EncryptionContext:SecretARN": [secretArnPattern(config, secret), KEY_TEST] },
+function allowUseThroughSecretsManager(
+  config: StackConfig,
+  secret: string,
+  roleArns: readonly string[],
+): IamPolicyStatement {
+  return allowAccountAndDeployRoles(config, "UseThroughSecretsManager", ["kms:Decrypt", "kms:GenerateDataKey"], {
+    StringEquals: { "kms:ViaService": getKmsViaService(config, "secretsmanager") },
+    StringLike: { "kms:EncryptionContext:SecretARN": [getSecretArnPattern(config, secret), KEY_VALIDATION_CONTEXT] },
     ArnEquals: { "aws:PrincipalArn": roleArns },
   });
 }
 
 /** Builds the policy of the key for log groups, the trail's files, and the data of SSM sessions. */
-export function logsKeyPolicy(config: StackConfig): PolicyDocument {
+export function buildLogsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"];
-  const ofLogGroups = {
-    "kms:EncryptionContext:aws:logs:arn": arn(config, "logs", `log-group:${pathName(config, "*")}`),
+  const logGroupContext = {
+    "kms:EncryptionContext:aws:logs:arn": buildArn(config, "logs", `log-group:${getEnvironmentPathName(config, "*")}`),
   };
-  return keyPolicy(config, [
-    allowFor("LogGroups", { Service: viaService(config, "logs") }, use, THIS_KEY, { ArnLike: ofLogGroups }),
+  return buildKeyPolicy(config, [
+    allowPrincipal("LogGroups", { Service: getKmsViaService(config, "logs") }, use, THIS_KEY, {
+      ArnLike: logGroupContext,
+    }),
     // CloudWatch Logs also uses the key on behalf of its caller ("Encrypt log data in CloudWatch Logs", step 2). As in
     // the policy of an AWS managed key, every principal of the account is allowed that use, so only the principal's
     // CloudWatch Logs permissions decide.
     {
-      ...forAccount(config, "UseThroughLogs", use, {
-        StringEquals: { "kms:ViaService": viaService(config, "logs") },
+      ...allowAccount(config, "UseThroughLogs", use, {
+        StringEquals: { "kms:ViaService": getKmsViaService(config, "logs") },
         // The operator has "IfExists" because DescribeKey has no encryption context.
-        ArnLikeIfExists: ofLogGroups,
+        ArnLikeIfExists: logGroupContext,
       }),
       Principal: { AWS: "*" },
     },
-    ...(hasOwnTrail(config) ? trailStatements(config) : []),
-    ...(config.access.bastion === undefined ? [] : sessionStatements(config)),
+    ...(hasOwnTrail(config) ? buildTrailStatements(config) : []),
+    ...(config.access.bastion === undefined ? [] : buildSessionStatements(config)),
   ]);
 }
 
-function trailStatements(config: StackConfig): readonly Statement[] {
+function buildTrailStatements(config: StackConfig): readonly IamPolicyStatement[] {
   const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
-  const fromTrail = { "aws:SourceArn": trailArn(config) };
+  const fromTrail = { "aws:SourceArn": getTrailArn(config) };
   return [
-    allowFor("TrailEncrypt", cloudTrail, "kms:GenerateDataKey*", THIS_KEY, {
-      StringEquals: { ...fromTrail, "kms:EncryptionContext:aws:cloudtrail:arn": trailArn(config) },
+    allowPrincipal("TrailEncrypt", cloudTrail, "kms:GenerateDataKey*", THIS_KEY, {
+      StringEquals: { ...fromTrail, "kms:EncryptionContext:aws:cloudtrail:arn": getTrailArn(config) },
     }),
-    allowFor("TrailDescribeKey", cloudTrail, "kms:DescribeKey", THIS_KEY, { StringEquals: fromTrail }),
-    forAccount(config, "IncidentsThroughS3", ["kms:GenerateDataKey"], {
-      StringEquals: { "kms:ViaService": viaService(config, "s3") },
-      ArnEquals: { "aws:PrincipalArn": deployRoleArns(config) },
+    allowPrincipal("TrailDescribeKey", cloudTrail, "kms:DescribeKey", THIS_KEY, { StringEquals: fromTrail }),
+    allowAccount(config, "IncidentsThroughS3", ["kms:GenerateDataKey"], {
+      StringEquals: { "kms:ViaService": getKmsViaService(config, "s3") },
+      ArnEquals: { "aws:PrincipalArn": listDeployRoleArns(config) },
     }),
-    forAccount(config, "TrailReadThroughS3", ["kms:Decrypt"], {
-      StringEquals: { "kms:ViaService": viaService(config, "s3") },
+    allowAccount(config, "TrailReadThroughS3", ["kms:Decrypt"], {
+      StringEquals: { "kms:ViaService": getKmsViaService(config, "s3") },
     }),
   ];
 }
@@ -238,13 +274,13 @@ function trailStatements(config: StackConfig): readonly Statement[] {
  * user's own credentials, and the bastion's agent decrypts it with the bastion's role. Both are direct calls, which
  * kms:ViaService can't limit, so the statements require a session ID in the encryption context.
  */
-function sessionStatements(config: StackConfig): readonly Statement[] {
-  const ofSession = { Null: { "kms:EncryptionContext:aws:ssm:SessionId": "false" } };
+function buildSessionStatements(config: StackConfig): readonly IamPolicyStatement[] {
+  const hasSessionId = { Null: { "kms:EncryptionContext:aws:ssm:SessionId": "false" } };
   return [
-    forAccount(config, "SessionDataKey", ["kms:GenerateDataKey"], ofSession),
-    forAccount(config, "SessionDecryptOnBastion", ["kms:Decrypt"], {
-      ...ofSession,
-      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "bastion") },
+    allowAccount(config, "SessionDataKey", ["kms:GenerateDataKey"], hasSessionId),
+    allowAccount(config, "SessionDecryptOnBastion", ["kms:Decrypt"], {
+      ...hasSessionId,
+      ArnEquals: { "aws:PrincipalArn": getRoleArn(config, "bastion") },
     }),
   ];
 }
@@ -253,26 +289,26 @@ function sessionStatements(config: StackConfig): readonly Statement[] {
  * Builds the policy of the key that encrypts the objects of one backups bucket, through S3. IAM decides who may write
  * and restore, including the replication role.
  */
-export function backupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
+export function buildBackupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
   // File keys are the only direct use of this key. They let the restore test decrypt snapshots without a user's age
   // identity.
-  const fileKeys = (sid: string, action: string, role: JobKey) =>
-    forAccount(config, sid, [action], {
-      StringEquals: RESTORE_TEST_CONDITION,
-      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, role) },
+  const fileKeys = (sid: string, action: string, role: ScheduledLambdaKey) =>
+    allowAccount(config, sid, [action], {
+      StringEquals: RESTORE_TEST_KMS_CONDITION,
+      ArnEquals: { "aws:PrincipalArn": getRoleArn(config, role) },
     });
-  return keyPolicy(config, [
+  return buildKeyPolicy(config, [
     ...(config.backups === undefined
       ? []
       : [
           fileKeys("WrapFileKeys", "kms:Encrypt", "etcd-backup"),
           fileKeys("OpenFileKeys", "kms:Decrypt", "restore-test"),
         ]),
-    forAccount(
+    allowAccount(
       config,
       "UseThroughS3",
       ["kms:Decrypt", "kms:GenerateDataKey"],
-      throughS3(config, bucket, config.account.region),
+      buildS3Condition(config, bucket, config.account.region),
     ),
   ]);
 }
@@ -281,14 +317,14 @@ export function backupsKeyPolicy(config: StackConfig, bucket: string): PolicyDoc
  * Builds the policy of a backup replica's key. Only the replication role may encrypt with the key, and everyone whom
  * IAM allows to read can decrypt with it to restore.
  */
-export function replicaKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
-  const condition = throughS3(config, bucket, region);
-  return keyPolicy(config, [
-    forAccount(config, "ReplicateThroughS3", ["kms:Encrypt", "kms:GenerateDataKey"], {
+export function buildReplicaKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
+  const condition = buildS3Condition(config, bucket, region);
+  return buildKeyPolicy(config, [
+    allowAccount(config, "ReplicateThroughS3", ["kms:Encrypt", "kms:GenerateDataKey"], {
       ...condition,
-      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+      ArnEquals: { "aws:PrincipalArn": getRoleArn(config, "backup-replication") },
     }),
-    forAccount(config, "RestoreThroughS3", ["kms:Decrypt"], condition),
+    allowAccount(config, "RestoreThroughS3", ["kms:Decrypt"], condition),
   ]);
 }
 
@@ -296,10 +332,10 @@ export function replicaKeyPolicy(config: StackConfig, bucket: string, region: st
  * Returns the condition that limits a key to S3's use for one bucket. The encryption context is the bucket's ARN if the
  * bucket has a bucket key, and otherwise the object's ARN.
  */
-function throughS3(config: StackConfig, bucket: string, region: string) {
-  const context = [bucketArn(config, bucket), `${bucketArn(config, bucket)}/*`];
+function buildS3Condition(config: StackConfig, bucket: string, region: string) {
+  const context = [buildBucketArn(config, bucket), `${buildBucketArn(config, bucket)}/*`];
   return {
-    StringEquals: { "kms:ViaService": viaService(config, "s3", region) },
+    StringEquals: { "kms:ViaService": getKmsViaService(config, "s3", region) },
     ArnLike: { "kms:EncryptionContext:aws:s3:arn": context },
   };
 }
@@ -309,16 +345,16 @@ function throughS3(config: StackConfig, bucket: string, region: string) {
  * aws:SourceArn reaches KMS when EventBridge publishes to an encrypted topic, so such a condition would drop every
  * alarm without an error. Instead, the encryption context limits the key to the alarm topic.
  */
-export function alarmsKeyPolicy(config: StackConfig): PolicyDocument {
+export function buildAlarmsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Decrypt", "kms:GenerateDataKey*"];
-  const ofTopic = { "kms:EncryptionContext:aws:sns:topicArn": topicArn(config) };
-  return keyPolicy(config, [
-    allowFor("EventBridge", { Service: "events.amazonaws.com" }, use, THIS_KEY, { StringEquals: ofTopic }),
-    allowFor("CloudWatchAlarms", { Service: "cloudwatch.amazonaws.com" }, use, THIS_KEY, {
-      StringEquals: { ...ofTopic, "aws:SourceAccount": config.account.id },
+  const topicContext = { "kms:EncryptionContext:aws:sns:topicArn": getAlarmTopicArn(config) };
+  return buildKeyPolicy(config, [
+    allowPrincipal("EventBridge", { Service: "events.amazonaws.com" }, use, THIS_KEY, { StringEquals: topicContext }),
+    allowPrincipal("CloudWatchAlarms", { Service: "cloudwatch.amazonaws.com" }, use, THIS_KEY, {
+      StringEquals: { ...topicContext, "aws:SourceAccount": config.account.id },
     }),
-    forAccount(config, "PublishThroughSns", use, {
-      StringEquals: { ...ofTopic, "kms:ViaService": viaService(config, "sns") },
+    allowAccount(config, "PublishThroughSns", use, {
+      StringEquals: { ...topicContext, "kms:ViaService": getKmsViaService(config, "sns") },
     }),
   ]);
 }

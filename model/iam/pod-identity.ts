@@ -3,20 +3,20 @@
  * their issuer and its signing keys. Each role names the one service account that may assume it.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { type RoleKey, roleArnOf } from "../arns";
-import { defined } from "../defined";
-import { type PodIdentity, podIdentityFor, TOKEN_AUDIENCE } from "../kubernetes/aws-identity";
-import { arn } from "../names";
-import { issuerUrl } from "../storage";
-import { ISSUER_FILES } from "./bucket-policies";
-import { policy } from "./iam-document";
-import type { TrustDocument } from "./role-policies";
+import { getRoleArn, type IamRoleKey } from "../arns";
+import { AWS_TOKEN_AUDIENCE, buildPodAwsIdentity, type PodAwsIdentity } from "../kubernetes/aws-identity";
+import { buildArn } from "../names";
+import { omitUndefined } from "../optional-properties";
+import { getTokenIssuerUrl } from "../storage";
+import { OIDC_ISSUER_FILE_PATHS } from "./bucket-policies";
+import { buildPolicyDocument } from "./iam-document";
+import type { TrustPolicyDocument } from "./role-policies";
 
 /** Renders the issuer's OpenID discovery document, with the content that the API server serves at the same path. */
-export function issuerConfiguration(issuer: string): string {
+export function renderOidcDiscoveryDocument(issuer: string): string {
   return JSON.stringify({
     issuer,
-    jwks_uri: `${issuer}/${ISSUER_FILES.keys}`,
+    jwks_uri: `${issuer}/${OIDC_ISSUER_FILE_PATHS.keys}`,
     response_types_supported: ["id_token"],
     subject_types_supported: ["public"],
     id_token_signing_alg_values_supported: ["RS256"],
@@ -24,8 +24,8 @@ export function issuerConfiguration(issuer: string): string {
 }
 
 /** Returns the ARN of the IAM OIDC provider that makes AWS trust the cluster's token issuer. */
-export function identityProviderArn(config: StackConfig): string {
-  return arn(config, "iam", `oidc-provider/${issuerUrl(config).replace("https://", "")}`, "");
+export function getOidcProviderArn(config: StackConfig): string {
+  return buildArn(config, "iam", `oidc-provider/${getTokenIssuerUrl(config).replace("https://", "")}`, "");
 }
 
 /**
@@ -33,24 +33,28 @@ export function identityProviderArn(config: StackConfig): string {
  * works only through an STS endpoint in those VPCs, because other requests have no aws:SourceVpcArn (IAM User Guide,
  * "Use VPC condition keys to control federated access").
  */
-export function podTrust(config: StackConfig, namespace: string, serviceAccount: string): TrustDocument {
-  const issuer = issuerUrl(config).replace("https://", "");
-  return policy({
+export function buildServiceAccountTrustPolicy(
+  config: StackConfig,
+  namespace: string,
+  serviceAccount: string,
+): TrustPolicyDocument {
+  const issuer = getTokenIssuerUrl(config).replace("https://", "");
+  return buildPolicyDocument({
     Sid: "Assume",
     Effect: "Allow",
-    Principal: { Federated: identityProviderArn(config) },
+    Principal: { Federated: getOidcProviderArn(config) },
     Action: "sts:AssumeRoleWithWebIdentity",
     Condition: {
       StringEquals: {
-        [`${issuer}:aud`]: TOKEN_AUDIENCE,
+        [`${issuer}:aud`]: AWS_TOKEN_AUDIENCE,
         [`${issuer}:sub`]: `system:serviceaccount:${namespace}:${serviceAccount}`,
-        ...defined({ "aws:SourceVpcArn": config.access.podRoleVpcArns }),
+        ...omitUndefined({ "aws:SourceVpcArn": config.access.podRoleVpcArns }),
       },
     },
   });
 }
 
 /** Returns the settings with which a pod assumes one of the environment's IAM roles. */
-export function podIdentity(config: StackConfig, role: RoleKey): PodIdentity {
-  return podIdentityFor(roleArnOf(config, role), config.account.region);
+export function planPodIdentity(config: StackConfig, role: IamRoleKey): PodAwsIdentity {
+  return buildPodAwsIdentity(getRoleArn(config, role), config.account.region);
 }

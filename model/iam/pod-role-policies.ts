@@ -1,26 +1,26 @@
 /** Builds the IAM policies of the add-ons. Each add-on has its own role, which only its service account can assume. */
 
-import { listHostedNames } from "../../config/schema/gateways";
-import { arnPartition } from "../../config/schema/regions";
+import { listRoute53GatewayNames } from "../../config/schema/gateways";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERTS, keyAlias, type LogGroupKey, logGroupArn, viaService } from "../arns";
-import { arn, clusterTags, physicalName } from "../names";
-import { allow, type PolicyDocument, policy } from "./iam-document";
+import { ALERT_LOG_GROUP_KEYS, getKmsKeyAlias, getKmsViaService, getLogGroupArn, type LogGroupKey } from "../arns";
+import { buildArn, getClusterTags, getPhysicalName } from "../names";
+import { allowActions, buildPolicyDocument, type PolicyDocument } from "./iam-document";
 
 /**
  * Builds the IAM policy of the EBS CSI driver. The driver may manage the volumes and snapshots with the cluster's tag,
  * and attach volumes only to this cluster's nodes.
  */
-export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
-  const [clusterTag] = Object.entries(clusterTags(config));
+export function buildEbsDriverPolicy(config: StackConfig): PolicyDocument {
+  const [clusterTag] = Object.entries(getClusterTags(config));
   const [tag, value] = clusterTag ?? ["", ""];
   const requested = { StringEquals: { [`aws:RequestTag/${tag}`]: value } };
   const owned = { StringEquals: { [`aws:ResourceTag/${tag}`]: value } };
-  const volumes = arn(config, "ec2", "volume/*");
+  const volumes = buildArn(config, "ec2", "volume/*");
   // A snapshot's ARN has no account.
-  const snapshots = `arn:${arnPartition(config.account.region)}:ec2:${config.account.region}::snapshot/*`;
-  return policy(
-    allow(
+  const snapshots = `arn:${getArnPartition(config.account.region)}:ec2:${config.account.region}::snapshot/*`;
+  return buildPolicyDocument(
+    allowActions(
       "Look",
       [
         "ec2:DescribeAvailabilityZones",
@@ -33,16 +33,16 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       ],
       "*",
     ),
-    allow("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
+    allowActions("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
     // The driver reads a volume type's IOPS limit from the error of a dry run. If the dry run is denied, the driver
     // silently caps gp3 at 16,000 IOPS.
-    allow("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
+    allowActions("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
       StringEquals: { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" },
       "ForAllValues:StringEquals": { "aws:TagKeys": ["CSIVolumeName"] },
     }),
     // This statement authorizes the new volume of a clone. The statement "Use" authorizes the source volume.
-    allow("Clone", ["ec2:CopyVolumes"], volumes, requested),
-    allow(
+    allowActions("Clone", ["ec2:CopyVolumes"], volumes, requested),
+    allowActions(
       "Use",
       [
         "ec2:AttachVolume",
@@ -53,23 +53,23 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
         "ec2:DetachVolume",
         "ec2:ModifyVolume",
       ],
-      [volumes, snapshots, arn(config, "ec2", "instance/*")],
+      [volumes, snapshots, buildArn(config, "ec2", "instance/*")],
       owned,
     ),
     // IAM limits which volumes the driver may delete, because a StorageClass with `Retain` would protect neither
     // existing volumes nor those of other classes.
-    allow("DeleteVolumes", ["ec2:DeleteVolume"], volumes, {
+    allowActions("DeleteVolumes", ["ec2:DeleteVolume"], volumes, {
       StringEquals: {
         ...owned.StringEquals,
         ...(config.protection.disposable ? {} : { "aws:ResourceTag/palisade:disposable": "true" }),
       },
     }),
-    allow("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
+    allowActions("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
       StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
     }),
     // A VolumeAttributesClass needs to change a volume's tags. The tags that this policy, backups and restores rely on
     // can't be changed. The driver's other tags hold the parameters iopsPerGB and allowAutoIOPSIncreaseOnModify.
-    allow("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
+    allowActions("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
       ...owned,
       // The request must name tag keys, because a call without keys would remove all tags.
       Null: { "aws:TagKeys": "false" },
@@ -86,7 +86,7 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       // StringNotLike does not.
       "ForAllValues:StringNotEqualsIgnoreCase": { "aws:TagKeys": ["palisade:disposable", "palisade:environment", tag] },
     }),
-    allow(
+    allowActions(
       "Encrypt",
       [
         "kms:CreateGrant",
@@ -96,12 +96,12 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
         "kms:ReEncryptFrom",
         "kms:ReEncryptTo",
       ],
-      arn(config, "kms", "key/*"),
+      buildArn(config, "kms", "key/*"),
       {
-        StringEquals: { "kms:ViaService": viaService(config, "ec2") },
+        StringEquals: { "kms:ViaService": getKmsViaService(config, "ec2") },
         // The operator has "IfExists" because only requests for a grant have this condition key.
         BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
-        "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") },
+        "ForAnyValue:StringEquals": { "kms:ResourceAliases": getKmsKeyAlias(config, "volumes") },
       },
     ),
   );
@@ -111,10 +111,10 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
  * Builds the IAM policy of the cluster autoscaler, which may resize this environment's worker groups. The autoscaler
  * can't read launch templates, because their user data contains the nodes' tokens.
  */
-export function autoscalerPolicy(config: StackConfig): PolicyDocument {
-  const groups = `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "worker")}-*`;
-  return policy(
-    allow(
+export function buildAutoscalerPolicy(config: StackConfig): PolicyDocument {
+  const groups = `autoScalingGroup:*:autoScalingGroupName/${getPhysicalName(config, "worker")}-*`;
+  return buildPolicyDocument(
+    allowActions(
       "Look",
       [
         "autoscaling:DescribeAutoScalingGroups",
@@ -124,10 +124,10 @@ export function autoscalerPolicy(config: StackConfig): PolicyDocument {
       ],
       "*",
     ),
-    allow(
+    allowActions(
       "Scale",
       ["autoscaling:SetDesiredCapacity", "autoscaling:TerminateInstanceInAutoScalingGroup"],
-      arn(config, "autoscaling", groups),
+      buildArn(config, "autoscaling", groups),
     ),
   );
 }
@@ -136,15 +136,15 @@ export function autoscalerPolicy(config: StackConfig): PolicyDocument {
  * Builds the IAM policy of cert-manager, which may change only the TXT records that prove ownership of the
  * applications' names to Let's Encrypt.
  */
-export function certificatePolicy(config: StackConfig): PolicyDocument {
-  const names = listHostedNames(config.applications);
-  const route53 = `arn:${arnPartition(config.account.region)}:route53:::`;
+export function buildCertManagerPolicy(config: StackConfig): PolicyDocument {
+  const names = listRoute53GatewayNames(config.applications);
+  const route53 = `arn:${getArnPartition(config.account.region)}:route53:::`;
   const zones = [...new Set(names.map(({ hostedZoneId }) => `${route53}hostedzone/${hostedZoneId}`))];
   const records = [...new Set(names.map(({ name }) => `_acme-challenge.${name.replace("*.", "")}`))];
-  return policy(
-    allow("Wait", ["route53:GetChange"], `${route53}change/*`),
-    allow("Look", ["route53:ListResourceRecordSets"], zones),
-    allow("Prove", ["route53:ChangeResourceRecordSets"], zones, {
+  return buildPolicyDocument(
+    allowActions("Wait", ["route53:GetChange"], `${route53}change/*`),
+    allowActions("Look", ["route53:ListResourceRecordSets"], zones),
+    allowActions("Prove", ["route53:ChangeResourceRecordSets"], zones, {
       "ForAllValues:StringEquals": {
         "route53:ChangeResourceRecordSetsNormalizedRecordNames": records,
         "route53:ChangeResourceRecordSetsRecordTypes": ["TXT"],
@@ -154,7 +154,7 @@ export function certificatePolicy(config: StackConfig): PolicyDocument {
 }
 
 /** Builds the IAM policy of a log forwarder, which may append to the given log groups and to the alert log groups. */
-export function logForwarderPolicy(config: StackConfig, groups: readonly LogGroupKey[]): PolicyDocument {
-  const streams = [...groups, ...ALERTS].map((key) => `${logGroupArn(config, key)}:*`);
-  return policy(allow("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));
+export function buildLogForwarderPolicy(config: StackConfig, groups: readonly LogGroupKey[]): PolicyDocument {
+  const streams = [...groups, ...ALERT_LOG_GROUP_KEYS].map((key) => `${getLogGroupArn(config, key)}:*`);
+  return buildPolicyDocument(allowActions("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));
 }

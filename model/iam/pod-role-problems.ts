@@ -3,13 +3,22 @@
  * policy, so otherwise only the running pod would show the problem.
  */
 
-import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../../config/schema/requirements";
+import {
+  DEFAULT_REQUIREMENTS_PIN,
+  isRequirementEnforced,
+  type RequirementsVersion,
+} from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
-import { spellDocs } from "../../policy/spelling";
-import { findUncovered, matches, type PodBoundary, readList } from "../deploy-role/pod-boundary";
-import { grouped } from "../grouped";
+import { formatDocsPath } from "../../policy/spelling";
+import {
+  findPermissionsOutsideBoundary,
+  matchesIamPattern,
+  type PodBoundary,
+  readPolicyElementList,
+} from "../deploy-role/pod-boundary";
+import { groupByKey } from "../grouping";
 import type { EndpointsPlan } from "../network/endpoints";
-import { IAM_LIMITS, measurePolicy, type Statement } from "./iam-document";
+import { countPolicyCharacters, IAM_LIMITS, type IamPolicyStatement } from "./iam-document";
 
 /** An S3 bucket that a team's program creates. */
 export interface TeamBucket {
@@ -20,7 +29,7 @@ export interface TeamBucket {
 }
 
 /** The settings that can restrict the AWS calls of a pod's role, such as its boundary and the VPC endpoints. */
-export interface PodLimits extends PodBoundary {
+export interface PodRoleRestrictions extends PodBoundary {
   readonly region: string;
   readonly buckets?: readonly TeamBucket[];
   readonly deployPermissions?: StackConfig["account"]["deployPermissions"];
@@ -33,8 +42,8 @@ export interface PodLimits extends PodBoundary {
  * Lists the reasons why a pod role's policy would not work, each with its fix. If the policy is a secret, the messages
  * quote no part of it.
  */
-export function findPodRoleProblems(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
-  const size = measurePolicy(text);
+export function findPodRoleProblems(text: string, isSecret: boolean, limits: PodRoleRestrictions): readonly string[] {
+  const size = countPolicyCharacters(text);
   if (size > IAM_LIMITS.inline)
     return [`IAM allows a policy of ${IAM_LIMITS.inline} characters, got ${size}; combine resources with *`];
   const policy = parsePolicy(text);
@@ -45,17 +54,17 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
     return [`${deniedBy} does not allow ${deniedText}; ${fix}`];
   };
   const { knownBoundary } = limits;
-  const blocked = findBlocked(policy, limits).filter((one) => !onlyWarns(one, limits));
+  const blocked = findBlockedPermissions(policy, limits).filter((permission) => !isOnlyWarning(permission, limits));
   const listBlocked = (isWanted: (action: string, resource: string) => boolean): readonly string[] =>
     blocked
       .filter(({ action, resource }) => isWanted(action, resource))
-      .map((one) => `${one.action} on ${one.resource}`);
+      .map((permission) => `${permission.action} on ${permission.resource}`);
   const isS3 = (action: string): boolean => /^s3:/i.test(action);
   return [
     ...describe(
       `the boundary ${knownBoundary?.name}`,
-      knownBoundary === undefined ? [] : findUncovered(policy, knownBoundary),
-      `${knownBoundary?.isShared ? "set account.podBoundaryArn, " : ""}add that to account.podPermissions and run bootstrap (${spellDocs("docs/guides/iam.md")})`,
+      knownBoundary === undefined ? [] : findPermissionsOutsideBoundary(policy, knownBoundary),
+      `${knownBoundary?.isShared ? "set account.podBoundaryArn, " : ""}add that to account.podPermissions and run bootstrap (${formatDocsPath("docs/guides/iam.md")})`,
     ),
     ...describe(
       "the policy of the VPC's S3 endpoint",
@@ -79,12 +88,14 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
  * Lists the warnings about a pod role's policy. They aren't errors because the calls may still work: a bucket may be in
  * another region, and the deploy role may have other policies.
  */
-export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
-  const doubtful = findBlocked(parsePolicy(text), limits).filter((one) => onlyWarns(one, limits));
+export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodRoleRestrictions): readonly string[] {
+  const doubtful = findBlockedPermissions(parsePolicy(text), limits).filter((permission) =>
+    isOnlyWarning(permission, limits),
+  );
   const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
   const deniedText = isSecret ? "all of its secret policy" : denied;
   const blocked = `the policy of the VPC's S3 endpoint does not allow ${deniedText}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`;
-  const undeployable = (isSecret ? [] : listUndeployable(parsePolicy(text), limits)).map(
+  const undeployable = (isSecret ? [] : listUndeployableBuckets(parsePolicy(text), limits)).map(
     (arn) =>
       `the deploy role may not create its bucket; add { actions: ["s3:*"], resources: ["${arn}"] } to account.deployPermissions, and run bootstrap`,
   );
@@ -95,31 +106,33 @@ export function findPodRoleWarnings(text: string, isSecret: boolean, limits: Pod
  * Returns lines of advice, with the YAML of every stack file entry that the role and its buckets lack. The lines quote
  * the policy, so don't call this for a secret policy.
  */
-export function describeMissingEntries(text: string, limits: PodLimits): readonly string[] {
+export function describeMissingStackFileEntries(text: string, limits: PodRoleRestrictions): readonly string[] {
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
-  const uncovered = boundary === undefined ? [] : findUncovered(policy, boundary);
+  const uncovered = boundary === undefined ? [] : findPermissionsOutsideBoundary(policy, boundary);
   // A role that outgrows the shared boundary needs a new pod boundary, which starts empty and so lacks all of its
   // permissions.
-  const isNew = boundary?.isShared === true && uncovered.length > 0;
+  const needsNewBoundary = boundary?.isShared === true && uncovered.length > 0;
   const permissions = listPermissions(policy);
-  const missing = permissions.filter(({ action, resource }) => isNew || uncovered.includes(`${action} on ${resource}`));
-  const blocked = findBlocked(policy, limits).map(({ resource }) => resource);
+  const missing = permissions.filter(
+    ({ action, resource }) => needsNewBoundary || uncovered.includes(`${action} on ${resource}`),
+  );
+  const blocked = findBlockedPermissions(policy, limits).map(({ resource }) => resource);
 
-  const toDeploy = listUndeployable(policy, limits).map((resource) => ({ action: "s3:*", resource }));
+  const toDeploy = listUndeployableBuckets(policy, limits).map((resource) => ({ action: "s3:*", resource }));
   const account = nestYaml("palisade:account", [
-    ...(isNew ? [`podBoundaryArn: ${permissionsBoundary?.replace(/boundary$/, "pod-boundary")}`] : []),
+    ...(needsNewBoundary ? [`podBoundaryArn: ${permissionsBoundary?.replace(/boundary$/, "pod-boundary")}`] : []),
     ...nestYaml("deployPermissions", renderPermissionEntries(toDeploy)),
     ...nestYaml("podPermissions", renderPermissionEntries(missing)),
   ]);
   const network = nestYaml("palisade:network", [
-    ...nestYaml("workloadBuckets", renderArnMatches(blocked, BUCKET)),
+    ...nestYaml("workloadBuckets", renderArnMatches(blocked, BUCKET_ARN_PATTERN)),
     ...nestYaml("workloadAccounts", renderArnMatches(blocked, NON_S3_ACCOUNT_PATTERN)),
   ]);
   const yaml = nestYaml("config", [...account, ...network]);
   const lacksProvider = permissions.some(({ resource }) => findBucket(resource, limits)?.lacksProvider);
   // The program may create a bucket that isn't known here, if it is declared after the role or named by an output.
-  const hasUnknown = blocked.some((arn) => BUCKET.test(arn) && !findBucket(arn, limits));
+  const hasUnknown = blocked.some((arn) => BUCKET_ARN_PATTERN.test(arn) && !findBucket(arn, limits));
   return [
     ...(hasUnknown ? ["If the program creates the bucket, allow s3:* on it in deployPermissions too."] : []),
     ...(lacksProvider ? ["Create the bucket with the option { provider: cluster.aws }."] : []),
@@ -130,7 +143,7 @@ export function describeMissingEntries(text: string, limits: PodLimits): readonl
   ];
 }
 
-const BUCKET = /^arn:[^:]+:s3:::([a-z0-9.-]+)(?:\/|$)/;
+const BUCKET_ARN_PATTERN = /^arn:[^:]+:s3:::([a-z0-9.-]+)(?:\/|$)/;
 
 /** The pattern that captures the account ID in an ARN of any service except S3. */
 const NON_S3_ACCOUNT_PATTERN = /^arn:[^:]+:(?!s3:)[^:]+:[^:]*:(\d{12}):/;
@@ -148,25 +161,28 @@ function renderArnMatches(arns: readonly string[], pattern: RegExp): readonly st
 
 /** Renders permissions as YAML entries for the stack file, with one entry for each resource. */
 function renderPermissionEntries(permissions: readonly Permission[]): readonly string[] {
-  const byResource = grouped(permissions, ({ resource }) => resource);
+  const byResource = groupByKey(permissions, ({ resource }) => resource);
   return [...byResource].flatMap(([resource, group]) => [
     `- actions: [${group.map(({ action }) => JSON.stringify(action)).join(", ")}]`,
     `  resources: [${JSON.stringify(resource)}]`,
   ]);
 }
 
-function findBucket(arn: string, { buckets }: PodLimits): TeamBucket | undefined {
-  return buckets?.find(({ name }) => name === BUCKET.exec(arn)?.[1]);
+function findBucket(arn: string, { buckets }: PodRoleRestrictions): TeamBucket | undefined {
+  return buckets?.find(({ name }) => name === BUCKET_ARN_PATTERN.exec(arn)?.[1]);
 }
 
 /**
  * Lists the ARNs of the policy's buckets that the program creates, but that no entry of `account.deployPermissions`
  * allows creating.
  */
-function listUndeployable(policy: unknown, limits: PodLimits): readonly string[] {
-  const entries = limits.deployPermissions?.filter(({ actions }) => matches(actions, "s3:CreateBucket", "i")) ?? [];
+function listUndeployableBuckets(policy: unknown, limits: PodRoleRestrictions): readonly string[] {
+  const entries =
+    limits.deployPermissions?.filter(({ actions }) => matchesIamPattern(actions, "s3:CreateBucket", "i")) ?? [];
   const arns = new Set(listPermissions(policy).map(({ resource }) => resource.replace(/\/.*/, "")));
-  return [...arns].filter((arn) => findBucket(arn, limits) && !entries.some((one) => matches(one.resources, arn, "")));
+  return [...arns].filter(
+    (arn) => findBucket(arn, limits) && !entries.some((entry) => matchesIamPattern(entry.resources, arn, "")),
+  );
 }
 
 function parsePolicy(text: string): unknown {
@@ -181,9 +197,9 @@ function parsePolicy(text: string): unknown {
  * Returns whether a blocked permission is only a warning, because its bucket may be in another region. A bucket's ARN
  * has no region, and calls to other regions leave through the NAT gateway instead of the VPC endpoint.
  */
-function onlyWarns({ resource }: Permission, limits: PodLimits): boolean {
-  const { surroundings, requirements = DEFAULT_PIN } = limits;
-  if (findBucket(resource, limits)?.isInHomeRegion && isEnforced("0.4.0", requirements)) return false;
+function isOnlyWarning({ resource }: Permission, limits: PodRoleRestrictions): boolean {
+  const { surroundings, requirements = DEFAULT_REQUIREMENTS_PIN } = limits;
+  if (findBucket(resource, limits)?.isInHomeRegion && isRequirementEnforced("0.4.0", requirements)) return false;
   return surroundings?.isolated !== true && /^arn:[^:]+:s3::/.test(resource);
 }
 
@@ -201,31 +217,33 @@ interface Permission {
  * Lists the permissions for which a VPC endpoint's policy allows no call. A permission with a wildcard isn't listed if
  * some matching call is allowed.
  */
-function findBlocked(policy: unknown, limits: PodLimits): readonly Permission[] {
+function findBlockedPermissions(policy: unknown, limits: PodRoleRestrictions): readonly Permission[] {
   return listPermissions(policy).filter((permission) => !permission.isIndirect && isBlocked(permission, limits));
 }
 
 function listPermissions(policy: unknown): readonly Permission[] {
-  return readList(policy, "Statement").flatMap((statement) => {
-    const read = (name: string) => readList(statement, name).map(String);
-    const isIndirect = /kms:ViaService/i.test(JSON.stringify(readList(statement, "Condition")));
+  return readPolicyElementList(policy, "Statement").flatMap((statement) => {
+    const read = (name: string) => readPolicyElementList(statement, name).map(String);
+    const isIndirect = /kms:ViaService/i.test(JSON.stringify(readPolicyElementList(statement, "Condition")));
     if (!read("Effect").includes("Allow")) return [];
     return read("Action").flatMap((action) => read("Resource").map((resource) => ({ action, resource, isIndirect })));
   });
 }
 
-function isBlocked({ action, resource }: Permission, { endpoints, region }: PodLimits): boolean {
+function isBlocked({ action, resource }: Permission, { endpoints, region }: PodRoleRestrictions): boolean {
   const [prefix] = action.toLowerCase().split(":");
   const [, , service, resourceRegion = "", account = ""] = resource.split(":");
   if (endpoints === undefined || service !== (prefix === "sts" ? "iam" : prefix)) return false;
   if (resourceRegion !== "" && resourceRegion !== region) return false;
   const endpoint =
-    prefix === "s3" ? endpoints.s3 : endpoints.interfaces.find((one) => one.service.split(".")[0] === prefix);
-  const isOwner = ({ Condition = {} }: Statement): boolean =>
+    prefix === "s3"
+      ? endpoints.s3
+      : endpoints.interfaces.find((candidate) => candidate.service.split(".")[0] === prefix);
+  const isOwner = ({ Condition = {} }: IamPolicyStatement): boolean =>
     Object.values(Condition).every((keys) => [keys["aws:ResourceAccount"] ?? account].flat().includes(account));
   // Object paths are removed from S3 ARNs, because the endpoints' statements treat all objects of a bucket alike.
   const trim = (arn: string): string => (prefix === "s3" ? arn.replace(/\/.*/, "") : arn).replace(/\$\{[^}]*\}/g, "*");
-  const allows = (statement: Statement): boolean =>
+  const allows = (statement: IamPolicyStatement): boolean =>
     overlaps([statement.Action].flat(), action, "i") &&
     overlaps([statement.Resource].flat().map(trim), trim(resource), "") &&
     (!/^\d{12}$/.test(account) || isOwner(statement));
@@ -233,5 +251,7 @@ function isBlocked({ action, resource }: Permission, { endpoints, region }: PodL
 }
 
 function overlaps(patterns: readonly string[], other: string, flags: string): boolean {
-  return patterns.some((pattern) => matches(pattern, other, flags) || matches(other, pattern, flags));
+  return patterns.some(
+    (pattern) => matchesIamPattern(pattern, other, flags) || matchesIamPattern(other, pattern, flags),
+  );
 }

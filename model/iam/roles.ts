@@ -1,63 +1,75 @@
 /** Plans the environment's IAM roles. Their ARNs follow from names in the plan, so all are known before deployment. */
 
-import { listHostedNames } from "../../config/schema/gateways";
+import { listRoute53GatewayNames } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
 import {
-  CERT_MANAGER,
-  CLUSTER_AUTOSCALER,
-  LOG_FORWARDER,
-  VOLUME_DRIVER,
-  WORKER_LOG_FORWARDER,
-} from "../add-ons/accounts";
-import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNameOf } from "../arns";
-import { defined } from "../defined";
-import { planForwardings } from "../monitoring/event-rules";
-import { arn } from "../names";
-import { scales } from "../nodes";
+  AUTOSCALER_SERVICE_ACCOUNT,
+  CERT_MANAGER_SERVICE_ACCOUNT,
+  CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
+  EBS_DRIVER_SERVICE_ACCOUNT,
+  WORKER_LOG_FORWARDER_ACCOUNT,
+} from "../add-ons/service-accounts";
+import {
+  getRoleArn,
+  getRoleName,
+  hasBackupReplicas,
+  hasOwnTrail,
+  type IamRoleKey,
+  type ScheduledLambdaKey,
+} from "../arns";
+import { planEventForwardingRules } from "../monitoring/event-rules";
+import { buildArn } from "../names";
+import { hasAutoscaledPool } from "../nodes";
+import { omitUndefined } from "../optional-properties";
 import { listEcrRepositories } from "../registries";
 import {
-  allowDailyWork,
-  allowHealthCheck,
-  nodeFinding,
-  signing,
-  talosconfigAsking,
-  talosRoleTrust,
+  buildCertificateSigningPolicy,
+  buildClusterStatusReadPolicy,
+  buildHealthCheckPolicy,
+  buildNodeDiscoveryPolicy,
+  buildTalosconfigRequestPolicy,
+  buildTalosRoleTrustPolicy,
 } from "../talos-access";
 import { listKubectlRoles, TALOS_ROLE_NAMES } from "../talos-roles";
-import { backupWriting, restoreTesting, volumeSnapshotting } from "./backup-policies";
+import { buildBackupWriterPolicy, buildRestoreTestPolicy, buildVolumeSnapshotPolicy } from "./backup-policies";
 import type { PolicyDocument } from "./iam-document";
-import { podTrust } from "./pod-identity";
-import { autoscalerPolicy, certificatePolicy, logForwarderPolicy, volumeDriverPolicy } from "./pod-role-policies";
+import { buildServiceAccountTrustPolicy } from "./pod-identity";
 import {
-  allowMemberRemoval,
-  clusterMarking,
-  controlPlaneReading,
-  lambdaRuntime,
-  workerDepartures,
+  buildAutoscalerPolicy,
+  buildCertManagerPolicy,
+  buildEbsDriverPolicy,
+  buildLogForwarderPolicy,
+} from "./pod-role-policies";
+import {
+  buildClusterMarkerPolicy,
+  buildControlPlaneAccessPolicy,
+  buildLambdaRuntimePolicy,
+  buildMemberRemovalPolicy,
+  buildWorkerLifecyclePolicy,
 } from "./reconcile-policies";
 import {
-  allowImagePulls,
-  bundleReading,
-  cloudControllerPolicy,
-  flowLogPolicy,
-  forwardingPolicy,
-  machineConfigReading,
-  nodeSecretsDeny,
-  PASSED_TO,
-  replicationPolicy,
-  sessionAgentPolicy,
-  type TrustDocument,
-  trailDeliveryPolicy,
-  trustService,
+  buildBackupReplicationPolicy,
+  buildCloudControllerPolicy,
+  buildEcrPullPolicy,
+  buildEventForwardingPolicy,
+  buildFlowLogPolicy,
+  buildMachineConfigReadPolicy,
+  buildNodeSecretsDenyPolicy,
+  buildSecretsBundleReadPolicy,
+  buildServiceTrustPolicy,
+  buildSsmAgentPolicy,
+  buildTrailDeliveryPolicy,
+  SERVICE_PRINCIPAL_BY_ROLE,
+  type TrustPolicyDocument,
 } from "./role-policies";
 
 export interface RolePlan {
-  readonly key: RoleKey;
+  readonly key: IamRoleKey;
   readonly name: string;
   readonly arn: string;
   readonly description: string;
   /** The trust policy, which defines who may assume the role. */
-  readonly trust: TrustDocument;
+  readonly trust: TrustPolicyDocument;
   /** The role's inline policies. The list is empty if the role has no permissions. */
   readonly policies: readonly { readonly name: string; readonly document: PolicyDocument }[];
   /** The ARN of the managed policy that is the role's permissions boundary, if the configuration has one. */
@@ -66,136 +78,143 @@ export interface RolePlan {
   readonly instanceProfile?: string;
 }
 
-interface RoleParts {
+interface RoleSettings {
   readonly description: string;
   /** The trust policy. The default trusts the role's AWS service, with a condition on `sourceArn` if that is set. */
-  readonly trust?: TrustDocument;
+  readonly trust?: TrustPolicyDocument;
   readonly sourceArn?: string | readonly string[];
   /** The documents of the inline policies, keyed by policy name. */
   readonly policies: Readonly<Record<string, PolicyDocument>>;
 }
 
-function role(config: StackConfig, key: RoleKey, parts: RoleParts): RolePlan {
+function planRole(config: StackConfig, key: IamRoleKey, parts: RoleSettings): RolePlan {
   const boundary = config.account.permissionsBoundaryArn;
   return {
     key,
-    name: roleNameOf(config, key),
-    arn: roleArnOf(config, key),
+    name: getRoleName(config, key),
+    arn: getRoleArn(config, key),
     description: parts.description,
-    trust: parts.trust ?? trustService(config, key, parts.sourceArn),
+    trust: parts.trust ?? buildServiceTrustPolicy(config, key, parts.sourceArn),
     policies: Object.entries(parts.policies).map(([name, document]) => ({ name, document })),
-    ...defined({ permissionsBoundary: boundary }),
-    ...(PASSED_TO[key] === "ec2.amazonaws.com" && { instanceProfile: roleNameOf(config, key) }),
+    ...omitUndefined({ permissionsBoundary: boundary }),
+    ...(SERVICE_PRINCIPAL_BY_ROLE[key] === "ec2.amazonaws.com" && { instanceProfile: getRoleName(config, key) }),
   };
 }
 
 export function planWorkerRole(config: StackConfig): RolePlan {
   const repositories = listEcrRepositories(config);
   const pulls = repositories.length > 0;
-  return role(config, "worker", {
+  return planRole(config, "worker", {
     description: pulls ? "Workers: pull images from ECR" : "Workers: no permission at all",
-    policies: { "node-secrets": nodeSecretsDeny(), ...(pulls && { images: allowImagePulls(repositories) }) },
+    policies: {
+      "node-secrets": buildNodeSecretsDenyPolicy(),
+      ...(pulls && { images: buildEcrPullPolicy(repositories) }),
+    },
   });
 }
 
 /** Plans the IAM roles that the configuration uses. */
 export function planRoles(config: StackConfig): readonly RolePlan[] {
-  const forwardings = planForwardings(config);
+  const forwardings = planEventForwardingRules(config);
   return [
-    role(config, "control-plane", {
+    planRole(config, "control-plane", {
       description: "Control planes: what the AWS cloud controller reads, nothing that changes",
-      policies: { "cloud-controller": cloudControllerPolicy(), "node-secrets": nodeSecretsDeny() },
+      policies: { "cloud-controller": buildCloudControllerPolicy(), "node-secrets": buildNodeSecretsDenyPolicy() },
     }),
     planWorkerRole(config),
     config.access.bastion !== undefined &&
-      role(config, "bastion", {
+      planRole(config, "bastion", {
         description: "Bastion: the SSM agent and its session log",
-        policies: { "session-agent": sessionAgentPolicy(config), "node-secrets": nodeSecretsDeny() },
+        policies: { "session-agent": buildSsmAgentPolicy(config), "node-secrets": buildNodeSecretsDenyPolicy() },
       }),
     config.network.vpcId === undefined &&
-      role(config, "flow-logs", {
+      planRole(config, "flow-logs", {
         description: "VPC flow logs to their log group",
-        sourceArn: arn(config, "ec2", "vpc-flow-log/*"),
-        policies: { deliver: flowLogPolicy(config) },
+        sourceArn: buildArn(config, "ec2", "vpc-flow-log/*"),
+        policies: { deliver: buildFlowLogPolicy(config) },
       }),
     hasOwnTrail(config) &&
-      role(config, "trail", {
+      planRole(config, "trail", {
         description: "CloudTrail to its log group",
-        policies: { deliver: trailDeliveryPolicy(config) },
+        policies: { deliver: buildTrailDeliveryPolicy(config) },
       }),
-    hasReplicas(config) &&
-      role(config, "backup-replication", {
+    hasBackupReplicas(config) &&
+      planRole(config, "backup-replication", {
         description: "S3 replication of backups to the other regions",
-        policies: { replicate: replicationPolicy(config) },
+        policies: { replicate: buildBackupReplicationPolicy(config) },
       }),
     forwardings.length > 0 &&
-      role(config, "event-forwarding", {
+      planRole(config, "event-forwarding", {
         description: "Events of other regions to the home region: root use, and keys of replicas",
-        sourceArn: forwardings.map(({ region, rule }) => arn(config, "events", `rule/${rule.name}`, region)),
-        policies: { forward: forwardingPolicy(config) },
+        sourceArn: forwardings.map(({ region, rule }) => buildArn(config, "events", `rule/${rule.name}`, region)),
+        policies: { forward: buildEventForwardingPolicy(config) },
       }),
-    role(config, "provisioning", {
+    planRole(config, "provisioning", {
       description: "The function that configures control planes and drains workers",
       policies: {
-        "machine-configs": machineConfigReading(config),
-        "control-planes": controlPlaneReading(config),
-        "cluster-markers": clusterMarking(config),
-        departures: workerDepartures(config),
-        removals: allowMemberRemoval(config),
-        runtime: lambdaRuntime(config, "reconcile"),
+        "machine-configs": buildMachineConfigReadPolicy(config),
+        "control-planes": buildControlPlaneAccessPolicy(config),
+        "cluster-markers": buildClusterMarkerPolicy(config),
+        departures: buildWorkerLifecyclePolicy(config),
+        removals: buildMemberRemovalPolicy(config),
+        runtime: buildLambdaRuntimePolicy(config, "reconcile"),
       },
     }),
-    ...(config.backups === undefined ? [] : backupRoles(config)),
-    ...talosAccessRoles(config),
-    ...podRoles(config),
-  ].filter((one) => one !== false);
+    ...(config.backups === undefined ? [] : planBackupRoles(config)),
+    ...planTalosAccessRoles(config),
+    ...planAddOnRoles(config),
+  ].filter((candidate) => candidate !== false);
 }
 
 /** Plans the role of a Lambda function, with the given policies and the Lambda runtime policy. */
-function jobRole(
+function planLambdaRole(
   config: StackConfig,
-  key: JobKey | "talosconfig",
+  key: ScheduledLambdaKey | "talosconfig",
   description: string,
-  policies: RoleParts["policies"],
+  policies: RoleSettings["policies"],
 ): RolePlan {
-  const runtime = lambdaRuntime(config, key);
-  return role(config, key, { description, policies: { ...policies, runtime } });
+  const runtime = buildLambdaRuntimePolicy(config, key);
+  return planRole(config, key, { description, policies: { ...policies, runtime } });
 }
 
-function backupRoles(config: StackConfig): readonly RolePlan[] {
+function planBackupRoles(config: StackConfig): readonly RolePlan[] {
   return [
-    jobRole(config, "etcd-backup", "The function that writes backups: it can neither read nor delete them", {
-      bundle: bundleReading(config),
-      write: backupWriting(config),
+    planLambdaRole(config, "etcd-backup", "The function that writes backups: it can neither read nor delete them", {
+      bundle: buildSecretsBundleReadPolicy(config),
+      write: buildBackupWriterPolicy(config),
     }),
-    jobRole(config, "restore-test", "The function that tests a restore", { read: restoreTesting(config) }),
-    role(config, "volume-snapshots", {
+    planLambdaRole(config, "restore-test", "The function that tests a restore", {
+      read: buildRestoreTestPolicy(config),
+    }),
+    planRole(config, "volume-snapshots", {
       description: "Data Lifecycle Manager: daily snapshots of the volumes of claims",
-      sourceArn: arn(config, "dlm", "policy/*"),
-      policies: { snapshots: volumeSnapshotting(config) },
+      sourceArn: buildArn(config, "dlm", "policy/*"),
+      policies: { snapshots: buildVolumeSnapshotPolicy(config) },
     }),
   ];
 }
 
-function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
-  const sign = signing(config);
+function planTalosAccessRoles(config: StackConfig): readonly RolePlan[] {
+  const sign = buildCertificateSigningPolicy(config);
   return [
-    jobRole(config, "certificate-monitor", "The function that checks certificates, clocks and etcd", {
+    planLambdaRole(config, "certificate-monitor", "The function that checks certificates, clocks and etcd", {
       sign,
-      nodes: nodeFinding(),
+      nodes: buildNodeDiscoveryPolicy(),
     }),
-    jobRole(config, "talosconfig", "The function that issues short-lived talosconfigs", {
+    planLambdaRole(config, "talosconfig", "The function that issues short-lived talosconfigs", {
       sign,
-      bundle: bundleReading(config),
-      health: allowHealthCheck(config),
+      bundle: buildSecretsBundleReadPolicy(config),
+      health: buildHealthCheckPolicy(config),
     }),
     ...TALOS_ROLE_NAMES.map((name) =>
-      role(config, `talos-${name}`, {
+      planRole(config, `talos-${name}`, {
         description: `Users who get a talosconfig with the role os:${name}`,
-        trust: talosRoleTrust(config, name),
+        trust: buildTalosRoleTrustPolicy(config, name),
         policies: {
-          talosconfig: talosconfigAsking(config),
-          ...(listKubectlRoles(config.access.talos).includes(name) && { "daily-work": allowDailyWork(config, name) }),
+          talosconfig: buildTalosconfigRequestPolicy(config),
+          ...(listKubectlRoles(config.access.talos).includes(name) && {
+            "daily-work": buildClusterStatusReadPolicy(config, name),
+          }),
         },
       }),
     ),
@@ -203,38 +222,47 @@ function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
 }
 
 /** Plans the IAM roles of the add-ons. Each role trusts one service account. */
-function podRoles(config: StackConfig): readonly RolePlan[] {
+function planAddOnRoles(config: StackConfig): readonly RolePlan[] {
   type Account = Readonly<Record<"namespace" | "name", string>>;
-  const podRole = (key: RoleKey, { namespace, name }: Account, description: string, policies: RoleParts["policies"]) =>
-    role(config, key, { description, trust: podTrust(config, namespace, name), policies });
+  const podRole = (
+    key: IamRoleKey,
+    { namespace, name }: Account,
+    description: string,
+    policies: RoleSettings["policies"],
+  ) => planRole(config, key, { description, trust: buildServiceAccountTrustPolicy(config, namespace, name), policies });
   return [
     podRole(
       "pod-logs",
-      LOG_FORWARDER,
+      CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
       "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
-      { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
+      { write: buildLogForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
     ),
     // This role is named after its DaemonSet to avoid a clash, because a PodRole of an existing program may have any
     // ordinary name.
     podRole(
       "pod-log-forwarder-worker",
-      WORKER_LOG_FORWARDER,
+      WORKER_LOG_FORWARDER_ACCOUNT,
       "Pods of the log forwarder on workers: they add to node logs, but not to the Kubernetes audit log",
-      { write: logForwarderPolicy(config, ["nodes", "gateway"]) },
+      { write: buildLogForwarderPolicy(config, ["nodes", "gateway"]) },
     ),
-    podRole("pod-volumes", VOLUME_DRIVER, "Pods of the EBS driver: volumes and snapshots of this cluster", {
-      volumes: volumeDriverPolicy(config),
-    }),
-    scales(config) &&
-      podRole("pod-autoscaler", CLUSTER_AUTOSCALER, "Pods of the cluster autoscaler: sizes of worker groups", {
-        scale: autoscalerPolicy(config),
+    podRole(
+      "pod-volumes",
+      EBS_DRIVER_SERVICE_ACCOUNT,
+      "Pods of the EBS driver: volumes and snapshots of this cluster",
+      {
+        volumes: buildEbsDriverPolicy(config),
+      },
+    ),
+    hasAutoscaledPool(config) &&
+      podRole("pod-autoscaler", AUTOSCALER_SERVICE_ACCOUNT, "Pods of the cluster autoscaler: sizes of worker groups", {
+        scale: buildAutoscalerPolicy(config),
       }),
-    listHostedNames(config.applications).length > 0 &&
+    listRoute53GatewayNames(config.applications).length > 0 &&
       podRole(
         "pod-certificates",
-        CERT_MANAGER,
+        CERT_MANAGER_SERVICE_ACCOUNT,
         "Pods of cert-manager: proves that the domain of applications is ours",
-        { prove: certificatePolicy(config) },
+        { prove: buildCertManagerPolicy(config) },
       ),
-  ].filter((one) => one !== false);
+  ].filter((candidate) => candidate !== false);
 }

@@ -3,15 +3,15 @@
  * wherever possible. They can't select the API server or the gateway, whose traffic has a node's address, so
  * CiliumNetworkPolicies cover those, and also DNS names.
  */
-import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
-import type { Gateway } from "../../config/schema/gateways";
+import { type Allowed, type Pods, parsePodSelector } from "../../config/schema/allow";
+import type { ConfiguredGateway } from "../../config/schema/gateways";
 import type { RequirementsVersion } from "../../config/schema/requirements";
 import type { DestinationPlan } from "../network/destinations";
-import { type KubernetesObject, OURS } from "./object";
+import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 /** The facts about the cluster from which a namespace and its network policies are planned. */
-export interface Surroundings {
-  readonly gateways?: readonly Gateway[];
+export interface NamespaceContext {
+  readonly gateways?: readonly ConfiguredGateway[];
   /** The CIDR blocks of the VPC's interface endpoints, if AWS services resolve to such addresses. */
   readonly awsEndpoints?: string | readonly string[];
   readonly destinations?: readonly DestinationPlan[];
@@ -24,7 +24,7 @@ export interface Surroundings {
 type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;
 type Metadata = KubernetesObject["metadata"];
 
-/** An `allow` entry that `checkAllow` has accepted, as one type that covers all of its forms. */
+/** An `allow` entry that `validateAllowEntries` has accepted, as one type that covers all of its forms. */
 interface CheckedEntry {
   readonly from?: Pods | "kubernetes-api";
   readonly to?: Pods | "aws" | "internet" | "kubernetes-api" | "dns";
@@ -47,44 +47,46 @@ const AWS_SERVICES: Destination = {
   protocol: "tcp",
 };
 export const KUBERNETES_API_PORT = 6443;
-const NAMESPACE_NAME = "kubernetes.io/metadata.name";
+const NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name";
 /** The key of Cilium's label for a pod's namespace. A pod can't set this label itself. */
-export const POD_NAMESPACE = "k8s:io.kubernetes.pod.namespace";
+export const CILIUM_POD_NAMESPACE_LABEL = "k8s:io.kubernetes.pod.namespace";
 
 /** Builds the network policies for one entry of a namespace's `allow`. */
-export function allowObjects(
+export function buildAllowNetworkPolicies(
   namespace: string,
   name: string,
   allowed: Allowed,
-  surroundings: Surroundings,
+  context: NamespaceContext,
 ): readonly KubernetesObject[] {
-  const metadata = { name, namespace, labels: OURS };
+  const metadata = { name, namespace, labels: MANAGED_BY_PALISADE_LABEL };
   const { from = {}, to = {}, ports }: CheckedEntry = allowed;
   if (from === "kubernetes-api") {
     // The entity "host" is included, because the API server may run on the pod's own node.
     const fromEntities = ["kube-apiserver", "remote-node", "host"];
-    return [cilium(metadata, to as Pods, { ingress: [{ fromEntities, toPorts: ciliumPorts(ports ?? []) }] })];
+    return [
+      buildCiliumPolicy(metadata, to as Pods, { ingress: [{ fromEntities, toPorts: toCiliumPorts(ports ?? []) }] }),
+    ];
   }
   switch (to) {
     case "kubernetes-api": {
-      const rule = { toEntities: ["kube-apiserver"], toPorts: ciliumPorts([KUBERNETES_API_PORT]) };
-      return [cilium(metadata, from, { egress: [rule] })];
+      const rule = { toEntities: ["kube-apiserver"], toPorts: toCiliumPorts([KUBERNETES_API_PORT]) };
+      return [buildCiliumPolicy(metadata, from, { egress: [rule] })];
     }
     case "dns":
-      return [egress(metadata, from, [DNS_SERVERS], [port(53, "UDP"), port(53)])];
+      return [buildEgressPolicy(metadata, from, [DNS_SERVERS], [toPolicyPort(53, "UDP"), toPolicyPort(53)])];
     case "aws":
       return [allowDestination(metadata, from, AWS_SERVICES)];
     case "internet": {
-      const { awsEndpoints = [] } = surroundings;
+      const { awsEndpoints = [] } = context;
       const blocks = [
         { ipBlock: { cidr: "0.0.0.0/0", except: NOT_INTERNET } },
         ...[awsEndpoints].flat().map((cidr) => ({ ipBlock: { cidr } })),
       ];
-      return [egress(metadata, from, blocks, [port(443)])];
+      return [buildEgressPolicy(metadata, from, blocks, [toPolicyPort(443)])];
     }
     default: {
       if (!("destination" in to)) return connectPods(metadata, from, to, ports ?? []);
-      const destination = surroundings.destinations?.find((candidate) => candidate.name === to["destination"]);
+      const destination = context.destinations?.find((candidate) => candidate.name === to["destination"]);
       if (destination === undefined) throw new Error(`the plan has no destination ${to["destination"]}`);
       const annotations = { "palisade/destination": destination.name };
       return [
@@ -104,17 +106,26 @@ function connectPods(
   to: Pods,
   numbers: readonly number[],
 ): readonly KubernetesObject[] {
-  const ports = numbers.map((number) => port(number));
-  const isLocal = (pods: Pods): boolean => (readPods(pods).namespace ?? metadata.namespace) === metadata.namespace;
+  const ports = numbers.map((number) => toPolicyPort(number));
+  const isLocal = (pods: Pods): boolean =>
+    (parsePodSelector(pods).namespace ?? metadata.namespace) === metadata.namespace;
   const selectPeer = (pods: Pods): object => ({
-    ...(isLocal(pods) ? {} : { namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: readPods(pods).namespace } } }),
-    podSelector: selector(pods),
+    ...(isLocal(pods)
+      ? {}
+      : { namespaceSelector: { matchLabels: { [NAMESPACE_NAME_LABEL]: parsePodSelector(pods).namespace } } }),
+    podSelector: toLabelSelector(pods),
   });
-  if (!isLocal(to)) return [egress(metadata, from, [selectPeer(to)], ports)];
-  const spec = { podSelector: selector(to), policyTypes: ["Ingress"], ingress: [{ from: [selectPeer(from)], ports }] };
+  if (!isLocal(to)) return [buildEgressPolicy(metadata, from, [selectPeer(to)], ports)];
+  const spec = {
+    podSelector: toLabelSelector(to),
+    policyTypes: ["Ingress"],
+    ingress: [{ from: [selectPeer(from)], ports }],
+  };
   return [
     buildNetworkPolicy(metadata, spec),
-    ...(isLocal(from) ? [egress({ ...metadata, name: `${metadata.name}-out` }, from, [selectPeer(to)], ports)] : []),
+    ...(isLocal(from)
+      ? [buildEgressPolicy({ ...metadata, name: `${metadata.name}-out` }, from, [selectPeer(to)], ports)]
+      : []),
   ];
 }
 
@@ -127,66 +138,73 @@ function allowDestination(metadata: Metadata, pods: Pods, destination: Destinati
   const protocol = destination.protocol === "udp" ? "UDP" : "TCP";
   if (hosts.length === 0) {
     const blocks = cidrs.map((cidr) => ({ ipBlock: { cidr } }));
-    return egress(
+    return buildEgressPolicy(
       metadata,
       pods,
       blocks,
-      ports.map((number) => port(number, protocol)),
+      ports.map((number) => toPolicyPort(number, protocol)),
     );
   }
   // The pods' DNS lookups need a rule with `rules.dns`, because Cilium learns a host's addresses only from responses
   // that pass its DNS proxy. A pattern narrower than "*" would deny the pod's other lookups, and with musl also those
   // of its search list.
   const lookups = {
-    toEndpoints: [{ matchLabels: { [POD_NAMESPACE]: "kube-system", ...DNS_SERVERS.podSelector.matchLabels } }],
+    toEndpoints: [
+      { matchLabels: { [CILIUM_POD_NAMESPACE_LABEL]: "kube-system", ...DNS_SERVERS.podSelector.matchLabels } },
+    ],
     toPorts: [{ ports: [{ port: "53", protocol: "ANY" }], rules: { dns: [{ matchPattern: "*" }] } }],
   };
   const toFQDNs = hosts.map((host) => (host.includes("*") ? { matchPattern: host } : { matchName: host }));
-  return cilium(metadata, pods, { egress: [lookups, { toFQDNs, toPorts: ciliumPorts(ports, protocol) }] });
+  return buildCiliumPolicy(metadata, pods, { egress: [lookups, { toFQDNs, toPorts: toCiliumPorts(ports, protocol) }] });
 }
 
 /**
  * Builds the network policy that lets the gateway call all pods of a namespace. The namespace's routes determine which
  * pods it does call.
  */
-export function allowGateway(namespace: string): KubernetesObject {
-  const metadata = { name: "allow-gateway", namespace, labels: OURS };
-  return cilium(metadata, {}, { ingress: [{ fromEntities: ["ingress"] }] });
+export function buildGatewayIngressPolicy(namespace: string): KubernetesObject {
+  const metadata = { name: "allow-gateway", namespace, labels: MANAGED_BY_PALISADE_LABEL };
+  return buildCiliumPolicy(metadata, {}, { ingress: [{ fromEntities: ["ingress"] }] });
 }
 
 const DNS_SERVERS = {
-  namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: "kube-system" } },
+  namespaceSelector: { matchLabels: { [NAMESPACE_NAME_LABEL]: "kube-system" } },
   podSelector: { matchLabels: { "k8s-app": "kube-dns" } },
 };
 
-function egress(metadata: Metadata, pods: Pods, to: readonly object[], ports: readonly object[]): KubernetesObject {
+function buildEgressPolicy(
+  metadata: Metadata,
+  pods: Pods,
+  to: readonly object[],
+  ports: readonly object[],
+): KubernetesObject {
   return buildNetworkPolicy(metadata, {
-    podSelector: selector(pods),
+    podSelector: toLabelSelector(pods),
     policyTypes: ["Egress"],
     egress: [{ to, ports }],
   });
 }
 
-function cilium(metadata: Metadata, pods: Pods, rules: object): KubernetesObject {
+function buildCiliumPolicy(metadata: Metadata, pods: Pods, rules: object): KubernetesObject {
   return {
     apiVersion: "cilium.io/v2",
     kind: "CiliumNetworkPolicy",
     metadata,
-    spec: { endpointSelector: selector(pods), ...rules },
+    spec: { endpointSelector: toLabelSelector(pods), ...rules },
   };
 }
 
-function selector(pods: Pods): object {
-  const { labels } = readPods(pods);
+function toLabelSelector(pods: Pods): object {
+  const { labels } = parsePodSelector(pods);
   return Object.keys(labels).length === 0 ? {} : { matchLabels: labels };
 }
 
-function port(number: number, protocol: "TCP" | "UDP" = "TCP"): object {
+function toPolicyPort(number: number, protocol: "TCP" | "UDP" = "TCP"): object {
   return { port: number, protocol };
 }
 
 /** Builds the `toPorts` of a Cilium rule. A string in `ports` is the name of a container port. */
-export function ciliumPorts(ports: readonly (number | string)[], protocol: "TCP" | "UDP" = "TCP"): readonly object[] {
+export function toCiliumPorts(ports: readonly (number | string)[], protocol: "TCP" | "UDP" = "TCP"): readonly object[] {
   return [{ ports: ports.map((number) => ({ port: String(number), protocol })) }];
 }
 

@@ -5,12 +5,12 @@
  */
 
 import { isObject } from "../../config/read/schema-walk";
-import { type AllowContext, checkEntry, hasPodLabels } from "../../config/schema/allow";
+import { type AllowValidationContext, hasPodLabels, validateAllowEntry } from "../../config/schema/allow";
 
 type Entry = Readonly<Record<string, unknown>>;
 
 /** An `allow` map or entry after its ambiguous keys are resolved, with the warnings about them. */
-export interface Resolved<Value> {
+export interface ValueWithWarnings<Value> {
   readonly value: Value;
   readonly warnings: readonly string[];
 }
@@ -18,9 +18,12 @@ export interface Resolved<Value> {
 /**
  * Resolves the `allow` entries whose keys could be meant as pod labels. An entry that is valid both ways has the
  * current meaning, and an entry that is valid only as pod labels is rewritten to use `podLabels`. Both get a warning.
- * All other entries are left to `checkAllow`.
+ * All other entries are left to `validateAllowEntries`.
  */
-export function resolveAllow<Allow>(allow: Allow, context: AllowContext): Resolved<Allow> {
+export function resolveAmbiguousAllowEntries<Allow>(
+  allow: Allow,
+  context: AllowValidationContext,
+): ValueWithWarnings<Allow> {
   if (!isObject(allow)) return { value: allow, warnings: [] };
   const entries = Object.entries(allow).map(([name, entry]) => ({ name, ...resolveEntry(entry, context) }));
   return {
@@ -29,19 +32,19 @@ export function resolveAllow<Allow>(allow: Allow, context: AllowContext): Resolv
   };
 }
 
-function resolveEntry(entry: unknown, context: AllowContext): Resolved<unknown> {
+function resolveEntry(entry: unknown, context: AllowValidationContext): ValueWithWarnings<unknown> {
   if (!isObject(entry) || usesLaterFeature(entry, context)) return { value: entry, warnings: [] };
   const sides = ["from", "to"].flatMap((side) => {
     const labels = entry[side];
     return isObject(labels) ? [{ side, labels }] : [];
   });
   const asLabels = { ...entry, ...Object.fromEntries(sides.map(({ side, labels }) => [side, { podLabels: labels }])) };
-  if (checkEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
-  const [fault] = checkEntry(entry, context);
+  if (validateAllowEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
+  const [fault] = validateAllowEntry(entry, context);
   if (fault !== undefined) {
     const { at = [], wrong, fix } = fault;
-    const place = at.length === 0 ? "it" : at.join(".");
-    const warning = ` is read as pod labels of this namespace; write ${JSON.stringify(asLabels)} if you mean that. Otherwise ${place} ${wrong}; ${fix}`;
+    const faultPath = at.length === 0 ? "it" : at.join(".");
+    const warning = ` is read as pod labels of this namespace; write ${JSON.stringify(asLabels)} if you mean that. Otherwise ${faultPath} ${wrong}; ${fix}`;
     return { value: asLabels, warnings: [warning] };
   }
   const warnings = sides.flatMap(({ side, labels }) => {
@@ -56,7 +59,7 @@ function resolveEntry(entry: unknown, context: AllowContext): Resolved<unknown> 
  * Returns whether an entry uses a feature that Palisade 0.1.0 didn't have, so that it can't have been written for that
  * release. If the stack file has destinations, a misspelled destination is therefore an error, and not a pod label.
  */
-function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowContext): boolean {
+function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowValidationContext): boolean {
   const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);
   return isDestination || to === "aws" || hasPodLabels(from) || hasPodLabels(to);
 }

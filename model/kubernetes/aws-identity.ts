@@ -4,14 +4,14 @@
  */
 
 /** The audience of the service account tokens that pods exchange for AWS credentials. */
-export const TOKEN_AUDIENCE = "sts.amazonaws.com";
+export const AWS_TOKEN_AUDIENCE = "sts.amazonaws.com";
 
 /** The folder in a container at which the service account token for AWS is mounted. */
-export const TOKEN_FOLDER = "/var/run/secrets/aws";
+export const AWS_TOKEN_FOLDER = "/var/run/secrets/aws";
 const VOLUME = "aws-token";
 
 /** The environment variables, volumes and volume mounts with which a pod assumes an IAM role. */
-export interface PodIdentity {
+export interface PodAwsIdentity {
   readonly env: readonly { readonly name: string; readonly value: string }[];
   readonly volumes: readonly {
     readonly name: string;
@@ -28,7 +28,7 @@ export interface PodIdentity {
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly readOnly: true }[];
 }
 
-export function podIdentityFor(roleArn: string, region: string): PodIdentity {
+export function buildPodAwsIdentity(roleArn: string, region: string): PodAwsIdentity {
   return {
     env: [
       // The region is set under both names, because boto3 reads only AWS_DEFAULT_REGION.
@@ -36,16 +36,16 @@ export function podIdentityFor(roleArn: string, region: string): PodIdentity {
       { name: "AWS_REGION", value: region },
       { name: "AWS_ROLE_ARN", value: roleArn },
       { name: "AWS_STS_REGIONAL_ENDPOINTS", value: "regional" },
-      { name: "AWS_WEB_IDENTITY_TOKEN_FILE", value: `${TOKEN_FOLDER}/token` },
+      { name: "AWS_WEB_IDENTITY_TOKEN_FILE", value: `${AWS_TOKEN_FOLDER}/token` },
     ],
     volumes: [
       {
         name: VOLUME,
         projected: {
-          sources: [{ serviceAccountToken: { audience: TOKEN_AUDIENCE, expirationSeconds: 3600, path: "token" } }],
+          sources: [{ serviceAccountToken: { audience: AWS_TOKEN_AUDIENCE, expirationSeconds: 3600, path: "token" } }],
         },
       },
     ],
-    volumeMounts: [{ name: VOLUME, mountPath: TOKEN_FOLDER, readOnly: true }],
+    volumeMounts: [{ name: VOLUME, mountPath: AWS_TOKEN_FOLDER, readOnly: true }],
   };
 }

@@ -4,24 +4,34 @@
  */
 
 import type { Problem } from "../../config/error";
-import { isEnforced } from "../../config/schema/requirements";
+import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
-import { type AddOn, CONTROLLER } from "../add-ons/add-on";
-import { countMostNodes, WORKING_NODES } from "../add-ons/placement";
-import { type ObjectGroup, OURS, PATCH_FORCE, PATCH_MANAGER } from "./object";
+import { type AddOn, CONTROLLER_DEPLOYMENT_DEFAULTS } from "../add-ons/add-on";
+import { countMaxNodes, NODE_READINESS_ADD_ONS } from "../add-ons/placement";
+import {
+  type KubernetesObjectGroup,
+  MANAGED_BY_PALISADE_LABEL,
+  PATCH_FIELD_MANAGER_ANNOTATION,
+  PATCH_FORCE_ANNOTATION,
+} from "./object";
 
 /**
  * The name of the object group that patches CoreDNS. Objects of Cilium's CRDs wait for this group, because a ready DNS
  * pod proves that Cilium's operator, which creates the CRDs, has run. Cilium's Helm release doesn't prove that: Helm
  * subtracts `maxUnavailable`, so in a cluster of two nodes it waits for no pod.
  */
-export const POD_NETWORK = "cluster-dns";
+export const CLUSTER_DNS_GROUP_NAME = "cluster-dns";
 
-export const CLUSTER_DNS: AddOn = {
-  name: POD_NETWORK,
+export const CLUSTER_DNS_ADD_ON: AddOn = {
+  name: CLUSTER_DNS_GROUP_NAME,
   // CoreDNS' requests are those of Talos' manifest (k8stemplates/coredns.go).
   workloads: [
-    { ...CONTROLLER, name: "coredns", nodes: "all", containers: [{ defaults: { cpu: "100m", memory: "70Mi" } }] },
+    {
+      ...CONTROLLER_DEPLOYMENT_DEFAULTS,
+      name: "coredns",
+      nodes: "all",
+      containers: [{ defaults: { cpu: "100m", memory: "70Mi" } }],
+    },
   ],
 };
 
@@ -32,7 +42,7 @@ const NODES_PER_REPLICA = 16;
 const AWAIT_ONE_POD = { "pulumi.com/waitFor": "jsonpath={.status.readyReplicas}", "pulumi.com/timeoutSeconds": "900" };
 
 /** Plans a patch that spreads the CoreDNS pods over the nodes, and a PodDisruptionBudget for them. */
-export function planClusterDns(): ObjectGroup {
+export function planClusterDns(): KubernetesObjectGroup {
   const selector = { matchLabels: { "k8s-app": "kube-dns" } };
   const onePodPerNode = {
     topologyKey: "kubernetes.io/hostname",
@@ -45,23 +55,23 @@ export function planClusterDns(): ObjectGroup {
     matchLabelKeys: ["pod-template-hash"],
   };
   return {
-    name: POD_NETWORK,
+    name: CLUSTER_DNS_GROUP_NAME,
     // Talos creates the CoreDNS Deployment together with the objects that let nodes join, so it exists by the time any
     // pod runs.
-    after: WORKING_NODES,
+    after: NODE_READINESS_ADD_ONS,
     objects: [
       {
         apiVersion: "apps/v1",
         kind: "Deployment",
         // Pulumi waits for only one ready pod. Without a second node, it would otherwise wait for the second pod until
         // its timeout.
-        metadata: { ...COREDNS, annotations: { [PATCH_MANAGER]: "palisade", ...AWAIT_ONE_POD } },
+        metadata: { ...COREDNS, annotations: { [PATCH_FIELD_MANAGER_ANNOTATION]: "palisade", ...AWAIT_ONE_POD } },
         spec: { template: { spec: { topologySpreadConstraints: [onePodPerNode] } } },
       },
       {
         apiVersion: "policy/v1",
         kind: "PodDisruptionBudget",
-        metadata: { ...COREDNS, labels: OURS },
+        metadata: { ...COREDNS, labels: MANAGED_BY_PALISADE_LABEL },
         spec: { maxUnavailable: 1, unhealthyPodEvictionPolicy: "AlwaysAllow", selector },
       },
     ],
@@ -76,12 +86,12 @@ export function planClusterDns(): ObjectGroup {
  * its last manager gives it up, and leave one replica, or no limit. The patches name no field manager, because that
  * annotation would conflict with the one in the patch of `planClusterDns`.
  */
-export function planDnsSize(config: StackConfig): readonly ObjectGroup[] {
+export function planCoreDnsSizePatches(config: StackConfig): readonly KubernetesObjectGroup[] {
   const { dnsReplicas: replicas = computeReplicas(config), dnsMemoryMiB } = config.kubernetes;
-  const metadata = { ...COREDNS, annotations: { [PATCH_FORCE]: "true", ...AWAIT_ONE_POD } };
-  const patch = (name: string, spec: object): ObjectGroup => ({
-    name: `${POD_NETWORK}-${name}`,
-    after: [POD_NETWORK],
+  const metadata = { ...COREDNS, annotations: { [PATCH_FORCE_ANNOTATION]: "true", ...AWAIT_ONE_POD } };
+  const patch = (name: string, spec: object): KubernetesObjectGroup => ({
+    name: `${CLUSTER_DNS_GROUP_NAME}-${name}`,
+    after: [CLUSTER_DNS_GROUP_NAME],
     retainOnDelete: true,
     objects: [{ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }],
   });
@@ -105,9 +115,11 @@ function limitMemory(mebibytes: number): object {
 function computeReplicas(config: StackConfig): number | undefined {
   // One node stays free of CoreDNS, so that there is room for the pod that a drain evicts.
   const mostReplicas = countPermanentNodes(config) - 1;
-  const wantedReplicas = Math.ceil(countMostNodes(config) / NODES_PER_REPLICA);
+  const wantedReplicas = Math.ceil(countMaxNodes(config) / NODES_PER_REPLICA);
   const replicas = Math.min(wantedReplicas, mostReplicas);
-  return replicas > TALOS_REPLICAS && isEnforced("0.4.0", config.requirements.version) ? replicas : undefined;
+  return replicas > TALOS_REPLICAS && isRequirementEnforced("0.4.0", config.requirements.version)
+    ? replicas
+    : undefined;
 }
 
 /**
@@ -124,7 +136,7 @@ function countPermanentNodes({ controlPlane, workers }: StackConfig): number {
  * Returns a warning if `kubernetes.dnsReplicas` exceeds both Talos' default and the nodes that CoreDNS can always run
  * on.
  */
-export function warnOfDnsReplicas(config: StackConfig): readonly Problem[] {
+export function listDnsReplicaWarnings(config: StackConfig): readonly Problem[] {
   const { dnsReplicas = 0 } = config.kubernetes;
   const nodes = countPermanentNodes(config);
   if (dnsReplicas <= Math.max(nodes, TALOS_REPLICAS)) return [];

@@ -5,47 +5,47 @@
 import type { Allowed } from "../../config/schema/allow";
 import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
 import type { DestinationPlan } from "../network/destinations";
-import { ciliumPorts, POD_NAMESPACE, type Surroundings } from "./allowed-traffic";
-import { type KubernetesObject, OURS } from "./object";
+import { CILIUM_POD_NAMESPACE_LABEL, type NamespaceContext, toCiliumPorts } from "./allowed-traffic";
+import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 const HTTPS = 443;
 /**
  * The label that exempts a namespace that Palisade didn't create from the denials, so that only its own network
  * policies apply. Teams can't label namespaces.
  */
-const OWN_POLICIES = { "palisade/destinations": "unrestricted" };
+const UNRESTRICTED_LABEL = { "palisade/destinations": "unrestricted" };
 
 /**
  * Builds the Cilium policy that denies a namespace the destinations that its `allow` doesn't open. Each namespace has
  * its own policy, because a cluster-wide one would need labels on the namespaces, and would drop allowed traffic until
  * those are set.
  */
-export function denyDestinations(
+export function buildDestinationDenyPolicy(
   namespace: string,
   allow: readonly Allowed[],
-  surroundings: Surroundings,
+  context: NamespaceContext,
 ): readonly KubernetesObject[] {
-  const metadata = { name: "deny-destinations", namespace, labels: OURS };
-  return buildDenial("CiliumNetworkPolicy", metadata, {}, listDenied(allow, surroundings));
+  const metadata = { name: "deny-destinations", namespace, labels: MANAGED_BY_PALISADE_LABEL };
+  return buildDenial("CiliumNetworkPolicy", metadata, {}, listDenyRules(allow, context));
 }
 
 /**
  * Builds the cluster-wide Cilium policy that denies the destinations to namespaces that Palisade didn't create, and
  * that therefore have no `allow`. It doesn't block their HTTPS traffic to the internet and to AWS.
  */
-export function denyDestinationsElsewhere(surroundings: Surroundings): readonly KubernetesObject[] {
+export function denyDestinationsInUnmanagedNamespaces(context: NamespaceContext): readonly KubernetesObject[] {
   const matchExpressions = [
-    { key: POD_NAMESPACE, operator: "Exists" },
+    { key: CILIUM_POD_NAMESPACE_LABEL, operator: "Exists" },
     // kube-system is exempt, because CoreDNS may forward queries to a destination.
-    { key: POD_NAMESPACE, operator: "NotIn", values: ["kube-system"] },
-    ...Object.entries({ ...OURS, ...OWN_POLICIES }).map(([label, value]) => ({
+    { key: CILIUM_POD_NAMESPACE_LABEL, operator: "NotIn", values: ["kube-system"] },
+    ...Object.entries({ ...MANAGED_BY_PALISADE_LABEL, ...UNRESTRICTED_LABEL }).map(([label, value]) => ({
       key: `k8s:io.cilium.k8s.namespace.labels.${label}`,
       operator: "NotIn",
       values: [value],
     })),
   ];
-  const metadata = { name: "other-namespaces-reach-no-destination", labels: OURS };
-  const denied = listDenied([{ to: "internet" }], surroundings);
+  const metadata = { name: "other-namespaces-reach-no-destination", labels: MANAGED_BY_PALISADE_LABEL };
+  const denied = listDenyRules([{ to: "internet" }], context);
   return buildDenial("CiliumClusterwideNetworkPolicy", metadata, { matchExpressions }, denied);
 }
 
@@ -63,17 +63,17 @@ function buildDenial(
  * Returns the `egressDeny` rules for all destinations, without the addresses and ports that `allow` opens. The rules
  * subtract addresses instead of names, because destinations may overlap each other and the VPC's endpoints.
  */
-function listDenied(allow: readonly Allowed[], surroundings: Surroundings): object[] {
-  const { destinations = [] } = surroundings;
+function listDenyRules(allow: readonly Allowed[], context: NamespaceContext): object[] {
+  const { destinations = [] } = context;
   return destinations.flatMap((destination) =>
     destination.ports.flatMap((port) => {
-      const opened = allow.flatMap((entry) => listOpenedCidrs(entry, destination, port, surroundings));
+      const opened = allow.flatMap((entry) => listOpenedCidrs(entry, destination, port, context));
       const toCIDRSet = destination.cidrs.flatMap((cidr) => {
         if (opened.some((openedCidr) => cidrContains(openedCidr, cidr))) return [];
         const except = mergeCidrs(opened.filter((openedCidr) => cidrContains(cidr, openedCidr)));
         return { cidr, ...(except.length > 0 && { except }) };
       });
-      const toPorts = ciliumPorts([port], destination.protocol === "udp" ? "UDP" : "TCP");
+      const toPorts = toCiliumPorts([port], destination.protocol === "udp" ? "UDP" : "TCP");
       return toCIDRSet.length === 0 ? [] : { toCIDRSet, toPorts };
     }),
   );
@@ -84,7 +84,7 @@ function listOpenedCidrs(
   entry: Allowed,
   { cidrs, protocol }: DestinationPlan,
   port: number,
-  { destinations = [], awsEndpoints = [] }: Surroundings,
+  { destinations = [], awsEndpoints = [] }: NamespaceContext,
 ): readonly string[] {
   const { to } = entry;
   if (to === "aws" || to === "internet") {

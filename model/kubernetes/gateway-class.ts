@@ -2,16 +2,16 @@
  * Plans the GatewayClass of Palisade's gateways, which turns on Envoy's access log. The class that Cilium's chart
  * creates can't be used, because it takes no parameters.
  */
-import { POD_NETWORK } from "./cluster-dns";
-import { type ObjectGroup, OURS } from "./object";
+import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
+import { type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "./object";
 
-export const GATEWAY_CLASS = "palisade";
+export const GATEWAY_CLASS_NAME = "palisade";
 
 /**
  * The fields of Envoy's access log. The query string and the Referer are left out, because they often contain tokens. A
  * number after a colon limits the length of a text that the client controls.
  */
-const FIELDS = {
+const ACCESS_LOG_FIELDS = {
   start_time: "%START_TIME%",
   gateway: "%CILIUM_GATEWAY_NAME%",
   // The client's address comes from the PROXY header, because a client can forge X-Forwarded-For.
@@ -38,23 +38,23 @@ const FIELDS = {
  * Plans the GatewayClass and its Cilium parameters. Gateways must wait for this group, because Cilium deletes the
  * listeners of a Gateway whose class doesn't exist.
  */
-export function planGatewayClass(): ObjectGroup {
+export function planGatewayClass(): KubernetesObjectGroup {
   const kind = "CiliumGatewayClassConfig";
-  const parameters = { name: GATEWAY_CLASS, namespace: "kube-system" };
+  const parameters = { name: GATEWAY_CLASS_NAME, namespace: "kube-system" };
   return {
     name: "gateway-class",
-    after: [POD_NETWORK],
+    after: [CLUSTER_DNS_GROUP_NAME],
     objects: [
       {
         apiVersion: "cilium.io/v2alpha1",
         kind,
-        metadata: { ...parameters, labels: OURS },
-        spec: { telemetry: { accessLogs: [{ format: "JSON", json: FIELDS }] } },
+        metadata: { ...parameters, labels: MANAGED_BY_PALISADE_LABEL },
+        spec: { telemetry: { accessLogs: [{ format: "JSON", json: ACCESS_LOG_FIELDS }] } },
       },
       {
         apiVersion: "gateway.networking.k8s.io/v1",
         kind: "GatewayClass",
-        metadata: { name: GATEWAY_CLASS, labels: OURS },
+        metadata: { name: GATEWAY_CLASS_NAME, labels: MANAGED_BY_PALISADE_LABEL },
         spec: {
           controllerName: "io.cilium/gateway-controller",
           parametersRef: { group: "cilium.io", kind, ...parameters },

@@ -1,18 +1,18 @@
 /** Plans the Gateways through which requests enter the cluster, with their own routes and their certificates. */
 
-import { listHostedNames } from "../../config/schema/gateways";
+import { listRoute53GatewayNames } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
-import { type GatewayPlan, HEALTH_PATH, planGateways } from "../applications";
-import { grouped } from "../grouped";
-import { GATEWAY_CLASS, planGatewayClass } from "./gateway-class";
-import { namespaceObjects, selectNamespaces } from "./namespace";
-import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
+import { GATEWAY_HEALTH_CHECK_PATH, type GatewayPlan, planGateways } from "../applications";
+import { groupByKey } from "../grouping";
+import { GATEWAY_CLASS_NAME, planGatewayClass } from "./gateway-class";
+import { buildGatewayNamespaceSelector, buildNamespaceObjects } from "./namespace";
+import { type KubernetesObject, type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 /** The namespace of the Gateways and their certificates, which is also the name of their object group. */
-export const GATEWAY = "gateway";
+export const GATEWAY_NAMESPACE = "gateway";
 /** The name of the cert-manager ClusterIssuer that obtains the gateways' certificates from Let's Encrypt. */
-export const ISSUER = "lets-encrypt";
-const API = "gateway.networking.k8s.io/v1";
+export const CLUSTER_ISSUER_NAME = "lets-encrypt";
+const GATEWAY_API_VERSION = "gateway.networking.k8s.io/v1";
 
 /**
  * Returns the port of a gateway's HTTP listener. Gateway API needs a port for each protocol, but nothing connects to
@@ -33,33 +33,33 @@ export function listGatewayPorts(config: StackConfig): readonly number[] {
  * Plans the object groups of the gateways: their class, their namespace with the Gateways, and their certificates. The
  * list is empty if no client outside the cluster may reach applications.
  */
-export function gateway(config: StackConfig): readonly ObjectGroup[] {
+export function planGatewayObjects(config: StackConfig): readonly KubernetesObjectGroup[] {
   const gateways = planGateways(config);
   if (gateways.length === 0) return [];
   // The quota allows node ports, because Cilium creates a Service with a node port for each of a gateway's ports. No
   // security group opens them.
   const nodePorts = listGatewayPorts(config).length;
-  const namespace = namespaceObjects({ name: GATEWAY, quota: { pods: "0" }, nodePorts }, {});
+  const namespace = buildNamespaceObjects({ name: GATEWAY_NAMESPACE, quota: { pods: "0" }, nodePorts }, {});
   const certificates = gateways.filter(({ hostedZoneId }) => hostedZoneId !== undefined).map(planCertificate);
   const gatewayClass = planGatewayClass();
-  const groups: readonly ObjectGroup[] = [
+  const groups: readonly KubernetesObjectGroup[] = [
     gatewayClass,
-    { name: GATEWAY, after: [gatewayClass.name], objects: [...namespace, ...gateways.flatMap(planGateway)] },
+    { name: GATEWAY_NAMESPACE, after: [gatewayClass.name], objects: [...namespace, ...gateways.flatMap(planGateway)] },
   ];
   if (certificates.length === 0) return groups;
   const objects = [planIssuer(config), ...certificates];
-  return [...groups, { name: "certificate", after: ["cert-manager", GATEWAY], objects }];
+  return [...groups, { name: "certificate", after: ["cert-manager", GATEWAY_NAMESPACE], objects }];
 }
 
 /** Plans one Gateway, with its routes for the health check and for the redirect from HTTP to HTTPS. */
 function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
   const { name, names, redirectHttp } = plan;
   const tls = { protocol: "HTTPS", port: plan.gatewayPort, tls: { mode: "Terminate", certificateRefs: [{ name }] } };
-  const ofTeams = names.map(({ name: hostname }, index) => ({
+  const teamListeners = names.map(({ name: hostname }, index) => ({
     name: index === 0 ? "https" : `https.${hostname.replace("*", "all")}`,
     hostname,
     ...tls,
-    allowedRoutes: { namespaces: { from: "Selector", selector: selectNamespaces(plan) } },
+    allowedRoutes: { namespaces: { from: "Selector", selector: buildGatewayNamespaceSelector(plan) } },
   }));
   const allowedRoutes = { namespaces: { from: "Same" } };
   // The health listener has no host name, because the health check sends no SNI. It shares Envoy's route table with the
@@ -68,25 +68,28 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
   // The HTTP listener is closed to the teams' routes, because it would serve every route without a sectionName in plain
   // text.
   const http = { name: "http", protocol: "HTTP", port: findHttpPort(plan), allowedRoutes };
-  const redirect = (route: string, sectionName: string, path: object, answer: object): KubernetesObject => {
-    const filters = [{ type: "RequestRedirect", requestRedirect: { port: 443, ...answer } }];
+  const redirect = (route: string, sectionName: string, path: object, response: object): KubernetesObject => {
+    const filters = [{ type: "RequestRedirect", requestRedirect: { port: 443, ...response } }];
     return {
-      apiVersion: API,
+      apiVersion: GATEWAY_API_VERSION,
       kind: "HTTPRoute",
-      metadata: { name: `${name}-${route}`, namespace: GATEWAY, labels: OURS },
+      metadata: { name: `${name}-${route}`, namespace: GATEWAY_NAMESPACE, labels: MANAGED_BY_PALISADE_LABEL },
       spec: { parentRefs: [{ name, sectionName }], rules: [{ matches: [{ path }], filters }] },
     };
   };
   return [
     {
-      apiVersion: API,
+      apiVersion: GATEWAY_API_VERSION,
       kind: "Gateway",
-      metadata: { name, namespace: GATEWAY, labels: OURS },
-      spec: { gatewayClassName: GATEWAY_CLASS, listeners: [...ofTeams, health, ...(redirectHttp ? [http] : [])] },
+      metadata: { name, namespace: GATEWAY_NAMESPACE, labels: MANAGED_BY_PALISADE_LABEL },
+      spec: {
+        gatewayClassName: GATEWAY_CLASS_NAME,
+        listeners: [...teamListeners, health, ...(redirectHttp ? [http] : [])],
+      },
     },
     // The health check gets a redirect, which is the only response that needs no pod. The redirect has no scheme,
     // because Cilium would skip the requests that already use that scheme.
-    redirect("health", health.name, { type: "Exact", value: HEALTH_PATH }, { statusCode: 302 }),
+    redirect("health", health.name, { type: "Exact", value: GATEWAY_HEALTH_CHECK_PATH }, { statusCode: 302 }),
     ...(redirectHttp
       ? [redirect("redirect", http.name, { type: "PathPrefix", value: "/" }, { scheme: "https", statusCode: 301 })]
       : []),
@@ -94,7 +97,7 @@ function planGateway(plan: GatewayPlan): readonly KubernetesObject[] {
 }
 
 function planIssuer({ account, applications }: StackConfig): KubernetesObject {
-  const zones = [...grouped(listHostedNames(applications), ({ hostedZoneId }) => hostedZoneId)];
+  const zones = [...groupByKey(listRoute53GatewayNames(applications), ({ hostedZoneId }) => hostedZoneId)];
   // The issuer uses DNS-01 challenges, because requests from the internet may be blocked, and a wildcard certificate
   // requires DNS-01 anyway.
   const solvers = zones.map(([hostedZoneID, names], index) => ({
@@ -105,8 +108,8 @@ function planIssuer({ account, applications }: StackConfig): KubernetesObject {
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "ClusterIssuer",
-    metadata: { name: ISSUER, labels: OURS },
-    spec: { acme: { server, privateKeySecretRef: { name: ISSUER }, solvers } },
+    metadata: { name: CLUSTER_ISSUER_NAME, labels: MANAGED_BY_PALISADE_LABEL },
+    spec: { acme: { server, privateKeySecretRef: { name: CLUSTER_ISSUER_NAME }, solvers } },
   };
 }
 
@@ -114,12 +117,12 @@ function planCertificate({ name, names }: GatewayPlan): KubernetesObject {
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
-    metadata: { name, namespace: GATEWAY, labels: OURS },
+    metadata: { name, namespace: GATEWAY_NAMESPACE, labels: MANAGED_BY_PALISADE_LABEL },
     spec: {
       secretName: name,
-      dnsNames: names.map((one) => one.name),
+      dnsNames: names.map((hostname) => hostname.name),
       privateKey: { algorithm: "ECDSA", size: 256, rotationPolicy: "Always" },
-      issuerRef: { group: "cert-manager.io", kind: "ClusterIssuer", name: ISSUER },
+      issuerRef: { group: "cert-manager.io", kind: "ClusterIssuer", name: CLUSTER_ISSUER_NAME },
     },
   };
 }

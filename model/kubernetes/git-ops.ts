@@ -1,50 +1,59 @@
 /** Plans the namespace of Flux, and the application teams' namespaces whose contents Flux applies from a repository. */
 
-import { isOciUrl, REF_KEYS, type Repository } from "../../config/schema/git-ops-schema";
+import { type GitOpsRepository, isOciUrl, REVISION_SELECTOR_KEYS } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { getStage } from "../../config/schema/standby-schema";
-import { ARTIFACTS_PORT, FLUX_ACCOUNT, FLUX_NAMESPACE } from "../add-ons/flux";
-import type { Surroundings } from "./allowed-traffic";
-import { POD_NETWORK } from "./cluster-dns";
-import { confineHelm, HELM_KINDS, OWN_SOURCE } from "./helm-admission";
-import { namespaceObjects } from "./namespace";
-import { bindRole, type KubernetesObject, type ObjectGroup, OURS, RBAC } from "./object";
+import { getStandbyStage } from "../../config/schema/standby-schema";
+import { FLUX_ARTIFACTS_PORT, FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux";
+import type { NamespaceContext } from "./allowed-traffic";
+import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
+import { FLUX_HELM_RESOURCES_BY_ROLE, MANAGED_FLUX_SOURCE_NAME, planHelmAdmissionPolicies } from "./helm-admission";
+import { buildNamespaceObjects } from "./namespace";
+import {
+  buildRoleBinding,
+  type KubernetesObject,
+  type KubernetesObjectGroup,
+  MANAGED_BY_PALISADE_LABEL,
+  RBAC_API_GROUP,
+} from "./object";
 
 /**
  * Plans the namespace of Flux with its network policies, and the admission policies for the Helm controller if that is
  * on.
  */
-export function gitOpsSystem({ gitOps }: StackConfig, surroundings: Surroundings): ObjectGroup {
-  const source = { app: "source-controller" };
-  const readArtifacts = (app: string) => ({ from: { app }, to: source, ports: [ARTIFACTS_PORT] });
+export function planFluxNamespace({ gitOps }: StackConfig, context: NamespaceContext): KubernetesObjectGroup {
+  const sourceController = { app: "source-controller" };
+  const readArtifacts = (app: string) => ({ from: { app }, to: sourceController, ports: [FLUX_ARTIFACTS_PORT] });
   const allow = {
     api: { to: "kubernetes-api" },
-    repositories: { from: source, to: "internet" },
+    repositories: { from: sourceController, to: "internet" },
     artifacts: readArtifacts("kustomize-controller"),
     ...(gitOps.helmController && { charts: readArtifacts("helm-controller") }),
   } as const;
   return {
     name: FLUX_NAMESPACE,
-    after: [POD_NETWORK],
+    after: [CLUSTER_DNS_GROUP_NAME],
     objects: [
-      ...namespaceObjects({ name: FLUX_NAMESPACE, quota: { pods: "10" }, allow }, surroundings),
+      ...buildNamespaceObjects({ name: FLUX_NAMESPACE, quota: { pods: "10" }, allow }, context),
       // The admission policies for Helm are in this group, so that they are created before the controller and the
       // teams' Roles, and deleted after them.
-      ...(gitOps.helmController ? confineHelm() : []),
+      ...(gitOps.helmController ? planHelmAdmissionPolicies() : []),
     ],
   };
 }
 
 /** Plans an object group for each repository in `gitOps`, with its namespace, its permissions and its Flux objects. */
-export function gitOpsNamespaces(config: StackConfig, surroundings: Surroundings): readonly ObjectGroup[] {
+export function planRepositoryNamespaces(
+  config: StackConfig,
+  context: NamespaceContext,
+): readonly KubernetesObjectGroup[] {
   const { gitOps } = config;
   return gitOps.repositories.map((repository) => ({
     name: `repository-${repository.namespace}`,
     after: ["flux", "admission", "pod-isolation", "team-isolation"],
     objects: [
-      ...namespaceObjects({ ...repository, name: repository.namespace }, surroundings),
-      ...rights(repository, gitOps.helmController),
-      ...source(repository, getStage(config) === "waiting"),
+      ...buildNamespaceObjects({ ...repository, name: repository.namespace }, context),
+      ...planFluxPermissions(repository, gitOps.helmController),
+      ...planFluxObjects(repository, getStandbyStage(config) === "waiting"),
     ],
   }));
 }
@@ -54,26 +63,36 @@ export function gitOpsNamespaces(config: StackConfig, surroundings: Surroundings
  * built-in role `edit` covers workloads, their settings and network policies, but not quotas, limits or granting
  * permissions to others. Routes and volume snapshots get their own Roles, because `edit` doesn't cover them.
  */
-function rights({ namespace }: Repository, hasHelm: boolean): readonly KubernetesObject[] {
-  const metadata = (name: string) => ({ name, namespace, labels: OURS });
+function planFluxPermissions({ namespace }: GitOpsRepository, hasHelm: boolean): readonly KubernetesObject[] {
+  const metadata = (name: string) => ({ name, namespace, labels: MANAGED_BY_PALISADE_LABEL });
   const binding = (name: string, kind: "ClusterRole" | "Role") =>
-    bindRole(metadata(`${FLUX_ACCOUNT}-${name}`), { kind, name }, [
-      { kind: "ServiceAccount", name: FLUX_ACCOUNT, namespace },
+    buildRoleBinding(metadata(`${FLUX_SERVICE_ACCOUNT}-${name}`), { kind, name }, [
+      { kind: "ServiceAccount", name: FLUX_SERVICE_ACCOUNT, namespace },
     ]);
   const grant = (name: string, group: string, resources: readonly string[]): readonly KubernetesObject[] => {
     const verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
     const rules = [{ apiGroups: [group], resources, verbs }];
-    return [{ apiVersion: `${RBAC}/v1`, kind: "Role", metadata: metadata(name), rules }, binding(name, "Role")];
+    return [
+      { apiVersion: `${RBAC_API_GROUP}/v1`, kind: "Role", metadata: metadata(name), rules },
+      binding(name, "Role"),
+    ];
   };
   return [
-    { apiVersion: "v1", kind: "ServiceAccount", metadata: metadata(FLUX_ACCOUNT), automountServiceAccountToken: false },
+    {
+      apiVersion: "v1",
+      kind: "ServiceAccount",
+      metadata: metadata(FLUX_SERVICE_ACCOUNT),
+      automountServiceAccountToken: false,
+    },
     binding("edit", "ClusterRole"),
     ...grant("routes", "gateway.networking.k8s.io", ["grpcroutes", "httproutes"]),
     ...grant("snapshots", "snapshot.storage.k8s.io", ["volumesnapshots"]),
     // The Roles for Helm don't cover the objects' status, because the controllers take the URL of an artifact and the
     // namespace of a release from it.
     ...(hasHelm
-      ? Object.entries(HELM_KINDS).flatMap(([name, { group, resources }]) => grant(name, group, resources))
+      ? Object.entries(FLUX_HELM_RESOURCES_BY_ROLE).flatMap(([name, { group, resources }]) =>
+          grant(name, group, resources),
+        )
       : []),
   ];
 }
@@ -82,8 +101,8 @@ function rights({ namespace }: Repository, hasHelm: boolean): readonly Kubernete
  * Returns the `spec.ref` of a repository's Flux source. The default is the tag "latest" for OCI, and the branch "main"
  * for Git.
  */
-export function selectRef(repository: Repository): Readonly<Record<string, string | undefined>> {
-  const name = REF_KEYS.find((one) => repository[one] !== undefined);
+export function selectFluxSourceRef(repository: GitOpsRepository): Readonly<Record<string, string | undefined>> {
+  const name = REVISION_SELECTOR_KEYS.find((key) => repository[key] !== undefined);
   if (name !== undefined) return { [name]: repository[name] };
   return isOciUrl(repository.url) ? { tag: "latest" } : { branch: "main" };
 }
@@ -98,9 +117,9 @@ function dropNamespace(name: string): object {
 }
 
 /** Plans the Flux source of a repository, and the Kustomization that applies it. */
-function source(repository: Repository, isSuspended: boolean): readonly KubernetesObject[] {
+function planFluxObjects(repository: GitOpsRepository, isSuspended: boolean): readonly KubernetesObject[] {
   const { namespace, url, path, signIn, wait, decryption, postBuild } = repository;
-  const metadata = { name: OWN_SOURCE, namespace, labels: OURS };
+  const metadata = { name: MANAGED_FLUX_SOURCE_NAME, namespace, labels: MANAGED_BY_PALISADE_LABEL };
   const kind = isOciUrl(url) ? "OCIRepository" : "GitRepository";
   return [
     {
@@ -110,7 +129,7 @@ function source(repository: Repository, isSuspended: boolean): readonly Kubernet
       spec: {
         interval: "1m",
         url,
-        ref: selectRef(repository),
+        ref: selectFluxSourceRef(repository),
         ...(signIn === undefined ? {} : { secretRef: { name: signIn } }),
       },
     },
@@ -129,7 +148,7 @@ function source(repository: Repository, isSuspended: boolean): readonly Kubernet
         // The timeout is shorter than its default, the interval, for which an unhealthy rollout would hold up the
         // commit that fixes it.
         timeout: "5m",
-        serviceAccountName: FLUX_ACCOUNT,
+        serviceAccountName: FLUX_SERVICE_ACCOUNT,
         sourceRef: { kind, name: metadata.name },
         targetNamespace: namespace,
         patches: [dropNamespace(namespace)],

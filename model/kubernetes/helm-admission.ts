@@ -4,17 +4,17 @@
  * controller's cloud identity, and `dependsOn` across namespaces, whose `readyExpr` can read the other release's
  * values.
  */
-import { FLUX_ACCOUNT, FLUX_NAMESPACE } from "../add-ons/flux";
-import { IS_ADMINISTRATOR, refusal, rules } from "./admission";
+import { FLUX_NAMESPACE, FLUX_SERVICE_ACCOUNT } from "../add-ons/flux";
+import { buildResourceRule, buildValidatingAdmissionPolicy, IS_ADMINISTRATOR_CEL } from "./admission";
 import type { KubernetesObject } from "./object";
 
 /** The name of the Flux source and of the Kustomization that the stack creates for a repository. */
-export const OWN_SOURCE = "applications";
+export const MANAGED_FLUX_SOURCE_NAME = "applications";
 
 /**
  * The resources that a repository may create when the Helm controller is on, by the name of the Role that grants them.
  */
-export const HELM_KINDS = {
+export const FLUX_HELM_RESOURCES_BY_ROLE = {
   "helm-releases": { group: "helm.toolkit.fluxcd.io", resources: ["helmreleases"] },
   "helm-sources": {
     group: "source.toolkit.fluxcd.io",
@@ -26,16 +26,16 @@ export const HELM_KINDS = {
  * A match condition for requests by teams. Besides administrators, it exempts Flux's controllers, which set finalizers
  * under their own identities, and Kubernetes' controllers, which empty a namespace that is being deleted.
  */
-const BY_TEAMS = {
+const BY_TEAMS_CONDITION = {
   name: "by-teams",
-  expression: `!(${IS_ADMINISTRATOR}) && !['kube-system', '${FLUX_NAMESPACE}'].exists(n, request.userInfo.username.startsWith('system:serviceaccount:' + n + ':'))`,
+  expression: `!(${IS_ADMINISTRATOR_CEL}) && !['kube-system', '${FLUX_NAMESPACE}'].exists(n, request.userInfo.username.startsWith('system:serviceaccount:' + n + ':'))`,
 };
 /** The admission policy variable `spec`. It uses `dyn`, because not every kind of source has every field. */
-const SPEC = { name: "spec", expression: "dyn(object).?spec.orValue({})" };
+const SPEC_VARIABLE = { name: "spec", expression: "dyn(object).?spec.orValue({})" };
 
-const OWN_ACCOUNT = {
-  expression: `variables.spec.?serviceAccountName.orValue('') in ['', '${FLUX_ACCOUNT}']`,
-  message: `spec.serviceAccountName must be ${FLUX_ACCOUNT}; remove it`,
+const OWN_ACCOUNT_VALIDATION = {
+  expression: `variables.spec.?serviceAccountName.orValue('') in ['', '${FLUX_SERVICE_ACCOUNT}']`,
+  message: `spec.serviceAccountName must be ${FLUX_SERVICE_ACCOUNT}; remove it`,
 };
 
 /** Returns a CEL condition that is true if an optional field is missing, empty, or the object's own namespace. */
@@ -51,51 +51,59 @@ function requireOwnNamespace(path: string): object {
 }
 
 /** Plans the admission policies that restrict the teams' HelmReleases and Flux sources. */
-export function confineHelm(): readonly KubernetesObject[] {
-  const { "helm-releases": releases, "helm-sources": sources } = HELM_KINDS;
-  const common = { matchConditions: [BY_TEAMS], variables: [SPEC] };
+export function planHelmAdmissionPolicies(): readonly KubernetesObject[] {
+  const { "helm-releases": releases, "helm-sources": sources } = FLUX_HELM_RESOURCES_BY_ROLE;
+  const common = { matchConditions: [BY_TEAMS_CONDITION], variables: [SPEC_VARIABLE] };
   return [
-    ...refusal("helm-releases-stay-in-their-namespace", [rules(releases.group, releases.resources)], {
-      ...common,
-      validations: [
-        OWN_ACCOUNT,
-        { expression: "!has(variables.spec.kubeConfig)", message: "spec.kubeConfig is not allowed; remove it" },
-        ...["targetNamespace", "storageNamespace", "chartRef.namespace", "chart.spec.sourceRef.namespace"].map(
-          requireOwnNamespace,
-        ),
-        {
-          expression: `variables.spec.?dependsOn.orValue([]).all(d, ${isOwnNamespace("d.?namespace")})`,
-          message: "spec.dependsOn must name HelmReleases of the same namespace; remove the others",
-        },
-      ],
-    }),
-    ...refusal("flux-sources-use-their-own-credentials", [rules(sources.group, sources.resources)], {
-      ...common,
-      validations: [
-        OWN_ACCOUNT,
-        {
-          // The provider "github" is allowed, because a GitHub App's key comes from `secretRef`.
-          expression: "variables.spec.?provider.orValue('generic') in ['generic', 'github']",
-          message: "spec.provider would use the controller's cloud identity; remove it, and set spec.secretRef",
-        },
-        {
-          expression:
-            "variables.spec.?url.orValue('oci://').matches('^(https|oci)://') && variables.spec.?insecure.orValue(false) == false",
-          message: "spec.url must use TLS; write https:// or oci://, and remove spec.insecure",
-        },
-      ],
-    }),
+    ...buildValidatingAdmissionPolicy(
+      "helm-releases-stay-in-their-namespace",
+      [buildResourceRule(releases.group, releases.resources)],
+      {
+        ...common,
+        validations: [
+          OWN_ACCOUNT_VALIDATION,
+          { expression: "!has(variables.spec.kubeConfig)", message: "spec.kubeConfig is not allowed; remove it" },
+          ...["targetNamespace", "storageNamespace", "chartRef.namespace", "chart.spec.sourceRef.namespace"].map(
+            requireOwnNamespace,
+          ),
+          {
+            expression: `variables.spec.?dependsOn.orValue([]).all(d, ${isOwnNamespace("d.?namespace")})`,
+            message: "spec.dependsOn must name HelmReleases of the same namespace; remove the others",
+          },
+        ],
+      },
+    ),
+    ...buildValidatingAdmissionPolicy(
+      "flux-sources-use-their-own-credentials",
+      [buildResourceRule(sources.group, sources.resources)],
+      {
+        ...common,
+        validations: [
+          OWN_ACCOUNT_VALIDATION,
+          {
+            // The provider "github" is allowed, because a GitHub App's key comes from `secretRef`.
+            expression: "variables.spec.?provider.orValue('generic') in ['generic', 'github']",
+            message: "spec.provider would use the controller's cloud identity; remove it, and set spec.secretRef",
+          },
+          {
+            expression:
+              "variables.spec.?url.orValue('oci://').matches('^(https|oci)://') && variables.spec.?insecure.orValue(false) == false",
+            message: "spec.url must use TLS; write https:// or oci://, and remove spec.insecure",
+          },
+        ],
+      },
+    ),
     // The stack's source is protected by its name, so that a team can't prepare a source that a later change of the
     // stack file's url would adopt.
-    ...refusal(
+    ...buildValidatingAdmissionPolicy(
       "only-the-stack-sets-a-repository",
-      [rules(sources.group, ["gitrepositories", "ocirepositories"], ["CREATE", "UPDATE", "DELETE"])],
+      [buildResourceRule(sources.group, ["gitrepositories", "ocirepositories"], ["CREATE", "UPDATE", "DELETE"])],
       {
-        matchConditions: [BY_TEAMS],
+        matchConditions: [BY_TEAMS_CONDITION],
         validations: [
           {
-            expression: `(object == null ? oldObject : object).metadata.name != '${OWN_SOURCE}'`,
-            message: `the source ${OWN_SOURCE} comes from gitOps.repositories in the stack file; use another name`,
+            expression: `(object == null ? oldObject : object).metadata.name != '${MANAGED_FLUX_SOURCE_NAME}'`,
+            message: `the source ${MANAGED_FLUX_SOURCE_NAME} comes from gitOps.repositories in the stack file; use another name`,
           },
         ],
       },

@@ -2,9 +2,9 @@
  * Describes in words what access a namespace's options open, so that the comment on a pull request can show what
  * changes.
  */
-import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
-import { selectGateways } from "../../config/schema/hostnames";
-import type { Surroundings } from "./allowed-traffic";
+import { type Allowed, type Pods, parsePodSelector } from "../../config/schema/allow";
+import { selectNamespaceGateways } from "../../config/schema/hostnames";
+import type { NamespaceContext } from "./allowed-traffic";
 import type { NamespaceOptions } from "./namespace";
 
 const PEERS = {
@@ -17,9 +17,12 @@ const PEERS = {
 /**
  * Returns sorted descriptions of a namespace's allowed traffic, its gateways, and whether it may run privileged pods.
  */
-export function describeNamespaceAccess(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] {
+export function describeNamespaceAccess(
+  options: NamespaceOptions,
+  { gateways = [] }: NamespaceContext,
+): readonly string[] {
   const { allow = {}, reachable, hostnames, podSecurity } = options;
-  const served = reachable ? selectGateways(options, gateways) : [];
+  const served = reachable ? selectNamespaceGateways(options, gateways) : [];
   const names = hostnames === undefined ? "" : `, as ${hostnames.join(" ")}`;
   return [
     ...Object.values(allow).map(describeAllowed),
@@ -39,7 +42,7 @@ function describeAllowed(allowed: Allowed): string {
 
 function describeSide(side: Pods | keyof typeof PEERS | undefined): string {
   if (typeof side === "string") return PEERS[side];
-  const { namespace, labels } = readPods(side ?? {});
+  const { namespace, labels } = parsePodSelector(side ?? {});
   const selector = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
   const pods = selector.join(",") || "every pod";
   return namespace === undefined ? pods : `${pods} in ${namespace}`;

@@ -5,15 +5,20 @@
 
 import { ConfigError, formatProblem } from "../../config/error";
 import type { Allowed } from "../../config/schema/allow";
-import { GATEWAY_KINDS, type Gateway } from "../../config/schema/gateways";
-import { type Reachable, selectGateways } from "../../config/schema/hostnames";
-import { checkNamespaceArgs, warnOfHostnames } from "../../config/schema/namespace-args";
-import { DEFAULT_QUOTA, PINNED_QUOTA, type Quota } from "../../config/schema/quota-schema";
-import { DEFAULT_PIN, isEnforced } from "../../config/schema/requirements";
-import { defined } from "../defined";
-import { allowGateway, allowObjects, buildNetworkPolicy, type Surroundings } from "./allowed-traffic";
-import { denyDestinations } from "./destination-denials";
-import { type KubernetesObject, OURS } from "./object";
+import { type ConfiguredGateway, GATEWAY_KINDS } from "../../config/schema/gateways";
+import { type ReachableGateways, selectNamespaceGateways } from "../../config/schema/hostnames";
+import { checkNamespaceArgs, listHostnameWarnings } from "../../config/schema/namespace-args";
+import { DEFAULT_NAMESPACE_QUOTA, QUOTA_DEFAULTS_SINCE_0_4_0, type Quota } from "../../config/schema/quota-schema";
+import { DEFAULT_REQUIREMENTS_PIN, isRequirementEnforced } from "../../config/schema/requirements";
+import { omitUndefined } from "../optional-properties";
+import {
+  buildAllowNetworkPolicies,
+  buildGatewayIngressPolicy,
+  buildNetworkPolicy,
+  type NamespaceContext,
+} from "./allowed-traffic";
+import { buildDestinationDenyPolicy } from "./destination-denials";
+import { type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
 export interface NamespaceOptions {
   readonly name: string;
@@ -22,7 +27,7 @@ export interface NamespaceOptions {
   /** The limits for all pods of the namespace together, in Kubernetes' units. */
   readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
   /** Lets routes of this namespace use gateways, so that clients outside the cluster reach its applications. */
-  readonly reachable?: Reachable;
+  readonly reachable?: ReachableGateways;
   /** The host names that are reserved for the namespace's routes, which may use no others. */
   readonly hostnames?: readonly string[] | undefined;
   readonly podSecurity?: "restricted" | "privileged" | undefined;
@@ -36,27 +41,27 @@ export interface NamespaceOptions {
  */
 export const POD_SECURITY_VERSION = "v1.35";
 /** The label that allows a namespace to attach routes to a gateway. */
-export const REACHABLE = { "palisade/reachable": "true" } as const;
+export const GATEWAY_REACHABLE_LABEL = { "palisade/reachable": "true" } as const;
 /**
  * The key of the Namespace annotation that lists its reserved host names, separated by commas. The namespace's team
  * can't edit it.
  */
-export const HOSTNAMES = "palisade/hostnames";
+export const HOSTNAMES_ANNOTATION = "palisade/hostnames";
 /** The name of the network policy that denies all traffic of a namespace. */
-export const DEFAULT_DENY = "default-deny";
+export const DEFAULT_DENY_POLICY_NAME = "default-deny";
 /** The prefix of the names of the temporary namespaces that the `verify` command creates. */
-export const VERIFY_PREFIX = "palisade-verify-";
+export const VERIFY_NAMESPACE_PREFIX = "palisade-verify-";
 /**
  * The resources whose number the quota limits, because a mistake can create enough of them to fill etcd. Each
  * VolumeSnapshot also costs an EBS snapshot.
  */
-const COUNTED = ["configmaps", "secrets", "jobs.batch", "volumesnapshots.snapshot.storage.k8s.io"];
+const COUNTED_RESOURCES = ["configmaps", "secrets", "jobs.batch", "volumesnapshots.snapshot.storage.k8s.io"];
 
 /**
  * Returns the six Pod Security labels of a namespace, which are a level and a version for each mode. `level` is
  * enforced, while audit and warn always use "restricted".
  */
-export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<Record<string, string>> {
+export function buildPodSecurityLabels(level: "restricted" | "privileged"): Readonly<Record<string, string>> {
   return Object.fromEntries(
     ["enforce", "audit", "warn"].flatMap((mode) => [
       [`pod-security.kubernetes.io/${mode}`, mode === "enforce" ? level : "restricted"],
@@ -69,41 +74,44 @@ export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<
  * Validates the namespace options from a team's program. Returns one message with all problems, or undefined if there
  * are none.
  */
-export function checkNamespace(
+export function validateNamespaceOptions(
   options: NamespaceOptions,
-  { destinations = [], gateways }: Surroundings,
+  { destinations = [], gateways }: NamespaceContext,
 ): string | undefined {
   const problems = checkNamespaceArgs(options, destinations, gateways);
   return problems.length === 0 ? undefined : new ConfigError(`ApplicationNamespace ${options.name}`, problems).message;
 }
 
 /** Returns the warnings about a namespace's host names. */
-export function warnOfNamespace(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] {
-  return warnOfHostnames(options, gateways).map(formatProblem);
+export function listNamespaceWarnings(
+  options: NamespaceOptions,
+  { gateways = [] }: NamespaceContext,
+): readonly string[] {
+  return listHostnameWarnings(options, gateways).map(formatProblem);
 }
 
 /** Returns the labels by which gateways select a namespace. */
-function labelGateways(reachable: Reachable): Readonly<Record<string, string>> {
-  if (typeof reachable === "boolean") return reachable ? REACHABLE : {};
+function buildGatewayLabels(reachable: ReachableGateways): Readonly<Record<string, string>> {
+  if (typeof reachable === "boolean") return reachable ? GATEWAY_REACHABLE_LABEL : {};
   const labels = GATEWAY_KINDS.map((kind) => [`palisade/${kind}`, String(reachable.includes(kind))]);
-  return { ...REACHABLE, ...Object.fromEntries(labels) };
+  return { ...GATEWAY_REACHABLE_LABEL, ...Object.fromEntries(labels) };
 }
 
 /**
  * Returns the label selector for the namespaces that may use a gateway. A reachable namespace that names no gateway
  * uses the first one.
  */
-export function selectNamespaces({ kind, isFirst }: Gateway): object {
+export function buildGatewayNamespaceSelector({ kind, isFirst }: ConfiguredGateway): object {
   const condition = isFirst ? { operator: "NotIn", values: ["false"] } : { operator: "In", values: ["true"] };
-  return { matchLabels: REACHABLE, matchExpressions: [{ key: `palisade/${kind}`, ...condition }] };
+  return { matchLabels: GATEWAY_REACHABLE_LABEL, matchExpressions: [{ key: `palisade/${kind}`, ...condition }] };
 }
 
 /**
  * Returns the host names for a namespace's annotation. If the namespace uses the second gateway, its names are written
  * out in full, because the admission policy completes a name without a dot with the first gateway's domain.
  */
-function listHostnames(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] | undefined {
-  const own = selectGateways(options, gateways);
+function listHostnames(options: NamespaceOptions, { gateways = [] }: NamespaceContext): readonly string[] | undefined {
+  const own = selectNamespaceGateways(options, gateways);
   if (own.every(({ isFirst }) => isFirst)) return options.hostnames;
   return (options.hostnames ?? [options.name]).flatMap((name) =>
     name.includes(".") ? name : own.map(({ domain }) => `${name}.${domain}`),
@@ -111,28 +119,39 @@ function listHostnames(options: NamespaceOptions, { gateways = [] }: Surrounding
 }
 
 /** Builds a Namespace with its ResourceQuota, its LimitRange and its network policies. */
-export function namespaceObjects(options: NamespaceOptions, surroundings: Surroundings): readonly KubernetesObject[] {
+export function buildNamespaceObjects(
+  options: NamespaceOptions,
+  context: NamespaceContext,
+): readonly KubernetesObject[] {
   const { name: namespace, allow = {}, reachable = false } = options;
-  const hostnames = listHostnames(options, surroundings);
-  const isIsolated = isEnforced("0.4.0", surroundings.requirements ?? DEFAULT_PIN);
-  const quota = { ...DEFAULT_QUOTA, ...(isIsolated && PINNED_QUOTA), ...defined(options.quota ?? {}) };
+  const hostnames = listHostnames(options, context);
+  const isIsolated = isRequirementEnforced("0.4.0", context.requirements ?? DEFAULT_REQUIREMENTS_PIN);
+  const quota = {
+    ...DEFAULT_NAMESPACE_QUOTA,
+    ...(isIsolated && QUOTA_DEFAULTS_SINCE_0_4_0),
+    ...omitUndefined(options.quota ?? {}),
+  };
   const { ephemeralStorage, objects } = quota;
   const withDisk = (size: string): object => (ephemeralStorage === undefined ? {} : { "ephemeral-storage": size });
-  const named = (name: string) => ({ name, namespace, labels: OURS });
+  const buildMetadata = (name: string) => ({ name, namespace, labels: MANAGED_BY_PALISADE_LABEL });
   return [
     {
       apiVersion: "v1",
       kind: "Namespace",
       metadata: {
         name: namespace,
-        labels: { ...OURS, ...podSecurityLabels(options.podSecurity ?? "restricted"), ...labelGateways(reachable) },
-        ...(hostnames === undefined ? {} : { annotations: { [HOSTNAMES]: hostnames.join() } }),
+        labels: {
+          ...MANAGED_BY_PALISADE_LABEL,
+          ...buildPodSecurityLabels(options.podSecurity ?? "restricted"),
+          ...buildGatewayLabels(reachable),
+        },
+        ...(hostnames === undefined ? {} : { annotations: { [HOSTNAMES_ANNOTATION]: hostnames.join() } }),
       },
     },
     {
       apiVersion: "v1",
       kind: "ResourceQuota",
-      metadata: named("quota"),
+      metadata: buildMetadata("quota"),
       spec: {
         hard: {
           "requests.cpu": quota.cpu,
@@ -140,8 +159,8 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
           "limits.memory": quota.memory,
           "requests.storage": quota.storage,
           pods: quota.pods,
-          ...defined({ "limits.ephemeral-storage": ephemeralStorage }),
-          ...(objects !== undefined && Object.fromEntries(COUNTED.map((kind) => [`count/${kind}`, objects]))),
+          ...omitUndefined({ "limits.ephemeral-storage": ephemeralStorage }),
+          ...(objects !== undefined && Object.fromEntries(COUNTED_RESOURCES.map((kind) => [`count/${kind}`, objects]))),
           // Node ports are denied by default, because requests should come through the gateway, and a port on every
           // node would be a second entry point.
           "services.nodeports": String(options.nodePorts ?? 0),
@@ -152,7 +171,7 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
     {
       apiVersion: "v1",
       kind: "LimitRange",
-      metadata: named("defaults"),
+      metadata: buildMetadata("defaults"),
       spec: {
         limits: [
           {
@@ -163,11 +182,14 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
         ],
       },
     },
-    buildNetworkPolicy(named(DEFAULT_DENY), { podSelector: {}, policyTypes: ["Ingress", "Egress"] }),
+    buildNetworkPolicy(buildMetadata(DEFAULT_DENY_POLICY_NAME), {
+      podSelector: {},
+      policyTypes: ["Ingress", "Egress"],
+    }),
     ...Object.entries({ dns: { to: "dns" } as const, ...allow }).flatMap(([name, allowed]) =>
-      allowObjects(namespace, `allow-${name}`, allowed, surroundings),
+      buildAllowNetworkPolicies(namespace, `allow-${name}`, allowed, context),
     ),
-    ...(isIsolated ? denyDestinations(namespace, Object.values(allow), surroundings) : []),
-    ...(reachable ? [allowGateway(namespace)] : []),
+    ...(isIsolated ? buildDestinationDenyPolicy(namespace, Object.values(allow), context) : []),
+    ...(reachable ? [buildGatewayIngressPolicy(namespace)] : []),
   ];
 }

@@ -17,7 +17,7 @@ export interface KubernetesObject {
 }
 
 /** A named set of Kubernetes objects that are installed together. */
-export interface ObjectGroup {
+export interface KubernetesObjectGroup {
   /**
    * The group's name, which is unique among groups and releases. It is part of URNs, so a new name creates new objects.
    */
@@ -35,31 +35,43 @@ export interface ObjectGroup {
  * The label that marks an object as created by the stack. Only administrators may change a quota, a limit range or a
  * network policy with this label (model/kubernetes/admission.ts).
  */
-export const OURS = { "app.kubernetes.io/managed-by": "palisade" } as const;
+export const MANAGED_BY_PALISADE_LABEL = { "app.kubernetes.io/managed-by": "palisade" } as const;
 
 /**
  * The annotation that names the field manager of a patch. An object with this annotation only adds its fields to an
  * existing object, by server-side apply.
  */
-export const PATCH_MANAGER = "pulumi.com/patchFieldManager";
+export const PATCH_FIELD_MANAGER_ANNOTATION = "pulumi.com/patchFieldManager";
 /**
  * The annotation for a patch that takes over fields that another manager has set. An object with this annotation only
  * patches an existing object, by server-side apply.
  */
-export const PATCH_FORCE = "pulumi.com/patchForce";
+export const PATCH_FORCE_ANNOTATION = "pulumi.com/patchForce";
 
 /**
  * Returns the last part of an object's Pulumi resource type, which is its kind, with the suffix "Patch" for a patch.
  */
-export function getResourceKind({ kind, metadata }: KubernetesObject): string {
-  return [PATCH_MANAGER, PATCH_FORCE].some((key) => metadata.annotations?.[key]) ? `${kind}Patch` : kind;
+export function getPulumiResourceKind({ kind, metadata }: KubernetesObject): string {
+  return [PATCH_FIELD_MANAGER_ANNOTATION, PATCH_FORCE_ANNOTATION].some((key) => metadata.annotations?.[key])
+    ? `${kind}Patch`
+    : kind;
 }
 
-export const RBAC = "rbac.authorization.k8s.io";
+export const RBAC_API_GROUP = "rbac.authorization.k8s.io";
 
 /** Builds a RoleBinding, or a ClusterRoleBinding if the metadata has no namespace. */
-export function bindRole(place: KubernetesObject["metadata"], role: object, subjects: object[]): KubernetesObject {
-  const kind = place.namespace === undefined ? "ClusterRoleBinding" : "RoleBinding";
-  const metadata = { ...place, labels: OURS };
-  return { apiVersion: `${RBAC}/v1`, kind, metadata, roleRef: { apiGroup: RBAC, ...role }, subjects };
+export function buildRoleBinding(
+  bindingMetadata: KubernetesObject["metadata"],
+  role: object,
+  subjects: object[],
+): KubernetesObject {
+  const kind = bindingMetadata.namespace === undefined ? "ClusterRoleBinding" : "RoleBinding";
+  const metadata = { ...bindingMetadata, labels: MANAGED_BY_PALISADE_LABEL };
+  return {
+    apiVersion: `${RBAC_API_GROUP}/v1`,
+    kind,
+    metadata,
+    roleRef: { apiGroup: RBAC_API_GROUP, ...role },
+    subjects,
+  };
 }

@@ -3,7 +3,7 @@
  * one RouteConfiguration, which Envoy accepts or rejects as a whole. After a rejection, no team's route changes take
  * effect, and a restarted Envoy has no routes. test/e2e/lab/gateway.lab.ts tests this policy with generated routes.
  */
-import { ROUTES, refusal } from "./admission";
+import { buildValidatingAdmissionPolicy, ROUTE_RESOURCE_RULE } from "./admission";
 import type { KubernetesObject } from "./object";
 
 /**
@@ -11,7 +11,7 @@ import type { KubernetesObject } from "./object";
  * objects, because Flux applies every object again, so one that is older than the policy would stop the entire
  * repository.
  */
-export const IS_CHANGED = "oldObject == null || object.spec != oldObject.spec";
+export const IS_SPEC_CHANGED_CEL = "oldObject == null || object.spec != oldObject.spec";
 
 /**
  * The largest weight that a backend may have. Cilium merges the backends of equal matches, and the sum of their weights
@@ -28,13 +28,13 @@ const MAX_EXPANDED_LENGTH = 10_000;
  * Returns a CEL expression that requires a condition of every part of one kind in a route, such as every filter.
  * `condition` gets the CEL expression for one part.
  */
-type Each = (condition: (part: string) => string) => string;
+type CelQuantifier = (condition: (part: string) => string) => string;
 
 /**
  * Returns a quantifier over the items of the given lists in each part of `outer`. The CEL loops are nested, because
  * Kubernetes has `flatten` only from 1.35 on.
  */
-function eachOf(outer: Each, variable: string, ...lists: readonly string[]): Each {
+function eachOf(outer: CelQuantifier, variable: string, ...lists: readonly string[]): CelQuantifier {
   return (condition) =>
     outer((parent) =>
       lists.map((list) => `${parent}${list}.orValue([]).all(${variable}, ${condition(variable)})`).join(" && "),
@@ -45,7 +45,7 @@ function eachOf(outer: Each, variable: string, ...lists: readonly string[]): Eac
  * Returns a quantifier over the given fields in each part of `outer`, where each field holds a single part. A field
  * that is absent counts as `empty`.
  */
-function eachField(outer: Each, variable: string, empty: string, ...fields: readonly string[]): Each {
+function eachField(outer: CelQuantifier, variable: string, empty: string, ...fields: readonly string[]): CelQuantifier {
   return (condition) =>
     outer((parent) => {
       const parts = fields.map((field) => `dyn(${parent}${field}.orValue(${empty}))`);
@@ -54,7 +54,7 @@ function eachField(outer: Each, variable: string, empty: string, ...fields: read
 }
 
 /** Combines quantifiers into one that covers the parts of all of them. */
-function eachOfAll(...kinds: readonly Each[]): Each {
+function eachOfAll(...kinds: readonly CelQuantifier[]): CelQuantifier {
   return (condition) => kinds.map((each) => each(condition)).join(" && ");
 }
 
@@ -73,7 +73,7 @@ const MATCHERS = eachOfAll(
   eachField(MATCHES, "t", "{}", "[?(object.kind == 'GRPCRoute' ? 'method' : 'path')]"),
   eachOf(MATCHES, "t", ".?headers", ".?queryParams"),
 );
-const EXPRESSIONS: Each = (condition) =>
+const EXPRESSIONS: CelQuantifier = (condition) =>
   MATCHERS((matcher) => `${matcher}.?type.orValue('') != 'RegularExpression' || ${condition(matcher)}`);
 const PATTERNS = eachField(EXPRESSIONS, "p", "''", ".?value", ".?service", ".?method");
 
@@ -83,7 +83,7 @@ const BREAKS_LINE = String.raw`matches(r'[\x00\r\n]')`;
  * The requirements for a route. Each has the parts that it applies to, a CEL condition in which `x` is one part, and
  * the message for a violation.
  */
-const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
+const REQUIREMENTS: readonly (readonly [CelQuantifier, string, string])[] = [
   [
     NAMES,
     // The Host header and pseudo-headers are off limits because of cilium/cilium#39588.
@@ -125,13 +125,13 @@ const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
 ];
 
 /** Plans the admission policy that rejects a route that would make Envoy reject the gateway's entire configuration. */
-export function validateRoutes(actions: readonly string[]): readonly KubernetesObject[] {
+export function planRouteAdmissionPolicy(actions: readonly string[]): readonly KubernetesObject[] {
   const spec = {
-    matchConditions: [{ name: "changed", expression: IS_CHANGED }],
+    matchConditions: [{ name: "changed", expression: IS_SPEC_CHANGED_CEL }],
     validations: REQUIREMENTS.map(([each, condition, message]) => ({
       expression: each((part) => `[${part}].all(x, ${condition})`),
       message,
     })),
   };
-  return refusal("routes-are-valid-for-envoy", [ROUTES], spec, actions);
+  return buildValidatingAdmissionPolicy("routes-are-valid-for-envoy", [ROUTE_RESOURCE_RULE], spec, actions);
 }

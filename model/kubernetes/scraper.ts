@@ -3,36 +3,38 @@
  * metrics. model/kubernetes/pod-isolation.ts exempts the scraper from the denials of the ports that it reads.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { ciliumPorts, KUBERNETES_API_PORT, POD_NAMESPACE } from "./allowed-traffic";
-import { bindRole, type KubernetesObject, OURS } from "./object";
+import { CILIUM_POD_NAMESPACE_LABEL, KUBERNETES_API_PORT, toCiliumPorts } from "./allowed-traffic";
+import { buildRoleBinding, type KubernetesObject, MANAGED_BY_PALISADE_LABEL } from "./object";
 
-export type Scraper = NonNullable<StackConfig["applications"]["scraper"]>;
+export type MetricsScraperConfig = NonNullable<StackConfig["applications"]["scraper"]>;
 
 export const KUBELET_PORT = 10250;
 export const NODE_EXPORTER_PORT = 9100;
 /** The key of Cilium's label for a pod's service account. Cilium drops a pod's own label with this key. */
-export const POD_ACCOUNT = "k8s:io.cilium.k8s.policy.serviceaccount";
-const METRICS_PORTS = ciliumPorts(["metrics", "http-metrics"]);
+export const CILIUM_SERVICE_ACCOUNT_LABEL = "k8s:io.cilium.k8s.policy.serviceaccount";
+const METRICS_PORTS = toCiliumPorts(["metrics", "http-metrics"]);
 
 /**
  * Builds the Cilium policy that lets the scraper reach the metrics of nodes, pods and the API server, and binds it to
  * the monitoring role. `componentPorts` are the ports on the nodes of the scraper's `components`.
  */
-export function allowScraper(
-  { namespace, serviceAccount }: Scraper,
+export function buildScraperAccessObjects(
+  { namespace, serviceAccount }: MetricsScraperConfig,
   componentPorts: readonly number[],
 ): readonly KubernetesObject[] {
-  const scraper = { matchLabels: { [POD_NAMESPACE]: namespace, [POD_ACCOUNT]: serviceAccount } };
-  const everyPod = { matchExpressions: [{ key: POD_NAMESPACE, operator: "Exists" }] };
+  const scraper = {
+    matchLabels: { [CILIUM_POD_NAMESPACE_LABEL]: namespace, [CILIUM_SERVICE_ACCOUNT_LABEL]: serviceAccount },
+  };
+  const everyPod = { matchExpressions: [{ key: CILIUM_POD_NAMESPACE_LABEL, operator: "Exists" }] };
   // Default deny stays off, so that these rules only add traffic. A pod that no other policy selects keeps all of its
   // traffic.
   const enableDefaultDeny = { ingress: false, egress: false };
   const egress = [
     {
       toEntities: ["host", "remote-node"],
-      toPorts: ciliumPorts([KUBELET_PORT, NODE_EXPORTER_PORT, ...componentPorts]),
+      toPorts: toCiliumPorts([KUBELET_PORT, NODE_EXPORTER_PORT, ...componentPorts]),
     },
-    { toEntities: ["kube-apiserver"], toPorts: ciliumPorts([KUBERNETES_API_PORT]) },
+    { toEntities: ["kube-apiserver"], toPorts: toCiliumPorts([KUBERNETES_API_PORT]) },
     { toEndpoints: [everyPod], toPorts: METRICS_PORTS },
   ];
   const ingress = [{ fromEndpoints: [scraper], toPorts: METRICS_PORTS }];
@@ -40,13 +42,13 @@ export function allowScraper(
     {
       apiVersion: "cilium.io/v2",
       kind: "CiliumClusterwideNetworkPolicy",
-      metadata: { name: "scraper-reads-metrics", labels: OURS },
+      metadata: { name: "scraper-reads-metrics", labels: MANAGED_BY_PALISADE_LABEL },
       specs: [
         { endpointSelector: scraper, enableDefaultDeny, egress },
         { endpointSelector: everyPod, enableDefaultDeny, ingress },
       ],
     },
-    bindRole({ name: "palisade:scraper" }, { kind: "ClusterRole", name: "palisade:monitoring" }, [
+    buildRoleBinding({ name: "palisade:scraper" }, { kind: "ClusterRole", name: "palisade:monitoring" }, [
       { kind: "ServiceAccount", name: serviceAccount, namespace },
     ]),
   ];

@@ -3,51 +3,55 @@
  * resources. All of them were added with the requirements of 0.4.0.
  */
 
-import { isServed, rankNames } from "../../config/schema/gateways";
-import { isEnforced } from "../../config/schema/requirements";
+import { isHostServedByGateway, sortNamesByDnsPrecedence } from "../../config/schema/gateways";
+import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { ADD_ON_WORKLOADS } from "../add-ons/catalog";
-import { CONTROL_PLANE } from "../add-ons/placement";
+import { CONTROL_PLANE_LABEL } from "../add-ons/placement";
 import {
-  chooseActions,
-  IS_ADMINISTRATOR,
-  listAdded,
-  NEW_PODS,
-  POD_SPEC,
-  ROUTES,
-  refusal,
-  restrictPods,
-  rules,
-  WORKLOADS,
+  buildAddedEntriesCel,
+  buildPodAdmissionPolicy,
+  buildResourceRule,
+  buildValidatingAdmissionPolicy,
+  chooseValidationActions,
+  IS_ADMINISTRATOR_CEL,
+  POD_SPEC_CHANGED_CONDITION,
+  POD_SPEC_VARIABLE,
+  ROUTE_RESOURCE_RULE,
+  WORKLOAD_RESOURCE_RULES,
 } from "./admission";
-import type { Surroundings } from "./allowed-traffic";
-import { POD_NETWORK } from "./cluster-dns";
-import { denyDestinationsElsewhere } from "./destination-denials";
-import { GATEWAY } from "./gateway";
-import { HOSTNAMES, VERIFY_PREFIX } from "./namespace";
-import type { KubernetesObject, ObjectGroup } from "./object";
-import { IS_CHANGED, validateRoutes } from "./route-admission";
+import type { NamespaceContext } from "./allowed-traffic";
+import { CLUSTER_DNS_GROUP_NAME } from "./cluster-dns";
+import { denyDestinationsInUnmanagedNamespaces } from "./destination-denials";
+import { GATEWAY_NAMESPACE } from "./gateway";
+import { HOSTNAMES_ANNOTATION, VERIFY_NAMESPACE_PREFIX } from "./namespace";
+import type { KubernetesObject, KubernetesObjectGroup } from "./object";
+import { IS_SPEC_CHANGED_CEL, planRouteAdmissionPolicy } from "./route-admission";
 
 const SINCE = "0.4.0";
 
 /** Plans the admission and network policies that isolate teams. `addOns` are the names of the planned add-ons. */
 export function planTeamIsolation(
   config: StackConfig,
-  surroundings: Surroundings,
+  context: NamespaceContext,
   addOns: readonly string[],
-): ObjectGroup {
+): KubernetesObjectGroup {
   const { domain } = config.applications;
-  const actions = chooseActions(config, SINCE);
+  const actions = chooseValidationActions(config, SINCE);
   return {
     name: "team-isolation",
-    after: [POD_NETWORK],
+    after: [CLUSTER_DNS_GROUP_NAME],
     objects: [
       ...restrictPlacement(config, addOns, actions),
       ...restrictAntiAffinity(actions),
-      ...(domain === undefined ? [] : [...requireReservedHostnames(domain, actions), ...validateRoutes(actions)]),
-      ...keepNamesInternal(surroundings),
-      ...reserveHosts(surroundings, actions),
-      ...(isEnforced(SINCE, config.requirements.version) ? denyDestinationsElsewhere(surroundings) : []),
+      ...(domain === undefined
+        ? []
+        : [...requireReservedHostnames(domain, actions), ...planRouteAdmissionPolicy(actions)]),
+      ...keepNamesInternal(context),
+      ...reserveHosts(context, actions),
+      ...(isRequirementEnforced(SINCE, config.requirements.version)
+        ? denyDestinationsInUnmanagedNamespaces(context)
+        : []),
     ],
   };
 }
@@ -69,16 +73,16 @@ function restrictPlacement(
     expression: `variables.isAgent || ${expression}`,
     message: `${message}, or have its service account added to applications.nodeAgents of the stack file`,
   });
-  return refusal(
+  return buildValidatingAdmissionPolicy(
     "pods-stay-off-control-plane-nodes",
-    WORKLOADS,
+    WORKLOAD_RESOURCE_RULES,
     {
       matchConditions: [
-        NEW_PODS,
-        { name: "of-teams", expression: `!(${isAddOn} || request.namespace.startsWith('${VERIFY_PREFIX}'))` },
+        POD_SPEC_CHANGED_CONDITION,
+        { name: "of-teams", expression: `!(${isAddOn} || request.namespace.startsWith('${VERIFY_NAMESPACE_PREFIX}'))` },
       ],
       variables: [
-        POD_SPEC,
+        POD_SPEC_VARIABLE,
         {
           name: "isAgent",
           expression: `request.namespace + '/' + variables.pod.?serviceAccountName.orValue('') in ${JSON.stringify(agents)}`,
@@ -86,7 +90,7 @@ function restrictPlacement(
       ],
       validations: [
         requireUnlessAgent(
-          `!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`,
+          `!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE_LABEL}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`,
           "the pod must not tolerate the taint of control plane nodes; name another key in each toleration",
         ),
         // An update of a Pod is exempt, because a scheduled pod has a `nodeName`, and an update can't set one.
@@ -114,7 +118,7 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
     expression: `${terms}.all(t, !has(t.namespaceSelector) && t.?namespaces.orValue([]).all(n, n == request.namespace))`,
     message: "required pod anti-affinity must stay in the pod's namespace; remove namespaceSelector and namespaces",
   };
-  return restrictPods("anti-affinity-stays-in-its-namespace", [], validation, actions);
+  return buildPodAdmissionPolicy("anti-affinity-stays-in-its-namespace", [], validation, actions);
 }
 
 /**
@@ -122,19 +126,21 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
  * public listener for `*.example.com` also matches `admin.corp.example.com`, which any client can send as its Host
  * header.
  */
-function keepNamesInternal({ gateways = [] }: Surroundings): readonly KubernetesObject[] {
-  const open = gateways.find(({ kind }) => kind === "public");
-  if (open === undefined || gateways.length < 2) return [];
-  const cases = rankNames(gateways).map(([{ name }, owner]) => {
+function keepNamesInternal({ gateways = [] }: NamespaceContext): readonly KubernetesObject[] {
+  const publicGateway = gateways.find(({ kind }) => kind === "public");
+  if (publicGateway === undefined || gateways.length < 2) return [];
+  const cases = sortNamesByDnsPrecedence(gateways).map(([{ name }, owner]) => {
     const matches = name.startsWith("*.") ? `h.endsWith('${name.slice(1)}')` : `h == '${name}'`;
-    return `${matches} ? ${owner === open || !isServed(name, open)} : `;
+    return `${matches} ? ${owner === publicGateway || !isHostServedByGateway(name, publicGateway)} : `;
   });
-  const isPublic = `object.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}' && p.name == '${open.name}')`;
+  const isPublic = `object.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY_NAMESPACE}' && p.name == '${publicGateway.name}')`;
   const validation = {
     expression: `!${isPublic} || object.spec.?hostnames.orValue([]).all(h, ${cases.join("")}true)`,
-    message: `the public gateway ${open.name} would serve a name of the internal one; write a route for each gateway`,
+    message: `the public gateway ${publicGateway.name} would serve a name of the internal one; write a route for each gateway`,
   };
-  return refusal("internal-names-stay-internal", [ROUTES], { validations: [validation] });
+  return buildValidatingAdmissionPolicy("internal-names-stay-internal", [ROUTE_RESOURCE_RULE], {
+    validations: [validation],
+  });
 }
 
 /**
@@ -144,18 +150,18 @@ function keepNamesInternal({ gateways = [] }: Surroundings): readonly Kubernetes
 function requireReservedHostnames(domain: string, actions: readonly string[]): readonly KubernetesObject[] {
   const own = `request.namespace + '.${domain}'`;
   const isOnGateway = (route: string): string =>
-    `${route}.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}')`;
+    `${route}.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY_NAMESPACE}')`;
   // Only newly added host names are checked, so that a route keeps the names that it already has on the gateway.
-  const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${listAdded("hostnames")} : object.spec.?hostnames.orValue([])`;
-  return refusal(
+  const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${buildAddedEntriesCel("hostnames")} : object.spec.?hostnames.orValue([])`;
+  return buildValidatingAdmissionPolicy(
     "routes-use-reserved-hostnames",
-    [ROUTES],
+    [ROUTE_RESOURCE_RULE],
     {
       matchConditions: [{ name: "on-the-gateway", expression: isOnGateway("object") }],
       variables: [{ name: "added", expression: added }],
       validations: [
         {
-          expression: `namespaceObject.metadata.?annotations[?'${HOSTNAMES}'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && variables.added.all(h, h == ${own}))`,
+          expression: `namespaceObject.metadata.?annotations[?'${HOSTNAMES_ANNOTATION}'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && variables.added.all(h, h == ${own}))`,
           messageExpression: `'spec.hostnames must be ' + ${own} + '; have other names added to the hostnames of the namespace'`,
         },
       ],
@@ -169,7 +175,10 @@ function requireReservedHostnames(domain: string, actions: readonly string[]): r
  * team's NetworkPolicy may not open the ports of such a destination to addresses outside the cluster. A named port
  * counts as every port, because the team's own pods can define its number.
  */
-function reserveHosts({ destinations = [] }: Surroundings, actions: readonly string[]): readonly KubernetesObject[] {
+function reserveHosts(
+  { destinations = [] }: NamespaceContext,
+  actions: readonly string[],
+): readonly KubernetesObject[] {
   const validations = destinations
     .filter(({ hosts }) => hosts.length > 0)
     .map(({ name, ports, protocol }) => {
@@ -183,11 +192,11 @@ function reserveHosts({ destinations = [] }: Surroundings, actions: readonly str
   if (validations.length === 0) return [];
   const outward =
     "dyn(object).spec.?egress.orValue([]).filter(r, size(r.?to.orValue([])) == 0 || r.to.exists(p, has(p.ipBlock)))";
-  return refusal(
+  return buildValidatingAdmissionPolicy(
     "network-policies-open-no-named-host",
-    [rules("networking.k8s.io", ["networkpolicies"])],
+    [buildResourceRule("networking.k8s.io", ["networkpolicies"])],
     {
-      matchConditions: [{ name: "by-teams", expression: `!(${IS_ADMINISTRATOR}) && (${IS_CHANGED})` }],
+      matchConditions: [{ name: "by-teams", expression: `!(${IS_ADMINISTRATOR_CEL}) && (${IS_SPEC_CHANGED_CEL})` }],
       variables: [{ name: "outward", expression: outward }],
       validations,
     },

@@ -1,16 +1,16 @@
 /** Plans the StorageClass for PVCs and the VolumeSnapshotClass for their snapshots. */
-import { isEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { parseQuantity } from "../../policy/admission/quantity";
-import { keyAlias } from "../arns";
-import { arn } from "../names";
-import { type ObjectGroup, OURS } from "./object";
+import { getKmsKeyAlias } from "../arns";
+import { buildArn } from "../names";
+import { type KubernetesObjectGroup, MANAGED_BY_PALISADE_LABEL } from "./object";
 
-export const EBS_DRIVER = "ebs.csi.aws.com";
-export const VOLUME_CLASS = "encrypted";
+export const EBS_CSI_DRIVER_NAME = "ebs.csi.aws.com";
+export const STORAGE_CLASS_NAME = "encrypted";
 
 /** Returns the size in GiB of the volume that the EBS driver creates for a storage request, such as 1 for "500Mi". */
-export function countGiB(request: string | undefined): number {
+export function toVolumeSizeGiB(request: string | undefined): number {
   return Math.ceil((parseQuantity(request) ?? 0) / 2 ** 30);
 }
 
@@ -18,8 +18,8 @@ export function countGiB(request: string | undefined): number {
  * Plans the default StorageClass, and the default VolumeSnapshotClass if the snapshot controller is on. Volumes are
  * encrypted with the environment's KMS key, and the driver's IAM role can use no other key.
  */
-export function volumeClasses(config: StackConfig): ObjectGroup {
-  const hasSnapshots = isEnabled(config, "snapshot-controller");
+export function planVolumeClasses(config: StackConfig): KubernetesObjectGroup {
+  const hasSnapshots = isAddOnOrPartEnabled(config, "snapshot-controller");
   return {
     name: "volume-classes",
     after: hasSnapshots ? ["snapshot-controller"] : [],
@@ -28,14 +28,18 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
         apiVersion: "storage.k8s.io/v1",
         kind: "StorageClass",
         metadata: {
-          name: VOLUME_CLASS,
-          labels: OURS,
+          name: STORAGE_CLASS_NAME,
+          labels: MANAGED_BY_PALISADE_LABEL,
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
-        provisioner: EBS_DRIVER,
+        provisioner: EBS_CSI_DRIVER_NAME,
         // The key is named by its alias, with which the driver rejects clones, because it compares this text with the
         // key ARN of the source volume. The alias stays, because changing a parameter would replace the class.
-        parameters: { type: "gp3", encrypted: "true", kmsKeyId: arn(config, "kms", keyAlias(config, "volumes")) },
+        parameters: {
+          type: "gp3",
+          encrypted: "true",
+          kmsKeyId: buildArn(config, "kms", getKmsKeyAlias(config, "volumes")),
+        },
         allowVolumeExpansion: true,
         reclaimPolicy: "Delete",
         // A volume is created only after its pod is scheduled, because a volume can't leave its zone.
@@ -46,10 +50,10 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
         kind: "VolumeSnapshotClass",
         metadata: {
           name: "encrypted",
-          labels: OURS,
+          labels: MANAGED_BY_PALISADE_LABEL,
           annotations: { "snapshot.storage.kubernetes.io/is-default-class": "true" },
         },
-        driver: EBS_DRIVER,
+        driver: EBS_CSI_DRIVER_NAME,
         // Snapshots are protected by this setting, and not through IAM as volumes are, because a snapshot that can't be
         // deleted would keep its namespace in Terminating.
         deletionPolicy: config.protection.disposable ? "Delete" : "Retain",

@@ -2,27 +2,31 @@
  * Builds the Kubernetes API server's arguments. The audit policy, admission and authorization are not set by arguments,
  * because they have their own fields in the machine configuration, which arguments would disable.
  */
-import { SIGN_ON_PREFIX } from "../kubernetes/people";
-import { type Arguments, checkedArguments } from "./arguments";
+import { SSO_NAME_PREFIX } from "../kubernetes/user-permissions";
+import { type ComponentExtraArguments, validateComponentArguments } from "./arguments";
 import type { ClusterPlan } from "./plan";
 
 /**
  * The days, files and megabytes of audit log that a node keeps. The CIS benchmark asks for 30, 10 and 100. These are
  * also Talos' current defaults, which are set explicitly here.
  */
-const AUDIT_LOG = { "audit-log-maxage": "30", "audit-log-maxbackup": "10", "audit-log-maxsize": "100" } as const;
+const AUDIT_LOG_ARGUMENTS = {
+  "audit-log-maxage": "30",
+  "audit-log-maxbackup": "10",
+  "audit-log-maxsize": "100",
+} as const;
 
 /** The path at which Talos 1.13 and 1.14 store the cluster's CA for the API server (render_secrets_static_pod.go). */
-const CLUSTER_CA = "/system/secrets/kubernetes/kube-apiserver/ca.crt";
+const CLUSTER_CA_PATH = "/system/secrets/kubernetes/kube-apiserver/ca.crt";
 
 /** Returns the extra arguments of kube-apiserver. Throws if Talos would deny one of them. */
-export function apiServerArguments(cluster: ClusterPlan): Arguments {
+export function buildApiServerArguments(cluster: ClusterPlan): ComponentExtraArguments {
   const { contract, endpoint, issuer } = cluster;
-  return checkedArguments(contract, "kube-apiserver", {
-    ...AUDIT_LOG,
+  return validateComponentArguments(contract, "kube-apiserver", {
+    ...AUDIT_LOG_ARGUMENTS,
     // The API server verifies kubelets against the cluster's CA. It would otherwise accept anything that responds at a
     // node's address as that node's kubelet.
-    "kubelet-certificate-authority": CLUSTER_CA,
+    "kubelet-certificate-authority": CLUSTER_CA_PATH,
     // Extended expiration is on by default in Talos' Kubernetes, and makes a bound service account token valid for a
     // year instead of an hour.
     "service-account-extend-token-expiration": "false",
@@ -36,23 +40,23 @@ export function apiServerArguments(cluster: ClusterPlan): Arguments {
     // and wouldn't start with the arguments.
     ...(contract === "1.13"
       ? {
-          "service-account-issuer": issuersOf({ issuer, endpoint }),
+          "service-account-issuer": listServiceAccountIssuers({ issuer, endpoint }),
           "tls-min-version": "VersionTLS13",
-          ...signOnArguments(cluster),
+          ...buildOidcArguments(cluster),
         }
       : {}),
   });
 }
 
-function signOnArguments({ singleSignOn }: ClusterPlan): Arguments {
+function buildOidcArguments({ singleSignOn }: ClusterPlan): ComponentExtraArguments {
   if (singleSignOn === undefined) return {};
   return {
     "oidc-issuer-url": singleSignOn.issuerUrl,
     "oidc-client-id": singleSignOn.clientId,
     "oidc-username-claim": singleSignOn.usernameClaim,
-    "oidc-username-prefix": SIGN_ON_PREFIX,
+    "oidc-username-prefix": SSO_NAME_PREFIX,
     "oidc-groups-claim": singleSignOn.groupsClaim,
-    "oidc-groups-prefix": SIGN_ON_PREFIX,
+    "oidc-groups-prefix": SSO_NAME_PREFIX,
   };
 }
 
@@ -61,7 +65,10 @@ function signOnArguments({ singleSignOn }: ClusterPlan): Arguments {
  * the API's endpoint, which was the issuer in clusters that are older than the issuer's bucket, and whose tokens are
  * still accepted. Both sign with the same key.
  */
-export function issuersOf({ issuer, endpoint }: Pick<ClusterPlan, "issuer" | "endpoint">): readonly [string, string] {
+export function listServiceAccountIssuers({
+  issuer,
+  endpoint,
+}: Pick<ClusterPlan, "issuer" | "endpoint">): readonly [string, string] {
   return [issuer, endpoint];
 }
 
@@ -73,7 +80,10 @@ export function issuersOf({ issuer, endpoint }: Pick<ClusterPlan, "issuer" | "en
 export const SCHEDULER_CONFIGURATION = { enableProfiling: false } as const;
 
 /** Returns the image of a Kubernetes component, such as kube-apiserver, in the cluster's Kubernetes version. */
-export function componentImage(component: string, { kubernetes }: Pick<ClusterPlan, "kubernetes">): string {
+export function getKubernetesComponentImage(
+  component: string,
+  { kubernetes }: Pick<ClusterPlan, "kubernetes">,
+): string {
   return `registry.k8s.io/${component}:v${kubernetes}`;
 }
 
@@ -81,7 +91,7 @@ export function componentImage(component: string, { kubernetes }: Pick<ClusterPl
  * The Pod Security admission defaults for namespaces that set no level themselves. The `baseline` level is enforced,
  * and pods that don't meet `restricted` cause an audit record and a warning.
  */
-export const POD_SECURITY = {
+export const POD_SECURITY_ADMISSION_CONFIG = {
   apiVersion: "pod-security.admission.config.k8s.io/v1",
   kind: "PodSecurityConfiguration",
   defaults: {

@@ -4,24 +4,24 @@
  * validate` passes, but the component never starts. The lists are based on Talos' sources (control_plane_static_pod.go
  * and kubelet_spec.go of v1.13.0, control_plane_final.go and kubelet_spec.go of v1.14.1, services/etcd.go).
  */
-import type { Contract } from "./contract";
+import type { TalosVersionContract } from "./contract";
 
 /** A Kubernetes component that takes extra arguments from the machine configuration. */
-export type ArgumentComponent = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet";
+export type KubernetesComponentName = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet";
 
 /**
  * How Talos treats an extra argument that it reserves. An `additive` argument is appended to Talos' own values with
  * commas, so none of those can be removed. A `denied` argument keeps the component from starting. An argument that has
  * no merge policy replaces Talos' own.
  */
-export type MergePolicy = "additive" | "denied";
+export type ArgumentMergePolicy = "additive" | "denied";
 
 /** The command-line arguments of a component, by name. A list of values repeats the argument once for each value. */
-export type Arguments = Readonly<Record<string, string | readonly string[]>>;
+export type ComponentExtraArguments = Readonly<Record<string, string | readonly string[]>>;
 
-type Policies = Readonly<Record<string, MergePolicy>>;
+type MergePoliciesByArgument = Readonly<Record<string, ArgumentMergePolicy>>;
 
-function policies(denied: readonly string[], additive: readonly string[] = []): Policies {
+function toMergePolicies(denied: readonly string[], additive: readonly string[] = []): MergePoliciesByArgument {
   return Object.fromEntries([
     ...denied.map((name) => [name, "denied"] as const),
     ...additive.map((name) => [name, "additive"] as const),
@@ -49,7 +49,7 @@ const API_SERVER_DENIED = [
 
 const API_SERVER_ADDITIVE = ["authorization-mode", "enable-admission-plugins", "feature-gates"];
 
-const CONTROLLER_MANAGER = policies(
+const CONTROLLER_MANAGER = toMergePolicies(
   [
     "authentication-kubeconfig",
     "authorization-kubeconfig",
@@ -61,9 +61,9 @@ const CONTROLLER_MANAGER = policies(
   ["controllers", "service-cluster-ip-range"],
 );
 
-const SCHEDULER = policies(["authentication-kubeconfig", "authorization-kubeconfig", "config", "kubeconfig"]);
+const SCHEDULER = toMergePolicies(["authentication-kubeconfig", "authorization-kubeconfig", "config", "kubeconfig"]);
 
-const KUBELET = policies([
+const KUBELET = toMergePolicies([
   "bootstrap-kubeconfig",
   "cert-dir",
   "config",
@@ -73,9 +73,11 @@ const KUBELET = policies([
 ]);
 
 /** The merge policy of each argument that Talos reserves, by Talos minor version and component. */
-export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentComponent, Policies>>>> = {
+export const ARGUMENT_MERGE_POLICIES: Readonly<
+  Record<TalosVersionContract, Readonly<Record<KubernetesComponentName, MergePoliciesByArgument>>>
+> = {
   "1.13": {
-    "kube-apiserver": policies(API_SERVER_DENIED, [...API_SERVER_ADDITIVE, "tls-cipher-suites"]),
+    "kube-apiserver": toMergePolicies(API_SERVER_DENIED, [...API_SERVER_ADDITIVE, "tls-cipher-suites"]),
     "kube-controller-manager": CONTROLLER_MANAGER,
     "kube-scheduler": SCHEDULER,
     kubelet: KUBELET,
@@ -83,7 +85,10 @@ export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentC
   "1.14": {
     // Talos 1.14 denies two more arguments: its own minimum TLS version is 1.3, and a KubeAuthenticationConfig document
     // sets the authentication file.
-    "kube-apiserver": policies([...API_SERVER_DENIED, "authentication-config", "tls-min-version"], API_SERVER_ADDITIVE),
+    "kube-apiserver": toMergePolicies(
+      [...API_SERVER_DENIED, "authentication-config", "tls-min-version"],
+      API_SERVER_ADDITIVE,
+    ),
     "kube-controller-manager": CONTROLLER_MANAGER,
     "kube-scheduler": SCHEDULER,
     kubelet: KUBELET,
@@ -91,7 +96,7 @@ export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentC
 };
 
 /** The prefixes of the arguments that Talos 1.14 rejects in a KubeAPIServerConfig, because other documents set them. */
-const REFUSED_BY_DOCUMENT = [
+const REJECTED_API_SERVER_PREFIXES = [
   "anonymous-auth",
   "authentication-config",
   "authorization-config",
@@ -101,12 +106,16 @@ const REFUSED_BY_DOCUMENT = [
 ];
 
 /** Returns whether this Talos version denies an extra argument of a Kubernetes component. */
-export function isDeniedArgument(contract: Contract, component: ArgumentComponent, name: string): boolean {
+export function isArgumentDeniedByTalos(
+  contract: TalosVersionContract,
+  component: KubernetesComponentName,
+  name: string,
+): boolean {
   return (
-    MERGE_POLICIES[contract][component][name] === "denied" ||
+    ARGUMENT_MERGE_POLICIES[contract][component][name] === "denied" ||
     (contract === "1.14" &&
       component === "kube-apiserver" &&
-      REFUSED_BY_DOCUMENT.some((beginning) => name.startsWith(beginning)))
+      REJECTED_API_SERVER_PREFIXES.some((prefix) => name.startsWith(prefix)))
   );
 }
 
@@ -114,9 +123,13 @@ export function isDeniedArgument(contract: Contract, component: ArgumentComponen
  * Returns the arguments after checking that Talos accepts all of them. Throws if one is denied or empty, which means
  * that the code that builds the document is wrong.
  */
-export function checkedArguments(contract: Contract, component: ArgumentComponent, args: Arguments): Arguments {
+export function validateComponentArguments(
+  contract: TalosVersionContract,
+  component: KubernetesComponentName,
+  args: ComponentExtraArguments,
+): ComponentExtraArguments {
   for (const [name, value] of Object.entries(args)) {
-    if (isDeniedArgument(contract, component, name))
+    if (isArgumentDeniedByTalos(contract, component, name))
       throw new Error(`${component} argument ${name} is denied by Talos ${contract}: the component would never start`);
     // An empty value is rejected, because it would remove Talos' own argument of that name.
     if ([value].flat().every((text) => text === ""))

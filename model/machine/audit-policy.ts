@@ -2,7 +2,7 @@
  * The Kubernetes resources whose request or response bodies contain credentials. The audit policy never logs those
  * bodies: writes of Secrets, token requests and token reviews stay at the Metadata level for all users.
  */
-const CREDENTIALS = [
+const CREDENTIAL_RESOURCES = [
   { group: "", resources: ["secrets", "serviceaccounts/token"] },
   { group: "authentication.k8s.io", resources: ["tokenreviews"] },
 ];
@@ -12,7 +12,7 @@ const CREDENTIALS = [
  * seconds to show that they are alive, which is four fifths of the log on a quiet cluster. There are two such rules,
  * because a rule with both users and groups would match only if both match.
  */
-const RENEWALS = {
+const IGNORE_LEASE_RENEWALS = {
   level: "None",
   verbs: ["get", "update", "patch"],
   resources: [{ group: "coordination.k8s.io", resources: ["leases"] }],
@@ -29,11 +29,14 @@ export const AUDIT_POLICY = {
   // The RequestReceived stage is omitted, because it adds nothing to the event that is logged with the response.
   omitStages: ["RequestReceived"],
   rules: [
-    { ...RENEWALS, users: ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"] },
-    { ...RENEWALS, userGroups: ["system:nodes", "system:serviceaccounts:kube-system"] },
+    {
+      ...IGNORE_LEASE_RENEWALS,
+      users: ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"],
+    },
+    { ...IGNORE_LEASE_RENEWALS, userGroups: ["system:nodes", "system:serviceaccounts:kube-system"] },
     // Reads of Secrets are logged at the `Request` level, which shows their selectors. A read has no request body.
     { level: "Request", verbs: ["get", "list", "watch"], resources: [{ group: "", resources: ["secrets"] }] },
-    { level: "Metadata", resources: CREDENTIALS },
+    { level: "Metadata", resources: CREDENTIAL_RESOURCES },
     {
       level: "RequestResponse",
       verbs: ["create", "update", "patch", "delete", "deletecollection"],

@@ -2,12 +2,12 @@
 import type { StackConfig } from "../../config/schema/schema";
 
 /** A supported Talos minor version, which decides the format of a machine configuration. */
-export type Contract = "1.13" | "1.14";
+export type TalosVersionContract = "1.13" | "1.14";
 
-const CONTRACTS: readonly Contract[] = ["1.13", "1.14"];
+const CONTRACTS: readonly TalosVersionContract[] = ["1.13", "1.14"];
 
 /** Returns the version contract of `talos.version`. Throws for an unsupported version, which the schema rejects too. */
-export function contractOf({ talos }: Pick<StackConfig, "talos">): Contract {
+export function getTalosVersionContract({ talos }: Pick<StackConfig, "talos">): TalosVersionContract {
   const minor = /^v(\d+\.\d+)\./.exec(talos.version)?.[1];
   const contract = CONTRACTS.find((candidate) => candidate === minor);
   if (contract === undefined) throw new Error(`Talos ${talos.version} has no contract`);
@@ -18,6 +18,6 @@ export function contractOf({ talos }: Pick<StackConfig, "talos">): Contract {
  * Detects the Talos minor version that a machine configuration was written for. The text doesn't name its version, but
  * Talos 1.14 has a KubeClusterConfig document for what 1.13 keeps in `cluster`.
  */
-export function readContract(configuration: string): Contract {
+export function detectTalosVersionContract(configuration: string): TalosVersionContract {
   return /^kind: KubeClusterConfig$/m.test(configuration) ? "1.14" : "1.13";
 }

@@ -2,15 +2,15 @@
  * Finds the fields of a machine configuration that name something for the node to connect to. Name servers, time
  * servers and the other fields in managed-settings.ts aren't listed, because a patch can't change them.
  */
-import { isObject, partOf } from "../../config/read/schema-walk";
-import { formatField } from "../../config/talos/patch-reader";
-import { MAIN_KIND } from "../../config/talos/types";
-import { spellDocs } from "../../policy/spelling";
+import { getOwnProperty, isObject } from "../../config/read/schema-walk";
+import { formatTalosFieldPath } from "../../config/talos/patch-reader";
+import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { formatDocsPath } from "../../policy/spelling";
 
 /**
  * A group of machine configuration fields that name endpoints for the same purpose, with the texts of their warning.
  */
-export interface EndpointUse {
+export interface EndpointFieldGroup {
   /**
    * The paths of the fields. Each begins with the document's kind, `*` stands for any key of a map, and every item of a
    * list is searched.
@@ -22,26 +22,26 @@ export interface EndpointUse {
 }
 
 /** A URL or `host:port` that a field of a machine configuration names. */
-export interface Endpoint {
-  readonly use: EndpointUse;
-  /** The path of the field as `formatField` writes it, without list indexes. */
+export interface ConfiguredEndpoint {
+  readonly use: EndpointFieldGroup;
+  /** The path of the field as `formatTalosFieldPath` writes it, without list indexes. */
   readonly field: string;
   readonly text: string;
 }
 
-const OPEN_FOR_WORKERS = `for workers, open the port in palisade:network.destinations (${spellDocs("docs/guides/network.md")})`;
+const OPEN_PORT_ADVICE = `for workers, open the port in palisade:network.destinations (${formatDocsPath("docs/guides/network.md")})`;
 
 /**
  * The warning texts for an HTTP proxy. No fields are listed, because `findProxyVariables` searches the entire document.
  */
-export const PROXY: EndpointUse = {
+export const PROXY_FIELD_GROUP: EndpointFieldGroup = {
   fields: [],
   effect: "requests through the proxy fail",
-  fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${spellDocs("docs/guides/network.md")})`,
+  fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${formatDocsPath("docs/guides/network.md")})`,
 };
 
 /** The machine configuration fields that name an endpoint, grouped by what fails if the endpoint is unreachable. */
-export const ENDPOINT_USES: readonly EndpointUse[] = [
+export const ENDPOINT_FIELD_GROUPS: readonly EndpointFieldGroup[] = [
   {
     fields: ["KmsgLogConfig.url", "v1alpha1.machine.logging.destinations.endpoint"],
     effect: "no logs arrive",
@@ -66,7 +66,7 @@ export const ENDPOINT_USES: readonly EndpointUse[] = [
       (kind) => `${kind}Config.encryption.keys.kms.endpoint`,
     ),
     effect: "this key cannot open the volume",
-    fix: `use a nodeID or tpm key, or ${OPEN_FOR_WORKERS}`,
+    fix: `use a nodeID or tpm key, or ${OPEN_PORT_ADVICE}`,
   },
   {
     fields: [
@@ -80,31 +80,44 @@ export const ENDPOINT_USES: readonly EndpointUse[] = [
       "v1alpha1.cluster.scheduler.config.extenders.urlPrefix",
     ],
     effect: "the connection fails",
-    fix: `remove it, or ${OPEN_FOR_WORKERS}`,
+    fix: `remove it, or ${OPEN_PORT_ADVICE}`,
   },
 ];
 
-const PATHS = ENDPOINT_USES.flatMap((use) => use.fields.map((field) => ({ use, path: field.split(".") })));
+const ENDPOINT_FIELD_PATHS = ENDPOINT_FIELD_GROUPS.flatMap((use) =>
+  use.fields.map((field) => ({ use, path: field.split(".") })),
+);
 
 /** Returns the endpoints and proxies that a document names. It also accepts the part that a patch merges into one. */
-export function listEndpoints(document: object): readonly Endpoint[] {
-  const { kind = MAIN_KIND, name } = document as { readonly kind?: string; readonly name?: string };
+export function listConfiguredEndpoints(document: object): readonly ConfiguredEndpoint[] {
+  const { kind = MAIN_DOCUMENT_KIND, name } = document as { readonly kind?: string; readonly name?: string };
   const target = { kind, ...(name === undefined ? {} : { name }) };
-  const search = (use: EndpointUse, value: unknown, path: readonly string[], depth: number): readonly Endpoint[] => {
+  const search = (
+    use: EndpointFieldGroup,
+    value: unknown,
+    path: readonly string[],
+    depth: number,
+  ): readonly ConfiguredEndpoint[] => {
     if (Array.isArray(value)) return value.flatMap((item) => search(use, item, path, depth));
     const key = path[depth];
     if (key === undefined)
       return typeof value === "string" && value !== ""
-        ? [{ use, field: formatField(target, path.slice(1)), text: value }]
+        ? [{ use, field: formatTalosFieldPath(target, path.slice(1)), text: value }]
         : [];
     if (!isObject(value)) return [];
     return key === "*"
       ? Object.keys(value).flatMap((own) => search(use, value[own], path.with(depth, own), depth + 1))
-      : search(use, partOf(value, key), path, depth + 1);
+      : search(use, getOwnProperty(value, key), path, depth + 1);
   };
   return [
-    ...listProxies(document, []).map(({ path, text }) => ({ use: PROXY, field: formatField(target, path), text })),
-    ...PATHS.filter(({ path }) => path[0] === kind).flatMap(({ use, path }) => search(use, document, path, 1)),
+    ...findProxyVariables(document, []).map(({ path, text }) => ({
+      use: PROXY_FIELD_GROUP,
+      field: formatTalosFieldPath(target, path),
+      text,
+    })),
+    ...ENDPOINT_FIELD_PATHS.filter(({ path }) => path[0] === kind).flatMap(({ use, path }) =>
+      search(use, document, path, 1),
+    ),
   ];
 }
 
@@ -119,14 +132,17 @@ const PROXY_ASSIGNMENT = /(?:^|[\s=])((?:https?|all)_proxy)=["']?([^\s"']+)/gi;
  * Finds the proxy environment variables in a value. A variable can be written in three ways: as a map key, as
  * NAME=VALUE, or with Kubernetes' `name` and `value` fields.
  */
-function listProxies(value: unknown, path: readonly string[]): readonly { path: readonly string[]; text: string }[] {
-  if (Array.isArray(value)) return value.flatMap((item) => listProxies(item, path));
+function findProxyVariables(
+  value: unknown,
+  path: readonly string[],
+): readonly { path: readonly string[]; text: string }[] {
+  if (Array.isArray(value)) return value.flatMap((item) => findProxyVariables(item, path));
   if (typeof value === "string") {
     if (PROXY_VARIABLE.test(path.at(-1) ?? "")) return value === "" ? [] : [{ path, text: value }];
     return [...value.matchAll(PROXY_ASSIGNMENT)].map(([, name = "", text = ""]) => ({ path: [...path, name], text }));
   }
   if (!isObject(value)) return [];
   const name = String(value["name"]);
-  if (PROXY_VARIABLE.test(name)) return listProxies(value["value"], [...path, name]);
-  return Object.entries(value).flatMap(([key, child]) => listProxies(child, [...path, key]));
+  if (PROXY_VARIABLE.test(name)) return findProxyVariables(value["value"], [...path, name]);
+  return Object.entries(value).flatMap(([key, child]) => findProxyVariables(child, [...path, key]));
 }

@@ -5,14 +5,14 @@
 import { parseQuantity as parseAmount } from "../../policy/admission/quantity";
 
 /** A parsed Kubernetes resource quantity, such as "500Mi". */
-export interface Quantity {
+export interface KubeletQuantity {
   readonly value: number;
   /** Whether Go's Quantity.AsInt64 succeeds. That depends on how the quantity is written: it fails for 1.5Gi. */
   readonly isInt64: boolean;
 }
 
 /** Parses a Kubernetes quantity like ParseQuantity in k8s.io/apimachinery, which reads missing digits as 0. */
-export function parseQuantity(text: string): Quantity | undefined {
+export function parseKubeletQuantity(text: string): KubeletQuantity | undefined {
   const [match, sign, whole, fraction = "", suffix = ""] = /^([-+]?)(\d*)(?:\.(\d*))?([a-z]\S*)?$/i.exec(text) ?? [];
   const amount = parseAmount(`0${whole}.${fraction}${suffix}`);
   const unit = parseAmount(`1${suffix}`);
@@ -21,16 +21,16 @@ export function parseQuantity(text: string): Quantity | undefined {
   return { value: sign === "-" ? -amount : amount, isInt64: isWhole && amount < 2 ** 63 };
 }
 
-const NANOSECONDS: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 };
+const NANOSECONDS_PER_UNIT: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 };
 const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|ms|s|m|h)/g;
 
 /** Parses a duration such as "1m30s" like Go's time.ParseDuration, and returns it in seconds. */
-export function parseDuration(text: string): number | undefined {
+export function parseGoDurationSeconds(text: string): number | undefined {
   const parts = text.replace(/^[-+]/, "").replace(/[µμ]/g, "u");
   if (parts === "0") return 0;
   if (parts === "" || parts.replace(DURATION_PART, "") !== "") return undefined;
   const total = [...parts.matchAll(DURATION_PART)].reduce(
-    (sum, [, number, unit = ""]) => sum + Math.round(Number(number) * (NANOSECONDS[unit] ?? 0)),
+    (sum, [, number, unit = ""]) => sum + Math.round(Number(number) * (NANOSECONDS_PER_UNIT[unit] ?? 0)),
     0,
   );
   return (text.startsWith("-") ? -total : total) / 1e9;
@@ -45,7 +45,7 @@ export function parsePercentage(text: string): number | undefined {
 /**
  * Returns the highest CPU number of a list such as "0-1,4", or undefined if k8s.io/utils/cpuset can't parse the list.
  */
-export function findHighestCpu(text: string): number | undefined {
+export function findHighestCpuInList(text: string): number | undefined {
   let highest = 0;
   for (const range of text.split(",")) {
     const [, first, last = first] = /^\+?(\d+)(?:-\+?(\d+))?$/.exec(range) ?? [];

@@ -1,24 +1,24 @@
 /**
  * Builds the machine configuration for the host itself: its name, clock, KubeSpan, DNS, volumes and kernel parameters.
  */
-import { document } from "./document";
+import { createTalosDocument } from "./document";
 import type { ClusterPlan } from "./plan";
 
 /** The link-local address of the Amazon Time Sync Service. No packet leaves the host, so no port has to be opened. */
 const TIME_SERVER = "169.254.169.123";
 
-export function hostname(): object {
+export function buildHostnameDocument(): object {
   // The host name from EC2 takes precedence. Talos generates a stable name only if EC2 provides none.
-  return document("HostnameConfig", { auto: "stable" });
+  return createTalosDocument("HostnameConfig", { auto: "stable" });
 }
 
-export function timeSync(): object {
-  return document("TimeSyncConfig", { ntp: { servers: [TIME_SERVER] } });
+export function buildTimeSyncDocument(): object {
+  return createTalosDocument("TimeSyncConfig", { ntp: { servers: [TIME_SERVER] } });
 }
 
 /** Returns the document that turns KubeSpan on, or no document if KubeSpan is off. */
-export function kubeSpan(cluster: ClusterPlan): readonly object[] {
-  return cluster.kubeSpan ? [document("KubeSpanConfig", { enabled: true })] : [];
+export function buildKubeSpanDocuments(cluster: ClusterPlan): readonly object[] {
+  return cluster.kubeSpan ? [createTalosDocument("KubeSpanConfig", { enabled: true })] : [];
 }
 
 /**
@@ -26,7 +26,7 @@ export function kubeSpan(cluster: ClusterPlan): readonly object[] {
  * overlay network may drop the resolver's link-local address. Talos also rejects forwarding if the resolver is
  * disabled.
  */
-export function hostDns(cluster: ClusterPlan): object {
+export function buildHostDnsSettings(cluster: ClusterPlan): object {
   return { enabled: cluster.hostDns, forwardKubeDNSToHost: false };
 }
 
@@ -35,11 +35,14 @@ export function hostDns(cluster: ClusterPlan): object {
  * contains the machine configuration, and doesn't support `lockToState`. EPHEMERAL, which has etcd's data on control
  * plane nodes, can be unlocked only together with its own STATE.
  */
-export function volumes({ contract, diskKey }: ClusterPlan): readonly object[] {
+export function buildVolumeEncryptionDocuments({ contract, diskKey }: ClusterPlan): readonly object[] {
   return [
-    volume("STATE", { provider: "luks2", keys: [key(diskKey)] }),
+    buildVolumeDocument("STATE", { provider: "luks2", keys: [buildEncryptionKey(diskKey)] }),
     {
-      ...volume("EPHEMERAL", { provider: "luks2", keys: [{ ...key(diskKey), lockToState: true }] }),
+      ...buildVolumeDocument("EPHEMERAL", {
+        provider: "luks2",
+        keys: [{ ...buildEncryptionKey(diskKey), lockToState: true }],
+      }),
       // A secure mount means that no file on EPHEMERAL can be a device or gain privileges. Talos 1.14 sets this for new
       // clusters.
       ...(contract === "1.14" ? { mount: { secure: true } } : {}),
@@ -47,11 +50,11 @@ export function volumes({ contract, diskKey }: ClusterPlan): readonly object[] {
   ];
 }
 
-function volume(name: string, encryption: object): object {
-  return document("VolumeConfig", { name, encryption });
+function buildVolumeDocument(name: string, encryption: object): object {
+  return createTalosDocument("VolumeConfig", { name, encryption });
 }
 
-function key(diskKey: ClusterPlan["diskKey"]): object {
+function buildEncryptionKey(diskKey: ClusterPlan["diskKey"]): object {
   return diskKey === "tpm" ? { slot: 0, tpm: { checkSecurebootStatusOnEnroll: true } } : { slot: 0, nodeID: {} };
 }
 
@@ -60,7 +63,7 @@ function key(diskKey: ClusterPlan["diskKey"]): object {
  * kernel_param_defaults), which a machine configuration would override with only a line in the log. Reverse-path
  * filtering is left alone, because its strict mode drops overlay packets.
  */
-export const SYSCTLS = {
+export const HARDENED_SYSCTLS = {
   "kernel.dmesg_restrict": "1",
   "kernel.kptr_restrict": "2",
   "net.ipv4.conf.all.accept_redirects": "0",

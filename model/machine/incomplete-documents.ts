@@ -3,32 +3,32 @@
  * based on their Validate methods. It isn't Talos' full validation: docs/guides/nodes.md shows how to run that.
  */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import { formatField, type PatchStep } from "../../config/talos/patch-reader";
-import type { Contract } from "./contract";
-import { identifyDocument } from "./strategic-merge";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import { formatTalosFieldPath, type TalosPatchStep } from "../../config/talos/patch-reader";
+import type { TalosVersionContract } from "./contract";
+import { getDocumentId } from "./strategic-merge";
 
-const DISK = "provisioning.diskSelector.match";
-const PARTITION = [DISK, "provisioning.minSize or provisioning.maxSize"];
+const DISK_SELECTOR_FIELD = "provisioning.diskSelector.match";
+const PARTITION_FIELDS = [DISK_SELECTOR_FIELD, "provisioning.minSize or provisioning.maxSize"];
 
 /** The fields that Talos requires in a document, keyed by the document's kind, or by its kind and `volumeType`. */
-const REQUIRED: Readonly<Record<string, readonly string[]>> = {
+const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   EventSinkConfig: ["endpoint"],
   ExistingVolumeConfig: ["discovery.volumeSelector.match"],
   ExtensionServiceConfig: ["configFiles or environment"],
   KmsgLogConfig: ["url"],
-  RawVolumeConfig: PARTITION,
+  RawVolumeConfig: PARTITION_FIELDS,
   StaticHostConfig: ["hostnames"],
-  SwapVolumeConfig: PARTITION,
-  UserVolumeConfig: PARTITION,
-  "UserVolumeConfig disk": [DISK],
-  "UserVolumeConfig partition": PARTITION,
+  SwapVolumeConfig: PARTITION_FIELDS,
+  UserVolumeConfig: PARTITION_FIELDS,
+  "UserVolumeConfig disk": [DISK_SELECTOR_FIELD],
+  "UserVolumeConfig partition": PARTITION_FIELDS,
   WatchdogTimerConfig: ["device"],
 };
 
 const VOLUMES_OF_1_13 = ["STATE", "EPHEMERAL", "IMAGECACHE"];
-const SYSTEM_VOLUMES: Readonly<Record<Contract, readonly string[]>> = {
+const SYSTEM_VOLUMES: Readonly<Record<TalosVersionContract, readonly string[]>> = {
   "1.13": VOLUMES_OF_1_13,
   "1.14": [...VOLUMES_OF_1_13, "ETCD", "CRI", "KUBELET", "LOG"],
 };
@@ -39,16 +39,16 @@ const SYSTEM_VOLUMES: Readonly<Record<Contract, readonly string[]>> = {
  */
 export function findIncompleteDocuments(
   documents: readonly object[],
-  steps: readonly PatchStep[],
-  contract: Contract,
+  steps: readonly TalosPatchStep[],
+  contract: TalosVersionContract,
 ): readonly Problem[] {
-  const lastSteps = new Map(steps.map((step) => [identifyDocument(step), step]));
+  const lastSteps = new Map(steps.map((step) => [getDocumentId(step), step]));
   return documents.flatMap((document): readonly Problem[] => {
-    const step = lastSteps.get(identifyDocument(document));
+    const step = lastSteps.get(getDocumentId(document));
     if (step === undefined) return [];
-    const report = (wrong: string, fix: string): Problem => ({
+    const report = (complaint: string, fix: string): Problem => ({
       path: step.where,
-      message: `${renderName(formatField(step, []))} ${wrong}`,
+      message: `${formatRedactedName(formatTalosFieldPath(step, []))} ${complaint}`,
       fix,
     });
     const volumes = SYSTEM_VOLUMES[contract];
@@ -57,11 +57,11 @@ export function findIncompleteDocuments(
         report(`is no system volume of Talos ${contract}`, `use one of ${volumes.join(", ")}, or a UserVolumeConfig`),
       ];
     const isSet = (field: string): boolean => {
-      const value = field.split(".").reduce<unknown>(partOf, document);
+      const value = field.split(".").reduce<unknown>(getOwnProperty, document);
       return Object.keys(value ?? "").length > 0;
     };
-    const kindAndVolumeType = [step.kind, partOf(document, "volumeType")].join(" ").trim();
-    return (REQUIRED[kindAndVolumeType] ?? [])
+    const kindAndVolumeType = [step.kind, getOwnProperty(document, "volumeType")].join(" ").trim();
+    return (REQUIRED_FIELDS[kindAndVolumeType] ?? [])
       .filter((fields) => !fields.split(" or ").some(isSet))
       .map((fields) => report(`has no ${fields}`, "add it: Talos rejects the document without it"));
   });

@@ -3,17 +3,23 @@
  * Talos' defaults, and then the kubelet's own defaults.
  */
 import type { Problem } from "../../config/error";
-import { isObject, partOf, readValue } from "../../config/read/schema-walk";
-import { render, renderName } from "../../config/read/secret-text";
-import type { PatchStep } from "../../config/talos/patch-reader";
-import { resolveScalar } from "../../config/talos/scalars";
-import { dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "../../config/talos/types";
-import { parseDuration } from "./go-values";
+import { formatRedactedName, formatRedactedValue } from "../../config/read/redacted-text";
+import { getNestedValue, getOwnProperty, isObject } from "../../config/read/schema-walk";
+import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import { parseUntypedScalar } from "../../config/talos/scalars";
+import {
+  findTypeAtPath,
+  getTalosTypes,
+  MAIN_DOCUMENT_KIND,
+  type TalosType,
+  unwrapPointerType,
+} from "../../config/talos/types";
+import { parseGoDurationSeconds } from "./go-values";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
-import { identifyDocument } from "./strategic-merge";
+import { getDocumentId } from "./strategic-merge";
 
 /** The effective value of one kubelet setting, and where that value comes from. */
-export interface Setting {
+export interface EffectiveKubeletSetting {
   /** The name of the field or flag, as it is written in a patch. */
   readonly name: string;
   /** The effective value, or undefined if the setting isn't set and has no default that a check needs. */
@@ -25,7 +31,7 @@ export interface Setting {
 }
 
 /** The kubelet's default hard eviction thresholds (DefaultEvictionHard in Kubernetes' pkg/kubelet/eviction). */
-export const DEFAULT_EVICTION: Readonly<Record<string, string>> = {
+export const DEFAULT_EVICTION_THRESHOLDS: Readonly<Record<string, string>> = {
   "memory.available": "100Mi",
   "nodefs.available": "10%",
   "nodefs.inodesFree": "5%",
@@ -41,7 +47,7 @@ const KUBELET_DEFAULTS: Readonly<Record<string, unknown>> = {
   cgroupsPerQOS: true,
   enableSystemLogHandler: true,
   enforceNodeAllocatable: ["pods"],
-  evictionHard: DEFAULT_EVICTION,
+  evictionHard: DEFAULT_EVICTION_THRESHOLDS,
   imageGCHighThresholdPercent: 85,
   imageGCLowThresholdPercent: 80,
   imageMinimumGCAge: "2m",
@@ -51,7 +57,7 @@ const KUBELET_DEFAULTS: Readonly<Record<string, unknown>> = {
  * Returns Talos' defaults for the kubelet of a node with this role. They come from NewKubeletConfiguration in Talos'
  * k8s controllers, which is the same in 1.13 and 1.14.
  */
-export function getTalosDefaults(role: MachineNodePlan["role"]): Readonly<Record<string, unknown>> {
+export function getTalosKubeletDefaults(role: MachineNodePlan["role"]): Readonly<Record<string, unknown>> {
   const memory = role === "control-plane" ? "512Mi" : "384Mi";
   return {
     serializeImagePulls: false,
@@ -65,7 +71,7 @@ export function getTalosDefaults(role: MachineNodePlan["role"]): Readonly<Record
  * The kubelet's command-line flag for each checked configuration field that has one. The names come from
  * AddKubeletConfigFlags in Kubernetes' cmd/kubelet/app/options.
  */
-export const KUBELET_FLAGS: Readonly<Record<string, string>> = {
+export const KUBELET_FLAG_BY_FIELD: Readonly<Record<string, string>> = {
   cgroupsPerQOS: "cgroups-per-qos",
   containerLogMaxFiles: "container-log-max-files",
   containerLogMaxSize: "container-log-max-size",
@@ -109,8 +115,8 @@ export const KUBELET_FLAGS: Readonly<Record<string, string>> = {
 };
 
 /** Where each Talos minor version keeps the kubelet's settings in the machine configuration. */
-const PLACES = {
-  "1.13": { kind: MAIN_KIND, section: ["machine", "kubelet"], name: "machine.kubelet", file: "extraConfig" },
+const KUBELET_SECTIONS = {
+  "1.13": { kind: MAIN_DOCUMENT_KIND, section: ["machine", "kubelet"], name: "machine.kubelet", file: "extraConfig" },
   "1.14": { kind: "KubeletConfig", section: [], name: "KubeletConfig", file: "config" },
 } as const;
 
@@ -119,7 +125,7 @@ export class KubeletSettings {
   /** The minor number of the Kubernetes version: 36 for Kubernetes 1.36. */
   readonly minor: number;
   readonly role: MachineNodePlan["role"];
-  readonly #place: (typeof PLACES)[keyof typeof PLACES];
+  readonly #place: (typeof KUBELET_SECTIONS)[keyof typeof KUBELET_SECTIONS];
   readonly #type: TalosType;
   readonly #section: unknown;
   /**
@@ -129,17 +135,19 @@ export class KubeletSettings {
 
   /** Finds the kubelet's section in `documents`, which must already have the node's patches applied. */
   constructor(cluster: ClusterPlan, node: MachineNodePlan, documents: readonly object[]) {
-    const place = PLACES[cluster.contract];
-    const findSection = (document: unknown): unknown => readValue(document, place.section);
+    const location = KUBELET_SECTIONS[cluster.contract];
+    const findSection = (document: unknown): unknown => getNestedValue(document, location.section);
     this.minor = Number(cluster.kubernetes.split(".")[1]);
     this.role = node.role;
-    this.#place = place;
+    this.#place = location;
     this.#type = getTalosTypes(cluster.contract).kubeletConfiguration;
     this.#section = findSection(
-      documents.find((document) => identifyDocument(document) === identifyDocument({ kind: place.kind })),
+      documents.find((document) => getDocumentId(document) === getDocumentId({ kind: location.kind })),
     );
     this.#steps = (node.patches ?? [])
-      .filter((step): step is Extract<PatchStep, { merge: unknown }> => step.kind === place.kind && "merge" in step)
+      .filter(
+        (step): step is Extract<TalosPatchStep, { merge: unknown }> => step.kind === location.kind && "merge" in step,
+      )
       .map(({ where, merge }) => ({ where, section: findSection(merge) }))
       .filter(({ section }) => section !== undefined);
   }
@@ -148,29 +156,30 @@ export class KubeletSettings {
    * Returns the effective setting of a KubeletConfiguration field. `rest` is a path inside the field, such as a map
    * key.
    */
-  read(field: string, ...rest: readonly string[]): Setting {
-    const flag = this.readFlag(KUBELET_FLAGS[field] ?? "");
-    const type = findType(this.#type, [field]);
+  read(field: string, ...rest: readonly string[]): EffectiveKubeletSetting {
+    const flag = this.readFlag(KUBELET_FLAG_BY_FIELD[field] ?? "");
+    const type = findTypeAtPath(this.#type, [field]);
     if (flag !== undefined && type !== undefined) {
-      const value = readValue(parseFlag([flag.value].flat().map(String), field, dereference(type)), rest);
+      const value = getNestedValue(parseFlag([flag.value].flat().map(String), field, unwrapPointerType(type)), rest);
       return { ...flag, name: [flag.name, ...rest].join(" "), value };
     }
     const path = [this.#place.file, field];
-    const given = readValue(this.#section, path);
+    const configured = getNestedValue(this.#section, path);
     // A zero counts as set for the shutdown grace periods, because Talos keeps it, which turns graceful shutdown off.
-    const keepsZero = field.startsWith("shutdownGracePeriod") && type?.is === "scalar" && given !== undefined;
-    if (keepsZero || !isUnset(given, type)) return this.#locate([...path, ...rest], readValue(given ?? "0s", rest));
-    const ofTalos = getTalosDefaults(this.role)[field];
+    const keepsZero = field.startsWith("shutdownGracePeriod") && type?.is === "scalar" && configured !== undefined;
+    if (keepsZero || !isUnset(configured, type))
+      return this.#locate([...path, ...rest], getNestedValue(configured ?? "0s", rest));
+    const talosDefault = getTalosKubeletDefaults(this.role)[field];
     return {
       name: [field, ...rest].join("."),
-      value: readValue(ofTalos ?? KUBELET_DEFAULTS[field], rest),
-      source: ofTalos === undefined ? "the kubelet's default" : "Talos' default",
+      value: getNestedValue(talosDefault ?? KUBELET_DEFAULTS[field], rest),
+      source: talosDefault === undefined ? "the kubelet's default" : "Talos' default",
       step: -1,
     };
   }
 
   /** Returns the effective setting of each entry of a field that is a map of strings, such as `evictionHard`. */
-  readEntries(field: string): ReadonlyMap<string, Setting & { readonly value: string }> {
+  readEntries(field: string): ReadonlyMap<string, EffectiveKubeletSetting & { readonly value: string }> {
     const { value } = this.read(field);
     return new Map(
       Object.entries(isObject(value) ? value : {}).map(([key, text]) => [
@@ -181,10 +190,10 @@ export class KubeletSettings {
   }
 
   /** Returns a kubelet flag from `extraArgs` with its unparsed text or texts, or undefined if the flag isn't set. */
-  readFlag(flag: string): Setting | undefined {
-    const flags = partOf(this.#section, "extraArgs") ?? {};
+  readFlag(flag: string): EffectiveKubeletSetting | undefined {
+    const flags = getOwnProperty(this.#section, "extraArgs") ?? {};
     const key = Object.keys(flags).find((name) => name.replaceAll("_", "-") === flag);
-    const value = key && partOf(flags, key);
+    const value = key && getOwnProperty(flags, key);
     return !key || [value].flat().length === 0 ? undefined : this.#locate(["extraArgs", key], value);
   }
 
@@ -195,12 +204,12 @@ export class KubeletSettings {
   readHardThresholds(): Readonly<Record<string, string>> {
     const merges =
       this.read("mergeDefaultEvictionSettings").value === true && this.readFlag("eviction-hard") === undefined;
-    const given = [...this.readEntries("evictionHard")].map(([signal, { value }]) => [signal, value]);
-    return { ...(merges ? DEFAULT_EVICTION : {}), ...Object.fromEntries(given) };
+    const configured = [...this.readEntries("evictionHard")].map(([signal, { value }]) => [signal, value]);
+    return { ...(merges ? DEFAULT_EVICTION_THRESHOLDS : {}), ...Object.fromEntries(configured) };
   }
 
-  #locate(path: readonly string[], value: unknown): Setting {
-    const step = this.#steps.findLastIndex(({ section }) => readValue(section, path) !== undefined);
+  #locate(path: readonly string[], value: unknown): EffectiveKubeletSetting {
+    const step = this.#steps.findLastIndex(({ section }) => getNestedValue(section, path) !== undefined);
     const source = this.#steps[step]?.where ?? "Palisade's default";
     return { name: [this.#place.name, ...path].join("."), value, source, step };
   }
@@ -214,7 +223,9 @@ function isUnset(value: unknown, type: TalosType | undefined): boolean {
   if (value === undefined || value === null) return true;
   if (type?.is === "pointer") return false;
   if (typeof value === "object") return Object.keys(value).length === 0;
-  return !value || (type?.is === "scalar" && type.name.endsWith("Duration") && parseDuration(String(value)) === 0);
+  return (
+    !value || (type?.is === "scalar" && type.name.endsWith("Duration") && parseGoDurationSeconds(String(value)) === 0)
+  );
 }
 
 /**
@@ -227,7 +238,7 @@ function parseFlag(texts: readonly string[], field: string, type: TalosType): un
   if (type.is === "map") return parseMapFlag(items, field);
   const text = texts.at(-1) ?? "";
   const name = type.is === "scalar" ? type.name : "";
-  if (name.endsWith("Duration")) return parseDuration(text) === undefined ? undefined : text;
+  if (name.endsWith("Duration")) return parseGoDurationSeconds(text) === undefined ? undefined : text;
   if (name === "bool") return parseBooleanFlag(text);
   return name.startsWith("int") ? parseIntegerFlag(text) : text;
 }
@@ -247,7 +258,9 @@ function parseBooleanFlag(text: string): boolean | undefined {
 
 function parseIntegerFlag(text: string): number | undefined {
   // An integer flag is parsed as a YAML scalar, because Go also takes the base from a prefix such as 0x.
-  const number = /^[-+]?(?:0[xob][\da-f_]+|\d[\d_]*)$/i.test(text) ? resolveScalar({ text, isPlain: true }) : undefined;
+  const number = /^[-+]?(?:0[xob][\da-f_]+|\d[\d_]*)$/i.test(text)
+    ? parseUntypedScalar({ text, isPlain: true })
+    : undefined;
   return typeof number === "number" ? number : undefined;
 }
 
@@ -255,11 +268,15 @@ function parseIntegerFlag(text: string): number | undefined {
  * Describes a kubelet setting with its value and origin, for a message about another setting that conflicts with it:
  * "imageGCLowThresholdPercent (80, the kubelet's default)".
  */
-export function describeSetting({ name, value, source }: Setting): string {
-  return `${renderName(name.replace(/^.*?\.(?:extraConfig|config)\./, ""))} (${render(value)}, ${source})`;
+export function describeKubeletSetting({ name, value, source }: EffectiveKubeletSetting): string {
+  return `${formatRedactedName(name.replace(/^.*?\.(?:extraConfig|config)\./, ""))} (${formatRedactedValue(value)}, ${source})`;
 }
 
 /** Creates a configuration problem about a kubelet setting, located where the setting's value comes from. */
-export function reportSetting({ name, value, source }: Setting, wrong: string, fix: string): Problem {
-  return { path: source, message: `${renderName(name)} ${wrong}`, got: render(value), fix };
+export function createKubeletSettingProblem(
+  { name, value, source }: EffectiveKubeletSetting,
+  complaint: string,
+  fix: string,
+): Problem {
+  return { path: source, message: `${formatRedactedName(name)} ${complaint}`, got: formatRedactedValue(value), fix };
 }

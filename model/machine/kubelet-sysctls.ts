@@ -3,14 +3,14 @@
  * the kubelet exits unless they have the values that it expects.
  */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
-import type { PatchStep } from "../../config/talos/patch-reader";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import type { TalosPatchStep } from "../../config/talos/patch-reader";
 
 /**
  * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm. Talos
  * also accepts names with slashes, but then overwrites the first two parameters with its own defaults.
  */
-const REQUIRED: Readonly<Record<string, number>> = {
+const REQUIRED_SYSCTLS: Readonly<Record<string, number>> = {
   "vm.overcommit_memory": 1,
   "kernel.panic": 10,
   "vm.panic_on_oom": 0,
@@ -29,17 +29,17 @@ const REQUIRED: Readonly<Record<string, number>> = {
  */
 export function findKubeletSysctlProblems(
   documents: readonly object[],
-  steps: readonly PatchStep[],
+  steps: readonly TalosPatchStep[],
 ): readonly Problem[] {
-  const main = documents.find((document) => partOf(document, "kind") === undefined);
-  const findKind = (kind: string): unknown => documents.find((document) => partOf(document, "kind") === kind);
-  const kubelet = findKind("KubeletConfig") ?? partOf(partOf(main, "machine"), "kubelet");
+  const main = documents.find((document) => getOwnProperty(document, "kind") === undefined);
+  const findKind = (kind: string): unknown => documents.find((document) => getOwnProperty(document, "kind") === kind);
+  const kubelet = findKind("KubeletConfig") ?? getOwnProperty(getOwnProperty(main, "machine"), "kubelet");
   // With `protect-kernel-defaults=false`, the kubelet sets the kernel parameters itself instead of exiting.
-  if (String(partOf(partOf(kubelet, "extraArgs"), "protect-kernel-defaults")) === "false") return [];
-  return Object.entries(REQUIRED).flatMap(([name, required]): readonly Problem[] => {
+  if (String(getOwnProperty(getOwnProperty(kubelet, "extraArgs"), "protect-kernel-defaults")) === "false") return [];
+  return Object.entries(REQUIRED_SYSCTLS).flatMap(([name, required]): readonly Problem[] => {
     const value = readSysctl(findKind("SysctlConfig"), name) ?? readSysctl(main, name);
     if (value === undefined || Number(value) === required) return [];
-    const step = steps.findLast((one) => "merge" in one && readSysctl(one.merge, name) === value);
+    const step = steps.findLast((candidate) => "merge" in candidate && readSysctl(candidate.merge, name) === value);
     if (step === undefined) return [];
     return [
       {
@@ -53,5 +53,8 @@ export function findKubeletSysctlProblems(
 }
 
 function readSysctl(document: unknown, name: string): unknown {
-  return partOf(partOf(document, "params") ?? partOf(partOf(document, "machine"), "sysctls"), name);
+  return getOwnProperty(
+    getOwnProperty(document, "params") ?? getOwnProperty(getOwnProperty(document, "machine"), "sysctls"),
+    name,
+  );
 }

@@ -1,17 +1,27 @@
 /** Warns about kubelet settings with which the kubelet starts, but loses a protection or can't behave as configured. */
 import type { Problem } from "../../config/error";
-import { parseQuantity } from "./go-values";
-import { isThresholdOff } from "./kubelet-problems";
-import { DEFAULT_EVICTION, getTalosDefaults, type KubeletSettings, reportSetting } from "./kubelet-settings";
+import { parseKubeletQuantity } from "./go-values";
+import { isEvictionThresholdDisabled } from "./kubelet-problems";
+import {
+  createKubeletSettingProblem,
+  DEFAULT_EVICTION_THRESHOLDS,
+  getTalosKubeletDefaults,
+  type KubeletSettings,
+} from "./kubelet-settings";
 
 /** The number of pod addresses in a node's /24, without the network and broadcast addresses. */
-const POD_ADDRESSES = 254;
+const POD_ADDRESSES_PER_NODE = 254;
 
-const VALUES: readonly (readonly [field: string, holds: (value: unknown) => boolean, wrong: string, fix: string])[] = [
+const VALUE_WARNINGS: readonly (readonly [
+  field: string,
+  holds: (value: unknown) => boolean,
+  wrong: string,
+  fix: string,
+])[] = [
   [
     "maxPods",
-    (count) => Number(count) > POD_ADDRESSES,
-    `exceeds the ${POD_ADDRESSES} addresses of a node's /24, so further pods are scheduled and never start`,
+    (count) => Number(count) > POD_ADDRESSES_PER_NODE,
+    `exceeds the ${POD_ADDRESSES_PER_NODE} addresses of a node's /24, so further pods are scheduled and never start`,
     "use at most 250, and more nodes",
   ],
   [
@@ -22,7 +32,7 @@ const VALUES: readonly (readonly [field: string, holds: (value: unknown) => bool
   ],
   [
     "containerLogMaxSize",
-    (size) => (parseQuantity(String(size))?.value ?? 0) < 0,
+    (size) => (parseKubeletQuantity(String(size))?.value ?? 0) < 0,
     "turns off log rotation, so one container can fill the disk",
     'use a size such as "50Mi"',
   ],
@@ -36,29 +46,31 @@ const VALUES: readonly (readonly [field: string, holds: (value: unknown) => bool
 ];
 
 /** Returns warnings about kubelet settings that turn off a protection or can't work as intended. */
-export function warnOfKubelet(settings: KubeletSettings): readonly Problem[] {
+export function listKubeletWarnings(settings: KubeletSettings): readonly Problem[] {
   return [
-    ...VALUES.flatMap(([field, holds, wrong, fix]) => {
+    ...VALUE_WARNINGS.flatMap(([field, applies, complaint, fix]) => {
       const setting = settings.read(field);
-      return holds(setting.value) ? reportSetting(setting, wrong, fix) : [];
+      return applies(setting.value) ? createKubeletSettingProblem(setting, complaint, fix) : [];
     }),
-    ...warnOfEviction(settings),
-    ...warnOfReservations(settings),
+    ...listEvictionWarnings(settings),
+    ...listReservationWarnings(settings),
   ];
 }
 
 /** Returns the eviction signals that have a hard threshold by default, but have none with these kubelet settings. */
-export function listLostThresholds(settings: KubeletSettings): readonly string[] {
+export function listDisabledEvictionSignals(settings: KubeletSettings): readonly string[] {
   const thresholds = settings.readHardThresholds();
-  return Object.keys(DEFAULT_EVICTION).filter((signal) => isThresholdOff(thresholds[signal] ?? "0%"));
+  return Object.keys(DEFAULT_EVICTION_THRESHOLDS).filter((signal) =>
+    isEvictionThresholdDisabled(thresholds[signal] ?? "0%"),
+  );
 }
 
-function warnOfEviction(settings: KubeletSettings): readonly Problem[] {
-  const lost = listLostThresholds(settings);
+function listEvictionWarnings(settings: KubeletSettings): readonly Problem[] {
+  const lost = listDisabledEvictionSignals(settings);
   if (lost.length === 0) return [];
-  const defaults = lost.map((signal) => `${signal}: ${DEFAULT_EVICTION[signal]}`).join(", ");
+  const defaults = lost.map((signal) => `${signal}: ${DEFAULT_EVICTION_THRESHOLDS[signal]}`).join(", ");
   return [
-    reportSetting(
+    createKubeletSettingProblem(
       settings.read("evictionHard"),
       `turns off eviction for ${lost.join(", ")}`,
       `set them too (by default ${defaults})`,
@@ -66,15 +78,15 @@ function warnOfEviction(settings: KubeletSettings): readonly Problem[] {
   ];
 }
 
-function warnOfReservations(settings: KubeletSettings): readonly Problem[] {
+function listReservationWarnings(settings: KubeletSettings): readonly Problem[] {
   const reserved = [...settings.readEntries("systemReserved").keys(), ...settings.readEntries("kubeReserved").keys()];
   if (settings.read("reservedSystemCPUs").value) reserved.push("cpu");
-  const lost = Object.entries(getTalosDefaults(settings.role)["systemReserved"] ?? {}).filter(
+  const lost = Object.entries(getTalosKubeletDefaults(settings.role)["systemReserved"] ?? {}).filter(
     ([resource]) => !reserved.includes(resource),
   );
   if (lost.length === 0) return [];
   return [
-    reportSetting(
+    createKubeletSettingProblem(
       settings.read("systemReserved"),
       `drops Talos' reservation of ${lost.map(([resource]) => resource).join(", ")}`,
       `set them too (by default ${lost.map(([resource, amount]) => `${resource}: "${amount}"`).join(", ")})`,

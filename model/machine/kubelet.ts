@@ -8,19 +8,19 @@ import type { ClusterPlan, MachineNodePlan } from "./plan";
  * The limit on a pod's processes, which the CIS benchmark asks for. The kernel's own pid_max leaves room for a hundred
  * pods that reach this limit.
  */
-const MOST_PROCESSES_OF_A_POD = 4096;
+const POD_PIDS_LIMIT = 4096;
 
 /**
  * Returns the fields of the KubeletConfiguration (kubelet.config.k8s.io/v1beta1) that Palisade sets on a node. Talos
  * allows only some fields to be set.
  */
-export function kubeletConfiguration(node: MachineNodePlan): Readonly<Record<string, unknown>> {
+export function buildKubeletConfiguration(node: MachineNodePlan): Readonly<Record<string, unknown>> {
   return {
-    podPidsLimit: MOST_PROCESSES_OF_A_POD,
+    podPidsLimit: POD_PIDS_LIMIT,
     // The kubelet requests its serving certificate from the cluster's CA instead of signing one itself. These
     // certificate signing requests need an approver.
     serverTLSBootstrap: true,
-    ...registeredTaints(node),
+    ...buildRegistrationTaints(node),
   };
 }
 
@@ -28,7 +28,7 @@ export function kubeletConfiguration(node: MachineNodePlan): Readonly<Record<str
  * Returns the `registerWithTaints` field of a worker that has taints. The worker must register with its taints, because
  * NodeRestriction forbids it to change them later.
  */
-function registeredTaints(node: MachineNodePlan): Readonly<Record<string, unknown>> {
+function buildRegistrationTaints(node: MachineNodePlan): Readonly<Record<string, unknown>> {
   if (node.role !== "worker" || node.taints.length === 0) return {};
   return {
     registerWithTaints: node.taints.map(({ key, value, effect }) => ({
@@ -43,11 +43,11 @@ function registeredTaints(node: MachineNodePlan): Readonly<Record<string, unknow
  * Returns the CIDR blocks from which the kubelet chooses the node's IP address, so that it never picks an overlay
  * address.
  */
-export function nodeIpSubnets(cluster: ClusterPlan, node: MachineNodePlan): readonly string[] {
+export function listNodeIpSubnets(cluster: ClusterPlan, node: MachineNodePlan): readonly string[] {
   return [node.role === "control-plane" ? `${node.address}/32` : cluster.vpcCidr];
 }
 
-export function kubeletImage({ kubernetes }: Pick<ClusterPlan, "kubernetes">): string {
+export function getKubeletImage({ kubernetes }: Pick<ClusterPlan, "kubernetes">): string {
   return `ghcr.io/siderolabs/kubelet:v${kubernetes}`;
 }
 
@@ -55,7 +55,7 @@ export function kubeletImage({ kubernetes }: Pick<ClusterPlan, "kubernetes">): s
  * Returns the Kubernetes labels of a node. Control plane nodes are excluded from the load balancers that the cluster
  * creates, as in the configurations that Talos generates.
  */
-export function nodeLabels(node: MachineNodePlan): Readonly<Record<string, string>> {
+export function getNodeLabels(node: MachineNodePlan): Readonly<Record<string, string>> {
   return node.role === "control-plane"
     ? { "node.kubernetes.io/exclude-from-external-load-balancers": "" }
     : node.labels;
@@ -66,7 +66,7 @@ export function nodeLabels(node: MachineNodePlan): Readonly<Record<string, strin
  * runs in the host's network namespace, so it can reach IMDS with a hop limit of 1. It calls ECR in the region that the
  * image's name contains.
  */
-const ECR_CREDENTIALS = {
+const ECR_CREDENTIAL_PROVIDER_CONFIG = {
   apiVersion: "kubelet.config.k8s.io/v1",
   kind: "CredentialProviderConfig",
   providers: [
@@ -92,5 +92,5 @@ const ECR_CREDENTIALS = {
  * control plane nodes, which run no applications.
  */
 export function selectCredentialProviders({ hasEcr }: ClusterPlan, node: MachineNodePlan): object | undefined {
-  return hasEcr && node.role === "worker" ? ECR_CREDENTIALS : undefined;
+  return hasEcr && node.role === "worker" ? ECR_CREDENTIAL_PROVIDER_CONFIG : undefined;
 }

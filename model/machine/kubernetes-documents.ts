@@ -1,38 +1,54 @@
 /** Builds the Kubernetes documents of a Talos 1.14 machine configuration. */
 import { createPublicKey } from "node:crypto";
 import type { SecretsBundle } from "../../pki/bundle";
-import { annotateKeys } from "../control-plane/key-rotation";
-import { defined } from "../defined";
-import { SIGN_ON_PREFIX } from "../kubernetes/people";
-import { apiServerArguments, componentImage, issuersOf, POD_SECURITY, SCHEDULER_CONFIGURATION } from "./api-server";
+import { buildRotationStageAnnotation } from "../control-plane/key-rotation";
+import { SSO_NAME_PREFIX } from "../kubernetes/user-permissions";
+import { omitUndefined } from "../optional-properties";
+import {
+  buildApiServerArguments,
+  getKubernetesComponentImage,
+  listServiceAccountIssuers,
+  POD_SECURITY_ADMISSION_CONFIG,
+  SCHEDULER_CONFIGURATION,
+} from "./api-server";
 import { AUDIT_POLICY } from "./audit-policy";
-import { document } from "./document";
-import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels, selectCredentialProviders } from "./kubelet";
-import { planBindAddress } from "./metrics-listeners";
+import { createTalosDocument } from "./document";
+import {
+  buildKubeletConfiguration,
+  getKubeletImage,
+  getNodeLabels,
+  listNodeIpSubnets,
+  selectCredentialProviders,
+} from "./kubelet";
+import { planMetricsBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
 /** Returns the Kubernetes documents that every node has but that differ between nodes, including the one for the CA. */
-export function nodeDocuments(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): readonly object[] {
+export function buildPerNodeDocuments(
+  cluster: ClusterPlan,
+  node: MachineNodePlan,
+  secrets: SecretsBundle,
+): readonly object[] {
   const configuration = selectCredentialProviders(cluster, node);
   return [
-    kubeNode(cluster, node),
-    document("KubeletConfig", {
-      image: kubeletImage(cluster),
+    buildKubeNodeDocument(cluster, node),
+    createTalosDocument("KubeletConfig", {
+      image: getKubeletImage(cluster),
       defaultRuntimeSeccompProfileEnabled: true,
-      config: kubeletConfiguration(node),
+      config: buildKubeletConfiguration(node),
     }),
-    ...(configuration === undefined ? [] : [document("KubeCredentialProviderConfig", { configuration })]),
-    document(
+    ...(configuration === undefined ? [] : [createTalosDocument("KubeCredentialProviderConfig", { configuration })]),
+    createTalosDocument(
       "KubeAPIServerCAConfig",
       node.role === "control-plane"
-        ? renderAuthority(secrets, "k8s")
+        ? buildCaFields(secrets, "k8s")
         : { acceptedCAs: [secrets.certs.k8s.crt, secrets.accepted?.certs.k8s.crt ?? []].flat() },
     ),
   ];
 }
 
-function renderAuthority({ certs, accepted }: SecretsBundle, name: "k8s" | "k8sAggregator"): Record<string, unknown> {
+function buildCaFields({ certs, accepted }: SecretsBundle, name: "k8s" | "k8sAggregator"): Record<string, unknown> {
   const { crt, key } = certs[name];
   return { issuingCA: { cert: crt, key }, ...(accepted && { acceptedCAs: [accepted.certs[name].crt] }) };
 }
@@ -45,30 +61,30 @@ function derivePublicKey(key: string): string {
 }
 
 /** Returns the Kubernetes documents that are the same on every node of the cluster. */
-export function clusterDocuments(cluster: ClusterPlan): readonly object[] {
+export function buildClusterWideDocuments(cluster: ClusterPlan): readonly object[] {
   return [
-    document("KubeClusterConfig", { clusterName: cluster.name, endpoint: cluster.endpoint }),
-    document("KubeNetworkConfig", {
+    createTalosDocument("KubeClusterConfig", { clusterName: cluster.name, endpoint: cluster.endpoint }),
+    createTalosDocument("KubeNetworkConfig", {
       dnsDomain: "cluster.local",
       podSubnets: [cluster.podCidr],
       serviceSubnets: [cluster.serviceCidr],
     }),
-    document("KubePrismConfig", { port: KUBE_PRISM_PORT }),
+    createTalosDocument("KubePrismConfig", { port: KUBE_PRISM_PORT }),
   ];
 }
 
-function kubeNode(cluster: ClusterPlan, node: MachineNodePlan): object {
-  const labels = nodeLabels(node);
+function buildKubeNodeDocument(cluster: ClusterPlan, node: MachineNodePlan): object {
+  const labels = getNodeLabels(node);
   const controlPlane = {
     labels: { "node-role.kubernetes.io/control-plane": "", ...labels },
     taints: { "node-role.kubernetes.io/control-plane": "NoSchedule" },
   };
   const worker = Object.keys(labels).length === 0 ? {} : { labels };
-  return document("KubeNodeConfig", {
+  return createTalosDocument("KubeNodeConfig", {
     // The node registers with its fully qualified name, because the AWS cloud controller looks up the instance by it.
     registerWithFQDN: true,
-    nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
-    ...defined({ annotations: annotateKeys(cluster.keys) }),
+    nodeIP: { validSubnets: listNodeIpSubnets(cluster, node) },
+    ...omitUndefined({ annotations: buildRotationStageAnnotation(cluster.keys) }),
     ...(node.role === "control-plane" ? controlPlane : worker),
   });
 }
@@ -77,18 +93,18 @@ function kubeNode(cluster: ClusterPlan, node: MachineNodePlan): object {
  * Returns the documents with the keys that only control plane nodes get: the aggregator CA, the etcd encryption keys
  * and the service account key.
  */
-export function controlPlaneSecrets(cluster: ClusterPlan, secrets: SecretsBundle): readonly object[] {
+export function buildControlPlaneKeyDocuments(cluster: ClusterPlan, secrets: SecretsBundle): readonly object[] {
   const { certs, accepted } = secrets;
   const publicKeys = accepted && [derivePublicKey(accepted.certs.k8sServiceAccount.key)];
-  const [issuer, ...olderIssuers] = issuersOf(cluster);
+  const [issuer, ...olderIssuers] = listServiceAccountIssuers(cluster);
   return [
-    document("KubeAggregatorCAConfig", renderAuthority(secrets, "k8sAggregator")),
-    etcdEncryption(secrets),
-    document("KubeServiceAccountConfig", {
+    createTalosDocument("KubeAggregatorCAConfig", buildCaFields(secrets, "k8sAggregator")),
+    buildEtcdEncryptionDocument(secrets),
+    createTalosDocument("KubeServiceAccountConfig", {
       issuer: { privateKey: certs.k8sServiceAccount.key, issuerURL: issuer },
       // The audience is set to the API's endpoint, because API clients request tokens for that endpoint. Without this
       // list, the issuer would also be the audience.
-      accepted: { issuers: olderIssuers, audiences: [cluster.endpoint], ...defined({ publicKeys }) },
+      accepted: { issuers: olderIssuers, audiences: [cluster.endpoint], ...omitUndefined({ publicKeys }) },
     }),
   ];
 }
@@ -97,25 +113,28 @@ export function controlPlaneSecrets(cluster: ClusterPlan, secrets: SecretsBundle
  * Returns the Kubernetes documents that are the same on every control plane node. There is no KubeFlannelCNIConfig,
  * because the CNI is an add-on.
  */
-export function controlPlaneDocuments(cluster: ClusterPlan): readonly object[] {
+export function buildControlPlaneDocuments(cluster: ClusterPlan): readonly object[] {
   return [
-    document("KubeAdmissionControlConfig", { name: "PodSecurity", configuration: POD_SECURITY }),
-    document("KubeAuditPolicyConfig", { configuration: AUDIT_POLICY }),
-    authentication(cluster),
-    document("KubeAuthorizerConfig", { name: "node", type: "Node" }),
-    document("KubeAuthorizerConfig", { name: "rbac", type: "RBAC" }),
-    apiServer(cluster),
-    document("KubeControllerManagerConfig", {
-      image: componentImage("kube-controller-manager", cluster),
-      ...planBindAddress(cluster, "kube-controller-manager"),
+    createTalosDocument("KubeAdmissionControlConfig", {
+      name: "PodSecurity",
+      configuration: POD_SECURITY_ADMISSION_CONFIG,
     }),
-    document("KubeSchedulerConfig", {
-      image: componentImage("kube-scheduler", cluster),
-      ...planBindAddress(cluster, "kube-scheduler"),
+    createTalosDocument("KubeAuditPolicyConfig", { configuration: AUDIT_POLICY }),
+    buildAuthenticationDocument(cluster),
+    createTalosDocument("KubeAuthorizerConfig", { name: "node", type: "Node" }),
+    createTalosDocument("KubeAuthorizerConfig", { name: "rbac", type: "RBAC" }),
+    buildApiServerDocument(cluster),
+    createTalosDocument("KubeControllerManagerConfig", {
+      image: getKubernetesComponentImage("kube-controller-manager", cluster),
+      ...planMetricsBindAddress(cluster, "kube-controller-manager"),
+    }),
+    createTalosDocument("KubeSchedulerConfig", {
+      image: getKubernetesComponentImage("kube-scheduler", cluster),
+      ...planMetricsBindAddress(cluster, "kube-scheduler"),
       config: SCHEDULER_CONFIGURATION,
     }),
-    document("KubeProxyConfig", { enabled: false }),
-    document("KubeCoreDNSConfig", { enabled: true }),
+    createTalosDocument("KubeProxyConfig", { enabled: false }),
+    createTalosDocument("KubeCoreDNSConfig", { enabled: true }),
   ];
 }
 
@@ -123,29 +142,34 @@ export function controlPlaneDocuments(cluster: ClusterPlan): readonly object[] {
  * Returns the API server's authentication document, which turns anonymous requests off. Talos' default would let anyone
  * read the API server's health.
  */
-function authentication({ singleSignOn }: ClusterPlan): object {
-  return document("KubeAuthenticationConfig", {
+function buildAuthenticationDocument({ singleSignOn }: ClusterPlan): object {
+  return createTalosDocument("KubeAuthenticationConfig", {
     configuration: {
       apiVersion: "apiserver.config.k8s.io/v1",
       kind: "AuthenticationConfiguration",
       anonymous: { enabled: false },
-      jwt: singleSignOn === undefined ? [] : [signOn(singleSignOn)],
+      jwt: singleSignOn === undefined ? [] : [buildJwtAuthenticator(singleSignOn)],
     },
   });
 }
 
-function signOn({ issuerUrl, clientId, usernameClaim, groupsClaim }: NonNullable<ClusterPlan["singleSignOn"]>): object {
-  const claim = (name: string) => ({ claim: name, prefix: SIGN_ON_PREFIX });
+function buildJwtAuthenticator({
+  issuerUrl,
+  clientId,
+  usernameClaim,
+  groupsClaim,
+}: NonNullable<ClusterPlan["singleSignOn"]>): object {
+  const claim = (name: string) => ({ claim: name, prefix: SSO_NAME_PREFIX });
   return {
     issuer: { url: issuerUrl, audiences: [clientId] },
     claimMappings: { username: claim(usernameClaim), groups: claim(groupsClaim) },
   };
 }
 
-function apiServer(cluster: ClusterPlan): object {
-  return document("KubeAPIServerConfig", {
-    image: componentImage("kube-apiserver", cluster),
-    extraArgs: apiServerArguments(cluster),
+function buildApiServerDocument(cluster: ClusterPlan): object {
+  return createTalosDocument("KubeAPIServerConfig", {
+    image: getKubernetesComponentImage("kube-apiserver", cluster),
+    extraArgs: buildApiServerArguments(cluster),
     certExtraSANs: [cluster.apiName],
     // The startup probes are off because they are anonymous. They would get a 401 response, and the kubelet would keep
     // restarting the API server.
@@ -157,9 +181,9 @@ function apiServer(cluster: ClusterPlan): object {
  * Returns the document that encrypts Kubernetes Secrets in etcd. The provider and the key's name are those that Talos
  * has written since 1.3, so that a cluster that was created with them can still read its Secrets.
  */
-function etcdEncryption({ secretboxEncryptionSecret, accepted, retired = [] }: SecretsBundle): object {
+function buildEtcdEncryptionDocument({ secretboxEncryptionSecret, accepted, retired = [] }: SecretsBundle): object {
   const keys = [secretboxEncryptionSecret, accepted?.secretboxEncryptionSecret ?? [], retired].flat();
-  return document("KubeEtcdEncryptionConfig", {
+  return createTalosDocument("KubeEtcdEncryptionConfig", {
     config: {
       resources: [
         {

@@ -5,32 +5,32 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import type { ScrapedComponent } from "../../config/schema/applications-schema";
-import { formatField, type PatchStep } from "../../config/talos/patch-reader";
-import { MAIN_KIND } from "../../config/talos/types";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { KEYS_ANNOTATION } from "../control-plane/key-rotation";
-import { type ArgumentComponent, isDeniedArgument } from "./arguments";
-import { SYSCTLS } from "./host";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty, isObject } from "../../config/read/schema-walk";
+import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import { formatTalosFieldPath, type TalosPatchStep } from "../../config/talos/patch-reader";
+import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { ROTATION_STAGE_ANNOTATION } from "../control-plane/key-rotation";
+import { isArgumentDeniedByTalos, type KubernetesComponentName } from "./arguments";
+import { HARDENED_SYSCTLS } from "./host";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
 /** A group of fields that a patch may not change, with the advice for a user who tries. */
-interface Managed {
+interface ManagedFieldGroup {
   /**
-   * The field paths as `formatField` writes them, separated by white space. Each path includes everything below it, and
+   * The field paths as `formatTalosFieldPath` writes them, separated by white space. Each path includes everything below it, and
    * `*` stands for a name or a part of a name.
    */
   readonly fields: string;
   readonly fix: string;
   readonly role?: MachineNodePlan["role"];
   /** If this is set, the fields are managed only while `applications.scraper.components` lists this component. */
-  readonly scraped?: ScrapedComponent;
+  readonly scraped?: MetricsScrapeComponent;
 }
 
 /** The section of the machine configuration for each Kubernetes component, in Talos 1.13 and in Talos 1.14. */
-const SECTIONS: Readonly<Record<ArgumentComponent, readonly string[]>> = {
+const COMPONENT_SECTIONS: Readonly<Record<KubernetesComponentName, readonly string[]>> = {
   "kube-apiserver": ["cluster.apiServer", "KubeAPIServerConfig"],
   "kube-controller-manager": ["cluster.controllerManager", "KubeControllerManagerConfig"],
   "kube-scheduler": ["cluster.scheduler", "KubeSchedulerConfig"],
@@ -41,18 +41,18 @@ function listFields(sections: readonly string[], names: string): string {
   return sections.flatMap((section) => names.split(/\s+/).map((name) => `${section}.${name}`)).join(" ");
 }
 
-function listArguments(component: ArgumentComponent, names: string): string {
+function listArguments(component: KubernetesComponentName, names: string): string {
   return listFields(
-    SECTIONS[component].map((section) => `${section}.extraArgs`),
+    COMPONENT_SECTIONS[component].map((section) => `${section}.extraArgs`),
     names,
   );
 }
 
-const SCRAPED = "palisade:applications.scraper.components sets it, and the scraper reads that address";
+const SCRAPED_ADDRESS_ADVICE = "palisade:applications.scraper.components sets it, and the scraper reads that address";
 const KUBELET_FILES = ["machine.kubelet.extraConfig", "KubeletConfig.config"];
 
 /** The fields that a patch may not change. The first entry that matches a field provides the advice. */
-const MANAGED: readonly Managed[] = [
+const MANAGED_FIELD_GROUPS: readonly ManagedFieldGroup[] = [
   {
     fields: `machine.token machine.ca cluster.id cluster.secret cluster.token cluster.ca cluster.aggregatorCA
       cluster.serviceAccount cluster.*EncryptionSecret cluster.etcd.ca DiscoveryIdentityConfig KubeAPIServerCAConfig
@@ -60,7 +60,7 @@ const MANAGED: readonly Managed[] = [
     fix: "keys and tokens come from the secrets bundle (palisade:secretsBundle)",
   },
   {
-    fields: listFields(["machine.nodeAnnotations", "KubeNodeConfig.annotations"], KEYS_ANNOTATION),
+    fields: listFields(["machine.nodeAnnotations", "KubeNodeConfig.annotations"], ROTATION_STAGE_ANNOTATION),
     fix: "it follows from palisade:keys",
   },
   {
@@ -87,7 +87,7 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: `cluster.network.cni cluster.proxy KubeFlannelCNIConfig KubeProxyConfig`,
-    fix: `Cilium is the CNI and replaces kube-proxy (${spellDocs("docs/guides/add-ons.md")})`,
+    fix: `Cilium is the CNI and replaces kube-proxy (${formatDocsPath("docs/guides/add-ons.md")})`,
   },
   {
     fields: `cluster.network KubeNetworkConfig ${listArguments("kube-apiserver", "service-cluster-ip-range")}
@@ -95,7 +95,7 @@ const MANAGED: readonly Managed[] = [
     fix: "set palisade:network.podCidr or network.serviceCidr; each node gets a /24, and the domain is cluster.local",
   },
   {
-    fields: `cluster.coreDNS.disabled KubeCoreDNSConfig.enabled ${listFields([...SECTIONS.kubelet, ...KUBELET_FILES], "clusterDNS")}
+    fields: `cluster.coreDNS.disabled KubeCoreDNSConfig.enabled ${listFields([...COMPONENT_SECTIONS.kubelet, ...KUBELET_FILES], "clusterDNS")}
       ${listArguments("kubelet", "cluster-dns")}`,
     fix: "the add-ons and network policies need Talos' CoreDNS",
   },
@@ -104,7 +104,7 @@ const MANAGED: readonly Managed[] = [
     fix: "Talos turns it on, and pods have no network without it",
   },
   {
-    fields: `${listFields(Object.values(SECTIONS).flat(), "image")} cluster.etcd.image`,
+    fields: `${listFields(Object.values(COMPONENT_SECTIONS).flat(), "image")} cluster.etcd.image`,
     fix: "set palisade:kubernetes.version or talos.version, and registryMirrors for another registry",
   },
   {
@@ -112,10 +112,10 @@ const MANAGED: readonly Managed[] = [
       ${listArguments("kube-apiserver", "enable-bootstrap-token-auth")}`,
     fix: "nodes could not join, or pods could not start",
   },
-  { fields: "cluster.etcd.extraArgs.listen-metrics-urls", fix: SCRAPED, scraped: "etcd" },
+  { fields: "cluster.etcd.extraArgs.listen-metrics-urls", fix: SCRAPED_ADDRESS_ADVICE, scraped: "etcd" },
   ...(["kube-controller-manager", "kube-scheduler"] as const).map((scraped) => ({
     fields: listArguments(scraped, "bind-address secure-port"),
-    fix: SCRAPED,
+    fix: SCRAPED_ADDRESS_ADVICE,
     scraped,
   })),
   { fields: "cluster.etcd.extraArgs.quota-backend-bytes", fix: "set palisade:controlPlane.etcdQuotaGiB" },
@@ -134,7 +134,7 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: "NetworkDefaultActionConfig NetworkRuleConfig",
-    fix: `the host firewall follows the security groups (${spellDocs("docs/reference/port-matrix.md")}). For metrics of etcd or other components, set palisade:applications.scraper.components`,
+    fix: `the host firewall follows the security groups (${formatDocsPath("docs/reference/port-matrix.md")}). For metrics of etcd or other components, set palisade:applications.scraper.components`,
   },
   { fields: "ImageVerificationConfig", fix: "set palisade:talos.imageVerification" },
   { fields: "KubeSpanConfig.enabled", fix: "set palisade:encryption.kubeSpan" },
@@ -157,16 +157,16 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: "machine.install UnattendedInstallConfig",
-    fix: `the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from ${spellCommand("ami")} (${spellDocs("docs/guides/nodes.md")})`,
+    fix: `the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from ${formatCliCommand("ami")} (${formatDocsPath("docs/guides/nodes.md")})`,
   },
   {
     fields: "machine.registries.config.*.auth RegistryAuthConfig",
-    fix: `set palisade:registryLogins (${spellDocs("docs/guides/images.md")})`,
+    fix: `set palisade:registryLogins (${formatDocsPath("docs/guides/images.md")})`,
   },
   {
     fields: `machine.kubelet.credentialProviderConfig KubeCredentialProviderConfig
       ${listArguments("kubelet", "image-credential-provider-*")}`,
-    fix: `list ECR repositories in palisade:applications.images (${spellDocs("docs/guides/images.md")})`,
+    fix: `list ECR repositories in palisade:applications.images (${formatDocsPath("docs/guides/images.md")})`,
   },
   {
     fields: `machine.nodeLabels machine.nodeTaints KubeNodeConfig.labels KubeNodeConfig.taints
@@ -192,9 +192,9 @@ const MANAGED: readonly Managed[] = [
 /** Matches the control plane sections that Talos 1.13 accepts in a worker's configuration, but ignores there. */
 const IGNORED_BY_WORKERS = /^cluster\.(?:apiServer|controllerManager|coreDNS|proxy|scheduler)\./;
 
-const PATTERNS = new Map<Managed, RegExp>();
+const PATTERNS = new Map<ManagedFieldGroup, RegExp>();
 
-function getPattern(managed: Managed): RegExp {
+function getPattern(managed: ManagedFieldGroup): RegExp {
   const toSource = (field: string): string => field.replace(/[.[\]]/g, "\\$&").replaceAll("*", "[^[]*?");
   const pattern =
     PATTERNS.get(managed) ?? new RegExp(`^(?:${managed.fields.split(/\s+/).map(toSource).join("|")})(?=$|[.[])`);
@@ -209,8 +209,8 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
     if (isObject(value)) for (const [key, child] of Object.entries(value)) add(child, field ? `${field}.${key}` : key);
     else if (!Array.isArray(value) || value.length > 0) values.set(field, value);
   };
-  const { kind = MAIN_KIND, name } = (document ?? {}) as { readonly kind?: string; readonly name?: string };
-  add(document ?? {}, formatField({ kind, ...(name === undefined ? {} : { name }) }, []));
+  const { kind = MAIN_DOCUMENT_KIND, name } = (document ?? {}) as { readonly kind?: string; readonly name?: string };
+  add(document ?? {}, formatTalosFieldPath({ kind, ...(name === undefined ? {} : { name }) }, []));
   return values;
 }
 
@@ -218,8 +218,8 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
  * Reports the changes of managed settings that a patch step would cause. `before` and `after` are the patched document
  * before and after the step. A step that repeats a managed value is no change.
  */
-export function findManagedChanges(
-  step: PatchStep,
+export function findManagedSettingChanges(
+  step: TalosPatchStep,
   before: object | undefined,
   after: object | undefined,
   cluster: ClusterPlan,
@@ -254,45 +254,49 @@ interface FieldChange {
 
 /** Returns a problem if a patch step must not change this field, and otherwise an empty list. */
 function checkFieldChange(
-  step: PatchStep,
+  step: TalosPatchStep,
   { field, values, isRemoved }: FieldChange,
   cluster: ClusterPlan,
   role: MachineNodePlan["role"],
 ): readonly Problem[] {
-  const applies = (entry: Managed): boolean =>
+  const applies = (entry: ManagedFieldGroup): boolean =>
     (entry.role ?? role) === role &&
     (entry.scraped === undefined || cluster.scrapedComponents?.includes(entry.scraped) === true);
   const reject = (subject: string, fix: string): readonly Problem[] => [
     {
       path: step.where,
-      message: `changes ${renderName(subject)}, which Palisade manages`,
+      message: `changes ${formatRedactedName(subject)}, which Palisade manages`,
       fix: `remove it: ${fix}`,
     },
   ];
-  const managed = MANAGED.find((entry) => applies(entry) && getPattern(entry).test(field));
+  const managed = MANAGED_FIELD_GROUPS.find((entry) => applies(entry) && getPattern(entry).test(field));
   if (managed !== undefined) return reject(getPattern(managed).exec(field)?.[0] ?? field, managed.fix);
   if (isApiHost(field, values, cluster))
     return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
   if (isRemoved && isHardenedSysctl(field))
-    return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_INSTEAD }];
+    return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_VALUE_ADVICE }];
   if (isDenied(field, cluster))
-    return [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }];
+    return [
+      { path: step.where, message: `Talos ${cluster.contract} denies ${formatRedactedName(field)}`, fix: "remove it" },
+    ];
   return [];
 }
 
-const SET_INSTEAD = "set the value that you need instead, so that the policies can check it";
+const SET_VALUE_ADVICE = "set the value that you need instead, so that the policies can check it";
 
 function isHardenedSysctl(field: string): boolean {
-  return Object.hasOwn(SYSCTLS, field.replace(/^(?:machine\.sysctls|SysctlConfig\.params)\./, ""));
+  return Object.hasOwn(HARDENED_SYSCTLS, field.replace(/^(?:machine\.sysctls|SysctlConfig\.params)\./, ""));
 }
 
 function isApiHost(field: string, values: readonly unknown[], { apiName }: ClusterPlan): boolean {
   if (!/^StaticHostConfig\[.*\.hostnames$|^machine\.network\.extraHostEntries$/.test(field)) return false;
-  return values.flat().some((entry) => [partOf(entry, "aliases") ?? entry].flat().includes(apiName));
+  return values.flat().some((entry) => [getOwnProperty(entry, "aliases") ?? entry].flat().includes(apiName));
 }
 
 function isDenied(field: string, { contract }: ClusterPlan): boolean {
   const [section = "", name] = field.split(".extraArgs.");
-  const component = (Object.keys(SECTIONS) as ArgumentComponent[]).find((key) => SECTIONS[key].includes(section));
-  return component !== undefined && name !== undefined && isDeniedArgument(contract, component, name);
+  const component = (Object.keys(COMPONENT_SECTIONS) as KubernetesComponentName[]).find((key) =>
+    COMPONENT_SECTIONS[key].includes(section),
+  );
+  return component !== undefined && name !== undefined && isArgumentDeniedByTalos(contract, component, name);
 }

@@ -1,8 +1,8 @@
 /**
  * Builds the arguments that expose the metrics of the components in `applications.scraper.components` beyond loopback.
  */
-import { findPort } from "../network/ports";
-import type { Arguments } from "./arguments";
+import { getServicePort } from "../network/ports";
+import type { ComponentExtraArguments } from "./arguments";
 import type { ClusterPlan, ControlPlaneMachinePlan } from "./plan";
 
 /**
@@ -10,18 +10,21 @@ import type { ClusterPlan, ControlPlaneMachinePlan } from "./plan";
  * health checks, without authentication. With HTTPS it would require a client certificate from etcd's CA, and such a
  * certificate can also read and write all data.
  */
-export function planEtcdListener({ scrapedComponents }: ClusterPlan, { address }: ControlPlaneMachinePlan): Arguments {
+export function planEtcdMetricsListener(
+  { scrapedComponents }: ClusterPlan,
+  { address }: ControlPlaneMachinePlan,
+): ComponentExtraArguments {
   if (!scrapedComponents?.includes("etcd")) return {};
-  return { "listen-metrics-urls": `http://${address}:${findPort("etcd-metrics")}` };
+  return { "listen-metrics-urls": `http://${address}:${getServicePort("etcd-metrics")}` };
 }
 
 /**
  * Returns the `extraArgs` that make a scraped controller manager or scheduler listen on all addresses. The node's
  * address alone wouldn't work, because these components bind to one address, and Talos probes them on localhost.
  */
-export function planBindAddress(
+export function planMetricsBindAddress(
   { scrapedComponents }: ClusterPlan,
   component: "kube-controller-manager" | "kube-scheduler",
-): { readonly extraArgs?: Arguments } {
+): { readonly extraArgs?: ComponentExtraArguments } {
   return scrapedComponents?.includes(component) ? { extraArgs: { "bind-address": "0.0.0.0" } } : {};
 }

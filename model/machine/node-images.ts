@@ -1,11 +1,11 @@
 /** Summarizes what the stack file declares about the nodes' AMIs, for use by the policies. */
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
-import { readContents } from "../../config/schema/image-contents";
-import { isAccelerated } from "../../config/schema/instance-type";
-import type { Image, StackConfig } from "../../config/schema/schema";
+import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
+import { getCustomAmiContents } from "../../config/schema/image-contents";
+import { hasGpuOrAccelerator } from "../../config/schema/instance-type";
+import type { AmiSelector, StackConfig } from "../../config/schema/schema";
 
 /** The facts about the nodes' AMIs that the policies need. */
-export interface NodeImages {
+export interface NodeAmiSummary {
   /** The stack file keys that select an official Talos AMI by its owner. */
   readonly official: readonly string[];
   readonly hasCustomSchematic: boolean;
@@ -18,25 +18,25 @@ export interface NodeImages {
  * Matches a Talos extension that may be a GPU kernel driver: one of Sidero Labs' drivers, or any extension from another
  * publisher.
  */
-const DRIVER = /^(?!siderolabs\/)|nvidia-open-gpu|nonfree-kmod-nvidia|amdgpu/;
+const POSSIBLE_GPU_DRIVER = /^(?!siderolabs\/)|nvidia-open-gpu|nonfree-kmod-nvidia|amdgpu/;
 
-function isOfficial(image: Image | undefined): boolean {
-  return image !== undefined && "owner" in image && image.owner === TALOS_IMAGE_OWNER;
+function isOfficial(image: AmiSelector | undefined): boolean {
+  return image !== undefined && "owner" in image && image.owner === TALOS_AMI_OWNER_ACCOUNT_ID;
 }
 
-export function describeNodeImages({ talos, workers, encryption }: StackConfig): NodeImages {
+export function summarizeNodeAmis({ talos, workers, encryption }: StackConfig): NodeAmiSummary {
   const images = [
     { key: "talos.image", image: talos.image },
     ...workers.map(({ image }, index) => ({ key: `workers[${index}].image`, image })),
   ];
-  const hasCustomSchematic = talos.schematic !== TALOS_IMAGE_SCHEMATIC;
+  const hasCustomSchematic = talos.schematic !== OFFICIAL_TALOS_SCHEMATIC_ID;
   const gpuPools = workers
     .filter(({ instanceType, additionalInstanceTypes = [] }) =>
-      [instanceType, ...additionalInstanceTypes].some(isAccelerated),
+      [instanceType, ...additionalInstanceTypes].some(hasGpuOrAccelerator),
     )
     .filter(({ image }) => {
-      const contents = readContents(image ?? talos.image);
-      if (contents !== undefined) return contents.extensions?.some((name) => DRIVER.test(name)) === false;
+      const contents = getCustomAmiContents(image ?? talos.image);
+      if (contents !== undefined) return contents.extensions?.some((name) => POSSIBLE_GPU_DRIVER.test(name)) === false;
       // If the AMI's contents aren't recorded, only `talos.schematic` reveals the extensions of an AMI that is selected
       // by its ID.
       return isOfficial(image ?? talos.image) || (image === undefined && !hasCustomSchematic);

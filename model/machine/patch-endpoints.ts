@@ -1,48 +1,56 @@
 /** Reports patches that set a proxy, or that name an endpoint that the planned network blocks. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import { MAIN_KIND } from "../../config/talos/types";
-import { type Address, findClosedHop, type PlannedNetwork, parseAddress } from "./closed-hops";
-import { type Endpoint, listEndpoints, PROXY } from "./endpoint-fields";
-import { kubeletImage } from "./kubelet";
-import { type PatchedNode, type PatchFindings, readField } from "./patched-node";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import {
+  type ConnectionTarget,
+  findConnectionBlocker,
+  type PlannedNetwork,
+  parseConnectionTarget,
+} from "./blocked-connections";
+import { type ConfiguredEndpoint, listConfiguredEndpoints, PROXY_FIELD_GROUP } from "./endpoint-fields";
+import { getKubeletImage } from "./kubelet";
+import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
 
-const MAIN = { kind: MAIN_KIND };
+const MAIN_DOCUMENT = { kind: MAIN_DOCUMENT_KIND };
 
 /**
  * Reports the proxies and the unreachable endpoints in a node's patches. An endpoint is an error only if it keeps the
  * node from pulling the kubelet's image. The rest are warnings, because a node runs without the other connections.
  */
-export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): PatchFindings {
+export function checkPatchedEndpointsReachable(patched: PatchedNode, planned: PlannedNetwork): PatchFindings {
   const { role } = patched.node;
   const hosts = readStaticHosts(patched);
-  const findHop = (text: string, from = role): ReturnType<typeof findClosedHop> => {
-    const address = parseAddress(text);
-    return address && findClosedHop(planned, from, { ...address, host: hosts.get(address.host) ?? address.host });
+  const findBlocker = (text: string, from = role): ReturnType<typeof findConnectionBlocker> => {
+    const address = parseConnectionTarget(text);
+    return (
+      address && findConnectionBlocker(planned, from, { ...address, host: hosts.get(address.host) ?? address.host })
+    );
   };
-  const findProxy = readProxy(patched);
-  const imageHops = listImageSources(patched).map((url) => findProxy(url) ?? url);
-  const hasNoImage = imageHops.every((text) => findHop(text) === "security group");
+  const findProxy = createProxyFinder(patched);
+  const imageSourceUrls = listImageSources(patched).map((url) => findProxy(url) ?? url);
+  const hasNoImage = imageSourceUrls.every((text) => findBlocker(text) === "security group");
 
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   for (const { use, field, text, where } of listPatchedEndpoints(patched)) {
-    const address = parseAddress(text);
-    const hop = use === PROXY || findProxy(text) === undefined ? findHop(text) : undefined;
-    if (address === undefined || hop === undefined) {
-      if (use === PROXY) warnings.push({ path: where, message: `${renderName(field)} sets a proxy`, fix: use.fix });
+    const address = parseConnectionTarget(text);
+    const blocker = use === PROXY_FIELD_GROUP || findProxy(text) === undefined ? findBlocker(text) : undefined;
+    if (address === undefined || blocker === undefined) {
+      if (use === PROXY_FIELD_GROUP)
+        warnings.push({ path: where, message: `${formatRedactedName(field)} sets a proxy`, fix: use.fix });
       continue;
     }
     // The message names the node's role only if the role matters, so that a patch for all nodes is reported once.
-    const isForAll = findHop(text, "worker") === findHop(text, "control-plane");
+    const isForAll = findBlocker(text, "worker") === findBlocker(text, "control-plane");
     const nodesOfRole = role === "worker" ? "workers" : "control plane nodes";
     const nodes = isForAll ? "nodes" : nodesOfRole;
-    const isFatal = hasNoImage && imageHops.includes(text);
+    const isFatal = hasNoImage && imageSourceUrls.includes(text);
     const effect = isFatal ? "they cannot pull the kubelet's image" : use.effect;
     (isFatal ? problems : warnings).push({
       path: where,
-      message: `${renderName(field)} needs ${describeAddress(address)}, which is closed at the ${hop} of the ${nodes}, so ${effect}`,
+      message: `${formatRedactedName(field)} needs ${describeAddress(address)}, which is closed at the ${blocker} of the ${nodes}, so ${effect}`,
       fix: use.fix,
     });
   }
@@ -52,27 +60,30 @@ export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): P
 /**
  * Describes an address by its protocol, port and host. Messages never show the URL, because it may contain a password.
  */
-function describeAddress({ protocol, host, port }: Address): string {
-  return `${protocol.toUpperCase()} port ${port} of ${renderName(host)}`;
+function describeAddress({ protocol, host, port }: ConnectionTarget): string {
+  return `${protocol.toUpperCase()} port ${port} of ${formatRedactedName(host)}`;
 }
 
 /**
  * Returns the endpoints that patches have set in a node's documents, each with the location of the last step that sets
  * it.
  */
-function listPatchedEndpoints({ steps, documents }: PatchedNode): readonly (Endpoint & { readonly where: string })[] {
-  const places = new Map<string, string>();
+function listPatchedEndpoints({
+  steps,
+  documents,
+}: PatchedNode): readonly (ConfiguredEndpoint & { readonly where: string })[] {
+  const locations = new Map<string, string>();
   for (const step of steps) {
     if (!("merge" in step)) continue;
-    for (const { field, text } of listEndpoints(step.merge)) {
-      places.set(`${field} ${text}`, step.where);
-      places.set(field, step.where);
+    for (const { field, text } of listConfiguredEndpoints(step.merge)) {
+      locations.set(`${field} ${text}`, step.where);
+      locations.set(field, step.where);
     }
   }
-  return documents.flatMap(listEndpoints).flatMap((endpoint) => {
+  return documents.flatMap(listConfiguredEndpoints).flatMap((endpoint) => {
     // The lookup falls back to the field alone, because Talos merges a URL part by part, so the merged URL may appear
     // in no patch step.
-    const where = places.get(`${endpoint.field} ${endpoint.text}`) ?? places.get(endpoint.field);
+    const where = locations.get(`${endpoint.field} ${endpoint.text}`) ?? locations.get(endpoint.field);
     return where === undefined ? [] : { ...endpoint, where };
   });
 }
@@ -80,14 +91,17 @@ function listPatchedEndpoints({ steps, documents }: PatchedNode): readonly (Endp
 /** Returns the IP address of each host name that the machine configuration adds to the node's /etc/hosts. */
 function readStaticHosts(patched: PatchedNode): ReadonlyMap<string, string> {
   const entries = [
-    ...patched.documents.filter((document) => partOf(document, "kind") === "StaticHostConfig"),
-    ...[readField(patched, MAIN, "machine.network.extraHostEntries") ?? []].flat(),
+    ...patched.documents.filter((document) => getOwnProperty(document, "kind") === "StaticHostConfig"),
+    ...[readPatchedField(patched, MAIN_DOCUMENT, "machine.network.extraHostEntries") ?? []].flat(),
   ];
   return new Map(
     entries.flatMap((entry) =>
-      [partOf(entry, "hostnames") ?? partOf(entry, "aliases") ?? []]
+      [getOwnProperty(entry, "hostnames") ?? getOwnProperty(entry, "aliases") ?? []]
         .flat()
-        .map((name) => [String(name).toLowerCase(), String(partOf(entry, "name") ?? partOf(entry, "ip"))] as const),
+        .map(
+          (name) =>
+            [String(name).toLowerCase(), String(getOwnProperty(entry, "name") ?? getOwnProperty(entry, "ip"))] as const,
+        ),
     ),
   );
 }
@@ -96,12 +110,12 @@ function readStaticHosts(patched: PatchedNode): ReadonlyMap<string, string> {
  * Returns a function that finds the node's proxy for a URL, as golang.org/x/net/http/httpproxy chooses it. If it is
  * unclear whether the proxy applies, the function returns undefined.
  */
-function readProxy(patched: PatchedNode): (url: string) => string | undefined {
-  const variables = readField(patched, { kind: "EnvironmentConfig" }, "variables");
-  const legacyVariables = readField(patched, MAIN, "machine.env");
+function createProxyFinder(patched: PatchedNode): (url: string) => string | undefined {
+  const variables = readPatchedField(patched, { kind: "EnvironmentConfig" }, "variables");
+  const legacyVariables = readPatchedField(patched, MAIN_DOCUMENT, "machine.env");
   const readVariable = (name: string): string | undefined =>
     [name.toUpperCase(), name]
-      .map((key) => String(partOf(variables, key) ?? partOf(legacyVariables, key) ?? ""))
+      .map((key) => String(getOwnProperty(variables, key) ?? getOwnProperty(legacyVariables, key) ?? ""))
       .find((text) => text !== "");
   const exceptions = (readVariable("no_proxy") ?? "").split(",").map((entry) =>
     entry
@@ -111,7 +125,7 @@ function readProxy(patched: PatchedNode): (url: string) => string | undefined {
   );
   return (url) => {
     const [, scheme] = /^(https?):/.exec(url) ?? [];
-    const host = parseAddress(url)?.host ?? "";
+    const host = parseConnectionTarget(url)?.host ?? "";
     const isException = (entry: string): boolean =>
       entry === "*" || `.${host}`.endsWith(`.${entry}`) || (entry.includes("/") && /^[\d.]+$/.test(host));
     const isLoopback = /^(?:localhost$|127\.|\[::1\])/.test(host);
@@ -122,20 +136,23 @@ function readProxy(patched: PatchedNode): (url: string) => string | undefined {
 
 /** Returns the URLs that Talos tries for the kubelet's image (RegistryEndpoints in internal/pkg/containers/image). */
 function listImageSources(patched: PatchedNode): readonly string[] {
-  const [registry = ""] = kubeletImage(patched.cluster).split("/");
-  const legacy = readField(patched, MAIN, "machine.registries.mirrors");
+  const [registry = ""] = getKubeletImage(patched.cluster).split("/");
+  const legacy = readPatchedField(patched, MAIN_DOCUMENT, "machine.registries.mirrors");
   const findMirror = (name: string): unknown =>
     patched.documents.find(
-      (document) => partOf(document, "kind") === "RegistryMirrorConfig" && partOf(document, "name") === name,
-    ) ?? partOf(legacy, name);
+      (document) =>
+        getOwnProperty(document, "kind") === "RegistryMirrorConfig" && getOwnProperty(document, "name") === name,
+    ) ?? getOwnProperty(legacy, name);
   const mirror = [registry, "*"].map(findMirror).find((candidate) => candidate !== undefined);
-  const urls = [partOf(mirror, "endpoints") ?? []].flat().map((entry) => String(partOf(entry, "url") ?? entry));
+  const urls = [getOwnProperty(mirror, "endpoints") ?? []]
+    .flat()
+    .map((entry) => String(getOwnProperty(entry, "url") ?? entry));
   const hasCache =
-    readField(patched, MAIN, "machine.features.imageCache.localEnabled") === true ||
-    readField(patched, { kind: "ImageCacheConfig" }, "local.enabled") === true;
+    readPatchedField(patched, MAIN_DOCUMENT, "machine.features.imageCache.localEnabled") === true ||
+    readPatchedField(patched, { kind: "ImageCacheConfig" }, "local.enabled") === true;
   return [
     ...(hasCache ? ["http://localhost"] : []),
     ...urls,
-    ...(urls.length > 0 && partOf(mirror, "skipFallback") === true ? [] : [`https://${registry}`]),
+    ...(urls.length > 0 && getOwnProperty(mirror, "skipFallback") === true ? [] : [`https://${registry}`]),
   ];
 }

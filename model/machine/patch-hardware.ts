@@ -1,21 +1,21 @@
 /** Reports patches that need a disk, memory or CPUs that the node's instance type doesn't have. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import { estimateSize, mayHaveInstanceStore } from "../../config/schema/instance-type";
-import { formatField } from "../../config/talos/patch-reader";
-import { MAIN_KIND } from "../../config/talos/types";
-import { findHighestCpu } from "./go-values";
-import { addUpReserved } from "./kubelet-problems";
-import { type KubeletSettings, reportSetting } from "./kubelet-settings";
-import { type PatchedNode, type PatchFindings, readField } from "./patched-node";
-import { identifyDocument } from "./strategic-merge";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import { estimateCpuAndMemory, mayHaveInstanceStore } from "../../config/schema/instance-type";
+import { formatTalosFieldPath } from "../../config/talos/patch-reader";
+import { MAIN_DOCUMENT_KIND } from "../../config/talos/types";
+import { findHighestCpuInList } from "./go-values";
+import { sumReservedResource } from "./kubelet-problems";
+import { createKubeletSettingProblem, type KubeletSettings } from "./kubelet-settings";
+import { type PatchedNode, type PatchFindings, readPatchedField } from "./patched-node";
+import { getDocumentId } from "./strategic-merge";
 
 /**
  * Matches the disk selector terms that exclude the root volume. On Nitro instances, the root volume is the NVMe device
  * nvme0n1, and its model is "Amazon Elastic Block Store".
  */
-const OTHER_DISK = [
+const OTHER_DISK_TERMS = [
   /^!system_disk$|^system_disk==false$/,
   /^disk\.dev_path=="(?!\/dev\/nvme0n1")[^"]*"$/,
   /^disk\.transport(?:=="(?!nvme")[^"]*"|!="nvme")$/,
@@ -31,44 +31,50 @@ function excludesSystemDisk(selector: unknown): boolean {
   const isConjunction = !/\|\||\?|!\(/.test(text);
   if (!isConjunction) return false;
   const terms = text.split("&&").map((term) => term.replace(/^\(+|\)+$/g, ""));
-  return terms.some((term) => OTHER_DISK.some((pattern) => pattern.test(term)));
+  return terms.some((term) => OTHER_DISK_TERMS.some((pattern) => pattern.test(term)));
 }
 
 function needsOtherDisk(document: object): boolean {
-  const provisioning = partOf(document, "provisioning");
-  const selector = partOf(provisioning, "diskSelector") ?? partOf(provisioning, "volumeSelector");
-  return partOf(document, "volumeType") === "disk" || excludesSystemDisk(partOf(selector, "match"));
+  const provisioning = getOwnProperty(document, "provisioning");
+  const selector = getOwnProperty(provisioning, "diskSelector") ?? getOwnProperty(provisioning, "volumeSelector");
+  return getOwnProperty(document, "volumeType") === "disk" || excludesSystemDisk(getOwnProperty(selector, "match"));
 }
 
 /**
  * Reports patched volumes that need a second disk on instance types that have none. Palisade gives a node one EBS
  * volume, so only an instance store can be a second disk.
  */
-export function checkDisks(patched: PatchedNode): PatchFindings {
+export function checkPatchedVolumesHaveDisks(patched: PatchedNode): PatchFindings {
   const { node, steps, documents, instanceTypes } = patched;
   const types = instanceTypes.filter((type) => !mayHaveInstanceStore(type));
   if (types.length === 0) return { problems: [], warnings: [] };
   const report = (path: string, subject: string, effect: string): Problem => ({
     path,
-    message: `${renderName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
+    message: `${formatRedactedName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
     fix: "use a type with an instance store, such as m6id.large, or put the volume on system_disk and limit the size of EPHEMERAL",
   });
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  const lastSteps = new Map(steps.map((step) => [identifyDocument(step), step]));
+  const lastSteps = new Map(steps.map((step) => [getDocumentId(step), step]));
   for (const document of documents.filter(needsOtherDisk)) {
-    const step = lastSteps.get(identifyDocument(document));
+    const step = lastSteps.get(getDocumentId(document));
     if (step === undefined) continue;
     const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
     // A missing disk is an error only on workers, because a program can attach a volume to a control plane node, but
     // not to the nodes of an Auto Scaling group.
     const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
     (isFatal ? problems : warnings).push(
-      report(step.where, formatField(step, []), isNeeded ? "the node does not start" : "it is never created"),
+      report(step.where, formatTalosFieldPath(step, []), isNeeded ? "the node does not start" : "it is never created"),
     );
   }
-  const step = steps.findLast((one) => "merge" in one && partOf(partOf(one.merge, "machine"), "disks") !== undefined);
-  if (step !== undefined && [readField(patched, { kind: MAIN_KIND }, "machine.disks") ?? []].flat().length > 0)
+  const step = steps.findLast(
+    (candidate) =>
+      "merge" in candidate && getOwnProperty(getOwnProperty(candidate.merge, "machine"), "disks") !== undefined,
+  );
+  if (
+    step !== undefined &&
+    [readPatchedField(patched, { kind: MAIN_DOCUMENT_KIND }, "machine.disks") ?? []].flat().length > 0
+  )
     warnings.push(report(step.where, "machine.disks", "its partitions are never created"));
   return { problems, warnings };
 }
@@ -77,28 +83,28 @@ export function checkDisks(patched: PatchedNode): PatchFindings {
  * Reports kubelet reservations that exceed the instance type's CPUs or memory, because the kubelet then exits
  * (validateNodeAllocatable and getReservedCPUs in Kubernetes).
  */
-export function checkCapacity(
+export function checkKubeletReservationsFit(
   { instanceTypes: [type = ""] }: PatchedNode,
   settings: KubeletSettings,
 ): readonly Problem[] {
-  const { vCpus, memoryMiB, isExact } = estimateSize(type);
+  const { vCpus, memoryMiB, isExact } = estimateCpuAndMemory(type);
   if (!isExact) return [];
   const fix = "reserve less, or use a larger type: the kubelet does not start";
   const report = (resource: "cpu" | "memory", total: string, capacity: string): Problem => {
     const system = settings.read("systemReserved", resource);
     const kube = settings.read("kubeReserved", resource);
-    return reportSetting(
+    return createKubeletSettingProblem(
       system.step >= kube.step ? system : kube,
       `brings the reservations to ${total}, and ${type} has ${capacity}`,
       fix,
     );
   };
   const cpuList = settings.read("reservedSystemCPUs");
-  const cpus = cpuList.value ? 0 : addUpReserved(settings, "cpu");
-  const mebibytes = Math.ceil(addUpReserved(settings, "memory") / 2 ** 20);
+  const cpus = cpuList.value ? 0 : sumReservedResource(settings, "cpu");
+  const mebibytes = Math.ceil(sumReservedResource(settings, "memory") / 2 ** 20);
   return [
-    (findHighestCpu(String(cpuList.value)) ?? 0) >= vCpus &&
-      reportSetting(cpuList, `names a CPU that ${type} does not have: its last is ${vCpus - 1}`, fix),
+    (findHighestCpuInList(String(cpuList.value)) ?? 0) >= vCpus &&
+      createKubeletSettingProblem(cpuList, `names a CPU that ${type} does not have: its last is ${vCpus - 1}`, fix),
     cpus > vCpus && report("cpu", `${cpus} CPUs`, `${vCpus}`),
     mebibytes > memoryMiB && report("memory", `${mebibytes}Mi`, `${memoryMiB}Mi`),
   ].filter((problem) => problem !== false);

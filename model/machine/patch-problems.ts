@@ -1,54 +1,60 @@
 /** Finds the problems of patches that appear only when the patches are applied to a node's documents. */
 import type { Problem } from "../../config/error";
-import { renderDocuments } from "../user-data";
-import { createBaseDocuments } from "./documents";
+import { renderYamlDocuments } from "../user-data";
+import { buildUnpatchedDocuments } from "./documents";
 import { findIncompleteDocuments } from "./incomplete-documents";
 import { findKubeletProblems } from "./kubelet-problems";
 import { KubeletSettings } from "./kubelet-settings";
 import { findKubeletSysctlProblems } from "./kubelet-sysctls";
-import { findManagedChanges } from "./managed-settings";
-import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan } from "./plan";
-import { NAMED_SECRETS } from "./redaction";
-import { PatchError, Patcher } from "./strategic-merge";
+import { findManagedSettingChanges } from "./managed-settings";
+import { type ClusterPlan, listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "./plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
+import { MachineConfigPatcher, PatchError } from "./strategic-merge";
 
 /** The size in bytes of the largest value that Secrets Manager stores. */
-const SECRET_LIMIT = 65_536;
+const MAX_SECRET_BYTES = 65_536;
 /**
  * The bytes reserved for the keys in a control plane node's configuration: five RSA 4096 keys and four certificates, in
  * base64.
  */
-const KEYS_RESERVE = 32_768;
+const RESERVED_KEY_BYTES = 32_768;
 
 /**
  * The last result of `findPatchProblems`, cached because a command checks the same plan again when it runs the program.
  */
-let last: { readonly key: string; readonly problems: readonly Problem[] } | undefined;
+let lastResult: { readonly key: string; readonly problems: readonly Problem[] } | undefined;
 
 /**
  * Applies each node's patches, and returns their problems. Each problem is reported once, however many nodes have it.
  */
 export function findPatchProblems(machines: MachinePlan): readonly Problem[] {
-  if (allMachines(machines).every(({ patches }) => patches === undefined)) return [];
+  if (listAllMachinePlans(machines).every(({ patches }) => patches === undefined)) return [];
   const key = JSON.stringify(machines);
-  if (last?.key !== key) {
-    last = { key, problems: listDistinct(allMachines(machines).flatMap((node) => checkNode(machines.cluster, node))) };
+  if (lastResult?.key !== key) {
+    lastResult = {
+      key,
+      problems: deduplicateProblems(listAllMachinePlans(machines).flatMap((node) => checkNode(machines.cluster, node))),
+    };
   }
-  return last.problems;
+  return lastResult.problems;
 }
 
 /** Returns the problems without duplicates, which are problems with the same path and message. */
-export function listDistinct(problems: readonly Problem[]): readonly Problem[] {
+export function deduplicateProblems(problems: readonly Problem[]): readonly Problem[] {
   return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
 }
 
 function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
   if (node.patches === undefined || node.patches.length === 0) return [];
-  const patcher = new Patcher(createBaseDocuments(cluster, node, NAMED_SECRETS), cluster.contract);
+  const patcher = new MachineConfigPatcher(
+    buildUnpatchedDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
+    cluster.contract,
+  );
   const problems: Problem[] = [];
   for (const step of node.patches) {
     try {
       const { before, after } = patcher.preview(step);
-      const changes = findManagedChanges(step, before, after, cluster, node);
+      const changes = findManagedSettingChanges(step, before, after, cluster, node);
       problems.push(...changes);
       // A rejected patch step isn't applied, so that it causes no further problems in later steps.
       if (changes.length === 0) patcher.apply(step);
@@ -62,13 +68,13 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
   problems.push(...findKubeletSysctlProblems(documents, node.patches));
   problems.push(...findKubeletProblems(new KubeletSettings(cluster, node, documents)));
   // A worker's size isn't checked here, because its limit is that of its user data, which `planProblems` checks.
-  const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderDocuments(documents));
-  if (bytes > SECRET_LIMIT - KEYS_RESERVE)
+  const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderYamlDocuments(documents));
+  if (bytes > MAX_SECRET_BYTES - RESERVED_KEY_BYTES)
     problems.push({
       path: "palisade:controlPlane",
-      message: `with its patches, the machine configuration exceeds ${SECRET_LIMIT - KEYS_RESERVE} bytes`,
+      message: `with its patches, the machine configuration exceeds ${MAX_SECRET_BYTES - RESERVED_KEY_BYTES} bytes`,
       got: `${bytes} bytes`,
-      fix: `shorten the patches: Secrets Manager stores ${SECRET_LIMIT} bytes, including the cluster's keys`,
+      fix: `shorten the patches: Secrets Manager stores ${MAX_SECRET_BYTES} bytes, including the cluster's keys`,
     });
   return problems;
 }

@@ -1,15 +1,15 @@
 /** Defines a node with its patches applied, for the checks that compare the node with the rest of the environment. */
 import type { Problem } from "../../config/error";
-import { readValue } from "../../config/read/schema-walk";
-import type { PatchStep } from "../../config/talos/patch-reader";
+import { getNestedValue } from "../../config/read/schema-walk";
+import type { TalosPatchStep } from "../../config/talos/patch-reader";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
-import { identifyDocument } from "./strategic-merge";
+import { getDocumentId } from "./strategic-merge";
 
 /** A node with its patch steps, and the machine configuration documents that result from them. */
 export interface PatchedNode {
   readonly cluster: ClusterPlan;
   readonly node: MachineNodePlan;
-  readonly steps: readonly PatchStep[];
+  readonly steps: readonly TalosPatchStep[];
   readonly documents: readonly object[];
   /** Every EC2 instance type that the node may have. All have the same size as the first. */
   readonly instanceTypes: readonly string[];
@@ -23,8 +23,12 @@ export interface PatchFindings {
 }
 
 /** Returns the value at a path such as "machine.env" in the node's document that has the target's kind and name. */
-export function readField({ documents }: PatchedNode, target: Pick<PatchStep, "kind" | "name">, path: string): unknown {
-  const id = identifyDocument(target);
-  const found = documents.find((document) => identifyDocument(document) === id);
-  return readValue(found, path.split("."));
+export function readPatchedField(
+  { documents }: PatchedNode,
+  target: Pick<TalosPatchStep, "kind" | "name">,
+  path: string,
+): unknown {
+  const id = getDocumentId(target);
+  const found = documents.find((document) => getDocumentId(document) === id);
+  return getNestedValue(found, path.split("."));
 }

@@ -3,26 +3,26 @@
  * secrets.
  */
 
-import type { ScrapedComponent } from "../../config/schema/applications-schema";
-import type { KeySettings } from "../../config/schema/keys-schema";
+import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
+import type { KeyRotationSettings } from "../../config/schema/keys-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import type { PatchStep } from "../../config/talos/patch-reader";
-import { labelsOf } from "../applications";
-import { defined } from "../defined";
-import { physicalName } from "../names";
+import type { TalosPatchStep } from "../../config/talos/patch-reader";
+import { getPoolNodeLabels } from "../applications";
+import { getPhysicalName } from "../names";
 import { planDns } from "../network/dns";
 import { type HostFirewallPlan, planHostFirewall } from "../network/host-firewall";
 import type { NetworkPlan } from "../network/network";
-import type { Flow } from "../network/ports";
+import type { NetworkFlow } from "../network/ports";
 import { planControlPlane } from "../nodes";
-import { issuerUrl } from "../storage";
+import { omitUndefined } from "../optional-properties";
+import { getTokenIssuerUrl } from "../storage";
 import { sortBy } from "../user-data";
-import { type Contract, contractOf } from "./contract";
+import { getTalosVersionContract, type TalosVersionContract } from "./contract";
 import { planRegistryAccess, type RegistrySettings } from "./registries";
 
 /** The cluster-wide settings from which every node's machine configuration is built. */
 export interface ClusterPlan extends RegistrySettings {
-  readonly contract: Contract;
+  readonly contract: TalosVersionContract;
   readonly environment: string;
   /** The cluster's name: "palisade-<environment>". */
   readonly name: string;
@@ -47,11 +47,11 @@ export interface ClusterPlan extends RegistrySettings {
   readonly kubeSpan: boolean;
   readonly diskKey: "node-id" | "tpm";
   /** The stack file's `keys` setting. It is undefined until the keys are rotated or renewed. */
-  readonly keys?: KeySettings;
+  readonly keys?: KeyRotationSettings;
   /** The OIDC settings for single sign-on. If they are undefined, users authenticate only with client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
   /** The components whose metrics the scraper reads, from `applications.scraper.components`. */
-  readonly scrapedComponents?: readonly ScrapedComponent[];
+  readonly scrapedComponents?: readonly MetricsScrapeComponent[];
   /** The host firewall documents for each node role, generated from the entire port matrix. */
   readonly firewall: HostFirewallPlan;
 }
@@ -60,7 +60,7 @@ interface NodePlan {
   /** The name that identifies the machine configuration everywhere: "control-plane-<identity>" or "worker-<pool>". */
   readonly name: string;
   /** The steps of the node's patches, or undefined if it has no patches. */
-  readonly patches?: readonly PatchStep[];
+  readonly patches?: readonly TalosPatchStep[];
 }
 
 /** The settings that are specific to the machine configuration of one control plane node. */
@@ -93,7 +93,7 @@ export interface MachinePlan {
 }
 
 /** Plans the inputs of the machine configuration of each control plane node and each worker pool. */
-export function planMachines(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): MachinePlan {
+export function planMachines(config: StackConfig, network: NetworkPlan, flows: readonly NetworkFlow[]): MachinePlan {
   const { nodes } = planControlPlane(config, network);
   const { etcdQuotaGiB } = config.controlPlane;
   return {
@@ -114,38 +114,38 @@ export function planMachines(config: StackConfig, network: NetworkPlan, flows: r
       role: "worker",
       name: `worker-${pool.name}`,
       pool: pool.name,
-      labels: labelsOf(config, pool),
+      labels: getPoolNodeLabels(config, pool),
       taints: sortBy(pool.taints, ({ key, effect }) => `${key}:${effect}`),
       ...planPatches(config.patches?.pools[index]),
     })),
   };
 }
 
-function planPatches(patches: readonly PatchStep[] = []): Pick<NodePlan, "patches"> {
+function planPatches(patches: readonly TalosPatchStep[] = []): Pick<NodePlan, "patches"> {
   return patches.length === 0 ? {} : { patches };
 }
 
 /** Returns the cluster's name and the URL of its Kubernetes API. */
-export function nameCluster(config: StackConfig): Pick<ClusterPlan, "name" | "endpoint"> {
+export function getClusterNameAndEndpoint(config: StackConfig): Pick<ClusterPlan, "name" | "endpoint"> {
   const { apiName, apiPort } = planDns(config);
-  return { name: physicalName(config), endpoint: `https://${apiName}:${apiPort}` };
+  return { name: getPhysicalName(config), endpoint: `https://${apiName}:${apiPort}` };
 }
 
 function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "firewall"> {
   const { network, talos, encryption } = config;
-  const { name, endpoint } = nameCluster(config);
+  const { name, endpoint } = getClusterNameAndEndpoint(config);
   return {
-    contract: contractOf(config),
+    contract: getTalosVersionContract(config),
     environment: config.environment,
     name,
     apiName: planDns(config).apiName,
     endpoint,
-    issuer: issuerUrl(config),
+    issuer: getTokenIssuerUrl(config),
     kubernetes: config.kubernetes.version,
     podCidr: network.podCidr,
     serviceCidr: network.serviceCidr,
     vpcCidr: network.vpcCidr,
-    discovery: discoveryOf(config),
+    discovery: getDiscoveryMode(config),
     hostDns: talos.hostDns,
     kubeSpan: encryption.kubeSpan,
     diskKey: encryption.diskKey,
@@ -158,7 +158,7 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
     ...planRegistryAccess(config),
     trustedRoots: sortBy(talos.trustedRoots, ({ name }) => name),
     imageVerification: talos.imageVerification,
-    ...defined({
+    ...omitUndefined({
       keys: Object.keys(config.keys ?? {}).length === 0 ? undefined : config.keys,
       singleSignOn: config.access.singleSignOn,
       scrapedComponents: config.applications.scraper?.components,
@@ -167,7 +167,7 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
 }
 
 /** Returns `talos.discovery`, which defaults to "off" in an isolated network and to "service" otherwise. */
-export function discoveryOf({ network, talos }: Pick<StackConfig, "network" | "talos">): ClusterPlan["discovery"] {
+export function getDiscoveryMode({ network, talos }: Pick<StackConfig, "network" | "talos">): ClusterPlan["discovery"] {
   return talos.discovery ?? (network.mode === "isolated" ? "off" : "service");
 }
 
@@ -175,11 +175,11 @@ export function discoveryOf({ network, talos }: Pick<StackConfig, "network" | "t
  * Returns a key that is equal for nodes with identical machine configurations. The worker pools of a cluster differ
  * only in their labels, taints and patches.
  */
-export function configurationKey(node: MachineNodePlan): string {
+export function getMachineConfigCacheKey(node: MachineNodePlan): string {
   return node.role === "worker" ? JSON.stringify([node.labels, node.taints, node.patches]) : node.name;
 }
 
 /** Returns the plans of all control plane nodes, followed by those of all worker pools. */
-export function allMachines({ controlPlanes, workers }: MachinePlan): readonly MachineNodePlan[] {
+export function listAllMachinePlans({ controlPlanes, workers }: MachinePlan): readonly MachineNodePlan[] {
   return [...controlPlanes, ...workers];
 }

@@ -34,19 +34,25 @@ export function mapSecrets(bundle: SecretsBundle, replace: (path: SecretPath, te
   };
 }
 
-const NOTHING: CertificateAndKey = { crt: "", key: "" };
+const EMPTY_CERTIFICATE: CertificateAndKey = { crt: "", key: "" };
 
 /**
  * A secrets bundle with placeholders such as "secret:certs.os.key" instead of secrets. The placeholders are known
  * before any secret exists, so that every preview can check a machine configuration.
  */
-export const NAMED_SECRETS: SecretsBundle = mapSecrets(
+export const PLACEHOLDER_SECRETS_BUNDLE: SecretsBundle = mapSecrets(
   {
     cluster: { id: "", secret: "" },
     bootstrapToken: "",
     secretboxEncryptionSecret: "",
     trustdToken: "",
-    certs: { etcd: NOTHING, k8s: NOTHING, k8sAggregator: NOTHING, k8sServiceAccount: { key: "" }, os: NOTHING },
+    certs: {
+      etcd: EMPTY_CERTIFICATE,
+      k8s: EMPTY_CERTIFICATE,
+      k8sAggregator: EMPTY_CERTIFICATE,
+      k8sServiceAccount: { key: "" },
+      os: EMPTY_CERTIFICATE,
+    },
   },
   (path) => `${path.endsWith(".crt") ? "certificate" : "secret"}:${path}`,
 );

@@ -4,13 +4,13 @@
  */
 
 import { createPublicKey } from "node:crypto";
-import { parsePasswords } from "../../config/read/registry-passwords";
-import { getLoginHost } from "../../config/schema/registry-schema";
+import { parseRegistryPasswords } from "../../config/read/registry-passwords";
+import { getRegistryLoginHost } from "../../config/schema/registry-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
+import { omitUndefined } from "../optional-properties";
 import { listEcrRepositories } from "../registries";
 import { sortBy } from "../user-data";
-import { document } from "./document";
+import { createTalosDocument } from "./document";
 
 /** The credentials with which nodes pull images from private registries. */
 export interface RegistryAccess {
@@ -46,9 +46,9 @@ export function planRegistryAccess(config: StackConfig): RegistryAccess {
  * Returns the cluster's plan with the real passwords in its registry logins. `secret` is the value of
  * `registryPasswords`. Throws if it has no password for one of the registries.
  */
-export function insertPasswords<Cluster extends RegistryAccess>(cluster: Cluster, secret: string): Cluster {
+export function insertRegistryPasswords<Cluster extends RegistryAccess>(cluster: Cluster, secret: string): Cluster {
   if (cluster.logins === undefined) return cluster;
-  const passwords = parsePasswords(secret) ?? {};
+  const passwords = parseRegistryPasswords(secret) ?? {};
   const logins = cluster.logins.map((login) => {
     const password = passwords[login.registry];
     if (password === undefined) throw new Error(`palisade:registryPasswords: has no password for ${login.registry}`);
@@ -57,17 +57,17 @@ export function insertPasswords<Cluster extends RegistryAccess>(cluster: Cluster
   return { ...cluster, logins };
 }
 
-export function renderLogins({ logins = [] }: RegistrySettings): readonly object[] {
+export function buildRegistryAuthDocuments({ logins = [] }: RegistrySettings): readonly object[] {
   return logins.map(({ registry, username, password }) =>
-    document("RegistryAuthConfig", { name: getLoginHost(registry), username, password }),
+    createTalosDocument("RegistryAuthConfig", { name: getRegistryLoginHost(registry), username, password }),
   );
 }
 
-export function registryMirrors({ mirrors }: RegistrySettings): readonly object[] {
+export function buildRegistryMirrorDocuments({ mirrors }: RegistrySettings): readonly object[] {
   return mirrors.map(({ registry, endpoint }) =>
-    document("RegistryMirrorConfig", {
+    createTalosDocument("RegistryMirrorConfig", {
       name: registry,
-      endpoints: [{ url: endpoint, ...(namesItsApi(endpoint) ? { overridePath: true } : {}) }],
+      endpoints: [{ url: endpoint, ...(includesRegistryApiPath(endpoint) ? { overridePath: true } : {}) }],
       // Nodes don't fall back to the upstream registry, because the mirror contains the images that were reviewed.
       skipFallback: true,
     }),
@@ -77,22 +77,22 @@ export function registryMirrors({ mirrors }: RegistrySettings): readonly object[
 /**
  * Returns whether a mirror's URL already includes the registry API's `/v2`. containerd adds `/v2` to any other path.
  */
-function namesItsApi(endpoint: string): boolean {
+function includesRegistryApiPath(endpoint: string): boolean {
   return /\/v2(?:\/|$)/.test(endpoint);
 }
 
-export function trustedRoots(cluster: RegistrySettings): readonly object[] {
+export function buildTrustedRootsDocuments(cluster: RegistrySettings): readonly object[] {
   return cluster.trustedRoots.map(({ name, certificates }) =>
-    document("TrustedRootsConfig", {
+    createTalosDocument("TrustedRootsConfig", {
       name,
       certificates: certificates.endsWith("\n") ? certificates : `${certificates}\n`,
     }),
   );
 }
 
-export function imageVerification({ imageVerification: rules }: RegistrySettings): readonly object[] {
+export function buildImageVerificationDocuments({ imageVerification: rules }: RegistrySettings): readonly object[] {
   if (rules.length === 0) return [];
-  return [document("ImageVerificationConfig", { rules: rules.map(imageRule) })];
+  return [createTalosDocument("ImageVerificationConfig", { rules: rules.map(buildImageVerificationRule) })];
 }
 
 /**
@@ -100,7 +100,7 @@ export function imageVerification({ imageVerification: rules }: RegistrySettings
  * `certificate`, but parses only a public key (internal/pkg/containers/image/verify). A text that is already a key is
  * returned unchanged, because different bytes would replace nodes.
  */
-export function readSigningKey(pem: string): string | undefined {
+export function parseImageSigningKey(pem: string): string | undefined {
   try {
     const key = createPublicKey(pem);
     return pem.includes("BEGIN CERTIFICATE") ? key.export({ type: "spki", format: "pem" }).toString() : pem;
@@ -109,7 +109,7 @@ export function readSigningKey(pem: string): string | undefined {
   }
 }
 
-function imageRule(rule: RegistrySettings["imageVerification"][number]): object {
+function buildImageVerificationRule(rule: RegistrySettings["imageVerification"][number]): object {
   const { image } = rule;
   switch (rule.verify) {
     case "keyless": {
@@ -118,12 +118,12 @@ function imageRule(rule: RegistrySettings["imageVerification"][number]): object 
         image,
         keyless: {
           issuer,
-          ...defined({ subject, subjectRegex }),
+          ...omitUndefined({ subject, subjectRegex }),
         },
       };
     }
     case "public-key":
-      return { image, publicKey: { certificate: readSigningKey(rule.publicKey) ?? rule.publicKey } };
+      return { image, publicKey: { certificate: parseImageSigningKey(rule.publicKey) ?? rule.publicKey } };
     case "skip":
     case "deny":
       return { image, [rule.verify]: true };

@@ -6,22 +6,28 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import { type Fields, formatField, type PatchStep } from "../../config/talos/patch-reader";
-import { ANY, dereference, getTalosTypes, MAIN_KIND, type TalosType } from "../../config/talos/types";
-import type { Contract } from "./contract";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty, isObject } from "../../config/read/schema-walk";
+import { formatTalosFieldPath, type TalosDocumentFields, type TalosPatchStep } from "../../config/talos/patch-reader";
+import {
+  ANY_TALOS_TYPE,
+  getTalosTypes,
+  MAIN_DOCUMENT_KIND,
+  type TalosType,
+  unwrapPointerType,
+} from "../../config/talos/types";
+import type { TalosVersionContract } from "./contract";
 
 type Path = readonly string[];
-type Deletion = Extract<PatchStep, { delete: Path }>;
+type Deletion = Extract<TalosPatchStep, { delete: Path }>;
 
 /** Thrown for a patch step that Talos would reject. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
   readonly problem: Problem;
 
-  constructor(step: PatchStep, path: Path, wrong: string, fix: string) {
-    super(`${renderName(formatField(step, path))} ${wrong}`);
+  constructor(step: TalosPatchStep, path: Path, complaint: string, fix: string) {
+    super(`${formatRedactedName(formatTalosFieldPath(step, path))} ${complaint}`);
     this.problem = { path: step.where, message: this.message, fix };
   }
 }
@@ -39,18 +45,18 @@ const ENTRY_KEYS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The Go types whose values Talos copies from a patch even when the patch omits them, which resets those values. */
-const ALWAYS_COPIED: readonly string[] = ["bool", "block.ByteSize", "cel.Expression"];
+const ALWAYS_COPIED_TYPES: readonly string[] = ["bool", "block.ByteSize", "cel.Expression"];
 
 /**
  * Applies patch steps to a machine configuration's documents. Returns new objects for the documents that change, and
  * the same objects for the others. Throws a `PatchError` for a step that Talos would reject.
  */
-export function applySteps(
+export function applyPatchSteps(
   documents: readonly object[],
-  steps: readonly PatchStep[],
-  contract: Contract,
+  steps: readonly TalosPatchStep[],
+  contract: TalosVersionContract,
 ): readonly object[] {
-  const patcher = new Patcher(documents, contract);
+  const patcher = new MachineConfigPatcher(documents, contract);
   for (const step of steps) patcher.apply(step);
   return patcher.list();
 }
@@ -59,18 +65,18 @@ export function applySteps(
  * Applies patch steps to a machine configuration, one at a time. The cost of a step doesn't grow with the size of the
  * documents, because a patch can have thousands of steps.
  */
-export class Patcher {
+export class MachineConfigPatcher {
   /** The current documents. A deleted document leaves an undefined entry, so that the others keep their positions. */
   readonly #documents: (object | undefined)[];
   readonly #positions = new Map<string, number>();
-  readonly #contract: Contract;
+  readonly #contract: TalosVersionContract;
   readonly #setField = createSetter();
 
-  constructor(documents: readonly object[], contract: Contract) {
+  constructor(documents: readonly object[], contract: TalosVersionContract) {
     this.#documents = [...documents];
     this.#contract = contract;
     for (const [position, document] of documents.entries()) {
-      const id = identifyDocument(document);
+      const id = getDocumentId(document);
       if (!this.#positions.has(id)) this.#positions.set(id, position);
     }
   }
@@ -84,8 +90,8 @@ export class Patcher {
    * Applies a patch step. If this throws a `PatchError`, a part of the step may have been applied. `preview` throws the
    * same error without changing anything.
    */
-  apply(step: PatchStep): void {
-    const id = identifyDocument(step);
+  apply(step: TalosPatchStep): void {
+    const id = getDocumentId(step);
     const position = this.#positions.get(id) ?? this.#documents.length;
     const after = this.#patch(this.#documents[position], step, this.#setField);
     this.#documents[position] = after;
@@ -97,23 +103,23 @@ export class Patcher {
    * Returns the part of a document that a patch step can change, before and after the step, without applying the step.
    * A value is undefined if the document doesn't exist at that point.
    */
-  preview(step: PatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
-    const document = this.#documents[this.#positions.get(identifyDocument(step)) ?? this.#documents.length];
+  preview(step: TalosPatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
+    const document = this.#documents[this.#positions.get(getDocumentId(step)) ?? this.#documents.length];
     const touched = "merge" in step ? step.merge : step.delete.reduceRight<unknown>((to, key) => ({ [key]: to }), true);
-    const before = narrow(document, touched, this.#getType(step)) as object | undefined;
+    const before = narrowToTouchedFields(document, touched, this.#getType(step)) as object | undefined;
     return { before, after: this.#patch(before, step, createSetter()) };
   }
 
-  #getType({ kind }: PatchStep): TalosType {
-    return getTalosTypes(this.#contract).kinds.get(kind)?.type ?? ANY;
+  #getType({ kind }: TalosPatchStep): TalosType {
+    return getTalosTypes(this.#contract).kinds.get(kind)?.type ?? ANY_TALOS_TYPE;
   }
 
-  #patch(document: object | undefined, step: PatchStep, setField: SetField): object | undefined {
+  #patch(document: object | undefined, step: TalosPatchStep, setField: SetField): object | undefined {
     const type = this.#getType(step);
     if ("merge" in step)
       return document === undefined
         ? step.merge
-        : (new Merge(step, setField).merge(document, step.merge, type, []) as object);
+        : (new StepMerger(step, setField).merge(document, step.merge, type, []) as object);
     if (document === undefined && this.#contract === "1.13")
       throw new PatchError(
         step,
@@ -127,32 +133,32 @@ export class Patcher {
 }
 
 /** Returns an ID made of the kind and the name, which is the same for a document and for the steps that patch it. */
-export function identifyDocument(documentOrStep: object): string {
-  return `${partOf(documentOrStep, "kind") ?? MAIN_KIND} ${partOf(documentOrStep, "name") ?? ""}`;
+export function getDocumentId(documentOrStep: object): string {
+  return `${getOwnProperty(documentOrStep, "kind") ?? MAIN_DOCUMENT_KIND} ${getOwnProperty(documentOrStep, "name") ?? ""}`;
 }
 
 /** Returns a value without the parts that a patch step with the fields of `touched` can neither read nor change. */
-function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
-  const type = dereference(given);
+function narrowToTouchedFields(value: unknown, touched: unknown, declaredType: TalosType): unknown {
+  const type = unwrapPointerType(declaredType);
   if (!isObject(value) || (touched !== undefined && !isObject(touched))) return value;
   if (type.is === "struct" && type.isWhole) return value;
   const names = Object.keys(type.is === "struct" ? value : (touched ?? {}));
   const kept = names.flatMap((name): readonly (readonly [string, unknown])[] => {
     const field = type.is === "struct" ? type.fields.get(name) : undefined;
-    const childType = field?.type ?? (type.is === "map" ? type.of : ANY);
-    const child = partOf(value, name);
-    const part = partOf(touched, name);
+    const childType = field?.type ?? (type.is === "map" ? type.of : ANY_TALOS_TYPE);
+    const child = getOwnProperty(value, name);
+    const part = getOwnProperty(touched, name);
     // Scalars and structs are kept even if the step omits them, because a merge resets some omitted scalars
     // (`ALWAYS_COPIED_TYPES`) unless they are behind a pointer.
     if (child === undefined || (part === undefined && childType.is !== "scalar" && childType.is !== "struct"))
       return [];
-    return [[name, field?.replaces === true ? child : narrow(child, part, childType)]];
+    return [[name, field?.replaces === true ? child : narrowToTouchedFields(child, part, childType)]];
   });
   return Object.fromEntries(kept);
 }
 
 /** Returns an object with one key set to a value. A value of undefined removes the key. */
-type SetField = (fields: unknown, key: string, value: unknown) => Fields;
+type SetField = (fields: unknown, key: string, value: unknown) => TalosDocumentFields;
 
 /** Creates a copy-on-write setter, which copies an object on its first change, and then changes that copy in place. */
 function createSetter(): SetField {
@@ -173,11 +179,11 @@ function isEmpty(value: unknown): boolean {
 }
 
 /** Merges the fields of one patch step into a document. */
-class Merge {
-  readonly #step: PatchStep;
+class StepMerger {
+  readonly #step: TalosPatchStep;
   readonly #setField: SetField;
 
-  constructor(step: PatchStep, setField: SetField) {
+  constructor(step: TalosPatchStep, setField: SetField) {
     this.#step = step;
     this.#setField = setField;
   }
@@ -188,7 +194,8 @@ class Merge {
    */
   merge(left: unknown, right: unknown, type: TalosType, path: Path): unknown {
     if (type.is === "struct") return this.#mergeStruct(left, right, type, path);
-    if (type.is === "scalar" && ALWAYS_COPIED.includes(type.name)) return right ?? (left === false ? left : undefined);
+    if (type.is === "scalar" && ALWAYS_COPIED_TYPES.includes(type.name))
+      return right ?? (left === false ? left : undefined);
     if (right === undefined) return left;
     if (type.is === "pointer")
       return left === undefined || (type.of.is !== "struct" && !isUrl(type.of))
@@ -199,7 +206,7 @@ class Merge {
       if (isEmpty(right)) return left;
       return type.is === "list"
         ? this.#mergeList((left ?? []) as readonly unknown[], right as readonly unknown[], type, path)
-        : this.#mergeMap(left, right as Fields, type, path);
+        : this.#mergeMap(left, right as TalosDocumentFields, type, path);
     }
     return mergeScalar(left, right, type);
   }
@@ -208,12 +215,12 @@ class Merge {
     if (type.isWhole) return right ?? left;
     let result = left;
     for (const [name, { type: field, replaces }] of type.fields) {
-      const before = partOf(left, name);
-      const given = partOf(right, name);
-      if (before === undefined && given === undefined) continue;
-      const isSet = given !== undefined && !(field.is === "map" && isEmpty(given));
-      const replacement = isSet ? given : before;
-      const after = replaces ? replacement : this.merge(before, given, field, [...path, name]);
+      const before = getOwnProperty(left, name);
+      const patchValue = getOwnProperty(right, name);
+      if (before === undefined && patchValue === undefined) continue;
+      const isSet = patchValue !== undefined && !(field.is === "map" && isEmpty(patchValue));
+      const replacement = isSet ? patchValue : before;
+      const after = replaces ? replacement : this.merge(before, patchValue, field, [...path, name]);
       if (after !== before) result = this.#setField(result, name, after);
     }
     return result;
@@ -230,13 +237,13 @@ class Merge {
         `write ${leftType}, or remove it first with $patch: delete`,
       );
     if (typeof right === "object")
-      return this.merge(left, right, { is: isObject(right) ? "map" : "list", of: ANY }, path);
+      return this.merge(left, right, { is: isObject(right) ? "map" : "list", of: ANY_TALOS_TYPE }, path);
     return right === "" || right === 0 ? left : right;
   }
 
-  #mergeMap(left: unknown, right: Fields, { of, merger }: Collection, path: Path): unknown {
+  #mergeMap(left: unknown, right: TalosDocumentFields, { of, merger }: Collection, path: Path): unknown {
     return Object.entries(right).reduce((result, [key, value]) => {
-      const before = partOf(left, key) ?? undefined;
+      const before = getOwnProperty(left, key) ?? undefined;
       const isCopied = before === undefined || merger === "Args";
       return this.#setField(result, key, isCopied ? value : this.merge(before, value, of, [...path, key]));
     }, left);
@@ -249,7 +256,7 @@ class Merge {
     const replaces = merger === "ImageVerificationRules";
     const result = [...left];
     for (const entry of right) {
-      const getKey = (item: unknown, name: string): unknown => partOf(item, name) || undefined;
+      const getKey = (item: unknown, name: string): unknown => getOwnProperty(item, name) || undefined;
       // A list entry without its key matches another entry without one, except among network devices, which have two
       // possible keys.
       const key = keys.find((name) => keys.length === 1 || getKey(entry, name) !== undefined);
@@ -273,10 +280,10 @@ function describeValueType(value: unknown): string {
   return Array.isArray(value) ? "a list" : "a map";
 }
 
-/** Returns the type of a struct's field or of a map's values, or `ANY` if the type isn't known. */
+/** Returns the type of a struct's field or of a map's values, or `ANY_TALOS_TYPE` if the type isn't known. */
 function findChildType(type: TalosType, name: string): TalosType {
-  if (type.is === "struct") return type.fields.get(name)?.type ?? ANY;
-  return type.is === "map" ? type.of : ANY;
+  if (type.is === "struct") return type.fields.get(name)?.type ?? ANY_TALOS_TYPE;
+  return type.is === "map" ? type.of : ANY_TALOS_TYPE;
 }
 
 function isUrl(type: TalosType): boolean {
@@ -307,20 +314,20 @@ function mergeScalar(left: unknown, right: unknown, type: TalosType): unknown {
  * Returns a value without the field or list entry that a deletion names. Throws a `PatchError` if Talos can't delete
  * it.
  */
-function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, setField: SetField): unknown {
-  const type = dereference(given);
+function deleteAt(value: unknown, declaredType: TalosType, path: Path, step: Deletion, setField: SetField): unknown {
+  const type = unwrapPointerType(declaredType);
   const [name, ...rest] = path;
   const isFound =
     type.is === "struct"
-      ? !type.isWhole && (value !== undefined || given.is !== "pointer")
+      ? !type.isWhole && (value !== undefined || declaredType.is !== "pointer")
       : isObject(value) && Object.hasOwn(value, name ?? "");
   if (name !== undefined && isFound) {
     if (rest.length === 0 && step.element === undefined) return value && setField(value, name, undefined);
-    const after = deleteAt(partOf(value, name), findChildType(type, name), rest, step, setField);
+    const after = deleteAt(getOwnProperty(value, name), findChildType(type, name), rest, step, setField);
     return value && setField(value, name, after);
   }
   const { element } = step;
-  const entry = type.is === "list" ? dereference(type.of) : ANY;
+  const entry = type.is === "list" ? unwrapPointerType(type.of) : ANY_TALOS_TYPE;
   if (name === undefined && element !== undefined && Array.isArray(value)) {
     if (entry.is !== "struct")
       throw new PatchError(
@@ -330,9 +337,9 @@ function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, 
         "delete the whole list, and add the other entries in a second patch",
       );
     // Talos compares the identifying field as a string, so a number or a boolean never matches.
-    const index = value.findIndex((item) => partOf(item, element.key) === element.value);
+    const index = value.findIndex((item) => getOwnProperty(item, element.key) === element.value);
     if (index >= 0) return value.toSpliced(index, 1);
   }
-  const what = element === undefined ? "is not set" : `has no entry with this ${renderName(element.key)}`;
+  const what = element === undefined ? "is not set" : `has no entry with this ${formatRedactedName(element.key)}`;
   throw new PatchError(step, step.delete, `${what}, so Talos cannot delete it`, "remove the deletion");
 }

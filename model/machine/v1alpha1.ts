@@ -4,20 +4,31 @@
  */
 
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
-import { annotateKeys } from "../control-plane/key-rotation";
-import { defined } from "../defined";
+import { buildRotationStageAnnotation } from "../control-plane/key-rotation";
 import { ETCD_QUOTA_ARGUMENT } from "../monitoring/health";
-import { apiServerArguments, componentImage, POD_SECURITY, SCHEDULER_CONFIGURATION } from "./api-server";
+import { omitUndefined } from "../optional-properties";
+import {
+  buildApiServerArguments,
+  getKubernetesComponentImage,
+  POD_SECURITY_ADMISSION_CONFIG,
+  SCHEDULER_CONFIGURATION,
+} from "./api-server";
 import { AUDIT_POLICY } from "./audit-policy";
-import { hostDns, SYSCTLS } from "./host";
-import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels, selectCredentialProviders } from "./kubelet";
-import { planBindAddress, planEtcdListener } from "./metrics-listeners";
+import { buildHostDnsSettings, HARDENED_SYSCTLS } from "./host";
+import {
+  buildKubeletConfiguration,
+  getKubeletImage,
+  getNodeLabels,
+  listNodeIpSubnets,
+  selectCredentialProviders,
+} from "./kubelet";
+import { planEtcdMetricsListener, planMetricsBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
 type Section = Readonly<Record<string, unknown>>;
 
-function document(machine: Section, cluster: Section): Section {
+function buildMainDocument(machine: Section, cluster: Section): Section {
   return { version: "v1alpha1", debug: false, persist: true, machine, cluster };
 }
 
@@ -25,13 +36,13 @@ function document(machine: Section, cluster: Section): Section {
  * Returns the fields of the `machine` section that Talos 1.13 and 1.14 share. `certSANs` is empty because the Talos API
  * is called by IP address, and Talos adds the node's addresses to its certificate itself.
  */
-function machineBase(node: MachineNodePlan, secrets: SecretsBundle): Section {
+function buildSharedMachineSection(node: MachineNodePlan, secrets: SecretsBundle): Section {
   const { os } = secrets.certs;
   return {
     type: node.role === "control-plane" ? "controlplane" : "worker",
     token: secrets.trustdToken,
-    ca: node.role === "control-plane" ? encodedPair(os) : encodedCertificate(os),
-    ...(secrets.accepted && { acceptedCAs: [{ crt: encoded(secrets.accepted.certs.os.crt) }] }),
+    ca: node.role === "control-plane" ? encodeCertificateAndKey(os) : encodeCertificateOnly(os),
+    ...(secrets.accepted && { acceptedCAs: [{ crt: encodePem(secrets.accepted.certs.os.crt) }] }),
     certSANs: [],
     features: { diskQuotaSupport: true },
   };
@@ -41,51 +52,59 @@ function machineBase(node: MachineNodePlan, secrets: SecretsBundle): Section {
  * Returns the `etcd` section of a control plane node. The node advertises only its planned address to other members,
  * and never the address of an overlay interface or of an interface that was added manually.
  */
-function etcd(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
+function buildEtcdSection(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
   if (node.role !== "control-plane") return {};
   const { etcdQuotaBytes: bytes } = node;
   const quota = bytes === undefined ? {} : { [ETCD_QUOTA_ARGUMENT]: String(bytes) };
-  const extraArgs = { ...quota, ...planEtcdListener(cluster, node) };
+  const extraArgs = { ...quota, ...planEtcdMetricsListener(cluster, node) };
   const args = Object.keys(extraArgs).length === 0 ? {} : { extraArgs };
   // During a rotation both etcd CA certificates go into one field, because Talos has no field for a second etcd CA.
   // Talos signs with the first certificate, and has etcd trust all of them.
   const { crt, key } = secrets.certs.etcd;
-  const ca = encodedPair({ crt: crt + (secrets.accepted?.certs.etcd.crt ?? ""), key });
+  const ca = encodeCertificateAndKey({ crt: crt + (secrets.accepted?.certs.etcd.crt ?? ""), key });
   return { etcd: { ca, advertisedSubnets: [`${node.address}/32`], ...args } };
 }
 
 /** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.14. */
-export function v1alpha1Of114(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
-  return document(machineBase(node, secrets), {
+export function buildMainDocumentForTalos114(
+  cluster: ClusterPlan,
+  node: MachineNodePlan,
+  secrets: SecretsBundle,
+): Section {
+  return buildMainDocument(buildSharedMachineSection(node, secrets), {
     token: secrets.bootstrapToken,
-    ...etcd(cluster, node, secrets),
+    ...buildEtcdSection(cluster, node, secrets),
     externalCloudProvider: { enabled: true },
   });
 }
 
 /** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.13. */
-export function v1alpha1Of113(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
-  const base = machineBase(node, secrets);
-  const labels = nodeLabels(node);
+export function buildMainDocumentForTalos113(
+  cluster: ClusterPlan,
+  node: MachineNodePlan,
+  secrets: SecretsBundle,
+): Section {
+  const base = buildSharedMachineSection(node, secrets);
+  const labels = getNodeLabels(node);
   const machine = {
     ...base,
     kubelet: {
-      image: kubeletImage(cluster),
+      image: getKubeletImage(cluster),
       defaultRuntimeSeccompProfileEnabled: true,
       disableManifestsDirectory: true,
       // The node registers with its fully qualified name, because the AWS cloud controller looks up the instance by it.
       registerWithFQDN: true,
-      nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
-      extraConfig: kubeletConfiguration(node),
-      ...defined({ credentialProviderConfig: selectCredentialProviders(cluster, node) }),
+      nodeIP: { validSubnets: listNodeIpSubnets(cluster, node) },
+      extraConfig: buildKubeletConfiguration(node),
+      ...omitUndefined({ credentialProviderConfig: selectCredentialProviders(cluster, node) }),
     },
     features: {
       diskQuotaSupport: true,
       kubePrism: { enabled: true, port: KUBE_PRISM_PORT },
-      hostDNS: hostDns(cluster),
+      hostDNS: buildHostDnsSettings(cluster),
     },
-    sysctls: SYSCTLS,
-    ...defined({ nodeAnnotations: annotateKeys(cluster.keys) }),
+    sysctls: HARDENED_SYSCTLS,
+    ...omitUndefined({ nodeAnnotations: buildRotationStageAnnotation(cluster.keys) }),
     ...(Object.keys(labels).length === 0 ? {} : { nodeLabels: labels }),
   };
   const shared = {
@@ -109,37 +128,45 @@ export function v1alpha1Of113(cluster: ClusterPlan, node: MachineNodePlan, secre
     },
     externalCloudProvider: { enabled: true },
   };
-  if (node.role === "worker") return document(machine, { ...shared, ca: encodedCertificate(secrets.certs.k8s) });
-  return document(machine, { ...shared, ...controlPlaneOf113(cluster, secrets), ...etcd(cluster, node, secrets) });
+  if (node.role === "worker")
+    return buildMainDocument(machine, { ...shared, ca: encodeCertificateOnly(secrets.certs.k8s) });
+  return buildMainDocument(machine, {
+    ...shared,
+    ...buildControlPlaneSectionForTalos113(cluster, secrets),
+    ...buildEtcdSection(cluster, node, secrets),
+  });
 }
 
-function controlPlaneOf113(cluster: ClusterPlan, { certs, secretboxEncryptionSecret }: SecretsBundle): Section {
+function buildControlPlaneSectionForTalos113(
+  cluster: ClusterPlan,
+  { certs, secretboxEncryptionSecret }: SecretsBundle,
+): Section {
   return {
-    ca: encodedPair(certs.k8s),
-    aggregatorCA: encodedPair(certs.k8sAggregator),
-    serviceAccount: { key: encoded(certs.k8sServiceAccount.key) },
+    ca: encodeCertificateAndKey(certs.k8s),
+    aggregatorCA: encodeCertificateAndKey(certs.k8sAggregator),
+    serviceAccount: { key: encodePem(certs.k8sServiceAccount.key) },
     secretboxEncryptionSecret,
     allowSchedulingOnControlPlanes: false,
     apiServer: {
-      image: componentImage("kube-apiserver", cluster),
+      image: getKubernetesComponentImage("kube-apiserver", cluster),
       certSANs: [cluster.apiName],
-      extraArgs: apiServerArguments(cluster),
+      extraArgs: buildApiServerArguments(cluster),
       // The Node and RBAC authorizers are also Talos' defaults. They are explicit here, so that they are reviewed with
       // the rest, and so that no argument can add another authorization mode.
       authorizationConfig: [
         { type: "Node", name: "node" },
         { type: "RBAC", name: "rbac" },
       ],
-      admissionControl: [{ name: "PodSecurity", configuration: POD_SECURITY }],
+      admissionControl: [{ name: "PodSecurity", configuration: POD_SECURITY_ADMISSION_CONFIG }],
       auditPolicy: AUDIT_POLICY,
     },
     controllerManager: {
-      image: componentImage("kube-controller-manager", cluster),
-      ...planBindAddress(cluster, "kube-controller-manager"),
+      image: getKubernetesComponentImage("kube-controller-manager", cluster),
+      ...planMetricsBindAddress(cluster, "kube-controller-manager"),
     },
     scheduler: {
-      image: componentImage("kube-scheduler", cluster),
-      ...planBindAddress(cluster, "kube-scheduler"),
+      image: getKubernetesComponentImage("kube-scheduler", cluster),
+      ...planMetricsBindAddress(cluster, "kube-scheduler"),
       config: SCHEDULER_CONFIGURATION,
     },
     proxy: { disabled: true },
@@ -150,15 +177,15 @@ function controlPlaneOf113(cluster: ClusterPlan, { certs, secretboxEncryptionSec
  * Encodes a PEM text in base64, as the v1alpha1 document stores it. A text that isn't PEM is a placeholder (a name or a
  * digest), and stays readable. Talos does the same with its own marker for redacted values.
  */
-function encoded(pem: string): string {
+function encodePem(pem: string): string {
   return pem.startsWith("-----BEGIN ") ? Buffer.from(pem, "utf8").toString("base64") : pem;
 }
 
-function encodedPair({ crt, key }: CertificateAndKey): { readonly crt: string; readonly key: string } {
-  return { crt: encoded(crt), key: encoded(key) };
+function encodeCertificateAndKey({ crt, key }: CertificateAndKey): { readonly crt: string; readonly key: string } {
+  return { crt: encodePem(crt), key: encodePem(key) };
 }
 
 /** Encodes only a CA's certificate, and leaves the private key empty, because a worker must not have that key. */
-function encodedCertificate({ crt }: CertificateAndKey): { readonly crt: string; readonly key: string } {
-  return { crt: encoded(crt), key: "" };
+function encodeCertificateOnly({ crt }: CertificateAndKey): { readonly crt: string; readonly key: string } {
+  return { crt: encodePem(crt), key: "" };
 }

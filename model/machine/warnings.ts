@@ -3,30 +3,30 @@
  * cluster can run with them.
  */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
-import { renderName } from "../../config/read/secret-text";
-import { formatField } from "../../config/talos/patch-reader";
-import { machineDocuments } from "./documents";
-import { listDistinct } from "./patch-problems";
-import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan } from "./plan";
-import { NAMED_SECRETS } from "./redaction";
-import { readSigningKey } from "./registries";
+import { formatRedactedName } from "../../config/read/redacted-text";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import { formatTalosFieldPath } from "../../config/talos/patch-reader";
+import { buildMachineConfigDocuments } from "./documents";
+import { deduplicateProblems } from "./patch-problems";
+import { type ClusterPlan, listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "./plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "./redaction";
+import { parseImageSigningKey } from "./registries";
 
 /** The kinds of volume that Talos creates after all system volumes (CompareVolumeConfigs in its block controllers). */
-const LATER_VOLUMES = ["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"];
+const LATER_VOLUME_KINDS = ["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"];
 
 /**
  * Returns warnings about image signing keys that can't be parsed, and about volumes that would never be created. Each
  * warning is reported once, however many nodes it applies to.
  */
-export function warnOfMachines(machines: MachinePlan): readonly Problem[] {
-  const volumes = allMachines(machines).flatMap((node) => warnOfVolumes(machines.cluster, node));
-  return [...warnOfSigningKeys(machines.cluster), ...listDistinct(volumes)];
+export function listMachineConfigWarnings(machines: MachinePlan): readonly Problem[] {
+  const volumes = listAllMachinePlans(machines).flatMap((node) => listVolumeWarnings(machines.cluster, node));
+  return [...listSigningKeyWarnings(machines.cluster), ...deduplicateProblems(volumes)];
 }
 
-function warnOfSigningKeys({ imageVerification }: ClusterPlan): readonly Problem[] {
+function listSigningKeyWarnings({ imageVerification }: ClusterPlan): readonly Problem[] {
   return imageVerification.flatMap((rule, index) =>
-    rule.verify === "public-key" && readSigningKey(rule.publicKey) === undefined
+    rule.verify === "public-key" && parseImageSigningKey(rule.publicKey) === undefined
       ? {
           path: `palisade:talos.imageVerification[${index}].publicKey`,
           message: "cannot be parsed, so nodes can pull no image that the rule matches",
@@ -36,23 +36,25 @@ function warnOfSigningKeys({ imageVerification }: ClusterPlan): readonly Problem
   );
 }
 
-function warnOfVolumes(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
-  const steps = (node.patches ?? []).filter(({ kind }) => LATER_VOLUMES.includes(kind));
+function listVolumeWarnings(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
+  const steps = (node.patches ?? []).filter(({ kind }) => LATER_VOLUME_KINDS.includes(kind));
   if (steps.length === 0) return [];
-  const documents = machineDocuments(cluster, node, NAMED_SECRETS);
+  const documents = buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
   const findProvisioning = (kind: string, name: string | undefined): unknown =>
-    partOf(
-      documents.find((document) => partOf(document, "kind") === kind && partOf(document, "name") === name),
+    getOwnProperty(
+      documents.find(
+        (document) => getOwnProperty(document, "kind") === kind && getOwnProperty(document, "name") === name,
+      ),
       "provisioning",
     );
   const ephemeral = findProvisioning("VolumeConfig", "EPHEMERAL");
-  if (partOf(ephemeral, "maxSize") !== undefined || !needsSystemDisk(ephemeral, "system_disk")) return [];
-  const lastSteps = new Map(steps.map((step) => [formatField(step, []), step]));
+  if (getOwnProperty(ephemeral, "maxSize") !== undefined || !needsSystemDisk(ephemeral, "system_disk")) return [];
+  const lastSteps = new Map(steps.map((step) => [formatTalosFieldPath(step, []), step]));
   return [...lastSteps]
     .filter(([, { kind, name }]) => needsSystemDisk(findProvisioning(kind, name), ""))
     .map(([field, { where }]) => ({
       path: where,
-      message: `${renderName(field)} is never created, because EPHEMERAL fills the system disk first`,
+      message: `${formatRedactedName(field)} is never created, because EPHEMERAL fills the system disk first`,
       fix: "set provisioning.maxSize in a VolumeConfig named EPHEMERAL",
     }));
 }
@@ -62,6 +64,6 @@ function warnOfVolumes(cluster: ClusterPlan, node: MachineNodePlan): readonly Pr
  * evaluated here: only a conjunction with the term `system_disk` is recognized.
  */
 function needsSystemDisk(provisioning: unknown, defaultSelector: string): boolean {
-  const selector = String(partOf(partOf(provisioning, "diskSelector"), "match") ?? defaultSelector);
+  const selector = String(getOwnProperty(getOwnProperty(provisioning, "diskSelector"), "match") ?? defaultSelector);
   return !selector.includes("||") && selector.split("&&").some((term) => term.trim() === "system_disk");
 }

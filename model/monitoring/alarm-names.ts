@@ -1,6 +1,6 @@
-import { planBackupAlarms, planOverdueAlarms, planVolumeAlarms } from "../backups/backup-alarms";
+import { planBackupAlarms, planOverdueSnapshotAlarms, planSnapshotFailureAlarms } from "../backups/backup-alarms";
 import type { Plan } from "../plan";
-import { HEALTH_ALARMS, planAcmAlarms, planGatewayAlarms } from "./health";
+import { HEALTH_ALARMS, planGatewayAlarms, planVpnCertificateAlarms } from "./health";
 
 /** Returns the names of all CloudWatch alarms of the environment. */
 export function listAlarmNames(plan: Plan): readonly string[] {
@@ -12,13 +12,13 @@ export function listAlarmNames(plan: Plan): readonly string[] {
     backups === undefined || disabledParts.includes("volume-snapshots")
       ? []
       : [
-          ...planVolumeAlarms("", backups.volumes.copies.length > 0),
-          ...planOverdueAlarms("", plan.environment, backups.volumes),
+          ...planSnapshotFailureAlarms("", backups.volumes.copies.length > 0),
+          ...planOverdueSnapshotAlarms("", plan.environment, backups.volumes),
         ];
   const health = [...HEALTH_ALARMS, ...plan.gateways.flatMap(({ kind }) => planGatewayAlarms(kind))];
   const alarms = [
     ...health,
-    ...planAcmAlarms(plan.access),
+    ...planVpnCertificateAlarms(plan.access),
     ...jobs,
     ...volumes,
     ...planBackupAlarms(plan),

@@ -4,13 +4,13 @@
  * ID, and stays the same when nodes are replaced.
  */
 
-import { arnPartition } from "../../config/schema/regions";
+import { getArnPartition } from "../../config/schema/regions";
 import { ENVIRONMENT_TAG } from "../deploy-role/grant";
 import type { Plan } from "../plan";
 import { listAlarmNames } from "./alarm-names";
 import { HEALTH_ALARMS } from "./health";
 
-export interface Widget {
+export interface DashboardWidget {
   readonly type: "alarm" | "explorer" | "metric";
   readonly width: number;
   readonly height: number;
@@ -19,7 +19,7 @@ export interface Widget {
 
 export interface DashboardPlan {
   readonly name: string;
-  readonly body: { readonly start: string; readonly widgets: readonly Widget[] };
+  readonly body: { readonly start: string; readonly widgets: readonly DashboardWidget[] };
 }
 
 interface ResourceGraphs {
@@ -34,7 +34,7 @@ const GRID_COLUMNS = 24;
 const GRAPH = { width: 6, height: 6 } as const;
 
 /** The graphs for each type of resource. AWS publishes these metrics without any setting. */
-const RESOURCES: readonly ResourceGraphs[] = [
+const RESOURCE_GRAPHS: readonly ResourceGraphs[] = [
   {
     title: "Instances",
     resourceType: "AWS::EC2::Instance",
@@ -66,28 +66,31 @@ const RESOURCES: readonly ResourceGraphs[] = [
 export function planDashboard(plan: Plan): DashboardPlan {
   const { id, region } = plan.account;
   const names = listAlarmNames(plan);
-  const locate = (name: string): string => `arn:${arnPartition(region)}:cloudwatch:${region}:${id}:alarm:${name}`;
-  const states: Widget = {
+  const toAlarmArn = (name: string): string =>
+    `arn:${getArnPartition(region)}:cloudwatch:${region}:${id}:alarm:${name}`;
+  const states: DashboardWidget = {
     type: "alarm",
     width: GRID_COLUMNS,
     height: GRAPH.height,
     // This sort order puts the alarms that are firing at the top.
-    properties: { title: "Alarms", alarms: names.map(locate), sortBy: "stateUpdatedTimestamp" },
+    properties: { title: "Alarms", alarms: names.map(toAlarmArn), sortBy: "stateUpdatedTimestamp" },
   };
   // Each alarm gets a graph. A graph that has an alarm as its annotation shows that alarm's metric and threshold.
-  const graphs = names.map((name): Widget => {
+  const graphs = names.map((name): DashboardWidget => {
     const key = name.slice(plan.prefix.length + 1);
     const metric = HEALTH_ALARMS.find((alarm) => alarm.key === key)?.metric;
     const title = metric === undefined ? key : `${key}: ${metric}`;
-    const annotations = { alarms: [locate(name)] };
+    const annotations = { alarms: [toAlarmArn(name)] };
     return { type: "metric", ...GRAPH, properties: { title, region, view: "timeSeries", annotations } };
   });
-  const resources = RESOURCES.filter(({ exists }) => exists?.(plan) ?? true).map((one) => planExplorer(plan, one));
+  const resources = RESOURCE_GRAPHS.filter(({ exists }) => exists?.(plan) ?? true).map((resourceGraphs) =>
+    planExplorer(plan, resourceGraphs),
+  );
   return { name: plan.prefix, body: { start: "-PT12H", widgets: [states, ...resources, ...graphs] } };
 }
 
 /** Plans a metrics explorer widget, which shows the resources of one type that have the environment's tag. */
-function planExplorer({ environment }: Plan, { title, resourceType, metrics }: ResourceGraphs): Widget {
+function planExplorer({ environment }: Plan, { title, resourceType, metrics }: ResourceGraphs): DashboardWidget {
   return {
     type: "explorer",
     width: GRID_COLUMNS,

@@ -1,14 +1,25 @@
 /** Plans the EventBridge rules for the AWS events that raise an alarm at once, such as use of the root user. */
 
-import { isEnabled } from "../../config/schema/add-ons-schema";
-import { isEnforced } from "../../config/schema/requirements";
+import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
+import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
-import { spellDocs } from "../../policy/spelling";
-import { deployRoleArns, type EventRuleKey, eventRuleName, forwardsGlobalEvents, GLOBAL_EVENTS_REGION } from "../arns";
-import { VOLUME_RUNBOOK } from "../backups/backup-alarms";
-import { arn, pathName, physicalName } from "../names";
-import { BUNDLE_SECRET, bundleReaders, MACHINE_CONFIG_SECRET, machineConfigReaders } from "../secrets";
-import { REFRESH_RUNBOOK } from "./health";
+import { formatDocsPath } from "../../policy/spelling";
+import {
+  type EventRuleKey,
+  forwardsGlobalEvents,
+  GLOBAL_EVENTS_REGION,
+  getEventRuleName,
+  listDeployRoleArns,
+} from "../arns";
+import { FAILED_SNAPSHOT_RUNBOOK } from "../backups/backup-alarms";
+import { buildArn, getEnvironmentPathName, getPhysicalName } from "../names";
+import {
+  BUNDLE_SECRET_PREFIX,
+  listBundleReaderArns,
+  listMachineConfigReaderArns,
+  MACHINE_CONFIG_SECRET_PREFIX,
+} from "../secrets";
+import { INSTANCE_REFRESH_RUNBOOK } from "./health";
 
 export interface EventRulePlan {
   readonly key: string;
@@ -81,8 +92,12 @@ const TRAIL_CHANGES = ["DeleteTrail", "PutEventSelectors", "StopLogging", "Updat
 /**
  * Returns an event pattern for the named API calls to an AWS service. `extraDetail` adds conditions to its `detail`.
  */
-function calls(service: string, eventName: readonly string[], more: object = {}): EventRulePlan["pattern"] {
-  const detail = { eventSource: [`${service}.amazonaws.com`], eventName, ...more };
+function matchApiCalls(
+  service: string,
+  eventName: readonly string[],
+  extraDetail: object = {},
+): EventRulePlan["pattern"] {
+  const detail = { eventSource: [`${service}.amazonaws.com`], eventName, ...extraDetail };
   return { source: [`aws.${service}`], "detail-type": [API_CALL], detail };
 }
 
@@ -98,23 +113,26 @@ const THREATS = {
  * resource policies don't allow. Such a reader has changed a resource policy, or is trying to. A call for several
  * secrets creates one event for each.
  */
-function secretReads(config: StackConfig): EventRulePlan["pattern"] {
-  const by = (name: string, readers: readonly string[]) => ({
+function matchUnauthorizedSecretReads(config: StackConfig): EventRulePlan["pattern"] {
+  const matchReadByOthers = (name: string, readers: readonly string[]) => ({
     requestParameters: matchSecret(config, name),
-    userIdentity: byOthersThan(readers),
+    userIdentity: matchCallersOtherThan(readers),
   });
-  const secrets = [by(BUNDLE_SECRET, bundleReaders(config)), by(MACHINE_CONFIG_SECRET, machineConfigReaders(config))];
+  const secrets = [
+    matchReadByOthers(BUNDLE_SECRET_PREFIX, listBundleReaderArns(config)),
+    matchReadByOthers(MACHINE_CONFIG_SECRET_PREFIX, listMachineConfigReaderArns(config)),
+  ];
   return matchSecretReads({ $or: secrets });
 }
 
-const matchSecretReads = (detail: object) => calls("secretsmanager", ["GetSecretValue"], detail);
+const matchSecretReads = (detail: object) => matchApiCalls("secretsmanager", ["GetSecretValue"], detail);
 
 /**
  * Returns a pattern for the request parameters that identify a secret. A caller may give the secret's name or its ARN.
  */
 function matchSecret(config: StackConfig, name: string) {
-  const path = pathName(config, name);
-  return { secretId: [path, arn(config, "secretsmanager", `secret:${path}`)].map((prefix) => ({ prefix })) };
+  const path = getEnvironmentPathName(config, name);
+  return { secretId: [path, buildArn(config, "secretsmanager", `secret:${path}`)].map((prefix) => ({ prefix })) };
 }
 
 /**
@@ -123,16 +141,16 @@ function matchSecret(config: StackConfig, name: string) {
  */
 function planBundleReads(config: StackConfig): EventRulePlan {
   const sessionContext = {
-    sessionIssuer: { arn: deployRoleArns(config) },
+    sessionIssuer: { arn: listDeployRoleArns(config) },
     webIdFederationData: { federatedProvider: [{ exists: false }] },
   };
-  const detail = { requestParameters: matchSecret(config, BUNDLE_SECRET), userIdentity: { sessionContext } };
+  const detail = { requestParameters: matchSecret(config, BUNDLE_SECRET_PREFIX), userIdentity: { sessionContext } };
   const description = "The deploy role requested the secrets bundle outside a pipeline";
   return {
-    ...rule(config, "bundle-read", description, matchSecretReads(detail), WITH_READS),
+    ...buildRule(config, "bundle-read", description, matchSecretReads(detail), STATE_WITH_READ_CALLS),
     message: {
       inputPaths: { session: "$.detail.userIdentity.arn", address: "$.detail.sourceIPAddress" },
-      inputTemplate: `"<session> requested the keys of ${config.environment} from <address>. Unless that was a deployment or an emergency, see ${spellDocs("docs/runbooks/rotate-keys.md")}"`,
+      inputTemplate: `"<session> requested the keys of ${config.environment} from <address>. Unless that was a deployment or an emergency, see ${formatDocsPath("docs/runbooks/rotate-keys.md")}"`,
     },
   };
 }
@@ -141,7 +159,7 @@ function planBundleReads(config: StackConfig): EventRulePlan {
  * Returns a pattern for any caller that has no session of one of `roles`. That is another role, or an IAM user, whose
  * events have no session.
  */
-function byOthersThan(roles: readonly string[]) {
+function matchCallersOtherThan(roles: readonly string[]) {
   return { sessionContext: { sessionIssuer: { arn: [{ "anything-but": roles }, { exists: false }] } } };
 }
 
@@ -150,87 +168,94 @@ function byOthersThan(roles: readonly string[]) {
  * out, because an `up` makes a call for every group and rule, and some 90 messages at once would hide the one that
  * matters. Their changes are only in the trail, so stolen credentials of those roles raise no alarm here.
  */
-function securityGroupChanges(config: StackConfig): EventRulePlan["pattern"] {
-  return calls("ec2", SECURITY_GROUP_CHANGES, { userIdentity: byOthersThan(deployRoleArns(config)) });
+function matchSecurityGroupChanges(config: StackConfig): EventRulePlan["pattern"] {
+  return matchApiCalls("ec2", SECURITY_GROUP_CHANGES, {
+    userIdentity: matchCallersOtherThan(listDeployRoleArns(config)),
+  });
 }
 
-const KEY_CALLS = calls("kms", KEY_CHANGES);
+const KEY_CALLS = matchApiCalls("kms", KEY_CHANGES);
 
-function rule(
+function buildRule(
   config: StackConfig,
   key: EventRuleKey,
   description: string,
   pattern: EventRulePlan["pattern"],
   state: EventRulePlan["state"] = "ENABLED",
 ): EventRulePlan {
-  return { key, name: eventRuleName(config, key), description, pattern, state };
+  return { key, name: getEventRuleName(config, key), description, pattern, state };
 }
 
 /**
  * The rule state that also matches read-only API calls. These are management events too, and a stolen root key would
  * first be used for them. The rules' patterns keep the number of events small.
  */
-const WITH_READS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
+const STATE_WITH_READ_CALLS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 
 /** Plans the EventBridge rules of the home region, each of which publishes to the alarm topic. */
 export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
   return [
-    rule(
+    buildRule(
       config,
       "root-use",
       "The account's root user signed in or made a call",
       { "detail-type": [API_CALL, SIGN_IN], detail: ROOT_USE },
-      WITH_READS,
+      STATE_WITH_READ_CALLS,
     ),
-    rule(config, "console-sign-in-without-mfa", "An IAM user signed in to the console without MFA", {
+    buildRule(config, "console-sign-in-without-mfa", "An IAM user signed in to the console without MFA", {
       source: ["aws.signin"],
       "detail-type": [SIGN_IN],
       detail: SIGN_IN_WITHOUT_MFA,
     }),
-    rule(
+    buildRule(
       config,
       "key-change",
       "A KMS key was disabled, scheduled for deletion, or its policy, alias or rotation changed",
       KEY_CALLS,
     ),
-    rule(
+    buildRule(
       config,
       "security-group-change",
       "Somebody else than the deploy role changed a security group, one of its rules, or the groups of an interface",
-      securityGroupChanges(config),
+      matchSecurityGroupChanges(config),
     ),
-    rule(config, "trail-change", "A trail was stopped, deleted or changed", calls("cloudtrail", TRAIL_CHANGES)),
-    rule(
+    buildRule(
+      config,
+      "trail-change",
+      "A trail was stopped, deleted or changed",
+      matchApiCalls("cloudtrail", TRAIL_CHANGES),
+    ),
+    buildRule(
       config,
       "secret-read",
       "A principal other than the allowed roles requested a secret with the cluster's CA keys",
-      secretReads(config),
-      WITH_READS,
+      matchUnauthorizedSecretReads(config),
+      STATE_WITH_READ_CALLS,
     ),
     // Reads of the secrets bundle are reported only from the pin 0.4.0 on. Until a team has moved to its own roles,
     // each of its kubectl calls would send a message.
-    ...(isEnforced("0.4.0", config.requirements.version) ? [planBundleReads(config)] : []),
-    rule(config, "threat-finding", "GuardDuty found a threat", THREATS),
+    ...(isRequirementEnforced("0.4.0", config.requirements.version) ? [planBundleReads(config)] : []),
+    buildRule(config, "threat-finding", "GuardDuty found a threat", THREATS),
     {
-      ...rule(config, "snapshots-stopped", "A Data Lifecycle Manager policy stopped with an error", {
+      ...buildRule(config, "snapshots-stopped", "A Data Lifecycle Manager policy stopped with an error", {
         source: ["aws.dlm"],
         "detail-type": ["DLM Policy State Change"],
         detail: { state: ["ERROR"] },
       }),
       message: {
         inputPaths: { policy: "$.detail.policy_id" },
-        inputTemplate: `"<policy> takes no more snapshots. Runbook: ${VOLUME_RUNBOOK}"`,
+        inputTemplate: `"<policy> takes no more snapshots. Runbook: ${FAILED_SNAPSHOT_RUNBOOK}"`,
       },
     },
     {
-      ...rule(config, "refresh-failed", "An instance refresh of a worker group failed", {
+      ...buildRule(config, "refresh-failed", "An instance refresh of a worker group failed", {
         source: ["aws.autoscaling"],
         "detail-type": ["EC2 Auto Scaling Instance Refresh Failed"],
-        detail: { AutoScalingGroupName: [{ prefix: `${physicalName(config, "worker")}-` }] },
+        detail: { AutoScalingGroupName: [{ prefix: `${getPhysicalName(config, "worker")}-` }] },
       }),
       message: {
         inputPaths: { group: "$.detail.AutoScalingGroupName" },
-        inputTemplate: `"The instance refresh of <group> failed. Runbook: ${REFRESH_RUNBOOK}"`,
+        inputTemplate: `"The instance refresh of <group> failed. Runbook: ${INSTANCE_REFRESH_RUNBOOK}"`,
       },
     },
   ];
@@ -240,29 +265,29 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
  * Plans the rules that forward events from other regions to the home region, where the rules of `planEventRules` match
  * them.
  */
-export function planForwardings(config: StackConfig): readonly EventForwardingPlan[] {
-  if (!isEnabled(config, "event-alarms")) return [];
-  const targetBusArn = arn(config, "events", "event-bus/default");
+export function planEventForwardingRules(config: StackConfig): readonly EventForwardingPlan[] {
+  if (!isAddOnOrPartEnabled(config, "event-alarms")) return [];
+  const targetBusArn = buildArn(config, "events", "event-bus/default");
   return [
-    ...(forwardsGlobalEvents(config) && isEnabled(config, "sign-in-forwarding")
-      ? [{ region: GLOBAL_EVENTS_REGION, rule: signInForwarding(config), targetBusArn }]
+    ...(forwardsGlobalEvents(config) && isAddOnOrPartEnabled(config, "sign-in-forwarding")
+      ? [{ region: GLOBAL_EVENTS_REGION, rule: planSignInForwarding(config), targetBusArn }]
       : []),
     // Key changes are forwarded from each backup region, because a replica's key is as good a target for an attacker as
     // the key in the home region.
-    ...config.account.backupRegions.map((region) => ({ region, rule: keyForwarding(config), targetBusArn })),
+    ...config.account.backupRegions.map((region) => ({ region, rule: planKeyForwarding(config), targetBusArn })),
   ];
 }
 
-function signInForwarding(config: StackConfig): EventRulePlan {
-  return rule(
+function planSignInForwarding(config: StackConfig): EventRulePlan {
+  return buildRule(
     config,
     "account-sign-in-forwarding",
     "Root use and console sign-ins without MFA, forwarded to the home region",
     { "detail-type": [API_CALL, SIGN_IN], detail: { $or: [ROOT_USE, SIGN_IN_WITHOUT_MFA] } },
-    WITH_READS,
+    STATE_WITH_READ_CALLS,
   );
 }
 
-function keyForwarding(config: StackConfig): EventRulePlan {
-  return rule(config, "key-change-forwarding", "Changes of KMS keys, forwarded to the home region", KEY_CALLS);
+function planKeyForwarding(config: StackConfig): EventRulePlan {
+  return buildRule(config, "key-change-forwarding", "Changes of KMS keys, forwarded to the home region", KEY_CALLS);
 }

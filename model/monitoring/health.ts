@@ -3,23 +3,23 @@
  * rows in the output of `status`. It also plans the alarms for gateways and for Client VPN's certificates.
  */
 
-import { spellCommand, spellDocs } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
 
 /** The CloudWatch namespace of the health metrics. */
-export const HEALTH_NAMESPACE = "Palisade";
+export const HEALTH_METRICS_NAMESPACE = "Palisade";
 /**
  * The name of the metric that is 1 while the cluster has a PVC's volume, and otherwise 0. The alarms on overdue
  * snapshots read it.
  */
-export const HAS_VOLUMES = "HasVolumes";
+export const HAS_VOLUMES_METRIC = "HasVolumes";
 /** The share of its quota at which etcd's database raises an alarm. */
-export const ETCD_ALARM_PERCENT = 70;
+export const ETCD_QUOTA_ALARM_PERCENT = 70;
 /** The name of the etcd argument that sets the database's quota. */
 export const ETCD_QUOTA_ARGUMENT = "quota-backend-bytes";
 
 export type HealthMetric =
-  | typeof HAS_VOLUMES
+  | typeof HAS_VOLUMES_METRIC
   | "MissingVoters"
   | "ApiDown"
   | "UnreadyApiServers"
@@ -35,7 +35,7 @@ export type HealthMetric =
   | "FailedChecks";
 
 /** The current value of a health metric, with an explanation for users. */
-export interface Reading {
+export interface HealthMetricReading {
   readonly value: number;
   readonly detail: string;
 }
@@ -63,32 +63,32 @@ export interface HealthAlarm {
 
 /** How long a drain must have lasted to count as blocked. */
 export const BLOCKED_DRAIN_MINUTES = 30;
-export const FULL_ETCD_RUNBOOK = spellDocs("docs/runbooks/full-etcd.md");
-const CERTIFICATES_RUNBOOK = spellDocs("docs/guides/monitoring.md#certificates");
-export const GATEWAY_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#requests");
-export const REFRESH_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-instance-refresh");
+export const FULL_ETCD_RUNBOOK = formatDocsPath("docs/runbooks/full-etcd.md");
+const CERTIFICATES_RUNBOOK = formatDocsPath("docs/guides/monitoring.md#certificates");
+export const GATEWAY_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#requests");
+export const INSTANCE_REFRESH_RUNBOOK = formatDocsPath("docs/guides/troubleshooting.md#a-failed-instance-refresh");
 
 export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
     key: "alert-voters",
     metric: "MissingVoters",
     threshold: 1,
-    text: `etcd has fewer voting members than planned. If the node X stays down, replace it: ${spellCommand("up ENV --replace")} '**aws:ec2/instance:Instance::control-plane-X'`,
-    runbook: spellDocs("docs/runbooks/lost-node.md"),
+    text: `etcd has fewer voting members than planned. If the node X stays down, replace it: ${formatCliCommand("up ENV --replace")} '**aws:ec2/instance:Instance::control-plane-X'`,
+    runbook: formatDocsPath("docs/runbooks/lost-node.md"),
   },
   {
     key: "alert-api",
     metric: "ApiDown",
     threshold: 1,
     text: "No Kubernetes API server is ready",
-    runbook: spellDocs("docs/runbooks/lost-quorum.md"),
+    runbook: formatDocsPath("docs/runbooks/lost-quorum.md"),
   },
   {
     key: "alert-api-servers",
     metric: "UnreadyApiServers",
     threshold: 1,
     text: "A control plane node votes in etcd, but its API server is not ready",
-    runbook: spellDocs("docs/guides/troubleshooting.md#an-api-server-that-is-not-ready"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#an-api-server-that-is-not-ready"),
   },
   {
     key: "alert-controllers",
@@ -96,12 +96,12 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     row: "controllers",
     text: "The controller manager or the scheduler has no leader, so pods are not created or not scheduled",
-    runbook: spellDocs("docs/guides/troubleshooting.md#a-controller-without-a-leader"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-controller-without-a-leader"),
   },
   {
     key: "alert-etcd-quota",
     metric: "EtcdQuotaPercent",
-    threshold: ETCD_ALARM_PERCENT,
+    threshold: ETCD_QUOTA_ALARM_PERCENT,
     row: "etcd",
     text: "etcd has reached 70% of its quota, or is full",
     runbook: `${FULL_ETCD_RUNBOOK}#nospace`,
@@ -111,7 +111,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     metric: "EtcdAlarms",
     threshold: 1,
     row: "etcd alarms",
-    text: `etcd is full or corrupt, and rejects all writes. ${spellCommand("status ENV")} names its alarm`,
+    text: `etcd is full or corrupt, and rejects all writes. ${formatCliCommand("status ENV")} names its alarm`,
     runbook: FULL_ETCD_RUNBOOK,
   },
   {
@@ -121,7 +121,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 80,
     row: "disks",
     text: "The volume that holds etcd is 80% full on a control plane node",
-    runbook: spellDocs("docs/guides/troubleshooting.md#a-full-disk"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-full-disk"),
   },
   {
     key: "alert-node-agents",
@@ -130,7 +130,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "agents",
     text: "A node has no ready log forwarder or Falco pod",
-    runbook: spellDocs("docs/guides/troubleshooting.md#a-node-without-an-agent"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-node-without-an-agent"),
   },
   {
     key: "alert-add-ons",
@@ -139,7 +139,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "add-ons",
     text: "An add-on has no ready pod",
-    runbook: spellDocs("docs/guides/troubleshooting.md#a-broken-add-on"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-broken-add-on"),
   },
   {
     key: "alert-certificates",
@@ -159,26 +159,26 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "csrs",
     text: "A kubelet has waited over 15 minutes for a certificate. Without one, logs, exec and metrics fail",
-    runbook: spellDocs("docs/guides/troubleshooting.md#a-kubelet-without-a-certificate"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#a-kubelet-without-a-certificate"),
   },
   {
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
     text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
-    runbook: spellDocs("docs/guides/upgrades.md#a-blocked-drain"),
+    runbook: formatDocsPath("docs/guides/upgrades.md#a-blocked-drain"),
   },
   {
     key: "alert-reconcile",
     metric: "FailedChecks",
     threshold: 1,
     text: "The reconcile function is silent or cannot check the cluster, so other alarms may not fire",
-    runbook: spellDocs("docs/guides/troubleshooting.md#no-health-data"),
+    runbook: formatDocsPath("docs/guides/troubleshooting.md#no-health-data"),
   },
 ];
 
 /** An alarm on the number of days until a certificate in AWS Certificate Manager (ACM) expires. */
-export interface AcmAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {
+export interface AcmExpiryAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> {
   readonly certificateArn: string;
   readonly days: number;
 }
@@ -187,10 +187,10 @@ export interface AcmAlarm extends Pick<HealthAlarm, "key" | "text" | "runbook"> 
  * Plans the expiry alarms for Client VPN's certificates. These are in ACM, which publishes their remaining days as its
  * own metric.
  */
-export function planAcmAlarms({ clientVpn }: Pick<AccessPlan, "clientVpn">): readonly AcmAlarm[] {
+export function planVpnCertificateAlarms({ clientVpn }: Pick<AccessPlan, "clientVpn">): readonly AcmExpiryAlarm[] {
   if (clientVpn === undefined) return [];
   const days = 30;
-  const plan = (key: AcmAlarm["key"], what: string, certificateArn: string): AcmAlarm => ({
+  const plan = (key: AcmExpiryAlarm["key"], what: string, certificateArn: string): AcmExpiryAlarm => ({
     key,
     certificateArn,
     days,

@@ -2,12 +2,12 @@
  * Defines which lines in the nodes' logs raise an alarm. The log forwarder copies those lines into a separate log group
  * for each alarm.
  */
-import { isEnabled } from "../../config/schema/add-ons-schema";
+import { isAddOnOrPartEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERTS, type Alert, logGroupName } from "../arns";
-import { physicalName } from "../names";
+import { ALERT_LOG_GROUP_KEYS, type AlertLogGroupKey, getLogGroupName } from "../arns";
+import { getPhysicalName } from "../names";
 
-interface AlertRule {
+interface LogAlarmRule {
   /** A regular expression for the forwarder's tag of the log file. Neither it nor `line` may contain a space. */
   readonly source: RegExp;
   readonly line: RegExp;
@@ -15,7 +15,7 @@ interface AlertRule {
 }
 
 /** The log lines that raise each alarm, and the alarm's description. */
-export const ALERT_RULES: Readonly<Record<Alert, AlertRule>> = {
+export const LOG_ALARM_RULES: Readonly<Record<AlertLogGroupKey, LogAlarmRule>> = {
   "alert-talos-api": {
     source: /^node\.talos\.apid$/,
     line: /\b(?:PermissionDenied|Unauthenticated)\s\[/,
@@ -41,7 +41,7 @@ export const ALERT_RULES: Readonly<Record<Alert, AlertRule>> = {
 };
 
 export interface LogAlarmPlan {
-  readonly key: Alert | "alert-silence";
+  readonly key: AlertLogGroupKey | "alert-silence";
   readonly name: string;
   readonly logGroup: string;
   readonly text: string;
@@ -49,21 +49,21 @@ export interface LogAlarmPlan {
 
 /** Plans the alarms on log lines, and the alarm that fires when the Kubernetes audit log stops arriving. */
 export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
-  if (!isEnabled(config, "logs")) return [];
+  if (!isAddOnOrPartEnabled(config, "logs")) return [];
   const alarm = (key: LogAlarmPlan["key"], logGroup: string, text: string) => ({
     key,
-    name: physicalName(config, key),
+    name: getPhysicalName(config, key),
     logGroup,
     text: `${text}: see the log group ${logGroup}.`,
   });
   return [
     // An add-on that is turned off has no alarm, but its log group stays, with what it has recorded.
-    ...ALERTS.filter((key) => isEnabled(config, key.slice("alert-".length))).map((key) =>
-      alarm(key, logGroupName(config, key), ALERT_RULES[key].text),
+    ...ALERT_LOG_GROUP_KEYS.filter((key) => isAddOnOrPartEnabled(config, key.slice("alert-".length))).map((key) =>
+      alarm(key, getLogGroupName(config, key), LOG_ALARM_RULES[key].text),
     ),
     alarm(
       "alert-silence",
-      logGroupName(config, "kubernetes-audit"),
+      getLogGroupName(config, "kubernetes-audit"),
       "No line of Kubernetes' audit log has arrived for an hour",
     ),
   ];

@@ -1,12 +1,15 @@
-import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
+import { getUpstreamSupportStatus, PRODUCT_DISPLAY_NAMES, type TalosOrKubernetes } from "../../config/schema/releases";
 
 /**
  * Returns when upstream support ends for the running versions of Talos and Kubernetes, as texts such as "Kubernetes
  * support ends 2027-06-28". A version that Palisade doesn't know is left out.
  */
-export function listSupportEnds(versions: Readonly<Record<Product, string>>, now: Date): readonly string[] {
+export function describeEndOfSupportDates(
+  versions: Readonly<Record<TalosOrKubernetes, string>>,
+  now: Date,
+): readonly string[] {
   return (["talos", "kubernetes"] as const).flatMap((product) => {
-    const text = describeSupport(product, versions[product], now)?.text;
-    return text === undefined ? [] : `${PRODUCT_NAMES[product]} support ${text}`;
+    const text = getUpstreamSupportStatus(product, versions[product], now)?.text;
+    return text === undefined ? [] : `${PRODUCT_DISPLAY_NAMES[product]} support ${text}`;
   });
 }

@@ -3,9 +3,9 @@
  * there is an allowlist.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { physicalName } from "../names";
-import { ROLE_SEGMENTS, type Role } from "./ports";
-import type { SegmentName } from "./segments";
+import { getPhysicalName } from "../names";
+import { type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./ports";
+import type { SubnetTier } from "./subnet-tiers";
 
 /** A Network Load Balancer in front of the Kubernetes API. */
 export interface ApiLoadBalancerPlan {
@@ -17,10 +17,10 @@ export interface ApiLoadBalancerPlan {
   readonly name: string;
   /** The target group's name, which may have at most 32 characters. */
   readonly targetGroupName: string;
-  readonly role: Role;
+  readonly role: SecurityGroupRole;
   readonly internal: boolean;
   /** The tier whose subnets contain the load balancer's network interfaces, in every zone. */
-  readonly segment: SegmentName;
+  readonly segment: SubnetTier;
   readonly port: 6443;
   /**
    * Client IP preservation is on, so that the API server's audit log has the caller's address instead of the load
@@ -33,20 +33,20 @@ export interface ApiLoadBalancerPlan {
 }
 
 export function planApiLoadBalancers(config: StackConfig): readonly ApiLoadBalancerPlan[] {
-  const internal = plan(config, "internal");
-  return config.access.api.exposure === "allow-list" ? [internal, plan(config, "public")] : [internal];
+  const internal = planLoadBalancer(config, "internal");
+  return config.access.api.exposure === "allow-list" ? [internal, planLoadBalancer(config, "public")] : [internal];
 }
 
-function plan(config: StackConfig, key: ApiLoadBalancerPlan["key"]): ApiLoadBalancerPlan {
+function planLoadBalancer(config: StackConfig, key: ApiLoadBalancerPlan["key"]): ApiLoadBalancerPlan {
   const part = key === "internal" ? "api" : "api-public";
   const role = `${part}-load-balancer` as const;
   return {
     key,
-    name: physicalName(config, part),
-    targetGroupName: physicalName(config, part),
+    name: getPhysicalName(config, part),
+    targetGroupName: getPhysicalName(config, part),
     role,
     internal: key === "internal",
-    segment: ROLE_SEGMENTS[role],
+    segment: SUBNET_TIER_BY_ROLE[role],
     port: 6443,
     preserveClientIp: true,
     crossZone: true,

@@ -1,20 +1,26 @@
 /** Calculates with IPv4 CIDR blocks that are given as strings. A block with host bits set is treated as its network. */
-import { type Cidr, contains, formatAddress, isPrivate, parseCidr } from "../../config/schema/cidr";
+import {
+  formatIpv4Address,
+  hasOnlyPrivateAddresses,
+  type ParsedCidr,
+  parseCidr,
+  parsedCidrContains,
+} from "../../config/schema/cidr";
 
 /** Returns the number of addresses in a CIDR block, from 1 to 2^32. */
-export function cidrSize(cidr: string): number {
-  return sizeOf(parse(cidr));
+export function countCidrAddresses(cidr: string): number {
+  return countAddresses(parse(cidr));
 }
 
 /** Returns a CIDR block in its canonical form, without host bits. */
-export function canonicalCidr(cidr: string): string {
+export function toCanonicalCidr(cidr: string): string {
   return format(parse(cidr));
 }
 
 /**
  * Splits a CIDR block into blocks of prefix length `prefix`, and returns the one at `index` (from 0, in address order).
  */
-export function subCidr(cidr: string, prefix: number, index: number): string {
+export function getCidrSubBlock(cidr: string, prefix: number, index: number): string {
   const block = parse(cidr);
   const count = 2 ** (prefix - block.prefix);
   if (!Number.isInteger(prefix) || prefix < block.prefix || prefix > 32) {
@@ -27,21 +33,21 @@ export function subCidr(cidr: string, prefix: number, index: number): string {
 }
 
 /** Returns the IP address at `offset` in a CIDR block, where 0 is the network address. */
-export function addressAt(cidr: string, offset: number): string {
+export function getAddressAtOffset(cidr: string, offset: number): string {
   const block = parse(cidr);
-  if (!Number.isInteger(offset) || offset < 0 || offset >= sizeOf(block)) {
+  if (!Number.isInteger(offset) || offset < 0 || offset >= countAddresses(block)) {
     throw new RangeError(`${cidr} has no address at offset ${offset}`);
   }
-  return formatAddress(block.first + offset);
+  return formatIpv4Address(block.first + offset);
 }
 
 /** Returns whether every address of `inner` (a CIDR block or a single address) is in the block `outer`. */
 export function cidrContains(outer: string, inner: string): boolean {
-  return contains(parse(outer), parse(inner));
+  return parsedCidrContains(parse(outer), parse(inner));
 }
 
 export function isPrivateCidr(cidr: string): boolean {
-  return isPrivate(parse(cidr));
+  return hasOnlyPrivateAddresses(parse(cidr));
 }
 
 /**
@@ -50,7 +56,7 @@ export function isPrivateCidr(cidr: string): boolean {
  */
 export function mergeCidrs(cidrs: readonly string[]): readonly string[] {
   const wideFirst = cidrs.map(parse).sort((a, b) => a.first - b.first || a.prefix - b.prefix);
-  const kept: Cidr[] = [];
+  const kept: ParsedCidr[] = [];
   for (const block of wideFirst) {
     const last = kept.at(-1);
     if (last === undefined || block.first > last.last) kept.push(block);
@@ -59,7 +65,7 @@ export function mergeCidrs(cidrs: readonly string[]): readonly string[] {
 }
 
 /** Returns the smallest CIDR block that contains all of the given blocks. */
-export function coverCidrs(cidrs: readonly string[]): string {
+export function findSmallestEnclosingCidr(cidrs: readonly string[]): string {
   const blocks = cidrs.map(parse);
   const first = Math.min(...blocks.map((block) => block.first));
   const last = Math.max(...blocks.map((block) => block.last));
@@ -69,32 +75,32 @@ export function coverCidrs(cidrs: readonly string[]): string {
 }
 
 /** Formats a CIDR block for use in a resource's logical name: "10.8.0.0/16" becomes "10-8-0-0-16". */
-export function cidrKey(cidr: string): string {
-  return canonicalCidr(cidr).replace(/[./]/g, "-");
+export function toCidrResourceKey(cidr: string): string {
+  return toCanonicalCidr(cidr).replace(/[./]/g, "-");
 }
 
 /**
  * A cache of parsed CIDR blocks. A plan compares the same few blocks thousands of times, and parsing them again would
  * take half of its time.
  */
-const parsed = new Map<string, Cidr>();
-const MOST_PARSED = 10_000;
+const parseCache = new Map<string, ParsedCidr>();
+const MAX_CACHED_BLOCKS = 10_000;
 
 /** Parses a CIDR block, or a single address as a /32 block. Throws for any other text. */
-function parse(text: string): Cidr {
-  const known = parsed.get(text);
+function parse(text: string): ParsedCidr {
+  const known = parseCache.get(text);
   if (known !== undefined) return known;
   const block = parseCidr(text.includes("/") ? text : `${text}/32`);
   if (block === undefined) throw new RangeError(`not an IPv4 block: ${text}`);
-  if (parsed.size >= MOST_PARSED) parsed.clear();
-  parsed.set(text, block);
+  if (parseCache.size >= MAX_CACHED_BLOCKS) parseCache.clear();
+  parseCache.set(text, block);
   return block;
 }
 
-function sizeOf({ first, last }: Cidr): number {
+function countAddresses({ first, last }: ParsedCidr): number {
   return last - first + 1;
 }
 
-function format({ first, prefix }: Pick<Cidr, "first" | "prefix">): string {
-  return `${formatAddress(first)}/${prefix}`;
+function format({ first, prefix }: Pick<ParsedCidr, "first" | "prefix">): string {
+  return `${formatIpv4Address(first)}/${prefix}`;
 }

@@ -2,10 +2,10 @@
  * Plans the egress destinations of `network.destinations`, in the form that network policies and the port matrix need.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
+import { omitUndefined } from "../optional-properties";
 import { mergeCidrs } from "./cidr";
 import { listTierCidrs } from "./existing-vpc";
-import { locateSegment } from "./network";
+import { computeTierCidr } from "./network";
 
 /** An entry of `network.destinations`: addresses or host names that pods may connect to, and their ports. */
 export interface DestinationPlan {
@@ -35,15 +35,15 @@ export type DestinationPeer = `destination:${string}`;
  * Returns the port matrix peer of a destination. Host names can resolve to any address, so every layer below the
  * network policies treats them as the internet.
  */
-export function toPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
+export function toPortMatrixPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
   return hosts.length > 0 ? "internet" : `destination:${name}`;
 }
 
 /** Returns the entries of `network.destinations`, with their address blocks resolved. */
 export function planDestinations(config: StackConfig): readonly DestinationPlan[] {
   const { destinations = [], vpcId } = config.network;
-  const locate = (segment: "database" | "endpoints"): readonly string[] =>
-    vpcId === undefined ? [locateSegment(config, segment)] : listTierCidrs(config, segment);
+  const locate = (tier: "database" | "endpoints"): readonly string[] =>
+    vpcId === undefined ? [computeTierCidr(config, tier)] : listTierCidrs(config, tier);
   return destinations.map(
     ({ name, reason, protocol, ports, subnets, cidrs = [], hosts = [], peeringConnectionId }) => ({
       name,
@@ -52,7 +52,7 @@ export function planDestinations(config: StackConfig): readonly DestinationPlan[
       ports,
       cidrs: subnets === undefined ? mergeCidrs(cidrs) : locate(subnets),
       hosts,
-      ...defined({ segment: subnets, peeringConnectionId }),
+      ...omitUndefined({ segment: subnets, peeringConnectionId }),
     }),
   );
 }

@@ -1,9 +1,9 @@
 /** Plans the private hosted zone and the Kubernetes API's DNS name, which are known before any resource exists. */
 
-import { isEnforced } from "../../config/schema/requirements";
+import { isRequirementEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
-import { PROJECT } from "../names";
+import { PROJECT_NAME } from "../names";
+import { omitUndefined } from "../optional-properties";
 
 export interface DnsPlan {
   readonly zone: string;
@@ -19,8 +19,13 @@ export interface DnsPlan {
  * "<environment>.palisade.internal", because `internal` is reserved for private use and never delegated.
  */
 export function planDns(config: StackConfig): DnsPlan {
-  const zone = config.network.dnsZone ?? `${config.environment}.${PROJECT}.internal`;
-  return { zone, ...defined({ hostedZoneId: config.network.hostedZoneId }), apiName: `api.${zone}`, apiPort: 6443 };
+  const zone = config.network.dnsZone ?? `${config.environment}.${PROJECT_NAME}.internal`;
+  return {
+    zone,
+    ...omitUndefined({ hostedZoneId: config.network.hostedZoneId }),
+    apiName: `api.${zone}`,
+    apiPort: 6443,
+  };
 }
 
 export const DNS_PORT = 53;
@@ -29,8 +34,8 @@ export const DNS_PORT = 53;
  * Returns the names of the destinations that CoreDNS may forward queries to, also from control plane nodes. The list is
  * empty if the requirements are pinned before 0.4.0, because the additional rules could exceed a network ACL's quota.
  */
-export function listDnsServers(config: StackConfig, pin = config.requirements.version): readonly string[] {
-  const destinations = isEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];
+export function listDnsDestinationNames(config: StackConfig, pin = config.requirements.version): readonly string[] {
+  const destinations = isRequirementEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];
   return destinations.flatMap(({ name, hosts, ports }) =>
     hosts === undefined && ports.includes(DNS_PORT) ? name : [],
   );

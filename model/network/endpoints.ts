@@ -2,8 +2,14 @@
 
 import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnTrail } from "../arns";
-import { allowFor, type ConditionBlock, type PolicyDocument, policy, type Statement } from "../iam/iam-document";
-import { bucketArn, bucketName } from "../names";
+import {
+  allowPrincipal,
+  buildPolicyDocument,
+  type IamConditionBlock,
+  type IamPolicyStatement,
+  type PolicyDocument,
+} from "../iam/iam-document";
+import { buildBucketArn, getBucketName } from "../names";
 import { ECR_PULL_ACTIONS, listEcrRepositories } from "../registries";
 
 export interface InterfaceEndpointPlan {
@@ -86,25 +92,25 @@ export function listEndpointServices(config: StackConfig): readonly InterfaceSer
 export function planEndpoints(config: StackConfig): EndpointsPlan {
   const { region } = config.account;
   const services = config.network.vpcId === undefined ? listEndpointServices(config) : [];
-  const byOwnAccount = limitAccounts(config.account.id, false);
-  const pull = allowFor("ListedRepositories", "*", ECR_PULL_ACTIONS, listEcrRepositories(config), byOwnAccount);
+  const byOwnAccount = buildAccountCondition(config.account.id, false);
+  const pull = allowPrincipal("ListedRepositories", "*", ECR_PULL_ACTIONS, listEcrRepositories(config), byOwnAccount);
   return {
     interfaces: services.map(({ service, reason, ownResources }) => {
       const serviceActions = `${service.split(".")[0]}:*`;
-      const accountCondition = limitAccounts(listAccounts(config), ownResources);
+      const accountCondition = buildAccountCondition(listAccounts(config), ownResources);
       return {
         service,
         serviceName: `com.amazonaws.${region}.${service}`,
         reason,
-        policy: policy(
-          allowFor("OwnAccount", "*", serviceActions, "*", accountCondition),
-          ...(service === "sts" ? [assumeRole(config)] : []),
+        policy: buildPolicyDocument(
+          allowPrincipal("OwnAccount", "*", serviceActions, "*", accountCondition),
+          ...(service === "sts" ? [buildAssumeRoleStatement(config)] : []),
           // The ECR endpoints also allow pulls from the listed repositories, which may belong to other accounts.
           ...(service.startsWith("ecr.") ? [pull] : []),
         ),
       };
     }),
-    s3: { serviceName: `com.amazonaws.${region}.s3`, policy: policy(...s3Statements(config)) },
+    s3: { serviceName: `com.amazonaws.${region}.s3`, policy: buildPolicyDocument(...buildS3Statements(config)) },
   };
 }
 
@@ -117,7 +123,7 @@ function listAccounts({ account, network }: StackConfig): string | readonly stri
  * resources too. An endpoint policy grants nothing, and only limits what IAM grants. The resource condition uses
  * "IfExists", because calls without a resource (GetCallerIdentity, session channels) have no resource account.
  */
-function limitAccounts(id: string | readonly string[], ownResources: boolean): ConditionBlock {
+function buildAccountCondition(id: string | readonly string[], ownResources: boolean): IamConditionBlock {
   return {
     StringEquals: { "aws:PrincipalAccount": id },
     ...(ownResources ? { StringEqualsIfExists: { "aws:ResourceAccount": id } } : {}),
@@ -129,9 +135,11 @@ function limitAccounts(id: string | readonly string[], ownResources: boolean): C
  * account (such as an identity account), or with an identity that AWS doesn't know before the call. These calls reach
  * this endpoint too, through the VPN or the VPC resolver. The role's own trust policy decides whether they succeed.
  */
-function assumeRole(config: StackConfig): Statement {
+function buildAssumeRoleStatement(config: StackConfig): IamPolicyStatement {
   const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
-  return allowFor("AssumeOwnRoles", "*", actions, "*", { StringEquals: { "aws:ResourceAccount": config.account.id } });
+  return allowPrincipal("AssumeOwnRoles", "*", actions, "*", {
+    StringEquals: { "aws:ResourceAccount": config.account.id },
+  });
 }
 
 /**
@@ -141,19 +149,19 @@ function assumeRole(config: StackConfig): Statement {
  * agent's buckets are left out, because the bastion's security group can't reach S3, and the agent is part of the
  * bastion's image.
  */
-function s3Statements(config: StackConfig): readonly Statement[] {
+function buildS3Statements(config: StackConfig): readonly IamPolicyStatement[] {
   const { region } = config.account;
   const purposes = [...(hasOwnTrail(config) ? ["audit"] : []), "backups"];
-  const own = purposes.map((purpose) => bucketArn(config, bucketName(config, purpose)));
-  const publicRead = (sid: string, buckets: readonly string[]): Statement =>
-    allowFor(
+  const own = purposes.map((purpose) => buildBucketArn(config, getBucketName(config, purpose)));
+  const publicRead = (sid: string, buckets: readonly string[]): IamPolicyStatement =>
+    allowPrincipal(
       sid,
       "*",
       "s3:GetObject",
-      buckets.map((bucket) => `${bucketArn(config, bucket)}/*`),
+      buckets.map((bucket) => `${buildBucketArn(config, bucket)}/*`),
     );
   return [
-    allowFor(
+    allowPrincipal(
       "OwnBuckets",
       "*",
       [
@@ -169,16 +177,16 @@ function s3Statements(config: StackConfig): readonly Statement[] {
         "s3:PutObjectRetention",
       ],
       own.flatMap((bucketArn) => [bucketArn, `${bucketArn}/*`]),
-      limitAccounts(config.account.id, true),
+      buildAccountCondition(config.account.id, true),
     ),
-    ...workloads(config),
+    ...buildWorkloadBucketStatements(config),
     // ECR responds to a pull with a signed URL for a bucket of AWS. That bucket is allowed in both network modes,
     // because ECR may be reached through another network's endpoints.
     publicRead("EcrLayers", [`prod-${region}-starport-layer-bucket`]),
     // Reads of the public registries' layer buckets have no condition on the caller's account. It wouldn't match,
     // because the registry signs the URL.
     ...(config.network.mode === "public-egress"
-      ? [publicRead("RegistryLayers", Object.values(listLayerBuckets(region)).flat())]
+      ? [publicRead("RegistryLayers", Object.values(listRegistryLayerBuckets(region)).flat())]
       : []),
   ];
 }
@@ -186,7 +194,7 @@ function s3Statements(config: StackConfig): readonly Statement[] {
 /**
  * Returns the S3 buckets to which each registry of a planned image redirects layer downloads, for clients in a region.
  */
-export function listLayerBuckets(region: string): Readonly<Record<string, readonly string[]>> {
+export function listRegistryLayerBuckets(region: string): Readonly<Record<string, readonly string[]>> {
   return {
     // These bucket names come from cmd/archeio/internal/app/buckets.go in kubernetes/registry.k8s.io.
     "registry.k8s.io": [
@@ -207,12 +215,18 @@ export function listLayerBuckets(region: string): Readonly<Record<string, readon
  * account may do with them. Reads are also allowed with URLs that other accounts signed, such as those of a company
  * registry that redirects to its bucket.
  */
-function workloads(config: StackConfig): readonly Statement[] {
-  const buckets = config.network.workloadBuckets.map((name) => bucketArn(config, name));
+function buildWorkloadBucketStatements(config: StackConfig): readonly IamPolicyStatement[] {
+  const buckets = config.network.workloadBuckets.map((name) => buildBucketArn(config, name));
   if (buckets.length === 0) return [];
   const objects = buckets.map((bucket) => `${bucket}/*`);
   return [
-    allowFor("WorkloadBuckets", "*", "s3:*", [...buckets, ...objects], limitAccounts(listAccounts(config), false)),
-    allowFor("WorkloadReads", "*", "s3:GetObject", objects),
+    allowPrincipal(
+      "WorkloadBuckets",
+      "*",
+      "s3:*",
+      [...buckets, ...objects],
+      buildAccountCondition(listAccounts(config), false),
+    ),
+    allowPrincipal("WorkloadReads", "*", "s3:GetObject", objects),
   ];
 }

@@ -1,43 +1,47 @@
 /** Converts the declared subnets of an existing VPC into the tiers of the network plan. */
-import { zonesOf } from "../../config/schema/regions";
+import { listRegionZones } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import type { Tier } from "../../config/schema/vpc-schema";
-import { coverCidrs, mergeCidrs } from "./cidr";
-import type { ProvisioningPlan, SegmentName, SegmentPlan, SubnetPlan } from "./segments";
+import type { ExistingVpcTier } from "../../config/schema/vpc-schema";
+import { findSmallestEnclosingCidr, mergeCidrs } from "./cidr";
+import type { ProvisioningSubnetsPlan, SubnetPlan, SubnetTier, SubnetTierPlan } from "./subnet-tiers";
 
-const SEGMENTS = ["public", "control-plane", "worker", "management", "endpoints", "database"] as const;
+const PLANNED_TIERS = ["public", "control-plane", "worker", "management", "endpoints", "database"] as const;
 
 /**
  * Returns the CIDR blocks of an existing VPC's subnets in the given tiers. Zones that the environment doesn't use yet
  * are included, so that running nodes accept a node that is added there later.
  */
-export function listTierCidrs({ network }: StackConfig, ...tiers: readonly Tier[]): readonly string[] {
+export function listTierCidrs({ network }: StackConfig, ...tiers: readonly ExistingVpcTier[]): readonly string[] {
   return mergeCidrs((network.subnets ?? []).flatMap(({ tier, cidr }) => (tiers.includes(tier) ? [cidr] : [])));
 }
 
 /** Returns the CIDR blocks in which the owner of an existing VPC has interface endpoints for AWS services, if any. */
-export function listEndpointCidrs(config: StackConfig): readonly string[] {
+export function listInterfaceEndpointCidrs(config: StackConfig): readonly string[] {
   const { endpointCidrs } = config.network;
   return endpointCidrs === undefined ? listTierCidrs(config, "endpoints") : mergeCidrs(endpointCidrs);
 }
 
-function listSubnets({ account, network }: StackConfig, tier: Tier, segment: SegmentName): readonly SubnetPlan[] {
-  return (tier === "database" ? zonesOf(account.region) : account.zones).flatMap((zone) => {
-    const subnet = network.subnets?.find((one) => one.tier === tier && one.zone === zone);
+function listSubnets(
+  { account, network }: StackConfig,
+  tier: ExistingVpcTier,
+  segment: SubnetTier,
+): readonly SubnetPlan[] {
+  return (tier === "database" ? listRegionZones(account.region) : account.zones).flatMap((zone) => {
+    const subnet = network.subnets?.find((candidate) => candidate.tier === tier && candidate.zone === zone);
     return subnet === undefined ? [] : { segment, zone, zoneKey: zone.slice(-1), cidr: subnet.cidr, id: subnet.id };
   });
 }
 
-export function planExistingSegments(config: StackConfig): readonly SegmentPlan[] {
-  return SEGMENTS.flatMap((name) => {
+export function planExistingVpcTiers(config: StackConfig): readonly SubnetTierPlan[] {
+  return PLANNED_TIERS.flatMap((name) => {
     const subnets = listSubnets(config, name, name);
     const cidrs = name === "management" ? listTierCidrs(config, name, "provisioning") : listTierCidrs(config, name);
-    return subnets.length === 0 ? [] : { name, cidr: coverCidrs(cidrs), cidrs, subnets };
+    return subnets.length === 0 ? [] : { name, cidr: findSmallestEnclosingCidr(cidrs), cidrs, subnets };
   });
 }
 
 /** Returns the subnets of an existing VPC that are reserved for the `reconcile` Lambda function. */
-export function planExistingProvisioning(config: StackConfig): ProvisioningPlan {
+export function planExistingProvisioningSubnets(config: StackConfig): ProvisioningSubnetsPlan {
   return { cidrs: listTierCidrs(config, "provisioning"), subnets: listSubnets(config, "provisioning", "management") };
 }
 
@@ -45,6 +49,6 @@ export function planExistingProvisioning(config: StackConfig): ProvisioningPlan 
  * Returns each declared subnet as a line such as "worker eu-central-1a subnet-0a1b2c3d 10.60.1.0/24". The stack's state
  * keeps the subnets in this form, and changes are detected by comparing the lines.
  */
-export function describeSubnets({ network }: StackConfig): readonly string[] {
+export function formatDeclaredSubnets({ network }: StackConfig): readonly string[] {
   return (network.subnets ?? []).map(({ tier, zone, id, cidr }) => `${tier} ${zone} ${id} ${cidr}`).sort();
 }

@@ -3,11 +3,11 @@
  * matrix. The documents contain no secrets.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { grouped } from "../grouped";
+import { groupByKey } from "../grouping";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
-import { peerCidrs, preservedClientFlows } from "./peers";
-import { type Flow, POD_ROWS } from "./ports";
+import { listPeerCidrs, listPreservedClientIpFlows } from "./peers";
+import { type NetworkFlow, POD_TO_OWN_NODE_ROWS } from "./ports";
 
 /** The Talos document that blocks all ingress that no host firewall rule allows. */
 export interface NetworkDefaultActionConfig {
@@ -35,8 +35,12 @@ export type HostFirewallPlan = Readonly<Record<"control-plane" | "worker", reado
  * ICMP, and what pods send to addresses in the pod and service networks. Cilium handles packets to node ports and host
  * ports before these rules apply, so security groups and network ACLs close those ports instead.
  */
-export function planHostFirewall(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): HostFirewallPlan {
-  return project(config, network, [...flows, ...preservedClientFlows(flows)]);
+export function planHostFirewall(
+  config: StackConfig,
+  network: NetworkPlan,
+  flows: readonly NetworkFlow[],
+): HostFirewallPlan {
+  return buildFirewallsByRole(config, network, [...flows, ...listPreservedClientIpFlows(flows)]);
 }
 
 /**
@@ -47,16 +51,20 @@ export function planHostFirewall(config: StackConfig, network: NetworkPlan, flow
 export function planBootFirewall(
   config: StackConfig,
   network: NetworkPlan,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
 ): readonly HostFirewallDocument[] {
   const boot = flows.filter(({ service, from }) => service === "talos-api" && from === "management-function");
   const ingress = network.provisioning.cidrs.map((subnet) => ({ subnet }));
-  return project(config, network, boot)["control-plane"].map((document) =>
+  return buildFirewallsByRole(config, network, boot)["control-plane"].map((document) =>
     document.kind === "NetworkRuleConfig" ? { ...document, ingress } : document,
   );
 }
 
-function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): HostFirewallPlan {
+function buildFirewallsByRole(
+  config: StackConfig,
+  network: NetworkPlan,
+  flows: readonly NetworkFlow[],
+): HostFirewallPlan {
   return {
     "control-plane": buildRoleDocuments(config, network, flows, "control-plane"),
     worker: buildRoleDocuments(config, network, flows, "worker"),
@@ -66,10 +74,10 @@ function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow
 function buildRoleDocuments(
   config: StackConfig,
   network: NetworkPlan,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
   role: keyof HostFirewallPlan,
 ): readonly HostFirewallDocument[] {
-  const services = grouped(
+  const services = groupByKey(
     flows.filter(({ to }) => to === role),
     ({ service }) => service,
   );
@@ -82,9 +90,11 @@ function buildServiceRule(
   network: NetworkPlan,
   role: string,
   service: string,
-  incoming: readonly Flow[],
+  incoming: readonly NetworkFlow[],
 ): NetworkRuleConfig {
-  const pods = POD_ROWS.some((row) => row.to === role && row.service === service) ? [config.network.podCidr] : [];
+  const pods = POD_TO_OWN_NODE_ROWS.some((row) => row.to === role && row.service === service)
+    ? [config.network.podCidr]
+    : [];
   const ports = new Set(
     incoming.map(({ fromPort, toPort }) => (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`)),
   );
@@ -94,7 +104,7 @@ function buildServiceRule(
     throw new Error(`service ${service} must have one protocol and one port range`);
   }
   // The source blocks are merged, because Talos rejects a rule with overlapping subnets.
-  const subnets = mergeCidrs([...incoming.flatMap(({ from }) => peerCidrs(config, network, from)), ...pods]);
+  const subnets = mergeCidrs([...incoming.flatMap(({ from }) => listPeerCidrs(config, network, from)), ...pods]);
   return {
     apiVersion: "v1alpha1",
     kind: "NetworkRuleConfig",

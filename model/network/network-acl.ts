@@ -14,13 +14,13 @@
  */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
-import { type BorderOpening, borderOpenings } from "./border-openings";
-import { cidrContains, cidrKey } from "./cidr";
+import { type AclOpening, computeAclOpeningsByTier } from "./acl-openings";
+import { cidrContains, toCidrResourceKey } from "./cidr";
 import { ANY_CIDR, type NetworkPlan } from "./network";
-import type { Flow } from "./ports";
-import type { SegmentName } from "./segments";
+import type { NetworkFlow } from "./ports";
+import type { SubnetTier } from "./subnet-tiers";
 
-export interface NetworkAclEntry extends Omit<BorderOpening, "exact"> {
+export interface NetworkAclEntry extends Omit<AclOpening, "exact"> {
   /** A key for the entry's logical name, which is stable within its ACL and direction: "tcp-10-8-0-0-16-6443-50000". */
   readonly key: string;
   readonly ruleNumber: number;
@@ -28,14 +28,14 @@ export interface NetworkAclEntry extends Omit<BorderOpening, "exact"> {
 }
 
 export interface NetworkAclPlan {
-  readonly segment: SegmentName;
+  readonly segment: SubnetTier;
   readonly entries: readonly NetworkAclEntry[];
   /** The directions in which the ACL also gets `PATH_MTU_RULE`, which allows Path MTU Discovery. */
   readonly pathMtu: readonly NetworkAclEntry["direction"][];
 }
 
 /** AWS' default quota of rules for each network ACL and direction. It can be raised to 40, at the cost of latency. */
-export const NETWORK_ACL_ENTRIES = 20;
+export const NETWORK_ACL_ENTRY_QUOTA = 20;
 
 /**
  * The network ACL rule that allows ICMP "fragmentation needed", which Path MTU Discovery depends on ("Path MTU
@@ -50,22 +50,22 @@ export const PATH_MTU_RULE = { ruleNumber: 32_500, protocol: "icmp", icmpType: 3
 export function planNetworkAcls(
   config: StackConfig,
   network: NetworkPlan,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
 ): readonly NetworkAclPlan[] {
   if (network.vpcId !== undefined) return [];
-  const openings = borderOpenings(config, network, flows);
+  const openings = computeAclOpeningsByTier(config, network, flows);
   const acls = network.segments.map(({ name }) => {
-    const entries = entriesOf(openings.get(name) ?? []);
+    const entries = toNetworkAclEntries(openings.get(name) ?? []);
     // The transit tier always counts as leaving the VPC, because its entries name only the end of a connection that is
     // inside the VPC.
     const leavesVpc = name === "transit" || entries.some(({ cidr }) => !cidrContains(config.network.vpcCidr, cidr));
     return { segment: name, entries, pathMtu: leavesVpc ? findDirectionsWithRoom(entries) : [] };
   });
-  const [excess] = excesses(acls);
+  const [excess] = findQuotaExcesses(acls);
   if (excess !== undefined) {
     // Callers that run `findNetworkAclProblems` first never reach this error.
     throw new Error(
-      `network ACL of ${excess.segment} needs ${excess.count} ${excess.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`,
+      `network ACL of ${excess.segment} needs ${excess.count} ${excess.direction} entries, AWS allows ${NETWORK_ACL_ENTRY_QUOTA}`,
     );
   }
   return acls;
@@ -75,22 +75,22 @@ export function planNetworkAcls(
  * Reports a configuration that exceeds the quota of a network ACL. Each network that the stack file lists takes an
  * entry in the ACL of the control plane tier.
  */
-export function networkAclProblems(
+export function findNetworkAclProblems(
   config: StackConfig,
   network: NetworkPlan,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
 ): readonly Problem[] {
   if (network.vpcId !== undefined) return [];
-  const openings = borderOpenings(config, network, flows);
-  const found = excesses(
-    network.segments.map(({ name }) => ({ segment: name, entries: entriesOf(openings.get(name) ?? []) })),
+  const openings = computeAclOpeningsByTier(config, network, flows);
+  const overQuota = findQuotaExcesses(
+    network.segments.map(({ name }) => ({ segment: name, entries: toNetworkAclEntries(openings.get(name) ?? []) })),
   );
-  const worst = found.toSorted((a, b) => b.count - a.count)[0];
+  const worst = overQuota.toSorted((a, b) => b.count - a.count)[0];
   if (worst === undefined) return [];
-  const own = flows.filter(({ destination }) => destination === undefined);
-  const message = `the network ACL of the ${worst.segment} subnets would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`;
-  if (own.length < flows.length && networkAclProblems(config, network, own).length === 0) {
-    const fix = `free ${worst.count - NETWORK_ACL_ENTRIES}: each CIDR block takes one for its ports from 1024 up, and one for each lower port`;
+  const matrixFlows = flows.filter(({ destination }) => destination === undefined);
+  const message = `the network ACL of the ${worst.segment} subnets would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRY_QUOTA}`;
+  if (matrixFlows.length < flows.length && findNetworkAclProblems(config, network, matrixFlows).length === 0) {
+    const fix = `free ${worst.count - NETWORK_ACL_ENTRY_QUOTA}: each CIDR block takes one for its ports from 1024 up, and one for each lower port`;
     return [{ path: "palisade:network.destinations", message, fix }];
   }
   const { access, logs } = config;
@@ -101,7 +101,7 @@ export function networkAclProblems(
       path: "palisade:access",
       message,
       got: `${access.adminCidrs.length} adminCidrs, ${clients} api.cidrs, ${logs.siem?.cidrs.length ?? 0} SIEM cidrs and ${mirrors} mirror cidrs`,
-      fix: `join neighbouring blocks into a wider one, up to /16, or remove ${worst.count - NETWORK_ACL_ENTRIES}`,
+      fix: `join neighbouring blocks into a wider one, up to /16, or remove ${worst.count - NETWORK_ACL_ENTRY_QUOTA}`,
     },
   ];
 }
@@ -112,11 +112,11 @@ export function networkAclProblems(
  */
 function findDirectionsWithRoom(entries: readonly NetworkAclEntry[]): NetworkAclPlan["pathMtu"] {
   return (["ingress", "egress"] as const).filter(
-    (direction) => entries.filter((entry) => entry.direction === direction).length + 2 <= NETWORK_ACL_ENTRIES,
+    (direction) => entries.filter((entry) => entry.direction === direction).length + 2 <= NETWORK_ACL_ENTRY_QUOTA,
   );
 }
 
-function excesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
+function findQuotaExcesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
   return acls
     .flatMap(({ segment, entries }) =>
       (["ingress", "egress"] as const).map((direction) => ({
@@ -125,24 +125,24 @@ function excesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
         count: entries.filter((entry) => entry.direction === direction).length,
       })),
     )
-    .filter(({ count }) => count > NETWORK_ACL_ENTRIES);
+    .filter(({ count }) => count > NETWORK_ACL_ENTRY_QUOTA);
 }
 
 /**
  * Converts a tier's openings into numbered network ACL entries. Port ranges are joined, and entries that another entry
  * covers are dropped.
  */
-export function entriesOf(openings: readonly BorderOpening[]): readonly NetworkAclEntry[] {
-  const ranges = widened(openings);
+export function toNetworkAclEntries(openings: readonly AclOpening[]): readonly NetworkAclEntry[] {
+  const ranges = joinPortRanges(openings);
   // A range is redundant if another range covers it. If two ranges cover each other, the first one is kept.
-  const isRedundant = (range: BorderOpening, index: number): boolean =>
+  const isRedundant = (range: AclOpening, index: number): boolean =>
     ranges.some(
       (other, otherIndex) =>
         otherIndex !== index && covers(other, range) && (otherIndex < index || !covers(range, other)),
     );
   const needed = ranges.filter((range, index) => !isRedundant(range, index));
   return (["ingress", "egress"] as const).flatMap((direction) =>
-    numbered(needed.filter((range) => range.direction === direction)),
+    assignRuleNumbers(needed.filter((range) => range.direction === direction)),
   );
 }
 
@@ -150,9 +150,9 @@ export function entriesOf(openings: readonly BorderOpening[]): readonly NetworkA
  * Joins the openings of each direction, protocol and peer into one range, from their lowest to their highest port.
  * Openings that start below port 1024, and those marked `exact`, stay as they are.
  */
-function widened(openings: readonly BorderOpening[]): readonly BorderOpening[] {
+function joinPortRanges(openings: readonly AclOpening[]): readonly AclOpening[] {
   const kept = openings.filter(({ exact, fromPort }) => exact || fromPort < 1024);
-  const wide = new Map<string, BorderOpening>();
+  const wide = new Map<string, AclOpening>();
   for (const opening of openings.filter((candidate) => !kept.includes(candidate))) {
     const peer = `${opening.direction} ${opening.protocol} ${opening.cidr}`;
     const other = wide.get(peer) ?? opening;
@@ -163,7 +163,7 @@ function widened(openings: readonly BorderOpening[]): readonly BorderOpening[] {
   return [...kept, ...wide.values()];
 }
 
-function covers(outer: BorderOpening, inner: BorderOpening): boolean {
+function covers(outer: AclOpening, inner: AclOpening): boolean {
   return (
     outer.direction === inner.direction &&
     outer.protocol === inner.protocol &&
@@ -178,10 +178,10 @@ function covers(outer: BorderOpening, inner: BorderOpening): boolean {
  * numbers, removing one network would give its number to the next entry, and AWS rejects that entry while the old one
  * still has the number.
  */
-function numbered(openings: readonly BorderOpening[]): readonly NetworkAclEntry[] {
+function assignRuleNumbers(openings: readonly AclOpening[]): readonly NetworkAclEntry[] {
   const taken = new Set<number>();
   return openings
-    .map((opening) => ({ opening, key: keyOf(opening) }))
+    .map((opening) => ({ opening, key: toEntryKey(opening) }))
     .toSorted((a, b) => (a.key < b.key ? -1 : 1))
     .map(({ opening: { direction, protocol, cidr, fromPort, toPort }, key }) => {
       let ruleNumber = 100 + (fnv1a(key) % 32000);
@@ -192,8 +192,8 @@ function numbered(openings: readonly BorderOpening[]): readonly NetworkAclEntry[
     .toSorted((a, b) => a.ruleNumber - b.ruleNumber);
 }
 
-function keyOf({ protocol, cidr, fromPort, toPort }: BorderOpening): string {
-  const peer = cidr === ANY_CIDR ? "any" : cidrKey(cidr);
+function toEntryKey({ protocol, cidr, fromPort, toPort }: AclOpening): string {
+  const peer = cidr === ANY_CIDR ? "any" : toCidrResourceKey(cidr);
   return [protocol, peer, ...new Set([fromPort, toPort])].join("-");
 }
 

@@ -3,32 +3,34 @@
 import { listGatewayKinds } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
 import { mergeCidrs } from "./cidr";
-import { type DestinationPeer, planDestinations, toPeer } from "./destinations";
+import { type DestinationPeer, planDestinations, toPortMatrixPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";
-import { listEndpointCidrs } from "./existing-vpc";
-import { ANY_CIDR, type NetworkPlan, segmentOf } from "./network";
-import { type ExternalPeer, type Flow, ROLE_SEGMENTS, type Role } from "./ports";
+import { listInterfaceEndpointCidrs } from "./existing-vpc";
+import { ANY_CIDR, getTierPlan, type NetworkPlan } from "./network";
+import { type ExternalPeer, type NetworkFlow, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./ports";
 
 /** Returns whether a peer of the port matrix is a role, which has its own security group and tier. */
-export function isRole(peer: Flow["to"]): peer is Role {
-  return peer in ROLE_SEGMENTS;
+export function isSecurityGroupRole(peer: NetworkFlow["to"]): peer is SecurityGroupRole {
+  return peer in SUBNET_TIER_BY_ROLE;
 }
 
 /** Returns whether a peer of the port matrix is an entry of `network.destinations`. */
-export function isDestination(peer: Flow["to"]): peer is DestinationPeer {
+export function isDestinationPeer(peer: NetworkFlow["to"]): peer is DestinationPeer {
   return peer.startsWith("destination:");
 }
 
 /** Returns the security group roles that exist in this configuration, in a stable order. */
-export function activeRoles(config: StackConfig): readonly Role[] {
+export function listActiveSecurityGroupRoles(config: StackConfig): readonly SecurityGroupRole[] {
   const { access, applications } = config;
-  const exists: Readonly<Partial<Record<Role, boolean>>> = {
+  const exists: Readonly<Partial<Record<SecurityGroupRole, boolean>>> = {
     "api-public-load-balancer": access.api.exposure === "allow-list",
     "web-load-balancer": listGatewayKinds(applications).includes("internal"),
     "web-public-load-balancer": listGatewayKinds(applications).includes("public"),
     endpoint: hasInterfaceEndpoints(config) && config.network.vpcId === undefined,
   };
-  const roles = Object.keys(ROLE_SEGMENTS).filter((name): name is Role => name in ROLE_SEGMENTS);
+  const roles = Object.keys(SUBNET_TIER_BY_ROLE).filter(
+    (name): name is SecurityGroupRole => name in SUBNET_TIER_BY_ROLE,
+  );
   return roles.filter((role) => exists[role] ?? true);
 }
 
@@ -36,7 +38,7 @@ export function activeRoles(config: StackConfig): readonly Role[] {
  * Returns the address blocks of an external peer, without overlaps. S3 has public addresses that AWS changes. Security
  * groups refer to its prefix list instead, but network ACLs can't, so they allow any address.
  */
-export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly string[] {
+export function listExternalPeerCidrs(config: StackConfig, peer: ExternalPeer): readonly string[] {
   const { access, logs } = config;
   switch (peer) {
     case "admin-network":
@@ -52,7 +54,7 @@ export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly
     case "registry-mirror":
       return mergeCidrs(config.registryMirrors.flatMap(({ cidrs }) => cidrs));
     case "existing-endpoint":
-      return hasInterfaceEndpoints(config) ? listEndpointCidrs(config) : [];
+      return hasInterfaceEndpoints(config) ? listInterfaceEndpointCidrs(config) : [];
     case "internet":
     case "s3":
       return [ANY_CIDR];
@@ -63,9 +65,12 @@ export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly
  * Returns the address blocks that a peer's packets come from or go to. A role has the blocks of its entire tier, so
  * that all zones are treated alike.
  */
-export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Flow["to"]): readonly string[] {
-  if (isDestination(peer)) return planDestinations(config).find((one) => toPeer(one) === peer)?.cidrs ?? [];
-  return isRole(peer) ? segmentOf(network, ROLE_SEGMENTS[peer]).cidrs : externalCidrs(config, peer);
+export function listPeerCidrs(config: StackConfig, network: NetworkPlan, peer: NetworkFlow["to"]): readonly string[] {
+  if (isDestinationPeer(peer))
+    return planDestinations(config).find((destination) => toPortMatrixPeer(destination) === peer)?.cidrs ?? [];
+  return isSecurityGroupRole(peer)
+    ? getTierPlan(network, SUBNET_TIER_BY_ROLE[peer]).cidrs
+    : listExternalPeerCidrs(config, peer);
 }
 
 /**
@@ -73,7 +78,7 @@ export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Flow[
  * addresses. A packet from a load balancer has the client as its source, and the target replies to that client.
  * Security groups need no rule for these flows, because they recognize the packet by the load balancer's group.
  */
-export function preservedClientFlows(flows: readonly Flow[]): readonly Flow[] {
+export function listPreservedClientIpFlows(flows: readonly NetworkFlow[]): readonly NetworkFlow[] {
   const forwards = flows.filter(({ from }) => from === "api-load-balancer" || from === "api-public-load-balancer");
   return forwards.flatMap((forward) =>
     flows

@@ -10,38 +10,38 @@
  * own loopback interface. A control plane node therefore never calls itself through the load balancer, and client
  * addresses can be preserved for the audit log.
  */
-import type { ScrapedComponent } from "../../config/schema/applications-schema";
+import type { MetricsScrapeComponent } from "../../config/schema/applications-schema";
 import {
   findGateway,
+  findGatewayForHost,
   type GatewayKind,
   listGatewayKinds,
   listGateways,
-  resolveHost,
 } from "../../config/schema/gateways";
-import { hostOf, portOf } from "../../config/schema/host-schema";
+import { getEndpointHost, getHttpsEndpointPort } from "../../config/schema/host-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
-import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } from "./destinations";
-import { DNS_PORT, listDnsServers } from "./dns";
-import type { SegmentName } from "./segments";
+import { omitUndefined } from "../optional-properties";
+import { type DestinationPeer, type DestinationPlan, planDestinations, toPortMatrixPeer } from "./destinations";
+import { DNS_PORT, listDnsDestinationNames } from "./dns";
+import type { SubnetTier } from "./subnet-tiers";
 
 /**
  * A peer of the port matrix that has its own security group. `admin` stands for users inside the VPC, who come through
  * the SSM bastion or the Client VPN.
  */
-export type Role = keyof typeof ROLE_SEGMENTS;
+export type SecurityGroupRole = keyof typeof SUBNET_TIER_BY_ROLE;
 
 /**
  * A peer of the port matrix that is in none of Palisade's security groups, such as an admin network or the internet.
  */
-export type ExternalPeer = (typeof NAMED_NETWORKS)[number] | "internet" | "s3";
+export type ExternalPeer = (typeof CONFIGURED_EXTERNAL_PEERS)[number] | "internet" | "s3";
 
 /** Traffic that the port matrix allows in one configuration: from one peer to another, on one port range. */
-export interface Flow {
+export interface NetworkFlow {
   /** A stable key from which logical names are built, such as "worker-to-control-plane-trustd". */
   readonly id: string;
-  readonly from: Role | ExternalPeer;
-  readonly to: Role | ExternalPeer | DestinationPeer;
+  readonly from: SecurityGroupRole | ExternalPeer;
+  readonly to: SecurityGroupRole | ExternalPeer | DestinationPeer;
   /** The name of the service that listens, such as "trustd". A service has one protocol and one port range. */
   readonly service: string;
   readonly protocol: "tcp" | "udp";
@@ -60,7 +60,7 @@ export interface Flow {
 }
 
 /** The name of a condition on the stack file that opens an optional row of the port matrix. */
-export type PortCondition = keyof typeof PORT_CONDITIONS;
+export type PortConditionName = keyof typeof PORT_CONDITIONS;
 
 interface Condition {
   readonly meaning: string;
@@ -68,14 +68,14 @@ interface Condition {
 }
 
 /** Returns whether `applications.scraper.components` lists a component, so that its metrics are scraped. */
-export function isScraped({ applications }: StackConfig, component: ScrapedComponent): boolean {
+export function isComponentScraped({ applications }: StackConfig, component: MetricsScrapeComponent): boolean {
   return applications.scraper?.components?.includes(component) === true;
 }
 
-function requireScraped(component: ScrapedComponent): Condition {
+function requireScraped(component: MetricsScrapeComponent): Condition {
   return {
     meaning: `applications.scraper.components has ${component}`,
-    applies: (config) => isScraped(config, component),
+    applies: (config) => isComponentScraped(config, component),
   };
 }
 
@@ -86,7 +86,7 @@ function requireRedirect(kind: GatewayKind): Condition {
   };
 }
 
-function requireSecond(kind: GatewayKind): Condition {
+function requireSecondGateway(kind: GatewayKind): Condition {
   return {
     meaning: `applications.secondGateway is the ${kind} one`,
     applies: ({ applications }) => listGatewayKinds(applications)[1] === kind,
@@ -130,7 +130,8 @@ export const PORT_CONDITIONS = {
   "gateway-issuer": {
     meaning: "the internal gateway serves the host of access.singleSignOn.issuerUrl",
     applies: ({ access, applications }) =>
-      resolveHost(hostOf(access.singleSignOn?.issuerUrl ?? ""), listGateways(applications))?.kind === "internal",
+      findGatewayForHost(getEndpointHost(access.singleSignOn?.issuerUrl ?? ""), listGateways(applications))?.kind ===
+      "internal",
   },
   "gateway-listed": {
     meaning: "applications.allowList has cidrs",
@@ -164,16 +165,16 @@ export const PORT_CONDITIONS = {
   "scraper-etcd": requireScraped("etcd"),
   "scraper-kube-controller-manager": requireScraped("kube-controller-manager"),
   "scraper-kube-scheduler": requireScraped("kube-scheduler"),
-  "second-internal": requireSecond("internal"),
-  "second-public": requireSecond("public"),
+  "second-internal": requireSecondGateway("internal"),
+  "second-public": requireSecondGateway("public"),
   siem: { meaning: "logs.siem is set", applies: (config) => config.logs.siem !== undefined },
   wireguard: { meaning: "encryption.wireGuard is true", applies: (config) => config.encryption.wireGuard },
 } satisfies Readonly<Record<string, Condition>>;
 
 /** A row of the port matrix, which allows one peer to connect to a service of another. */
-export interface MatrixRow {
-  readonly from: Role | ExternalPeer;
-  readonly to: Role | ExternalPeer;
+export interface PortMatrixRow {
+  readonly from: SecurityGroupRole | ExternalPeer;
+  readonly to: SecurityGroupRole | ExternalPeer;
   readonly service: string;
   readonly protocol: "tcp" | "udp";
   /**
@@ -183,12 +184,12 @@ export interface MatrixRow {
   readonly ports: readonly [number, number] | "siem" | "registry-mirrors";
   readonly reason: string;
   /** The conditions that must all be true for the row to be open. A row without conditions is always open. */
-  readonly when?: PortCondition | readonly PortCondition[];
+  readonly when?: PortConditionName | readonly PortConditionName[];
 }
 
-type Service = Pick<MatrixRow, "service" | "protocol" | "ports">;
+type Service = Pick<PortMatrixRow, "service" | "protocol" | "ports">;
 /** A service whose ports don't depend on the configuration. */
-type FixedService = Pick<PodRow, "service" | "protocol" | "ports">;
+type FixedService = Pick<PodToOwnNodeRow, "service" | "protocol" | "ports">;
 
 const kubernetesApi: FixedService = { service: "kubernetes-api", protocol: "tcp", ports: [6443, 6443] };
 const talosApi: Service = { service: "talos-api", protocol: "tcp", ports: [50000, 50000] };
@@ -224,8 +225,8 @@ const NODE_PAIRS = [
   ["worker", "worker"],
 ] as const;
 
-function betweenNodes(service: Service, reason: string, when?: PortCondition): readonly MatrixRow[] {
-  return NODE_PAIRS.map(([from, to]) => ({ from, to, ...service, reason, ...defined({ when }) }));
+function betweenNodes(service: Service, reason: string, when?: PortConditionName): readonly PortMatrixRow[] {
+  return NODE_PAIRS.map(([from, to]) => ({ from, to, ...service, reason, ...omitUndefined({ when }) }));
 }
 
 /**
@@ -233,7 +234,7 @@ function betweenNodes(service: Service, reason: string, when?: PortCondition): r
  * closed.
  */
 // biome-ignore format: one row per line, as a table
-export const MATRIX: readonly MatrixRow[] = [
+export const PORT_MATRIX: readonly PortMatrixRow[] = [
   { from: "admin", to: "api-load-balancer", ...kubernetesApi, reason: "Administrators inside the VPC call the Kubernetes API by its name" },
   { from: "admin-network", to: "api-load-balancer", ...kubernetesApi, reason: "Administrators in networks behind the transit gateway call the Kubernetes API", when: "admin-networks" },
   { from: "worker", to: "api-load-balancer", ...kubernetesApi, reason: "Joining workers reach the cluster endpoint until KubePrism knows a control plane" },
@@ -315,10 +316,10 @@ export const MATRIX: readonly MatrixRow[] = [
 ];
 
 /** A host firewall opening for a service that pods call at the address of their own node. */
-export interface PodRow extends Pick<MatrixRow, "service" | "protocol" | "reason"> {
+export interface PodToOwnNodeRow extends Pick<PortMatrixRow, "service" | "protocol" | "reason"> {
   readonly to: "control-plane" | "worker";
   readonly ports: readonly [number, number];
-  readonly when?: PortCondition;
+  readonly when?: PortConditionName;
 }
 
 /**
@@ -327,7 +328,7 @@ export interface PodRow extends Pick<MatrixRow, "service" | "protocol" | "reason
  * the port matrix apply.
  */
 // biome-ignore format: one row per line, as a table
-export const POD_ROWS: readonly PodRow[] = [
+export const POD_TO_OWN_NODE_ROWS: readonly PodToOwnNodeRow[] = [
   { to: "control-plane", ...kubernetesApi, reason: "Pods on a control plane call the API server of their own node" },
   { to: "control-plane", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
   { to: "worker", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
@@ -340,29 +341,29 @@ export const POD_ROWS: readonly PodRow[] = [
  * Returns the port of a service in the port matrix. It is meant for services with one fixed port, and throws if the
  * service is unknown or its port depends on the configuration.
  */
-export function findPort(service: string): number {
-  const ports = MATRIX.find((row) => row.service === service)?.ports;
+export function getServicePort(service: string): number {
+  const ports = PORT_MATRIX.find((row) => row.service === service)?.ports;
   if (ports === undefined || typeof ports === "string") throw new Error(`the port matrix has no port for ${service}`);
   return ports[0];
 }
 
 /** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */
-export function listComponentPorts(config: StackConfig): readonly number[] {
-  const rows = MATRIX.filter((row) =>
-    conditionsOf(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config)),
+export function listScrapedComponentPorts(config: StackConfig): readonly number[] {
+  const rows = PORT_MATRIX.filter((row) =>
+    listRowConditions(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config)),
   );
-  return [...new Set(rows.map(({ service }) => findPort(service)))];
+  return [...new Set(rows.map(({ service }) => getServicePort(service)))];
 }
 
 /**
  * Returns the flows that are open in this configuration, from the port matrix and `network.destinations`, in a stable
  * order.
  */
-export function planFlows(config: StackConfig): readonly Flow[] {
-  const dnsServers = listDnsServers(config);
-  const toDestinations = planDestinations(config).flatMap((one) => [
-    ...planDestinationFlows(one, "worker", one.ports),
-    ...planDestinationFlows(one, "control-plane", dnsServers.includes(one.name) ? [DNS_PORT] : []),
+export function planNetworkFlows(config: StackConfig): readonly NetworkFlow[] {
+  const dnsServers = listDnsDestinationNames(config);
+  const toDestinations = planDestinations(config).flatMap((destination) => [
+    ...planDestinationFlows(destination, "worker", destination.ports),
+    ...planDestinationFlows(destination, "control-plane", dnsServers.includes(destination.name) ? [DNS_PORT] : []),
   ]);
   return [...planMatrixFlows(config), ...toDestinations];
 }
@@ -371,12 +372,16 @@ export function planFlows(config: StackConfig): readonly Flow[] {
  * Returns one flow for each port from nodes to a destination. The source is the node, because a pod's packets leave
  * with its node's address.
  */
-function planDestinationFlows(destination: DestinationPlan, from: Role, ports: readonly number[]): readonly Flow[] {
+function planDestinationFlows(
+  destination: DestinationPlan,
+  from: SecurityGroupRole,
+  ports: readonly number[],
+): readonly NetworkFlow[] {
   const { name, protocol, reason } = destination;
   return ports.map((port) => ({
     id: `${from}-to-destination-${name}-${protocol}-${port}`,
     from,
-    to: toPeer(destination),
+    to: toPortMatrixPeer(destination),
     service: `${name}-${port}`,
     protocol,
     fromPort: port,
@@ -386,10 +391,12 @@ function planDestinationFlows(destination: DestinationPlan, from: Role, ports: r
   }));
 }
 
-function planMatrixFlows(config: StackConfig): readonly Flow[] {
-  const openRows = MATRIX.filter((row) => conditionsOf(row).every((when) => PORT_CONDITIONS[when].applies(config)));
+function planMatrixFlows(config: StackConfig): readonly NetworkFlow[] {
+  const openRows = PORT_MATRIX.filter((row) =>
+    listRowConditions(row).every((when) => PORT_CONDITIONS[when].applies(config)),
+  );
   return openRows.flatMap((row) =>
-    servicesOf(config, row).map(({ service, fromPort, toPort }) => {
+    listRowServices(config, row).map(({ service, fromPort, toPort }) => {
       const { from, to, protocol, reason } = row;
       return { id: `${from}-to-${to}-${service}`, from, to, service, protocol, fromPort, toPort, reason };
     }),
@@ -397,27 +404,27 @@ function planMatrixFlows(config: StackConfig): readonly Flow[] {
 }
 
 /** Returns the conditions of a port matrix row as a list, which is empty for a row that is always open. */
-export function conditionsOf({ when = [] }: Pick<MatrixRow, "when">): readonly PortCondition[] {
+export function listRowConditions({ when = [] }: Pick<PortMatrixRow, "when">): readonly PortConditionName[] {
   return typeof when === "string" ? [when] : when;
 }
 
-function servicesOf(
+function listRowServices(
   config: StackConfig,
-  { ports, service }: MatrixRow,
-): readonly Pick<Flow, "service" | "fromPort" | "toPort">[] {
+  { ports, service }: PortMatrixRow,
+): readonly Pick<NetworkFlow, "service" | "fromPort" | "toPort">[] {
   if (ports === "siem") {
-    const port = siemPort(config);
+    const port = getSiemPort(config);
     return [{ service, fromPort: port, toPort: port }];
   }
   if (ports !== "registry-mirrors") return [{ service, fromPort: ports[0], toPort: ports[1] }];
   const mirrors = config.registryMirrors.filter(({ cidrs }) => cidrs.length > 0);
   // Each port of the registry mirrors becomes a separate service, because a service has only one port range.
-  return [...new Set(mirrors.map(({ endpoint }) => portOf(endpoint)))]
+  return [...new Set(mirrors.map(({ endpoint }) => getHttpsEndpointPort(endpoint)))]
     .toSorted((a, b) => a - b)
     .map((port) => ({ service: `${service}-${port}`, fromPort: port, toPort: port }));
 }
 
-function siemPort(config: StackConfig): number {
+function getSiemPort(config: StackConfig): number {
   const endpoint = config.logs.siem?.endpoint ?? "";
   const port = Number(/:(\d+)\/?$/.exec(endpoint)?.[1]);
   if (!Number.isInteger(port)) throw new Error(`logs.siem.endpoint has no port: ${endpoint}`);
@@ -428,7 +435,7 @@ function siemPort(config: StackConfig): number {
  * The external peers whose address blocks come from the configuration. The internet and S3 aren't among them, because
  * the internet is any address, and AWS chooses the addresses of S3.
  */
-export const NAMED_NETWORKS = [
+export const CONFIGURED_EXTERNAL_PEERS = [
   "admin-network",
   "api-client",
   "web-client",
@@ -439,7 +446,7 @@ export const NAMED_NETWORKS = [
 ] as const;
 
 /** The tier whose subnets contain the network interfaces of each security group role. */
-export const ROLE_SEGMENTS = {
+export const SUBNET_TIER_BY_ROLE = {
   admin: "management",
   "api-load-balancer": "endpoints",
   "api-public-load-balancer": "public",
@@ -449,4 +456,4 @@ export const ROLE_SEGMENTS = {
   worker: "worker",
   "management-function": "management",
   endpoint: "endpoints",
-} as const satisfies Readonly<Record<string, SegmentName>>;
+} as const satisfies Readonly<Record<string, SubnetTier>>;

@@ -5,20 +5,20 @@
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { NetworkPlan } from "./network";
-import { networkAclProblems } from "./network-acl";
-import type { Flow } from "./ports";
+import { findNetworkAclProblems } from "./network-acl";
+import type { NetworkFlow } from "./ports";
 import { planSecurityGroups } from "./security-groups";
 
 /** AWS' quota of rules for each security group and direction. The prefix list of S3 counts as one rule. */
-const SECURITY_GROUP_RULES = 60;
+const SECURITY_GROUP_RULE_QUOTA = 60;
 /** The quota of static routes in a route table. This is the lowest default that AWS has had. */
-const ROUTES = 50;
+const ROUTE_QUOTA = 50;
 
 /** Reports every quota of network ACLs, security groups and route tables that the plan exceeds. */
-export function findQuotaProblems(
+export function findNetworkQuotaProblems(
   config: StackConfig,
   network: NetworkPlan,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
 ): readonly Problem[] {
   const usages = [
     ...planSecurityGroups(config, flows).map(({ role, rules }) => ({
@@ -26,7 +26,7 @@ export function findQuotaProblems(
       subject: `the security group of ${role}`,
       unit: "egress rules",
       count: rules.filter(({ direction }) => direction === "egress").length,
-      quota: SECURITY_GROUP_RULES,
+      quota: SECURITY_GROUP_RULE_QUOTA,
     })),
     ...network.routeTables
       .filter(({ segment }, index, all) => all.findIndex((other) => other.segment === segment) === index)
@@ -35,12 +35,12 @@ export function findQuotaProblems(
         subject: `the route tables of the ${segment} subnets`,
         unit: "routes",
         count: routes.length,
-        quota: ROUTES,
+        quota: ROUTE_QUOTA,
       })),
   ];
   const hasDestinations = flows.some(({ destination }) => destination !== undefined);
   return [
-    ...networkAclProblems(config, network, flows),
+    ...findNetworkAclProblems(config, network, flows),
     ...usages
       .filter(({ count, quota }) => count > quota)
       .map(({ segment, subject, unit, count, quota }) => ({

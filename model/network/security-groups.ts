@@ -1,18 +1,18 @@
 /** Plans the security groups from the port matrix, with one rule resource for each flow, peer and direction. */
 import type { StackConfig } from "../../config/schema/schema";
-import { physicalName } from "../names";
-import { cidrKey } from "./cidr";
+import { getPhysicalName } from "../names";
+import { toCidrResourceKey } from "./cidr";
 import { type DestinationPeer, planDestinations } from "./destinations";
 import { ANY_CIDR } from "./network";
-import { activeRoles, externalCidrs, isDestination, isRole } from "./peers";
-import type { Flow, Role } from "./ports";
+import { isDestinationPeer, isSecurityGroupRole, listActiveSecurityGroupRoles, listExternalPeerCidrs } from "./peers";
+import type { NetworkFlow, SecurityGroupRole } from "./ports";
 
 /** The owner of a security group: a role of the port matrix, or a destination in the VPC. */
-export type GroupRole = Role | DestinationPeer;
+export type SecurityGroupOwner = SecurityGroupRole | DestinationPeer;
 
 /** The source or destination of a security group rule. */
-export type RulePeer =
-  | { readonly kind: "security-group"; readonly role: GroupRole }
+export type SecurityGroupRulePeer =
+  | { readonly kind: "security-group"; readonly role: SecurityGroupOwner }
   | { readonly kind: "cidr"; readonly cidr: string }
   | { readonly kind: "prefix-list"; readonly service: "s3" }
   | { readonly kind: "client-list"; readonly id: string };
@@ -25,12 +25,12 @@ export interface SecurityGroupRulePlan {
   readonly protocol: "tcp" | "udp";
   readonly fromPort: number;
   readonly toPort: number;
-  readonly peer: RulePeer;
+  readonly peer: SecurityGroupRulePeer;
   readonly description: string;
 }
 
 export interface SecurityGroupPlan {
-  readonly role: GroupRole;
+  readonly role: SecurityGroupOwner;
   readonly name: string;
   readonly description: string;
   readonly rules: readonly SecurityGroupRulePlan[];
@@ -40,7 +40,7 @@ export interface SecurityGroupPlan {
  * The description of each role's security group. These texts must not change, because AWS would replace the group and
  * every rule that refers to it.
  */
-const DESCRIPTIONS: Readonly<Record<Role, string>> = {
+const DESCRIPTIONS: Readonly<Record<SecurityGroupRole, string>> = {
   admin: "Administrators inside the VPC: SSM bastion and Client VPN associations",
   "api-load-balancer": "Internal load balancer of the Kubernetes API",
   "api-public-load-balancer": "Internet-facing load balancer of the Kubernetes API",
@@ -53,25 +53,25 @@ const DESCRIPTIONS: Readonly<Record<Role, string>> = {
 };
 
 /** Formats a security group's role for use in logical and physical names: "destination:db" becomes "destination-db". */
-export function toGroupKey(role: GroupRole): string {
+export function toSecurityGroupKey(role: SecurityGroupOwner): string {
   return role.replace(":", "-");
 }
 
-export function planSecurityGroups(config: StackConfig, flows: readonly Flow[]): readonly SecurityGroupPlan[] {
+export function planSecurityGroups(config: StackConfig, flows: readonly NetworkFlow[]): readonly SecurityGroupPlan[] {
   const groups = [
-    ...activeRoles(config).map((role) => ({ role, description: DESCRIPTIONS[role] })),
+    ...listActiveSecurityGroupRoles(config).map((role) => ({ role, description: DESCRIPTIONS[role] })),
     ...planDestinations(config)
       .filter(({ segment }) => segment !== undefined)
       .map(({ name }) => ({ role: `destination:${name}` as const, description: `Destination ${name} of pods` })),
   ];
   return groups.map(({ role, description }) => ({
     role,
-    name: physicalName(config, toGroupKey(role)),
+    name: getPhysicalName(config, toSecurityGroupKey(role)),
     description,
-    rules: distinct([
-      ...flows.filter(({ to }) => to === role).flatMap((flow) => rulesOf(config, "ingress", flow, flow.from)),
-      ...flows.filter(({ from }) => from === role).flatMap((flow) => rulesOf(config, "egress", flow, flow.to)),
-      ...flows.filter(({ to }) => to === role && isDestination(to)).flatMap((flow) => planMemberRules(role, flow)),
+    rules: deduplicateRules([
+      ...flows.filter(({ to }) => to === role).flatMap((flow) => planFlowRules(config, "ingress", flow, flow.from)),
+      ...flows.filter(({ from }) => from === role).flatMap((flow) => planFlowRules(config, "egress", flow, flow.to)),
+      ...flows.filter(({ to }) => to === role && isDestinationPeer(to)).flatMap((flow) => planMemberRules(role, flow)),
     ]),
   }));
 }
@@ -80,7 +80,10 @@ export function planSecurityGroups(config: StackConfig, flows: readonly Flow[]):
  * Returns the rules that let members of a destination's security group reach each other, such as an RDS proxy and its
  * database, or a load balancer and its targets.
  */
-function planMemberRules(role: GroupRole, { id, protocol, fromPort, toPort }: Flow): readonly SecurityGroupRulePlan[] {
+function planMemberRules(
+  role: SecurityGroupOwner,
+  { id, protocol, fromPort, toPort }: NetworkFlow,
+): readonly SecurityGroupRulePlan[] {
   return (["ingress", "egress"] as const).map((direction) => ({
     key: `members-${protocol}-${fromPort}`,
     direction,
@@ -96,23 +99,23 @@ function planMemberRules(role: GroupRole, { id, protocol, fromPort, toPort }: Fl
 /**
  * Returns the security group rules for one direction of a flow. A peer with several CIDR blocks gets a rule for each.
  */
-function rulesOf(
+function planFlowRules(
   config: StackConfig,
   direction: "ingress" | "egress",
-  flow: Flow,
-  peer: Flow["to"],
+  flow: NetworkFlow,
+  peer: NetworkFlow["to"],
 ): readonly SecurityGroupRulePlan[] {
   const { id: flowId, protocol, fromPort, toPort, reason: description } = flow;
   const rule = { key: flowId, direction, flowId, protocol, fromPort, toPort, description };
-  if (isRole(peer) || (isDestination(peer) && flow.destination?.segment !== undefined)) {
+  if (isSecurityGroupRole(peer) || (isDestinationPeer(peer) && flow.destination?.segment !== undefined)) {
     return [{ ...rule, peer: { kind: "security-group", role: peer } }];
   }
-  if (isDestination(peer) || flow.destination !== undefined) {
+  if (isDestinationPeer(peer) || flow.destination !== undefined) {
     // The rule's key leaves out the destination's name. After a rename, Pulumi would otherwise create the same rule
     // again before it deletes the old one, and AWS rejects duplicate rules.
     return (peer === "internet" ? [ANY_CIDR] : (flow.destination?.cidrs ?? [])).map((cidr) => ({
       ...rule,
-      key: `${protocol}-${fromPort}-${cidrKey(cidr)}`,
+      key: `${protocol}-${fromPort}-${toCidrResourceKey(cidr)}`,
       peer: { kind: "cidr", cidr },
     }));
   }
@@ -122,10 +125,10 @@ function rulesOf(
     const description = "Networks of the prefix list reach applications";
     return [{ ...rule, key: `${flowId}-${id}`, description, peer: { kind: "client-list", id } }];
   }
-  return externalCidrs(config, peer).map((cidr) => ({
+  return listExternalPeerCidrs(config, peer).map((cidr) => ({
     ...rule,
     // The key of a rule for the internet needs no address, because the internet is always the same CIDR block.
-    key: peer === "internet" ? flowId : `${flowId}-${cidrKey(cidr)}`,
+    key: peer === "internet" ? flowId : `${flowId}-${toCidrResourceKey(cidr)}`,
     peer: { kind: "cidr", cidr },
   }));
 }
@@ -134,7 +137,7 @@ function rulesOf(
  * Removes duplicate rules, because AWS rejects a second rule with the same direction, protocol, ports and peer. Two
  * flows can produce the same rule, for example if a log collector listens on port 443.
  */
-function distinct(rules: readonly SecurityGroupRulePlan[]): readonly SecurityGroupRulePlan[] {
+function deduplicateRules(rules: readonly SecurityGroupRulePlan[]): readonly SecurityGroupRulePlan[] {
   const seen = new Set<string>();
   return rules.filter(({ direction, protocol, fromPort, toPort, peer }) => {
     const identity = JSON.stringify([direction, protocol, fromPort, toPort, peer]);

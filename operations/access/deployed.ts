@@ -5,36 +5,36 @@
 
 import { GetFunctionCommand, InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import {
-  CLUSTER_TARGET_VARIABLE,
+  CLUSTER_TARGET_ENV_VARIABLE,
   type ClusterTarget,
   ClusterTargetError,
   parseClusterTarget,
 } from "../../model/control-plane/cluster-target";
 import type { Plan } from "../../model/plan";
 import { createClient } from "../aws-client";
-import { retryUntilVisible } from "../aws-error";
-import { nameOf } from "../aws-failure";
-import { callDeployed, requireAccount } from "../aws-identity";
-import type { Deployed } from "../deployed";
+import { retryUntilConsistent } from "../aws-error";
+import { getErrorName } from "../aws-failure";
+import { callDeployedEnvironment, requireArnInAccount } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
-import type { Log } from "../log";
-import type { Reach } from "../reach";
+import type { OperationLogger } from "../log";
+import type { EndpointResolver } from "../reach";
 import { AwsCloud } from "../reconcile/aws-cloud";
-import { Session } from "../reconcile/session";
-import { openReach } from "./reach";
-import { API_PORT } from "./routes";
+import { ClusterSession } from "../reconcile/session";
+import type { RunningEnvironment } from "../running-environment";
+import { createNodeConnector } from "./node-connector";
+import { API_LOAD_BALANCER_PORT } from "./routes";
 
 /**
  * Opens a deployed environment for a command that runs on this machine. Call `close` on the result to end its tunnels.
  * Rejects with `ExpectedError` if the environment isn't deployed or the credentials are for another account.
  */
-export async function openDeployed(
-  loaded: Pick<Deployed, "config" | "plan">,
-  log: Log,
-  tell: (text: string) => void,
-): Promise<Deployed & { close(): Promise<void> }> {
+export async function openRunningEnvironment(
+  loaded: Pick<RunningEnvironment, "config" | "plan">,
+  log: OperationLogger,
+  notify: (text: string) => void,
+): Promise<RunningEnvironment & { close(): Promise<void> }> {
   const { plan } = loaded;
-  const target = await deployedTarget(plan);
+  const target = await readDeployedClusterTarget(plan);
   if (target.markerBucket !== plan.reconcile.target.markerBucket) {
     throw new ExpectedError(
       `the credentials are not for account ${plan.account.id}; check aws sts get-caller-identity`,
@@ -46,8 +46,8 @@ export async function openDeployed(
     ...loaded,
     target,
     dependencies,
-    session: () => Session.open(target, dependencies),
-    invoke: (name, payload) => invokeFunction(plan, name, payload ?? {}, tell),
+    session: () => ClusterSession.open(target, dependencies),
+    invoke: (name, payload) => invokeLambdaFunction(plan, name, payload ?? {}, notify),
     close,
   };
 }
@@ -58,63 +58,64 @@ export async function openDeployed(
  * answering, because it may be the node that is down. Each distinct reason is logged at most once.
  */
 export function connectToNodes(
-  loaded: Pick<Deployed, "config" | "plan">,
-  log: Log,
-): { readonly reach: Reach; close(): Promise<void> } {
-  const way = openReach(loaded);
-  const told = new Set<string>();
+  loaded: Pick<RunningEnvironment, "config" | "plan">,
+  log: OperationLogger,
+): { readonly reach: EndpointResolver; close(): Promise<void> } {
+  const connector = createNodeConnector(loaded);
+  const loggedMessages = new Set<string>();
   // A failure is not logged for an address that was reached before, because `revoke` and `rebuild` restart the nodes'
   // APIs.
   const reached = new Set<string>();
   const reach = async (host: string, port: number) => {
     const address = `${host}:${port}`;
     try {
-      const server = await (port === API_PORT ? way.api() : way.reach(host, port));
+      const server = await (port === API_LOAD_BALANCER_PORT ? connector.api() : connector.reach(host, port));
       reached.add(address);
       return server;
     } catch (error) {
       const { message } = error as Error;
-      if (!told.has(message) && !reached.has(address)) log({ step: "connect", what: `a node is down, or ${message}` });
-      told.add(message);
+      if (!loggedMessages.has(message) && !reached.has(address))
+        log({ step: "connect", what: `a node is down, or ${message}` });
+      loggedMessages.add(message);
       return { host, port };
     }
   };
-  return { reach, close: way.close };
+  return { reach, close: connector.close };
 }
 
 /**
  * Returns the description of the cluster that the last `pulumi up` stored in an environment variable of the reconcile
  * Lambda function.
  */
-export async function deployedTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
+export async function readDeployedClusterTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
   const lambda = createClient(LambdaClient, account);
-  const { Configuration } = await callDeployed(
+  const { Configuration } = await callDeployedEnvironment(
     account,
     `lambda:GetFunction of ${name}`,
     lambda.send(new GetFunctionCommand({ FunctionName: name })),
   );
-  requireAccount(account.id, Configuration?.FunctionArn);
+  requireArnInAccount(account.id, Configuration?.FunctionArn);
   try {
-    return parseClusterTarget(Configuration?.Environment?.Variables?.[CLUSTER_TARGET_VARIABLE]);
+    return parseClusterTarget(Configuration?.Environment?.Variables?.[CLUSTER_TARGET_ENV_VARIABLE]);
   } catch (error) {
     throw error instanceof ClusterTargetError ? new ExpectedError(`${name}: ${error.message}`) : error;
   }
 }
 
-const THROTTLED_MILLISECONDS = 60_000;
+const THROTTLE_RETRY_MILLISECONDS = 60_000;
 
 /** The error for a Lambda function that was invoked successfully, but whose code failed. */
-export class FunctionFailure extends ExpectedError {}
+export class LambdaFunctionError extends ExpectedError {}
 
 /**
  * Invokes a Lambda function synchronously and returns its parsed response. The function runs at most once, because only
  * invocations that Lambda rejected without running them are retried.
  */
-export async function invokeFunction(
+export async function invokeLambdaFunction(
   { account }: Plan,
   name: string,
   payload: object,
-  tell: (text: string) => void,
+  notify: (text: string) => void,
 ): Promise<unknown> {
   // Lambda responds only when the function ends, after at most 900 s. The requests "look" and "health" get a shorter
   // timeout, because they only read and take seconds.
@@ -127,18 +128,18 @@ export async function invokeFunction(
   // of 0 it never ends.
   const start = Date.now();
   const shouldWait = (error: unknown): boolean => {
-    if (nameOf(error) === "TooManyRequestsException") return Date.now() - start < THROTTLED_MILLISECONDS;
-    if (!["ResourceNotReadyException", "ResourceConflictException"].includes(nameOf(error))) return false;
-    if (!isWaiting) tell(`Waiting for Lambda to activate ${name}, which can take minutes.`);
+    if (getErrorName(error) === "TooManyRequestsException") return Date.now() - start < THROTTLE_RETRY_MILLISECONDS;
+    if (!["ResourceNotReadyException", "ResourceConflictException"].includes(getErrorName(error))) return false;
+    if (!isWaiting) notify(`Waiting for Lambda to activate ${name}, which can take minutes.`);
     isWaiting = true;
     return true;
   };
-  const { FunctionError, Payload } = await callDeployed(
+  const { FunctionError, Payload } = await callDeployedEnvironment(
     account,
     `lambda:InvokeFunction of ${name}`,
-    retryUntilVisible(() => lambda.send(command), shouldWait, 600),
+    retryUntilConsistent(() => lambda.send(command), shouldWait, 600),
   );
   const answer: unknown = JSON.parse(Payload?.transformToString() ?? "null");
   if (FunctionError === undefined) return answer;
-  throw new FunctionFailure(`${name}: ${(answer as { readonly errorMessage: string }).errorMessage}`);
+  throw new LambdaFunctionError(`${name}: ${(answer as { readonly errorMessage: string }).errorMessage}`);
 }

@@ -14,27 +14,30 @@ import type { KubernetesAccessPlan } from "../../model/access";
  * - `silent`: there was no answer in time
  * - `other`: the server has another certificate or doesn't use TLS, and the value is the code of the TLS error
  */
-export type Answer = "api" | "closed" | "broken" | "silent" | { readonly other: string };
+export type HandshakeResult = "api" | "closed" | "broken" | "silent" | { readonly other: string };
 
 /** The address to probe, with the server name and the CA that identify the cluster's API server. */
-export interface Server extends Pick<KubernetesAccessPlan, "serverName"> {
+export interface HandshakeTarget extends Pick<KubernetesAccessPlan, "serverName"> {
   readonly host: string;
   readonly port: number;
   /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
 }
 
-const TLS_ERROR = /^(?:ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|EPROTO)/;
+const TLS_ERROR_CODES = /^(?:ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|EPROTO)/;
 
 /**
  * Attempts a TLS handshake to find out whether the cluster's API server listens at an address. The promise never
  * rejects.
  */
-export function answerOf({ host, port, serverName, authority }: Server, milliseconds: number): Promise<Answer> {
+export function probeApiServer(
+  { host, port, serverName, authority }: HandshakeTarget,
+  milliseconds: number,
+): Promise<HandshakeResult> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, servername: serverName, ca: authority, minVersion: "TLSv1.2" });
     const timer = setTimeout(() => end("silent"), milliseconds);
-    const end = (answer: Answer) => {
+    const end = (answer: HandshakeResult) => {
       clearTimeout(timer);
       socket.destroy();
       resolve(answer);
@@ -43,7 +46,7 @@ export function answerOf({ host, port, serverName, authority }: Server, millisec
     socket.once("close", () => end("broken"));
     socket.on("error", ({ code = "" }: NodeJS.ErrnoException) => {
       if (code === "ECONNREFUSED") end("closed");
-      else end(TLS_ERROR.test(code) ? { other: code } : "broken");
+      else end(TLS_ERROR_CODES.test(code) ? { other: code } : "broken");
     });
   });
 }

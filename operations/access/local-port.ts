@@ -4,39 +4,39 @@
  */
 import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
-import type { AwsLookups } from "./aws-lookups";
-import { answerOf } from "./handshake";
-import { tellCaller, tellEnd } from "./relay";
-import { findRoute, type Route } from "./routes";
+import type { ClusterAccessLookups } from "./aws-lookups";
+import { probeApiServer } from "./handshake";
+import { registerRelayCaller, requestRelayStop } from "./relay";
+import { type ApiRoute, findApiRoute } from "./routes";
 
-const LONGEST_MILLISECONDS = 18_000;
+const OPEN_TIMEOUT_MILLISECONDS = 18_000;
 
 /** Starts the background relay process that listens on the local port, and writes to its log. */
-export interface Listener {
+export interface RelayLauncher {
   /** The ID of the process that uses the API. The relay stays open for as long as this process runs. */
   readonly caller: number;
-  start(port: number, route: Route): Promise<void>;
+  start(port: number, route: ApiRoute): Promise<void>;
   log(text: string): void;
 }
 
-export interface LocalPortArgs {
+export interface LocalApiPortArgs {
   readonly plan: Plan;
-  readonly aws: AwsLookups;
+  readonly aws: ClusterAccessLookups;
   /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
-  readonly listener: Listener;
+  readonly listener: RelayLauncher;
 }
 
 /**
  * Makes sure that the Kubernetes API answers at its local port, and starts or replaces the relay process if necessary.
  * Rejects with `ExpectedError` if the API can't be reached.
  */
-export async function openLocalPort({ plan, aws, authority, listener }: LocalPortArgs): Promise<void> {
+export async function openLocalApiPort({ plan, aws, authority, listener }: LocalApiPortArgs): Promise<void> {
   const { localPort: port, serverName } = plan.access.kubernetes;
-  const end = Date.now() + LONGEST_MILLISECONDS;
+  const end = Date.now() + OPEN_TIMEOUT_MILLISECONDS;
   for (;;) {
     const left = end - Date.now();
-    const answer = left > 0 ? await answerOf({ host: "127.0.0.1", port, serverName, authority }, left) : "silent";
+    const answer = left > 0 ? await probeApiServer({ host: "127.0.0.1", port, serverName, authority }, left) : "silent";
     if (typeof answer === "object") {
       throw new ExpectedError(
         `the server on port ${port} of this machine could not be verified as the cluster's API (${answer.other}); if it is another program, stop it (lsof -i :${port})`,
@@ -44,19 +44,19 @@ export async function openLocalPort({ plan, aws, authority, listener }: LocalPor
     }
     switch (answer) {
       case "api":
-        return await tellCaller(port, listener.caller);
+        return await registerRelayCaller(port, listener.caller);
       case "closed":
-        await listener.start(port, await findRoute(plan, aws, authority));
+        await listener.start(port, await findApiRoute(plan, aws, authority));
         break;
       case "broken":
         // The relay could not reconnect to the API, so it is stopped. The next iteration looks for another route, or
         // reports why there is none.
         listener.log("the listening process has lost the API; starting another");
-        await tellEnd(port);
+        await requestRelayStop(port);
         break;
       case "silent":
         throw new ExpectedError(
-          `the Kubernetes API did not answer within ${LONGEST_MILLISECONDS / 1000} s; check that the control plane nodes are running, and try again`,
+          `the Kubernetes API did not answer within ${OPEN_TIMEOUT_MILLISECONDS / 1000} s; check that the control plane nodes are running, and try again`,
         );
     }
   }

@@ -2,26 +2,26 @@
  * Gives an administrator access to the Kubernetes API: an open connection, and a client certificate that is signed in
  * memory with the cluster's CA.
  */
-import { OPERATORS_PREFIX } from "../../model/kubernetes/people";
+import { OPERATORS_GROUP_PREFIX } from "../../model/kubernetes/user-permissions";
 import type { Plan } from "../../model/plan";
-import { type CertificateAndKey, joinTrusted, type SecretsBundle } from "../../pki/bundle";
-import { clientCertificate } from "../../pki/client-certificate";
-import { deriveControlPlaneToken, digestToken } from "../../pki/join-tokens";
-import type { Deployed } from "../deployed";
-import { ask, type KubernetesApi } from "../kubernetes/api";
-import { AwsLookups } from "./aws-lookups";
-import { type Listener, openLocalPort } from "./local-port";
+import { type CertificateAndKey, joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import { deriveControlPlaneJoinToken, digestControlPlaneToken } from "../../pki/join-tokens";
+import { type KubernetesApiConnection, sendKubernetesRequest } from "../kubernetes/api";
+import type { RunningEnvironment } from "../running-environment";
+import { ClusterAccessLookups } from "./aws-lookups";
+import { openLocalApiPort, type RelayLauncher } from "./local-port";
 
 /**
  * The lifetime of the client certificate. It is longer than any run, because client-go closes every connection when it
  * gets a new certificate.
  */
-const HOURS = 12;
-const OWNERSHIP_POLICY =
+const CERTIFICATE_HOURS = 12;
+const OWNERSHIP_POLICY_PATH =
   "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/what-palisade-makes-stays-palisades";
 
 /** An administrator's credentials for the Kubernetes API at its local port. */
-export interface Operator {
+export interface OperatorCredentials {
   readonly plan: Plan;
   /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
@@ -34,18 +34,18 @@ export interface Operator {
  * Opens the API's local port, and signs an administrator's client certificate with the CA from the secrets bundle.
  * Rejects with `ExpectedError` if this machine can't call the API.
  */
-export async function openAsOperator(
-  { config, plan }: Pick<Deployed, "config" | "plan">,
-  listener: Listener,
-): Promise<Operator> {
-  const aws = new AwsLookups(config);
+export async function openApiAsOperator(
+  { config, plan }: Pick<RunningEnvironment, "config" | "plan">,
+  listener: RelayLauncher,
+): Promise<OperatorCredentials> {
+  const aws = new ClusterAccessLookups(config);
   const bundle = await aws.bundle();
-  const authority = joinTrusted(bundle, "k8s");
+  const authority = joinTrustedCaCertificates(bundle, "k8s");
   const now = new Date();
-  await openLocalPort({ plan, aws, authority, listener });
+  await openLocalApiPort({ plan, aws, authority, listener });
   const { localPort: port, serverName: name } = plan.access.kubernetes;
-  const client = await signOperator(bundle, { server: { host: "127.0.0.1", port }, name, authority }, now);
-  return { plan, authority, client, until: new Date(now.getTime() + HOURS * 3_600_000) };
+  const client = await signOperatorCertificate(bundle, { server: { host: "127.0.0.1", port }, name, authority }, now);
+  return { plan, authority, client, until: new Date(now.getTime() + CERTIFICATE_HOURS * 3_600_000) };
 }
 
 /**
@@ -55,22 +55,22 @@ export async function openAsOperator(
  * for system:masters instead, which can't be revoked. The `pulumi up` that creates, upgrades or repairs those objects
  * needs that fallback.
  */
-export async function signOperator(
+export async function signOperatorCertificate(
   bundle: SecretsBundle,
-  api: Omit<KubernetesApi, "client">,
+  api: Omit<KubernetesApiConnection, "client">,
   now: Date,
 ): Promise<CertificateAndKey> {
   const sign = (group: string): Promise<CertificateAndKey> =>
-    clientCertificate({
+    issueClientCertificateAndKey({
       authority: bundle.certs.k8s,
       commonName: "palisade-operator",
       organizations: [group],
       now,
-      hours: HOURS,
+      hours: CERTIFICATE_HOURS,
     });
-  const client = await sign(OPERATORS_PREFIX + digestToken(deriveControlPlaneToken(bundle)));
-  const answer = await ask({ ...api, client }, "GET", OWNERSHIP_POLICY).catch(() => undefined);
+  const client = await sign(OPERATORS_GROUP_PREFIX + digestControlPlaneToken(deriveControlPlaneJoinToken(bundle)));
+  const answer = await sendKubernetesRequest({ ...api, client }, "GET", OWNERSHIP_POLICY_PATH).catch(() => undefined);
   const isForbiddenOrMissing = answer?.status === 403 || answer?.status === 404;
-  const policyLacksGroup = answer?.status === 200 && !answer.text.includes(`'${OPERATORS_PREFIX}'`);
+  const policyLacksGroup = answer?.status === 200 && !answer.text.includes(`'${OPERATORS_GROUP_PREFIX}'`);
   return isForbiddenOrMissing || policyLacksGroup ? await sign("system:masters") : client;
 }

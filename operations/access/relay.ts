@@ -3,27 +3,27 @@
  * need it.
  */
 import { createServer, connect as dial, type Server, type Socket } from "node:net";
-import { isRunning } from "../processes";
+import { isProcessRunning } from "../processes";
 import type { HostAndPort } from "../reach";
 
 /** The host and port that this machine connects to: a server's own address, or the local end of a tunnel. */
-export type Place = HostAndPort;
+export type TcpEndpoint = HostAndPort;
 
 /** The relay's connection to the Kubernetes API, which is either direct or a tunnel through the bastion. */
-export interface Upstream {
+export interface RelayUpstream {
   /**
    * Returns the endpoint at which the API is currently reachable. It reopens a tunnel that is down, and rejects if that
    * fails.
    */
-  place(): Promise<Place>;
+  getEndpoint(): Promise<TcpEndpoint>;
   /** Reports that an endpoint that this upstream returned no longer works. */
-  lost(place: Place): Promise<void>;
+  lost(endpoint: TcpEndpoint): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface RelayOptions {
   readonly port: number;
-  readonly upstream: Upstream;
+  readonly upstream: RelayUpstream;
   /** The relay stops after this time without a connection, unless a registered caller process is still running. */
   readonly idleMilliseconds: number;
   readonly log: (text: string) => void;
@@ -34,27 +34,27 @@ export interface RelayOptions {
  * command.
  */
 const TLS_HANDSHAKE = 0x16;
-const CALLER = "caller ";
-const END = "end";
+const CALLER_COMMAND = "caller ";
+const END_COMMAND = "end";
 
 /**
  * Registers a process that calls the API through the relay, so that the relay runs until that process has ended. This
  * is necessary because client-go asks for a credential once and then reconnects for hours.
  */
-export function tellCaller(port: number, pid: number): Promise<void> {
-  return tell(port, `${CALLER}${pid}`);
+export function registerRelayCaller(port: number, pid: number): Promise<void> {
+  return sendRelayCommand(port, `${CALLER_COMMAND}${pid}`);
 }
 
 /**
  * Asks the relay at a port to stop. Use it when the relay's connection no longer works, so that a new relay can use
  * another route.
  */
-export function tellEnd(port: number): Promise<void> {
-  return tell(port, END);
+export function requestRelayStop(port: number): Promise<void> {
+  return sendRelayCommand(port, END_COMMAND);
 }
 
 /** Sends a control command to the relay at a port, and resolves when the connection has closed. */
-function tell(port: number, command: string): Promise<void> {
+function sendRelayCommand(port: number, command: string): Promise<void> {
   return new Promise((resolve) => {
     const socket = dial({ host: "127.0.0.1", port });
     // Connection errors are ignored, because the relay may have just stopped.
@@ -66,11 +66,11 @@ function tell(port: number, command: string): Promise<void> {
 }
 
 /** How long the relay waits for the API's first bytes. A TLS server answers the client's first message at once. */
-const ANSWER_MILLISECONDS = 5_000;
-const ATTEMPTS = 2;
+const ANSWER_TIMEOUT_MILLISECONDS = 5_000;
+const FORWARD_ATTEMPTS = 2;
 
 /** A TCP server on 127.0.0.1 that forwards TLS connections to the Kubernetes API, and stops when nobody needs it. */
-export class Relay {
+export class KubernetesApiRelay {
   /** Resolves when the relay has stopped and cleaned up. */
   readonly ended: Promise<void>;
   private readonly options: RelayOptions;
@@ -90,8 +90,8 @@ export class Relay {
   }
 
   /** Starts a relay on its port. Rejects with the operating system's error if the port is in use. */
-  static async listen(options: RelayOptions): Promise<Relay> {
-    const relay = new Relay(options);
+  static async listen(options: RelayOptions): Promise<KubernetesApiRelay> {
+    const relay = new KubernetesApiRelay(options);
     await new Promise<void>((resolve, reject) => {
       relay.server.once("error", reject);
       relay.server.listen({ host: "127.0.0.1", port: options.port }, resolve);
@@ -119,7 +119,7 @@ export class Relay {
     const { idleMilliseconds } = this.options;
     clearTimeout(this.idle);
     this.idle = setTimeout(() => {
-      if ([...this.callers].some(isRunning)) this.waitForClients();
+      if ([...this.callers].some(isProcessRunning)) this.waitForClients();
       else void this.end(`no connection for ${idleMilliseconds / 1000} s, and no caller is running`);
     }, idleMilliseconds);
   }
@@ -134,15 +134,15 @@ export class Relay {
     });
     client.once("data", (first: Buffer) => {
       client.pause();
-      if (first[0] !== TLS_HANDSHAKE) this.obey(client, first.toString("latin1"));
+      if (first[0] !== TLS_HANDSHAKE) this.handleCommand(client, first.toString("latin1"));
       else this.forward(client, first).catch((error: unknown) => this.fail(client, error));
     });
   }
 
-  private obey(client: Socket, command: string): void {
+  private handleCommand(client: Socket, command: string): void {
     client.destroy();
-    if (command === END) void this.end("on request");
-    else if (command.startsWith(CALLER)) this.callers.add(Number(command.slice(CALLER.length)));
+    if (command === END_COMMAND) void this.end("on request");
+    else if (command.startsWith(CALLER_COMMAND)) this.callers.add(Number(command.slice(CALLER_COMMAND.length)));
   }
 
   /**
@@ -159,12 +159,12 @@ export class Relay {
    * is buffered, and sent again through a new tunnel if the API doesn't answer.
    */
   private async forward(client: Socket, first: Buffer): Promise<void> {
-    const said = [first];
-    for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      const place = await this.options.upstream.place();
-      if (await join(client, dial({ ...place }), said)) return;
+    const sentChunks = [first];
+    for (let attempt = 1; attempt <= FORWARD_ATTEMPTS; attempt++) {
+      const endpoint = await this.options.upstream.getEndpoint();
+      if (await pipeAfterFirstAnswer(client, dial({ ...endpoint }), sentChunks)) return;
       this.options.log("lost the connection to the API");
-      await this.options.upstream.lost(place);
+      await this.options.upstream.lost(endpoint);
     }
     throw new Error("reconnected, but the API does not answer");
   }
@@ -175,10 +175,10 @@ export class Relay {
  * answer and the client is still connected. `sentChunks` then contains everything that the client has sent, for a
  * retry.
  */
-function join(client: Socket, server: Socket, said: Buffer[]): Promise<boolean> {
+function pipeAfterFirstAnswer(client: Socket, server: Socket, sentChunks: Buffer[]): Promise<boolean> {
   return new Promise((resolve) => {
     const keep = (part: Buffer) => {
-      said.push(part);
+      sentChunks.push(part);
       server.write(part);
     };
     const settle = () => {
@@ -192,7 +192,7 @@ function join(client: Socket, server: Socket, said: Buffer[]): Promise<boolean> 
       // A client that has disconnected counts as done, because there is nothing to retry.
       resolve(client.destroyed);
     };
-    const timer = setTimeout(giveUp, ANSWER_MILLISECONDS);
+    const timer = setTimeout(giveUp, ANSWER_TIMEOUT_MILLISECONDS);
     server.on("error", () => {});
     server.once("close", giveUp);
     client.once("close", giveUp);
@@ -204,7 +204,7 @@ function join(client: Socket, server: Socket, said: Buffer[]): Promise<boolean> 
       client.pipe(server).pipe(client);
       resolve(true);
     });
-    for (const part of said) server.write(part);
+    for (const part of sentChunks) server.write(part);
     client.on("data", keep).resume();
   });
 }

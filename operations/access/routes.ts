@@ -1,82 +1,95 @@
 /** Finds the route from this machine to the Kubernetes API: directly to its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import type { AwsLookups } from "./aws-lookups";
-import { answerOf } from "./handshake";
-import type { Place, Upstream } from "./relay";
-import { missingTools, Session, type SessionTarget } from "./session";
+import type { ClusterAccessLookups } from "./aws-lookups";
+import { probeApiServer } from "./handshake";
+import type { RelayUpstream, TcpEndpoint } from "./relay";
+import { BastionTunnel, type BastionTunnelTarget, listMissingTunnelTools } from "./session";
 
 /** The route to the Kubernetes API: an endpoint that this machine reaches directly, or a tunnel through the bastion. */
-export type Route = { readonly direct: Place } | { readonly session: SessionTarget };
+export type ApiRoute = { readonly direct: TcpEndpoint } | { readonly session: BastionTunnelTarget };
 
 /**
  * The timeout for probing a direct route. It is short, because a connection to an unreachable address would otherwise
  * hang for minutes.
  */
-const DIRECT_MILLISECONDS = 1_000;
-export const API_PORT = 6443;
+const DIRECT_TIMEOUT_MILLISECONDS = 1_000;
+export const API_LOAD_BALANCER_PORT = 6443;
 
 /**
  * Finds a route to the Kubernetes API, and prefers a direct one to a tunnel through the bastion. Rejects with
  * `ExpectedError` if there is no route.
  */
-export async function findRoute(plan: Plan, aws: AwsLookups, authority: string): Promise<Route> {
+export async function findApiRoute(plan: Plan, aws: ClusterAccessLookups, authority: string): Promise<ApiRoute> {
   const addresses = await aws.balancerAddresses(plan);
-  const direct = await firstApi(plan, addresses, authority);
+  const direct = await findDirectEndpoint(plan, addresses, authority);
   if (direct !== undefined) return { direct };
   if (addresses.length === 0) {
-    throw new ExpectedError(`the Kubernetes API has no load balancer yet; run ${spellCommand("up", plan.environment)}`);
+    throw new ExpectedError(
+      `the Kubernetes API has no load balancer yet; run ${formatCliCommand("up", plan.environment)}`,
+    );
   }
   // The search for bastions comes last, because it can fail during a zone's outage and a direct route needs none.
   const bastions = await aws.bastions(plan);
-  const missing = missingTools();
+  const missing = listMissingTunnelTools();
   if (bastions.length > 0 && missing.length === 0) {
-    return { session: tunnelTo(plan, bastions, plan.access.kubernetes.serverName, API_PORT) };
+    return {
+      session: buildBastionTunnelTarget(plan, bastions, plan.access.kubernetes.serverName, API_LOAD_BALANCER_PORT),
+    };
   }
-  const ways = waysIn(plan, bastions, missing).join(", or ");
-  throw new ExpectedError(`this machine cannot reach the Kubernetes API; ${ways}`);
+  const methods = listAccessAdvice(plan, bastions, missing).join(", or ");
+  throw new ExpectedError(`this machine cannot reach the Kubernetes API; ${methods}`);
 }
 
 /** Returns the first of the addresses at which the cluster's API server answers, or undefined if there is none. */
-async function firstApi({ access }: Plan, addresses: readonly string[], authority: string): Promise<Place | undefined> {
+async function findDirectEndpoint(
+  { access }: Plan,
+  addresses: readonly string[],
+  authority: string,
+): Promise<TcpEndpoint | undefined> {
   const { serverName } = access.kubernetes;
-  const places = addresses.map((host) => ({ host, port: API_PORT }));
+  const endpoints = addresses.map((host) => ({ host, port: API_LOAD_BALANCER_PORT }));
   const answers = await Promise.all(
-    places.map((place) => answerOf({ ...place, serverName, authority }, DIRECT_MILLISECONDS)),
+    endpoints.map((endpoint) => probeApiServer({ ...endpoint, serverName, authority }, DIRECT_TIMEOUT_MILLISECONDS)),
   );
-  return places[answers.indexOf("api")];
+  return endpoints[answers.indexOf("api")];
 }
 
 /** Returns the actions that would let the user reach the Kubernetes API, for an error message. */
-function waysIn(plan: Plan, bastions: readonly string[], missing: readonly string[]): readonly string[] {
+function listAccessAdvice(plan: Plan, bastions: readonly string[], missing: readonly string[]): readonly string[] {
   const toBastion = bastions.length === 0 ? "start the bastion" : `install ${missing.join(" and ")}`;
-  const ways = [...waysBesidesBastion(plan), ...(plan.access.bastion === undefined ? [] : [toBastion])];
-  return ways.length === 0 ? ["run this from inside the VPC"] : ways;
+  const methods = [...listNonBastionAccessMethods(plan), ...(plan.access.bastion === undefined ? [] : [toBastion])];
+  return methods.length === 0 ? ["run this from inside the VPC"] : methods;
 }
 
 /** Returns the configured access methods other than the bastion, each phrased as an instruction for the user. */
-export function waysBesidesBastion({ access, facts }: Plan): readonly string[] {
+export function listNonBastionAccessMethods({ access, facts }: Plan): readonly string[] {
   // The Client VPN is not suggested in CI, because a pipeline can't sign in to a VPN.
-  const hasPerson = (process.env["CI"] ?? "") === "";
+  const isInteractive = (process.env["CI"] ?? "") === "";
   return [
-    ...(access.clientVpn === undefined || !hasPerson ? [] : ["connect to the environment's Client VPN"]),
+    ...(access.clientVpn === undefined || !isInteractive ? [] : ["connect to the environment's Client VPN"]),
     ...(facts.adminCidrs.length === 0 ? [] : ["run this from a network in access.adminCidrs"]),
     ...(facts.apiAllowListCidrs.length === 0 ? [] : ["run this from a network in access.api.cidrs"]),
   ];
 }
 
 /** Creates the connection that a relay forwards to, for a direct route or for a route through the bastion. */
-export function upstreamOf(route: Route, log: (text: string) => void): Upstream {
+export function createRelayUpstream(route: ApiRoute, log: (text: string) => void): RelayUpstream {
   if ("session" in route) return connectThroughBastion(route.session, log);
-  return { place: async () => route.direct, lost: async () => {}, close: async () => {} };
+  return { getEndpoint: async () => route.direct, lost: async () => {}, close: async () => {} };
 }
 
 /**
  * Returns the parameters of a Session Manager tunnel through the bastion to a host name or address of the environment.
  * Throws `ExpectedError` if the plan has no bastion.
  */
-export function tunnelTo(plan: Plan, bastions: readonly string[], host: string, port: number): SessionTarget {
+export function buildBastionTunnelTarget(
+  plan: Plan,
+  bastions: readonly string[],
+  host: string,
+  port: number,
+): BastionTunnelTarget {
   const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === "tunnel");
   if (document === undefined) throw new ExpectedError("the environment has no bastion; set access.bastion");
   return { region: plan.account.region, bastions, document: document.name, host, port };
@@ -86,27 +99,27 @@ export function tunnelTo(plan: Plan, bastions: readonly string[], host: string, 
  * Creates an upstream whose connections all share one Session Manager session. The session is opened for the first
  * connection, and reopened when it breaks.
  */
-function connectThroughBastion(target: SessionTarget, log: (text: string) => void): Upstream {
-  let current: Promise<Session> | undefined;
-  const open = async (): Promise<Session> => {
+function connectThroughBastion(target: BastionTunnelTarget, log: (text: string) => void): RelayUpstream {
+  let current: Promise<BastionTunnel> | undefined;
+  const open = async (): Promise<BastionTunnel> => {
     log(`opening a session through ${target.bastions.join(" or ")}`);
-    const session = await Session.open(target);
-    log(`session open on port ${session.place.port}`);
+    const session = await BastionTunnel.open(target);
+    log(`session open on port ${session.localEndpoint.port}`);
     return session;
   };
   return {
-    async place() {
+    async getEndpoint() {
       const former = current;
       const session = await former?.catch(() => undefined);
       if (!session?.isOpen && current === former) current = undefined;
       current ??= open();
-      return (await current).place;
+      return (await current).localEndpoint;
     },
-    async lost(place) {
+    async lost(endpoint) {
       const former = current;
       const session = await former;
       // Nothing is closed if another connection has already opened a new session.
-      if (session?.place !== place) return;
+      if (session?.localEndpoint !== endpoint) return;
       if (current === former) current = undefined;
       await session.close();
     },

@@ -7,13 +7,13 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "../../pki/attempt";
-import { spellDocs } from "../../policy/spelling";
+import { tryOrUndefined } from "../../pki/attempt";
+import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import type { Place } from "./relay";
+import type { TcpEndpoint } from "./relay";
 
 /** The parameters of a Session Manager tunnel: the bastions to try, and the host and port to forward to. */
-export interface SessionTarget {
+export interface BastionTunnelTarget {
   readonly region: string;
   /** The instance IDs of the bastions. There is at least one. */
   readonly bastions: readonly string[];
@@ -24,38 +24,38 @@ export interface SessionTarget {
   readonly port: number;
 }
 
-const TOOLS: Readonly<Record<string, string>> = {
+const TUNNEL_TOOLS: Readonly<Record<string, string>> = {
   aws: "the AWS CLI 2 (https://docs.aws.amazon.com/cli/latest/userguide/getting-started-install.html)",
   "session-manager-plugin":
     "the Session Manager plugin (https://docs.aws.amazon.com/systems-manager/latest/userguide/session-manager-working-with-install-plugin.html)",
 };
 
 /** Returns the tools that a tunnel needs and that are not on PATH, each with a link to its installation guide. */
-export function missingTools(): readonly string[] {
+export function listMissingTunnelTools(): readonly string[] {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
-  return Object.entries(TOOLS)
+  return Object.entries(TUNNEL_TOOLS)
     .filter(([name]) => !folders.some((folder) => folder !== "" && existsSync(join(folder, name))))
     .map(([, text]) => text);
 }
 
-const OPENED = /\bPort (\d+) opened for session/i;
+const PORT_OPENED_PATTERN = /\bPort (\d+) opened for session/i;
 const OPENING_MILLISECONDS = 15_000;
 /** How long a session to one bastion may take to open before the next bastion is tried too. */
 const HEAD_START_MILLISECONDS = 3_000;
 const ENDING_MILLISECONDS = 3_000;
 
 /** A Session Manager port forwarding session through a bastion, which runs as a child process of the AWS CLI. */
-export class Session {
+export class BastionTunnel {
   /** The local end of the tunnel, on this machine. */
-  readonly place: Place;
+  readonly localEndpoint: TcpEndpoint;
   readonly close: () => Promise<void>;
   private readonly child: ChildProcess;
 
   private constructor(port: number, child: ChildProcess, ended: Promise<unknown>) {
     // The plugin listens on "localhost", which may be IPv4 or IPv6.
-    this.place = { host: "localhost", port };
+    this.localEndpoint = { host: "localhost", port };
     this.child = child;
-    this.close = () => endGroup(child, ended);
+    this.close = () => endProcessGroup(child, ended);
   }
 
   get isOpen(): boolean {
@@ -66,12 +66,12 @@ export class Session {
    * Opens a tunnel through the first bastion that opens a port. The attempts overlap, because a session to a bastion in
    * a failed zone may hang instead of failing. Rejects with an `ExpectedError` that quotes the AWS CLI.
    */
-  static async open(target: SessionTarget): Promise<Session> {
+  static async open(target: BastionTunnelTarget): Promise<BastionTunnel> {
     const decided = new AbortController();
-    const attempts: Promise<Session>[] = [];
+    const attempts: Promise<BastionTunnel>[] = [];
     for (const bastion of target.bastions) {
       if (decided.signal.aborted) break;
-      attempts.push(Session.openThrough(bastion, target, decided));
+      attempts.push(BastionTunnel.openThrough(bastion, target, decided));
       await Promise.race([Promise.allSettled(attempts), sleep(HEAD_START_MILLISECONDS, undefined, { ref: false })]);
     }
     // All attempts must have settled before returning, so that no AWS CLI process is left behind.
@@ -79,7 +79,11 @@ export class Session {
     return await Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
   }
 
-  private static async openThrough(bastion: string, target: SessionTarget, decided: AbortController): Promise<Session> {
+  private static async openThrough(
+    bastion: string,
+    target: BastionTunnelTarget,
+    decided: AbortController,
+  ): Promise<BastionTunnel> {
     const parameters = { host: [target.host], portNumber: [String(target.port)], localPortNumber: ["0"] };
     const child = spawn(
       "aws",
@@ -93,12 +97,12 @@ export class Session {
     );
     const ended = once(child, "exit").catch(() => undefined);
     try {
-      const port = await openedPort(child, decided.signal);
+      const port = await waitForOpenedPort(child, decided.signal);
       decided.signal.throwIfAborted();
       decided.abort();
-      return new Session(port, child, ended);
+      return new BastionTunnel(port, child, ended);
     } catch (error) {
-      await endGroup(child, ended);
+      await endProcessGroup(child, ended);
       throw error;
     }
   }
@@ -108,15 +112,15 @@ export class Session {
  * Waits until the Session Manager plugin prints its local port, and returns the port. Later output is read and dropped,
  * because a full pipe would block the plugin.
  */
-function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
+function waitForOpenedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
     let printed = "";
     const fail = (what: string) => {
       clearTimeout(timer);
-      const said = printed.trim().split("\n").at(-1) ?? "";
+      const lastLine = printed.trim().split("\n").at(-1) ?? "";
       reject(
         new ExpectedError(
-          `aws ssm start-session ${what}${said === "" ? "" : `: ${said}`}; check that the role may open sessions (${spellDocs("docs/guides/iam.md")}), and that the bastion is running`,
+          `aws ssm start-session ${what}${lastLine === "" ? "" : `: ${lastLine}`}; check that the role may open sessions (${formatDocsPath("docs/guides/iam.md")}), and that the bastion is running`,
         ),
       );
     };
@@ -127,7 +131,7 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding("utf8").on("data", (text: string) => {
         printed = `${printed}${text}`.slice(-4096);
-        const port = OPENED.exec(printed)?.[1];
+        const port = PORT_OPENED_PATTERN.exec(printed)?.[1];
         if (port === undefined) return;
         clearTimeout(timer);
         resolve(Number(port));
@@ -143,7 +147,7 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
  * Ends the process group of a session. It sends SIGINT first, so that the plugin can close the session in AWS, and then
  * kills what is still running.
  */
-async function endGroup(child: ChildProcess, ended: Promise<unknown>): Promise<void> {
+async function endProcessGroup(child: ChildProcess, ended: Promise<unknown>): Promise<void> {
   signalGroup(child, "SIGINT");
   const timer = setTimeout(() => signalGroup(child, "SIGKILL"), ENDING_MILLISECONDS);
   await ended;
@@ -154,5 +158,5 @@ async function endGroup(child: ChildProcess, ended: Promise<unknown>): Promise<v
 
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   // Errors are ignored, because the process group may already be empty.
-  if (pid !== undefined) attempt(() => process.kill(-pid, signal));
+  if (pid !== undefined) tryOrUndefined(() => process.kill(-pid, signal));
 }

@@ -5,21 +5,21 @@
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { type Bytes, encryptedStream, type KeyService } from "../../pki/age-stream";
-import { signManifest } from "../../pki/backup-signature";
-import { retireAccepted, type SecretsBundle } from "../../pki/bundle";
+import { type AgeKeyWrappingService, type ByteStream, encryptAgeStream } from "../../pki/age-stream";
+import { signBackupManifest } from "../../pki/backup-signature";
+import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { spellCommand } from "../../policy/spelling";
-import type { Log } from "../log";
-import { clusterKey } from "../reconcile/cluster-identity";
+import { formatCliCommand } from "../../policy/spelling";
+import type { OperationLogger } from "../log";
+import { digestClusterId } from "../reconcile/cluster-identity";
 import { StepError } from "../step-error";
-import { reasonOf } from "../talos/client";
-import { SnapshotCheck } from "./snapshot-check";
-import type { BackupName, BackupStore, Manifest } from "./store";
+import { describeTalosError } from "../talos/client";
+import { SnapshotChecksumVerifier } from "./snapshot-check";
+import type { BackupManifest, BackupName, BackupStore } from "./store";
 
 /** The settings, keys and clients that `saveBackup` needs. */
-export interface BackupWork {
-  readonly about: Pick<Manifest, "environment" | "talos" | "kubernetes">;
+export interface BackupContext {
+  readonly about: Pick<BackupManifest, "environment" | "talos" | "kubernetes">;
   readonly bundle: SecretsBundle;
   readonly recipients: readonly string[];
   readonly secretsRecipients: readonly string[];
@@ -32,11 +32,11 @@ export interface BackupWork {
    */
   readonly raftIndexOf: (address: string) => Promise<number>;
   /** Streams an etcd snapshot from the node at this address. */
-  readonly snapshotOf: (address: string) => Bytes;
+  readonly snapshotOf: (address: string) => ByteStream;
   /** An additional key for which the snapshot is encrypted, so that the restore test can decrypt it. */
-  readonly testKey: KeyService;
+  readonly testKey: AgeKeyWrappingService;
   readonly store: BackupStore;
-  readonly log: Log;
+  readonly log: OperationLogger;
 }
 
 /** A backup that was just written, with the size of its snapshot and the key that signed it. */
@@ -49,44 +49,44 @@ export interface SavedBackup extends BackupName {
  * Takes an etcd snapshot, and writes it to the bucket as an encrypted and signed backup. Throws a `StepError` if that
  * fails.
  */
-export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBackup> {
-  const { store, log, bundle } = work;
-  const backup = await nameOf(store, now);
-  const { bytes, sha256, raftIndex } = await saveSnapshot(work, backup);
+export async function saveBackup(context: BackupContext, now: Date): Promise<SavedBackup> {
+  const { store, log, bundle } = context;
+  const backup = await chooseBackupName(store, now);
+  const { bytes, sha256, raftIndex } = await saveSnapshot(context, backup);
   log({ step: "secrets", what: "begins" });
   const secrets = await buffer(
-    encryptedStream(new Blob([renderBundle(retireAccepted(bundle))]).stream(), work.secretsRecipients),
+    encryptAgeStream(new Blob([renderBundle(retireAcceptedKeySet(bundle))]).stream(), context.secretsRecipients),
   );
   await store.write(backup, "secrets", Readable.from(secrets));
-  const manifest: Manifest = {
+  const manifest: BackupManifest = {
     version: 2,
     id: backup.id,
-    ...work.about,
-    cluster: clusterKey(bundle.cluster.id),
-    snapshot: { bytes, raftIndex, sha256, recipients: [...work.recipients] },
-    secrets: { sha256: createHash("sha256").update(secrets).digest("hex"), recipients: [...work.secretsRecipients] },
+    ...context.about,
+    cluster: digestClusterId(bundle.cluster.id),
+    snapshot: { bytes, raftIndex, sha256, recipients: [...context.recipients] },
+    secrets: { sha256: createHash("sha256").update(secrets).digest("hex"), recipients: [...context.secretsRecipients] },
   };
   log({ step: "manifest", what: "begins" });
   const text = JSON.stringify(manifest, null, 2);
-  const { signer, signature } = signManifest(text, bundle);
+  const { signer, signature } = signBackupManifest(text, bundle);
   await store.write(backup, "signature", JSON.stringify({ signer, signature }));
   await store.write(backup, "manifest", text);
   log({ step: "manifest", what: "done", ...backup, bytes, signer });
   // The backup is already stored at this point. Failing raises the backup alarm, so that a wrong key in
   // `backups.signers` is found before a restore depends on it.
-  if (work.signers.length > 0 && !work.signers.includes(signer)) {
+  if (context.signers.length > 0 && !context.signers.includes(signer)) {
     throw new StepError(
       "manifest",
       undefined,
       `${backup.id} is saved, but backups.signers lacks the cluster's key, so a restore would reject it`,
-      `add ${signer}, and run ${spellCommand("up")}`,
+      `add ${signer}, and run ${formatCliCommand("up")}`,
     );
   }
   return { ...backup, bytes, signer };
 }
 
 /** Returns the ID and generation of a new backup. The first complete backup of a month is the monthly backup. */
-async function nameOf(store: BackupStore, now: Date): Promise<BackupName> {
+async function chooseBackupName(store: BackupStore, now: Date): Promise<BackupName> {
   const time = now.toISOString().replaceAll(/[-:]|\.\d+/g, "");
   const month = time.slice(0, 6);
   const hasMonthly = (await store.list("monthly")).some(({ id, isWhole }) => isWhole && id.startsWith(month));
@@ -94,27 +94,30 @@ async function nameOf(store: BackupStore, now: Date): Promise<BackupName> {
 }
 
 /** Uploads the encrypted snapshot of the first control plane node that returns a complete one. */
-async function saveSnapshot(work: BackupWork, backup: BackupName): Promise<Omit<Manifest["snapshot"], "recipients">> {
+async function saveSnapshot(
+  context: BackupContext,
+  backup: BackupName,
+): Promise<Omit<BackupManifest["snapshot"], "recipients">> {
   const reasons: string[] = [];
-  for (const node of work.controlPlanes) {
-    work.log({ step: "snapshot", node, what: "begins" });
-    const check = new SnapshotCheck();
+  for (const node of context.controlPlanes) {
+    context.log({ step: "snapshot", node, what: "begins" });
+    const check = new SnapshotChecksumVerifier();
     try {
-      const raftIndex = await work.raftIndexOf(node);
-      const encrypted = encryptedStream(check.of(work.snapshotOf(node)), work.recipients, work.testKey);
-      await work.store.write(backup, "snapshot", encrypted);
+      const raftIndex = await context.raftIndexOf(node);
+      const encrypted = encryptAgeStream(check.of(context.snapshotOf(node)), context.recipients, context.testKey);
+      await context.store.write(backup, "snapshot", encrypted);
       return { bytes: check.bytes, sha256: check.sha256, raftIndex };
     } catch (error) {
       // A `StepError` reports a failure of AWS, which would recur with another control plane node.
       if (error instanceof StepError) throw error;
-      work.log({ step: "snapshot", node, what: "failed", reason: reasonOf(error) });
-      reasons.push(`${node}: ${reasonOf(error)}`);
+      context.log({ step: "snapshot", node, what: "failed", reason: describeTalosError(error) });
+      reasons.push(`${node}: ${describeTalosError(error)}`);
     }
   }
   throw new StepError(
     "snapshot",
     undefined,
     `no control plane node returned a complete snapshot (${reasons.join("; ")})`,
-    `check etcd with ${spellCommand("reconcile --look")}`,
+    `check etcd with ${formatCliCommand("reconcile --look")}`,
   );
 }

@@ -1,15 +1,15 @@
 /** Reads the status and the snapshots of etcd members through the Talos API, for a backup. */
-import type { Bytes } from "../../pki/age-stream";
-import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
-import { clientCertificate } from "../../pki/client-certificate";
-import { used } from "../reconcile/session";
+import type { ByteStream } from "../../pki/age-stream";
+import { joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import { withTalosClient } from "../reconcile/session";
 import { TALOS_PORT, TalosClient } from "../talos/client";
 import { listCorruptMembers } from "../talos/etcd-alarms";
-import { hasLeader } from "../talos/machine-service";
-import type { BackupWork } from "./backup";
+import { isVoterWithLeader } from "../talos/machine-service";
+import type { BackupContext } from "./backup";
 
 /** The credentials and addresses with which a backup reaches the etcd members. */
-export interface MemberAccess {
+export interface EtcdMemberAccess {
   readonly bundle: SecretsBundle;
   /** The Talos role that the client certificate gets. */
   readonly role: string;
@@ -21,26 +21,26 @@ export interface MemberAccess {
 /**
  * Issues a short-lived Talos client certificate, and returns the functions with which a backup reads the etcd members.
  */
-export async function connectMembers(
-  { bundle, role, addresses, survivor }: MemberAccess,
+export async function createEtcdMemberReader(
+  { bundle, role, addresses, survivor }: EtcdMemberAccess,
   now: Date,
-): Promise<Pick<BackupWork, "controlPlanes" | "raftIndexOf" | "snapshotOf">> {
-  const authority = bundle.certs.os;
+): Promise<Pick<BackupContext, "controlPlanes" | "raftIndexOf" | "snapshotOf">> {
+  const ca = bundle.certs.os;
   const subject = { commonName: "palisade-backup", organizations: [role] };
-  const client = await clientCertificate({ authority, ...subject, now, hours: 0.25 });
+  const client = await issueClientCertificateAndKey({ authority: ca, ...subject, now, hours: 0.25 });
   const connect = (host: string): TalosClient =>
-    TalosClient.configured({ host, port: TALOS_PORT }, host, joinTrusted(bundle, "os"), client);
+    TalosClient.configured({ host, port: TALOS_PORT }, host, joinTrustedCaCertificates(bundle, "os"), client);
   return {
     controlPlanes: addresses.filter((address) => address === (survivor ?? address)),
     async raftIndexOf(host): Promise<number> {
-      const etcd = await used(connect(host), (talos) => talos.etcdStatus());
+      const etcd = await withTalosClient(connect(host), (talos) => talos.etcdStatus());
       // A member that is cut off from the others has old data, which would be stored as the newest backup.
-      if (!hasLeader(etcd) && host !== survivor) throw new Error("its member does not vote, or has no leader");
+      if (!isVoterWithLeader(etcd) && host !== survivor) throw new Error("its member does not vote, or has no leader");
       if (listCorruptMembers([{ etcd }]).includes(etcd?.memberId ?? "") && host !== survivor)
         throw new Error("etcd reports its member as corrupt");
       return Number(etcd?.raftAppliedIndex ?? 0);
     },
-    async *snapshotOf(host): Bytes {
+    async *snapshotOf(host): ByteStream {
       const talos = connect(host);
       try {
         yield* talos.etcdSnapshot();

@@ -9,30 +9,30 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import type { KeyService } from "../../pki/age-stream";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Log } from "../log";
-import { messageOf, StepError } from "../step-error";
-import type { BackupStore, TestRecord } from "./store";
-import { authenticate, establishTrust } from "./trust";
+import type { AgeKeyWrappingService } from "../../pki/age-stream";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { OperationLogger } from "../log";
+import { formatErrorMessage, StepError } from "../step-error";
+import type { BackupStore, RestoreTestRecord } from "./store";
+import { authenticateBackup, determineTrustedSigners } from "./trust";
 
 /** The settings and clients that the restore test needs. */
-export interface RestoreWork {
+export interface RestoreTestContext {
   readonly store: BackupStore;
-  readonly testKey: KeyService;
+  readonly testKey: AgeKeyWrappingService;
   readonly environment: string;
   /** The trusted signers from `backups.signers`. The list is empty if that key is not set. */
   readonly signers: readonly string[];
   /** The cluster's etcd quota, which determines whether the restored database has room for a write. */
   readonly quotaBytes: number;
-  readonly log: Log;
+  readonly log: OperationLogger;
   /** The folder that contains the `etcd` and `etcdutl` binaries. */
   readonly programs: string;
   /** A temporary folder that only this test uses. It is removed before and after the test. */
   readonly scratch: string;
 }
 
-export interface RestoreResult {
+export interface RestoreTestResult {
   readonly id: string;
   readonly bytes: number;
   /** The number of Kubernetes objects in the snapshot. */
@@ -40,26 +40,26 @@ export interface RestoreResult {
   readonly seconds: number;
 }
 
-const START_SECONDS = 300;
-const NEXT = `create and test a new backup with ${spellCommand("backups --now --test")}`;
+const ETCD_START_TIMEOUT_SECONDS = 300;
+const NEW_BACKUP_ADVICE = `create and test a new backup with ${formatCliCommand("backups --now --test")}`;
 
 /**
  * Runs the restore test, and records its outcome in the bucket for the `status` command. Throws a `StepError` if the
  * test fails.
  */
-export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
-  const record = (state: TestRecord["state"], detail: string): Promise<void> =>
-    work.store
+export async function runRestoreTest(context: RestoreTestContext): Promise<RestoreTestResult> {
+  const record = (state: RestoreTestRecord["state"], detail: string): Promise<void> =>
+    context.store
       .writeTestRecord({ at: new Date().toISOString(), state, detail })
-      .catch((error: unknown) => work.log({ step: "upload", what: "failed", reason: messageOf(error) }));
+      .catch((error: unknown) => context.log({ step: "upload", what: "failed", reason: formatErrorMessage(error) }));
   await record("started", "");
   try {
-    const result = await restoreNewest(work);
+    const result = await restoreNewest(context);
     await record("passed", `${result.id}, ${result.objects} objects`);
-    work.log({ step: "restore", what: "done", ...result });
+    context.log({ step: "restore", what: "done", ...result });
     return result;
   } catch (error) {
-    await record("failed", messageOf(error));
+    await record("failed", formatErrorMessage(error));
     throw error;
   }
 }
@@ -68,32 +68,33 @@ export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
  * Restores the newest complete backup into a temporary etcd. It does not fall back to an older backup, because users
  * need to know when the newest backup is bad.
  */
-async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
-  const { store, testKey, programs, scratch } = work;
+async function restoreNewest(context: RestoreTestContext): Promise<RestoreTestResult> {
+  const { store, testKey, programs, scratch } = context;
   const start = Date.now();
   const all = await store.list();
   // Backups with a future date are skipped. Such a backup is locked like any other, and would fail every test until it
   // expires.
   const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
-  if (backup === undefined) throw new StepError("restore", undefined, `${store.bucket} has no complete backup`, NEXT);
+  if (backup === undefined)
+    throw new StepError("restore", undefined, `${store.bucket} has no complete backup`, NEW_BACKUP_ADVICE);
   // The scratch folder may still exist, because Lambda keeps the disk of an invocation that it has stopped.
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true, mode: 0o700 });
   try {
-    const trust = await establishTrust(store, all, work.environment, work.signers);
-    const manifest = await authenticate(store, backup, trust);
+    const trust = await determineTrustedSigners(store, all, context.environment, context.signers);
+    const manifest = await authenticateBackup(store, backup, trust);
     await writeFile(join(scratch, "snapshot.db"), store.snapshot(backup, manifest, testKey));
-    const etcdutl = await executable(programs, "etcdutl", scratch);
+    const etcdutl = await copyExecutable(programs, "etcdutl", scratch);
     await promisify(execFile)(etcdutl, ["snapshot", "restore", "snapshot.db", "--data-dir=data"], {
       cwd: scratch,
       env: {},
     });
-    const objects = await probeEtcd(await executable(programs, "etcd", scratch), work);
+    const objects = await probeEtcd(await copyExecutable(programs, "etcd", scratch), context);
     return { id: backup.id, bytes: manifest.snapshot.bytes, objects, seconds: (Date.now() - start) / 1000 };
   } catch (error) {
     if (error instanceof StepError) throw error;
-    const reason = lastLine((error as Error).message);
-    throw new StepError("restore", undefined, `${backup.id} cannot be restored: ${reason}`, NEXT);
+    const reason = getLastLine((error as Error).message);
+    throw new StepError("restore", undefined, `${backup.id} cannot be restored: ${reason}`, NEW_BACKUP_ADVICE);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -103,7 +104,7 @@ async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
  * Copies a binary to the scratch folder, makes the copy executable, and returns its path. A Lambda function's own files
  * are read-only, and archives don't always keep file modes.
  */
-async function executable(programs: string, name: string, scratch: string): Promise<string> {
+async function copyExecutable(programs: string, name: string, scratch: string): Promise<string> {
   const copy = join(scratch, name);
   await copyFile(join(programs, name), copy);
   await chmod(copy, 0o700);
@@ -114,8 +115,8 @@ async function executable(programs: string, name: string, scratch: string): Prom
  * Starts etcd on the restored data, checks that it serves reads and writes, and returns the number of Kubernetes
  * objects.
  */
-async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork): Promise<number> {
-  const url = `http://127.0.0.1:${await freePort()}`;
+async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreTestContext): Promise<number> {
+  const url = `http://127.0.0.1:${await findFreePort()}`;
   const urls = [
     `--listen-client-urls=${url}`,
     `--advertise-client-urls=${url}`,
@@ -126,24 +127,24 @@ async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork):
     ["--data-dir=data", "--log-level=error", `--quota-backend-bytes=${quotaBytes}`, ...urls],
     { cwd: scratch, env: {} },
   );
-  let said = "";
+  let lastErrorLine = "";
   etcd.stderr.on("data", (chunk: Buffer) => {
-    said = lastLine(String(chunk));
+    lastErrorLine = getLastLine(String(chunk));
   });
   await once(etcd, "spawn");
   const ended = once(etcd, "close");
   try {
-    const end = Date.now() + START_SECONDS * 1000;
-    while (etcd.exitCode === null && etcd.signalCode === null && Date.now() < end) {
-      const namespaces = await count(url, "/registry/namespaces").catch(() => undefined);
+    const deadline = Date.now() + ETCD_START_TIMEOUT_SECONDS * 1000;
+    while (etcd.exitCode === null && etcd.signalCode === null && Date.now() < deadline) {
+      const namespaces = await countKeys(url, "/registry/namespaces").catch(() => undefined);
       if (namespaces === 0) throw new Error("it has no Kubernetes namespace");
       if (namespaces !== undefined) {
-        await proveWrite(url);
-        return await count(url, "/registry");
+        await checkWrite(url);
+        return await countKeys(url, "/registry");
       }
       await sleep(100);
     }
-    throw new Error(`etcd does not start with it: ${said}`);
+    throw new Error(`etcd does not start with it: ${lastErrorLine}`);
   } finally {
     etcd.kill("SIGKILL");
     await ended;
@@ -154,14 +155,14 @@ async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork):
  * Checks that the restored etcd accepts a write. Reads are not enough, because a snapshot includes alarms such as
  * NOSPACE, with which etcd still serves reads.
  */
-async function proveWrite(url: string): Promise<void> {
+async function checkWrite(url: string): Promise<void> {
   const body = JSON.stringify({ key: btoa("/palisade/restore-test"), value: btoa("written") });
   const response = await fetch(`${url}/v3/kv/put`, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
   if (response.ok) return;
   const { message = "" } = (await response.json()) as { readonly message?: string };
   const next = /space exceeded|corrupt cluster/.test(message)
-    ? `follow ${spellDocs("docs/runbooks/full-etcd.md")}, then ${NEXT}`
-    : NEXT;
+    ? `follow ${formatDocsPath("docs/runbooks/full-etcd.md")}, then ${NEW_BACKUP_ADVICE}`
+    : NEW_BACKUP_ADVICE;
   throw new StepError(
     "restore",
     undefined,
@@ -171,7 +172,7 @@ async function proveWrite(url: string): Promise<void> {
 }
 
 /** Counts the etcd keys below a path. The range ends at "0", which is the character after "/" in ASCII. */
-async function count(url: string, path: string): Promise<number> {
+async function countKeys(url: string, path: string): Promise<number> {
   const body = JSON.stringify({ key: btoa(`${path}/`), range_end: btoa(`${path}0`), count_only: true });
   const response = await fetch(`${url}/v3/kv/range`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
   if (!response.ok) throw new Error(`etcd answered ${response.status}`);
@@ -179,7 +180,7 @@ async function count(url: string, path: string): Promise<number> {
 }
 
 /** Returns a TCP port that is currently unused on the loopback interface. */
-export async function freePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
@@ -187,6 +188,6 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-function lastLine(text: string): string {
+function getLastLine(text: string): string {
   return text.trim().split("\n").at(-1)?.slice(0, 300) ?? "";
 }

@@ -2,9 +2,9 @@
  * Verifies the checksum of an etcd snapshot. etcd ends each snapshot with the SHA-256 digest of all preceding bytes.
  */
 import { createHash } from "node:crypto";
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 
-const DIGEST = 32;
+const DIGEST_BYTES = 32;
 
 /**
  * Reports that the data of a backup or snapshot is invalid. The caller can try another backup or another control plane
@@ -15,7 +15,7 @@ export class DamagedError extends Error {
 }
 
 /** Verifies the checksum at the end of an etcd snapshot while the snapshot is streamed, and counts its bytes. */
-export class SnapshotCheck {
+export class SnapshotChecksumVerifier {
   bytes = 0;
   /** The snapshot's SHA-256 digest in hexadecimal. It is empty until the entire snapshot has been verified. */
   sha256 = "";
@@ -24,15 +24,15 @@ export class SnapshotCheck {
    * Yields the chunks of `source` unchanged. Throws a `DamagedError` after the last chunk if the checksum does not
    * match.
    */
-  async *of(source: Bytes): Bytes {
+  async *of(source: ByteStream): ByteStream {
     const hash = createHash("sha256");
     let tail: Uint8Array = new Uint8Array();
     for await (const chunk of source) {
-      const isLong = chunk.length >= DIGEST;
+      const isLong = chunk.length >= DIGEST_BYTES;
       if (isLong) hash.update(tail);
       const rest: Uint8Array = isLong ? chunk : Buffer.concat([tail, chunk]);
-      hash.update(rest.subarray(0, -DIGEST));
-      tail = rest.subarray(-DIGEST);
+      hash.update(rest.subarray(0, -DIGEST_BYTES));
+      tail = rest.subarray(-DIGEST_BYTES);
       this.bytes += chunk.length;
       yield chunk;
     }

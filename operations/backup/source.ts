@@ -1,19 +1,25 @@
 /** Finds the bucket that a restore reads from, and chooses a backup in it. */
 import type { StackConfig } from "../../config/schema/schema";
 import { planSecondAccount } from "../../model/backups/second-account";
-import { defined } from "../../model/defined";
-import { bucketName } from "../../model/names";
-import type { Decrypter } from "../../pki/age";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { callDeployed } from "../aws-identity";
+import { getBucketName } from "../../model/names";
+import { omitUndefined } from "../../model/optional-properties";
+import type { AgeDecrypter } from "../../pki/age";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { callDeployedEnvironment } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
-import { messageOf } from "../step-error";
+import { formatErrorMessage } from "../step-error";
 import { DamagedError } from "./snapshot-check";
-import { type Backup, BackupStore, type Manifest } from "./store";
-import { authenticate, establishTrust, SignerConflict, type Trust, UntrustedError } from "./trust";
+import { type Backup, type BackupManifest, BackupStore } from "./store";
+import {
+  authenticateBackup,
+  type BackupTrustCriteria,
+  determineTrustedSigners,
+  SignerConflictError,
+  UntrustedBackupError,
+} from "./trust";
 
 /** The options that select a backup bucket, and that say how to access and trust it. */
-export interface Place {
+export interface BackupBucketOptions {
   readonly region?: string;
   readonly secondAccount?: true;
   /** The AWS profile with which the bucket is read. */
@@ -23,7 +29,7 @@ export interface Place {
 }
 
 /** The options that limit which backups a restore may use. */
-export interface Choice {
+export interface BackupSelection {
   /** The ID of the requested backup. */
   readonly backup?: string;
   /** Backups that were taken after this time are candidates in addition to the requested `backup`. */
@@ -33,20 +39,20 @@ export interface Choice {
 }
 
 /** The backups in one bucket, with the signers that are trusted for them. */
-export interface Catalog {
+export interface BackupCatalog {
   readonly store: BackupStore;
   /** All backups in the bucket, newest first. */
   readonly all: readonly Backup[];
-  readonly trust: Trust;
+  readonly trust: BackupTrustCriteria;
   readonly warnings: readonly string[];
 }
 
 /** An authenticated backup, with its store and the identity that is used to decrypt it. */
-export interface Source {
+export interface AuthenticatedBackup {
   readonly store: BackupStore;
   readonly backup: Backup;
-  readonly manifest: Manifest;
-  readonly decrypter: Decrypter;
+  readonly manifest: BackupManifest;
+  readonly decrypter: AgeDecrypter;
 }
 
 /** Reports that the bucket can be read, but has no backup that could be restored. */
@@ -56,25 +62,25 @@ export class NoBackupError extends ExpectedError {}
  * Returns the store for the backup bucket in the requested region or account. The store calls only the bucket's region,
  * because the environment's main region may be down.
  */
-export function storeOf(config: StackConfig, place: Place): BackupStore {
-  const second = place.secondAccount && planSecondAccount(config);
-  if (place.secondAccount && second === undefined) {
+export function createBackupStore(config: StackConfig, options: BackupBucketOptions): BackupStore {
+  const second = options.secondAccount && planSecondAccount(config);
+  if (options.secondAccount && second === undefined) {
     throw new ExpectedError(
-      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see ${spellDocs("docs/guides/backups.md")}`,
+      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see ${formatDocsPath("docs/guides/backups.md")}`,
     );
   }
   const regions: readonly string[] = second
     ? [second.region]
     : [config.account.region, ...config.account.backupRegions];
-  const { region = second?.region ?? config.account.region, profile } = place;
+  const { region = second?.region ?? config.account.region, profile } = options;
   if (!regions.includes(region)) {
     throw new ExpectedError(
       `--region: has no backups of ${config.environment}, got ${JSON.stringify(region)}; use ${regions.join(" or ")}`,
     );
   }
-  return new BackupStore(second?.bucket.name ?? bucketName(config, "backups", region), {
+  return new BackupStore(second?.bucket.name ?? getBucketName(config, "backups", region), {
     region,
-    ...defined({ profile }),
+    ...omitUndefined({ profile }),
   });
 }
 
@@ -82,30 +88,36 @@ export function storeOf(config: StackConfig, place: Place): BackupStore {
 function listBackups(
   { account }: StackConfig,
   store: BackupStore,
-  { region = account.region, profile, secondAccount }: Place,
+  { region = account.region, profile, secondAccount }: BackupBucketOptions,
 ): Promise<readonly Backup[]> {
   if (!secondAccount)
-    return callDeployed({ id: account.id, region, profile }, `s3:ListBucket of ${store.bucket}`, store.list());
+    return callDeployedEnvironment(
+      { id: account.id, region, profile },
+      `s3:ListBucket of ${store.bucket}`,
+      store.list(),
+    );
   return store.list().catch((error: unknown) => {
-    throw new ExpectedError(`${messageOf(error)}. Only the second account can read this copy: name its --profile`);
+    throw new ExpectedError(
+      `${formatErrorMessage(error)}. Only the second account can read this copy: name its --profile`,
+    );
   });
 }
 
 /** Lists the backups in a bucket, determines the trusted signers, and collects warnings for the user. */
-export async function openCatalog(config: StackConfig, place: Place): Promise<Catalog> {
-  const store = storeOf(config, place);
-  const all = await listBackups(config, store, place);
-  const pinned = place.signer === undefined ? (config.backups?.signers ?? []) : [place.signer];
-  const trust = await establishTrust(store, all, config.environment, pinned);
+export async function openBackupCatalog(config: StackConfig, options: BackupBucketOptions): Promise<BackupCatalog> {
+  const store = createBackupStore(config, options);
+  const all = await listBackups(config, store, options);
+  const pinned = options.signer === undefined ? (config.backups?.signers ?? []) : [options.signer];
+  const trust = await determineTrustedSigners(store, all, config.environment, pinned);
   const warnings: string[] = [];
   if (all.some(({ files }) => files.manifest !== undefined && files.manifest.version === undefined)) {
     warnings.push(
-      `AWS denied s3:ListBucketVersions, so deleted and overwritten backups stay hidden; run ${spellCommand("bootstrap")} to update the deploy role.`,
+      `AWS denied s3:ListBucketVersions, so deleted and overwritten backups stay hidden; run ${formatCliCommand("bootstrap")} to update the deploy role.`,
     );
   }
   if (!trust.isPinned && trust.signers.length > 0) {
     warnings.push(
-      `backups.signers is not set (${spellDocs("docs/guides/backups.md#signatures")}), so the bucket's first signer is trusted: ${trust.signers[0]}`,
+      `backups.signers is not set (${formatDocsPath("docs/guides/backups.md#signatures")}), so the bucket's first signer is trusted: ${trust.signers[0]}`,
     );
   }
   return { store, all, trust, warnings };
@@ -115,54 +127,57 @@ export async function openCatalog(config: StackConfig, place: Place): Promise<Ca
  * Returns the newest candidate backup that is authentic and for which `read` throws no `DamagedError`. Each backup that
  * is read or skipped is reported to the user.
  */
-export async function findBackup(
-  catalog: Catalog,
-  choice: Choice & { readonly decrypter: Decrypter },
-  read: (source: Source) => Promise<unknown>,
-  tell: (text: string) => void,
-): Promise<Source> {
+export async function findUsableBackup(
+  catalog: BackupCatalog,
+  selection: BackupSelection & { readonly decrypter: AgeDecrypter },
+  read: (source: AuthenticatedBackup) => Promise<unknown>,
+  report: (text: string) => void,
+): Promise<AuthenticatedBackup> {
   const { store, trust } = catalog;
-  for (const backup of listCandidates(catalog, choice)) {
+  for (const backup of listCandidates(catalog, selection)) {
     try {
-      const manifest = await authenticate(store, backup, trust, backup.id === choice.backup);
-      tell(`Reading ${backup.id} (${ageOf(backup)} old, ${sizeOf(backup)})`);
-      if (manifest.version === 1) tell(`${backup.id} has format 1, so nothing proves who wrote it.`);
-      const source = { store, backup, manifest, decrypter: choice.decrypter };
+      const manifest = await authenticateBackup(store, backup, trust, backup.id === selection.backup);
+      report(`Reading ${backup.id} (${formatBackupAge(backup)} old, ${formatBackupSize(backup)})`);
+      if (manifest.version === 1) report(`${backup.id} has format 1, so nothing proves who wrote it.`);
+      const source = { store, backup, manifest, decrypter: selection.decrypter };
       await read(source);
       return source;
     } catch (error) {
-      if (error instanceof SignerConflict) {
+      if (error instanceof SignerConflictError) {
         throw new ExpectedError(
           `${backup.id}: ${error.message}; unless the cluster got a new secrets bundle, name the first with --signer`,
         );
       }
       if (!(error instanceof DamagedError)) throw error;
-      const state = error instanceof UntrustedError ? "rejected" : "damaged";
-      tell(`${backup.id} is ${state}, and is not used: ${error.message}`);
+      const state = error instanceof UntrustedBackupError ? "rejected" : "damaged";
+      report(`${backup.id} is ${state}, and is not used: ${error.message}`);
     }
   }
   throw new NoBackupError(`${store.bucket}: no valid backup is left; try another --backup, or a copy with --region`);
 }
 
-function listCandidates({ store, all }: Catalog, { backup: wanted, since, before }: Choice): readonly Backup[] {
-  const found = all
+function listCandidates(
+  { store, all }: BackupCatalog,
+  { backup: wanted, since, before }: BackupSelection,
+): readonly Backup[] {
+  const candidates = all
     .filter(({ isWhole, stored }) => isWhole && (before === undefined || stored < before))
     .filter(({ id, taken }) => wanted === undefined || id === wanted || (since !== undefined && taken > since));
-  if (found.length > 0) return found;
+  if (candidates.length > 0) return candidates;
   const which = wanted === undefined ? "" : ` ${JSON.stringify(wanted)}`;
   const when = before === undefined ? "" : ` from before ${before.toISOString()}`;
   throw new NoBackupError(
-    `${store.bucket}: has no complete backup${which}${when}; list them with ${spellCommand("backups")}`,
+    `${store.bucket}: has no complete backup${which}${when}; list them with ${formatCliCommand("backups")}`,
   );
 }
 
 /** Formats the size of a backup's encrypted snapshot, such as "12.3 MiB". */
-export function sizeOf({ bytes }: Backup): string {
+export function formatBackupSize({ bytes }: Backup): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }
 
 /** Formats the time since `taken` in minutes, hours or days, such as "3 hours". */
-export function ageOf({ taken }: Pick<Backup, "taken">): string {
+export function formatBackupAge({ taken }: Pick<Backup, "taken">): string {
   const minutes = Math.max(0, Math.floor((Date.now() - taken.getTime()) / 60_000));
   if (minutes < 120) return `${minutes} min`;
   if (minutes < 48 * 60) return `${Math.floor(minutes / 60)} hours`;

@@ -11,29 +11,34 @@ import {
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
-import { BACKUPS, GENERATIONS, type Generation } from "../../model/arns";
-import { RESTORE_TEST_RECORD } from "../../model/iam/bucket-policies";
-import { AgeError, type Decrypter } from "../../pki/age";
-import { type Bytes, checkHeader, decryptedStream, type KeyService } from "../../pki/age-stream";
-import { asked, awsProblem } from "../aws-call";
+import { BACKUP_GENERATIONS, BACKUPS_S3_PREFIX, type BackupGeneration } from "../../model/arns";
+import { RESTORE_TEST_RECORD_KEY } from "../../model/iam/bucket-policies";
+import { type AgeDecrypter, AgeError } from "../../pki/age";
+import {
+  type AgeKeyWrappingService,
+  type ByteStream,
+  checkAgeHeaderDecrypts,
+  decryptAgeStream,
+} from "../../pki/age-stream";
+import { callAwsInStep, toAwsStepError } from "../aws-call";
 import { createClient } from "../aws-client";
-import { diagnose, nameOf } from "../aws-failure";
-import { DamagedError, SnapshotCheck } from "./snapshot-check";
+import { diagnoseAwsFailure, getErrorName } from "../aws-failure";
+import { DamagedError, SnapshotChecksumVerifier } from "./snapshot-check";
 
 /** The names of the files that a backup consists of. */
-export const FILES = {
+export const BACKUP_FILE_NAMES = {
   snapshot: "snapshot.db.age",
   secrets: "secrets.yaml.age",
   signature: "signature.json",
   manifest: "manifest.json",
 } as const;
-type File = keyof typeof FILES;
+type BackupFile = keyof typeof BACKUP_FILE_NAMES;
 
 /** The ID and generation of a backup, which together determine its folder in the bucket. */
 export interface BackupName {
   /** The time of the backup, and a random suffix in case two start at once, such as "20261224T031500Z-4f2a". */
   readonly id: string;
-  readonly generation: Generation;
+  readonly generation: BackupGeneration;
 }
 
 interface StoredFile {
@@ -49,14 +54,14 @@ export interface Backup extends BackupName {
   readonly taken: Date;
   /** The time at which S3 stored the last of the snapshot, secrets bundle and manifest. Replication keeps this time. */
   readonly stored: Date;
-  readonly files: { readonly [Name in File]?: StoredFile | undefined };
+  readonly files: { readonly [Name in BackupFile]?: StoredFile | undefined };
   /** The size of the encrypted snapshot. */
   readonly bytes: number;
   /** Whether the snapshot, the secrets bundle and the manifest all exist. Replication may deliver them in any order. */
   readonly isWhole: boolean;
 }
 
-const format1 = z.object({
+const format1Schema = z.object({
   version: z.literal(1),
   environment: z.string(),
   /** A digest of the cluster's ID. */
@@ -66,15 +71,15 @@ const format1 = z.object({
   snapshot: z.object({ bytes: z.int(), raftIndex: z.int(), sha256: z.string(), recipients: z.array(z.string()) }),
   secrets: z.object({ recipients: z.array(z.string()) }),
 });
-const format2 = format1.extend({
+const format2Schema = format1Schema.extend({
   version: z.literal(2),
   id: z.string(),
   /** Format 2 adds `sha256`, the digest of the encrypted secrets file. */
-  secrets: format1.shape.secrets.extend({ sha256: z.string() }),
+  secrets: format1Schema.shape.secrets.extend({ sha256: z.string() }),
 });
-export const manifestSchema = z.discriminatedUnion("version", [format1, format2]);
+export const backupManifestSchema = z.discriminatedUnion("version", [format1Schema, format2Schema]);
 /** The content of a backup's `manifest.json`, in format 1 (unsigned) or format 2 (signed). */
-export type Manifest = z.infer<typeof manifestSchema>;
+export type BackupManifest = z.infer<typeof backupManifestSchema>;
 
 const testRecordSchema = z.object({
   at: z.iso.datetime(),
@@ -83,7 +88,7 @@ const testRecordSchema = z.object({
   detail: z.string(),
 });
 /** The outcome of the latest restore test, as it is stored in the bucket. */
-export type TestRecord = z.infer<typeof testRecordSchema>;
+export type RestoreTestRecord = z.infer<typeof testRecordSchema>;
 
 /** The size limit for files that are read into memory. The largest such file, the secrets bundle, has about 10 KiB. */
 const SMALL_FILE_BYTES = 2 ** 20;
@@ -97,7 +102,7 @@ const PART_BYTES = 8 * 1024 * 1024;
 const HEAD_BYTES = 256 * 1024;
 /** How often in a row a download is retried without receiving a new byte. */
 const DOWNLOAD_RETRIES = 3;
-const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
+const BACKUP_ID_PATTERN = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
 
 /** Reads and writes the backups in one S3 bucket. Its methods reject with a `StepError` if an S3 request fails. */
 export class BackupStore {
@@ -105,33 +110,33 @@ export class BackupStore {
   readonly #s3: S3Client;
   readonly #transfers: S3Client;
 
-  constructor(bucket: string, where: { readonly region: string; readonly profile?: string }) {
+  constructor(bucket: string, location: { readonly region: string; readonly profile?: string }) {
     this.bucket = bucket;
-    this.#s3 = createClient(S3Client, where, { attempts: 3, idleSeconds: 10 });
+    this.#s3 = createClient(S3Client, location, { attempts: 3, idleSeconds: 10 });
     // Transfers get a longer idle timeout, because a stream also pauses while its other end, such as a node, is busy.
-    this.#transfers = createClient(S3Client, where, { attempts: 3, idleSeconds: 120 });
+    this.#transfers = createClient(S3Client, location, { attempts: 3, idleSeconds: 120 });
   }
 
   /**
    * Lists the backups, newest first. Each file is written only once, so the first version of each S3 object is used,
    * and overwrites and delete markers are ignored.
    */
-  async list(generation?: Generation): Promise<readonly Backup[]> {
+  async list(generation?: BackupGeneration): Promise<readonly Backup[]> {
     const files = new Map<string, StoredFile>();
-    await asked("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
+    await callAwsInStep("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
       // S3 lists the versions of a key from newest to oldest, so the map ends up with the oldest version.
-      for await (const one of this.#listVersions(`${BACKUPS}${generation ?? ""}`)) {
-        files.set(one.Key ?? "", {
-          version: one.VersionId,
-          bytes: one.Size ?? 0,
-          stored: one.LastModified ?? new Date(),
+      for await (const objectVersion of this.#listVersions(`${BACKUPS_S3_PREFIX}${generation ?? ""}`)) {
+        files.set(objectVersion.Key ?? "", {
+          version: objectVersion.VersionId,
+          bytes: objectVersion.Size ?? 0,
+          stored: objectVersion.LastModified ?? new Date(),
         });
       }
     });
-    const folders = new Set([...files.keys()].map((key) => key.slice(BACKUPS.length, key.lastIndexOf("/"))));
+    const folders = new Set([...files.keys()].map((key) => key.slice(BACKUPS_S3_PREFIX.length, key.lastIndexOf("/"))));
     return (
       [...folders]
-        .flatMap((folder) => backupIn(folder, files))
+        .flatMap((folder) => parseBackupFolder(folder, files))
         .toSorted((a, b) => b.id.localeCompare(a.id) || a.stored.getTime() - b.stored.getTime())
         // If an ID is reused in the other generation, only the backup that was stored first is kept.
         .filter(({ id }, index, all) => id !== all[index - 1]?.id)
@@ -148,7 +153,7 @@ export class BackupStore {
         markers = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
       }
     } catch (error) {
-      if (diagnose("", error).kind !== "denied") throw error;
+      if (diagnoseAwsFailure("", error).kind !== "denied") throw error;
       // A deploy role from an earlier release lacks s3:ListBucketVersions but must still be able to restore, so fall
       // back to the current versions.
       for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#s3 }, query)) {
@@ -161,9 +166,9 @@ export class BackupStore {
    * Uploads one file of a backup, either completely or not at all. An error that the `content` stream throws is
    * rethrown unchanged.
    */
-  async write(backup: BackupName, file: File, content: Bytes | string): Promise<void> {
+  async write(backup: BackupName, file: BackupFile, content: ByteStream | string): Promise<void> {
     let failure: unknown;
-    async function* watched(source: Bytes): Bytes {
+    async function* recordFailure(source: ByteStream): ByteStream {
       try {
         yield* source;
       } catch (error) {
@@ -171,11 +176,16 @@ export class BackupStore {
         throw error;
       }
     }
-    const Body = typeof content === "string" ? content : Readable.from(watched(content));
+    const Body = typeof content === "string" ? content : Readable.from(recordFailure(content));
     // The checksum is required, because a bucket with Object Lock rejects uploads without one.
-    const params = { Bucket: this.bucket, Key: keyOf(backup, file), Body, ChecksumAlgorithm: "CRC32" } as const;
+    const params = {
+      Bucket: this.bucket,
+      Key: toBackupObjectKey(backup, file),
+      Body,
+      ChecksumAlgorithm: "CRC32",
+    } as const;
     await new Upload({ client: this.#transfers, params, partSize: PART_BYTES }).done().catch((error: unknown) => {
-      throw failure ?? awsProblem("upload", undefined, `s3:PutObject of ${FILES[file]}`, error);
+      throw failure ?? toAwsStepError("upload", undefined, `s3:PutObject of ${BACKUP_FILE_NAMES[file]}`, error);
     });
   }
 
@@ -183,27 +193,31 @@ export class BackupStore {
    * Streams one file of a backup, and resumes after a broken connection. A rebuild reads the snapshot only as fast as
    * it uploads it to a node, which can take half an hour.
    */
-  async *read(backup: BackupName & Partial<Backup>, file: File): Bytes {
-    const object = { Bucket: this.bucket, Key: keyOf(backup, file), VersionId: backup.files?.[file]?.version };
+  async *read(backup: BackupName & Partial<Backup>, file: BackupFile): ByteStream {
+    const object = {
+      Bucket: this.bucket,
+      Key: toBackupObjectKey(backup, file),
+      VersionId: backup.files?.[file]?.version,
+    };
     const action = `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`;
     let etag: string | undefined;
     let received = 0;
     for (let retries = 0; ; retries += 1) {
       const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
-      const { Body, ETag } = await asked("download", undefined, action, () =>
+      const { Body, ETag } = await callAwsInStep("download", undefined, action, () =>
         this.#transfers.send(new GetObjectCommand({ ...object, ...rest })),
       );
       etag = ETag;
       try {
-        for await (const chunk of Body as Bytes) {
+        for await (const chunk of Body as ByteStream) {
           received += chunk.length;
           retries = 0;
           yield chunk;
         }
         return;
       } catch (error) {
-        if (retries === DOWNLOAD_RETRIES || diagnose("", error).kind !== "unreachable")
-          throw awsProblem("download", undefined, action, error);
+        if (retries === DOWNLOAD_RETRIES || diagnoseAwsFailure("", error).kind !== "unreachable")
+          throw toAwsStepError("download", undefined, action, error);
       }
     }
   }
@@ -213,7 +227,7 @@ export class BackupStore {
     return String(await this.#readSmall(backup, file));
   }
 
-  async #readSmall(backup: Backup, file: File): Promise<Buffer> {
+  async #readSmall(backup: Backup, file: BackupFile): Promise<Buffer> {
     const bytes = backup.files[file]?.bytes;
     if (bytes === undefined || bytes > SMALL_FILE_BYTES) return Buffer.of();
     return await buffer(this.read(backup, file));
@@ -223,9 +237,13 @@ export class BackupStore {
    * Streams the decrypted snapshot of a backup. Throws a `DamagedError` if the data is invalid, at the latest after the
    * last chunk, or an `AgeError` if the file was encrypted for another identity.
    */
-  async *snapshot(backup: Backup, { snapshot }: Manifest, by: Decrypter | KeyService): Bytes {
-    const check = new SnapshotCheck();
-    yield* check.of(decrypt(this.read(backup, "snapshot"), "snapshot", by));
+  async *snapshot(
+    backup: Backup,
+    { snapshot }: BackupManifest,
+    identity: AgeDecrypter | AgeKeyWrappingService,
+  ): ByteStream {
+    const check = new SnapshotChecksumVerifier();
+    yield* check.of(decrypt(this.read(backup, "snapshot"), "snapshot", identity));
     if (check.sha256 !== snapshot.sha256) throw new DamagedError("its snapshot is not the one that its manifest names");
   }
 
@@ -233,67 +251,71 @@ export class BackupStore {
    * Checks that an age identity can decrypt a backup's snapshot, by reading only the start of the file. Throws the same
    * errors as `snapshot`.
    */
-  async tryIdentity(backup: Backup, by: Decrypter): Promise<void> {
+  async tryIdentity(backup: Backup, identity: AgeDecrypter): Promise<void> {
     let head = Buffer.of();
     for await (const chunk of this.read(backup, "snapshot")) {
       head = Buffer.concat([head, chunk]);
       if (head.length >= HEAD_BYTES) break;
     }
-    await checkHeader(head, by).catch((error: unknown) => {
-      throw explainDamage(error, "snapshot");
+    await checkAgeHeaderDecrypts(head, identity).catch((error: unknown) => {
+      throw toDamagedError(error, "snapshot");
     });
   }
 
   /** Streams the decrypted secrets bundle of a backup. Throws the same errors as `snapshot`. */
-  async *secrets(backup: Backup, manifest: Manifest, by: Decrypter): Bytes {
+  async *secrets(backup: Backup, manifest: BackupManifest, identity: AgeDecrypter): ByteStream {
     const encrypted = await this.#readSmall(backup, "secrets");
     if (manifest.version !== 1 && createHash("sha256").update(encrypted).digest("hex") !== manifest.secrets.sha256) {
       throw new DamagedError("its secrets bundle is not the one that its manifest names");
     }
-    yield* decrypt(Readable.from(encrypted), "secrets", by);
+    yield* decrypt(Readable.from(encrypted), "secrets", identity);
   }
 
-  async writeTestRecord(record: TestRecord): Promise<void> {
+  async writeTestRecord(record: RestoreTestRecord): Promise<void> {
     const params = {
       Bucket: this.bucket,
-      Key: RESTORE_TEST_RECORD,
+      Key: RESTORE_TEST_RECORD_KEY,
       Body: JSON.stringify(record),
       ChecksumAlgorithm: "CRC32",
     } as const;
-    await asked("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
+    await callAwsInStep("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
       new Upload({ client: this.#s3, params }).done(),
     );
   }
 
   /** Returns the record of the latest restore test, or undefined if the bucket has no readable record. */
-  async readTestRecord(): Promise<TestRecord | undefined> {
+  async readTestRecord(): Promise<RestoreTestRecord | undefined> {
     try {
-      const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD }));
-      return parseJson(testRecordSchema, await text(Body as Readable));
+      const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD_KEY }));
+      return parseJsonWithSchema(testRecordSchema, await text(Body as Readable));
     } catch (error) {
-      if (nameOf(error) === "NoSuchKey") return undefined;
-      throw awsProblem("download", undefined, `s3:GetObject of ${RESTORE_TEST_RECORD}`, error);
+      if (getErrorName(error) === "NoSuchKey") return undefined;
+      throw toAwsStepError("download", undefined, `s3:GetObject of ${RESTORE_TEST_RECORD_KEY}`, error);
     }
   }
 }
 
-async function* decrypt(source: Bytes, file: File, by: Decrypter | KeyService): Bytes {
+async function* decrypt(
+  source: ByteStream,
+  file: BackupFile,
+  identity: AgeDecrypter | AgeKeyWrappingService,
+): ByteStream {
   try {
-    yield* decryptedStream(source, by);
+    yield* decryptAgeStream(source, identity);
   } catch (error) {
-    throw explainDamage(error, file);
+    throw toDamagedError(error, file);
   }
 }
 
 /** Converts an age error about a corrupt file into a `DamagedError`, and returns other errors unchanged. */
-function explainDamage(error: unknown, file: File): unknown {
+function toDamagedError(error: unknown, file: BackupFile): unknown {
   const isDamaged = error instanceof AgeError && error.about === "file";
-  return isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
+  return isDamaged ? new DamagedError(`${BACKUP_FILE_NAMES[file]} has changed since it was written`) : error;
 }
 
 /** Returns the S3 object key of one file of a backup. */
-export function keyOf({ generation, id }: BackupName, file: File): string {
-  return `${BACKUPS}${generation}/${id}/${FILES[file]}`;
+export function toBackupObjectKey({ generation, id }: BackupName, file: BackupFile): string {
+  return `${BACKUPS_S3_PREFIX}${generation}/${id}/${BACKUP_FILE_NAMES[file]}`;
 }
 
 /** Checks for an `AbortError`, which a stream passes to its source when the reader has stopped reading. */
@@ -305,12 +327,12 @@ function isAbort(error: unknown): boolean {
  * Returns the backup in a "<generation>/<ID>" folder as a list with one item, or an empty list if the folder is no
  * backup.
  */
-function backupIn(folder: string, all: ReadonlyMap<string, StoredFile>): readonly Backup[] {
+function parseBackupFolder(folder: string, all: ReadonlyMap<string, StoredFile>): readonly Backup[] {
   const [first, id = ""] = folder.split("/");
-  const generation = GENERATIONS.find((one) => one === first);
-  const taken = new Date(id.replace(ID, "$1-$2-$3T$4:$5:$6Z"));
-  if (generation === undefined || !ID.test(id) || Number.isNaN(taken.getTime())) return [];
-  const find = (file: File): StoredFile | undefined => all.get(keyOf({ generation, id }, file));
+  const generation = BACKUP_GENERATIONS.find((candidate) => candidate === first);
+  const taken = new Date(id.replace(BACKUP_ID_PATTERN, "$1-$2-$3T$4:$5:$6Z"));
+  if (generation === undefined || !BACKUP_ID_PATTERN.test(id) || Number.isNaN(taken.getTime())) return [];
+  const find = (file: BackupFile): StoredFile | undefined => all.get(toBackupObjectKey({ generation, id }, file));
   const required = { snapshot: find("snapshot"), secrets: find("secrets"), manifest: find("manifest") };
   const times = Object.values(required).flatMap((file) => file?.stored.getTime() ?? []);
   if (times.length === 0) return [];
@@ -320,7 +342,7 @@ function backupIn(folder: string, all: ReadonlyMap<string, StoredFile>): readonl
 }
 
 /** Parses JSON and validates it with a Zod schema. Returns undefined if either step fails. */
-export function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
+export function parseJsonWithSchema<T>(schema: z.ZodType<T>, text: string): T | undefined {
   try {
     return schema.parse(JSON.parse(text));
   } catch {

@@ -1,12 +1,12 @@
 /** Checks that a backup was written by the cluster's own backup Lambda function. */
 import { z } from "zod";
-import { parseTrustedSigner, signatureSchema, verifyManifest } from "../../pki/backup-signature";
+import { backupSignatureSchema, parseTrustedSigner, verifyBackupManifest } from "../../pki/backup-signature";
 import { StepError } from "../step-error";
 import { DamagedError } from "./snapshot-check";
-import { type Backup, type BackupStore, type Manifest, manifestSchema, parseJson } from "./store";
+import { type Backup, type BackupManifest, type BackupStore, backupManifestSchema, parseJsonWithSchema } from "./store";
 
 /** The criteria that a backup must meet to count as authentic. */
-export interface Trust {
+export interface BackupTrustCriteria {
   readonly environment: string;
   readonly signers: readonly string[];
   /** Whether the user named the signers. If not, the signer is taken from the bucket's oldest signature. */
@@ -16,12 +16,12 @@ export interface Trust {
 }
 
 /** Reports that a backup fails the authenticity checks. */
-export class UntrustedError extends DamagedError {}
+export class UntrustedBackupError extends DamagedError {}
 /**
  * Reports that a backup has a valid signature from another key than the bucket's first signer. No signer is configured,
  * so it is unknown which key is the cluster's.
  */
-export class SignerConflict extends UntrustedError {}
+export class SignerConflictError extends UntrustedBackupError {}
 
 /** The tolerated clock difference. S3 rejects requests from a client whose clock is further off. */
 const CLOCK_SKEW_MS = 15 * 60_000;
@@ -30,16 +30,16 @@ const CLOCK_SKEW_MS = 15 * 60_000;
  * Determines which signers are trusted. If the user has named none, the signer of the bucket's oldest signature is
  * trusted, because a writer cannot choose the time that S3 records.
  */
-export async function establishTrust(
+export async function determineTrustedSigners(
   store: BackupStore,
   all: readonly Backup[],
   environment: string,
   pinned: readonly string[],
-): Promise<Trust> {
+): Promise<BackupTrustCriteria> {
   if (pinned.length > 0) return { environment, signers: pinned, isPinned: true, unsignedBefore: 0 };
   const signedAt = (backup: Backup | undefined): number => backup?.files.signature?.stored.getTime() ?? Infinity;
   const [first] = all.filter(({ files }) => files.signature).toSorted((a, b) => signedAt(a) - signedAt(b));
-  const signature = first && parseJson(signatureSchema, await store.readText(first, "signature"));
+  const signature = first && parseJsonWithSchema(backupSignatureSchema, await store.readText(first, "signature"));
   const signers = signature === undefined ? [] : [signature.signer];
   return { environment, signers, isPinned: false, unsignedBefore: signedAt(first) };
 }
@@ -50,57 +50,63 @@ export async function establishTrust(
  * @param isNamed Whether the user asked for this backup by its ID. It may then be unsigned, or from another
  * environment.
  */
-export async function authenticate(
+export async function authenticateBackup(
   store: BackupStore,
   backup: Backup,
-  trust: Trust,
+  trust: BackupTrustCriteria,
   isNamed = false,
-): Promise<Manifest> {
+): Promise<BackupManifest> {
   const { id, taken, stored } = backup;
   if (taken.getTime() > stored.getTime() + CLOCK_SKEW_MS) {
-    throw new UntrustedError(`it is dated after S3 stored it, at ${stored.toISOString()}`);
+    throw new UntrustedBackupError(`it is dated after S3 stored it, at ${stored.toISOString()}`);
   }
   const text = await store.readText(backup, "manifest");
-  const version = parseJson(z.object({ version: z.int() }), text)?.version ?? 0;
+  const version = parseJsonWithSchema(z.object({ version: z.int() }), text)?.version ?? 0;
   // The signature is checked before the format version, so that a forged version number cannot stop a restore.
   if (version > 1) await checkSignature(store, backup, text, trust);
   if (version > 2) throw new StepError("download", undefined, `${id} has format ${version}`, "update Palisade");
-  const manifest = parseJson(manifestSchema, text);
+  const manifest = parseJsonWithSchema(backupManifestSchema, text);
   if (manifest === undefined) throw new DamagedError("its manifest cannot be read");
   if (manifest.version === 1) {
     if (isNamed || stored.getTime() < trust.unsignedBefore) return manifest;
-    throw new UntrustedError(
+    throw new UntrustedBackupError(
       `it has no signature; if the cluster still wrote format 1 at ${stored.toISOString()}, name it with --backup`,
     );
   }
-  if (manifest.id !== id) throw new UntrustedError(`it is a copy of ${manifest.id} under another ID`);
+  if (manifest.id !== id) throw new UntrustedBackupError(`it is a copy of ${manifest.id} under another ID`);
   // The signature does not identify the environment, because two environments have the same key after the loss of a
   // region.
   if (manifest.environment !== trust.environment && !isNamed) {
-    throw new UntrustedError(`it is from the environment ${manifest.environment}`);
+    throw new UntrustedBackupError(`it is from the environment ${manifest.environment}`);
   }
   return manifest;
 }
 
 /** Checks that the manifest has a valid signature from a signer that was trusted when S3 stored the backup. */
-async function checkSignature(store: BackupStore, backup: Backup, text: string, trust: Trust): Promise<void> {
-  const signature = parseJson(signatureSchema, await store.readText(backup, "signature"));
-  if (signature === undefined || !verifyManifest(text, signature)) {
-    throw new UntrustedError("its signature is missing, or does not match its manifest");
+async function checkSignature(
+  store: BackupStore,
+  backup: Backup,
+  text: string,
+  trust: BackupTrustCriteria,
+): Promise<void> {
+  const signature = parseJsonWithSchema(backupSignatureSchema, await store.readText(backup, "signature"));
+  if (signature === undefined || !verifyBackupManifest(text, signature)) {
+    throw new UntrustedBackupError("its signature is missing, or does not match its manifest");
   }
-  const ends = trust.signers
+  const expiryTimes = trust.signers
     .map(parseTrustedSigner)
-    .flatMap((one) => (one?.signer === signature.signer ? one.until : []));
-  if (ends.some((end) => backup.stored.getTime() <= end)) return;
-  if (ends.length > 0) throw new UntrustedError(`S3 stored it after its signer ${signature.signer} was rotated`);
-  if (trust.isPinned) throw new UntrustedError(`its signer ${signature.signer} is not trusted`);
-  throw new SignerConflict(
+    .flatMap((trusted) => (trusted?.signer === signature.signer ? trusted.until : []));
+  if (expiryTimes.some((expiry) => backup.stored.getTime() <= expiry)) return;
+  if (expiryTimes.length > 0)
+    throw new UntrustedBackupError(`S3 stored it after its signer ${signature.signer} was rotated`);
+  if (trust.isPinned) throw new UntrustedBackupError(`its signer ${signature.signer} is not trusted`);
+  throw new SignerConflictError(
     `its signer is ${signature.signer}, but the bucket's first is ${trust.signers[0] ?? "unreadable"}`,
   );
 }
 
 /** A backup with the result of its authenticity check. */
-export interface ReviewedBackup extends Backup {
+export interface SignatureCheckedBackup extends Backup {
   /**
    * The result of the check, or absent if the backup was not checked. "none" means that the backup is accepted although
    * it is unsigned (format 1).
@@ -110,7 +116,7 @@ export interface ReviewedBackup extends Backup {
   readonly reason?: string;
 }
 
-export function isAccepted({ signature }: ReviewedBackup): boolean {
+export function isBackupAccepted({ signature }: SignatureCheckedBackup): boolean {
   return signature === "valid" || signature === "none";
 }
 
@@ -118,24 +124,27 @@ export function isAccepted({ signature }: ReviewedBackup): boolean {
  * Authenticates backups in batches of `count`, newest first, until one is accepted. Returns all backups, including the
  * older ones that were not checked. Checking a backup takes two S3 requests.
  */
-export async function reviewBackups(
+export async function checkBackupSignatures(
   store: BackupStore,
   all: readonly Backup[],
-  trust: Trust,
+  trust: BackupTrustCriteria,
   count: number,
-): Promise<readonly ReviewedBackup[]> {
-  const review = async (backup: Backup): Promise<ReviewedBackup> => {
+): Promise<readonly SignatureCheckedBackup[]> {
+  const check = async (backup: Backup): Promise<SignatureCheckedBackup> => {
     if (!backup.isWhole) return backup;
     try {
-      return { ...backup, signature: (await authenticate(store, backup, trust)).version === 1 ? "none" : "valid" };
+      return {
+        ...backup,
+        signature: (await authenticateBackup(store, backup, trust)).version === 1 ? "none" : "valid",
+      };
     } catch (error) {
       if (!(error instanceof DamagedError)) throw error;
       return { ...backup, signature: "rejected", reason: error.message };
     }
   };
-  const done: ReviewedBackup[] = [];
-  while (done.length < all.length && !done.some(isAccepted)) {
-    done.push(...(await Promise.all(all.slice(done.length, done.length + count).map(review))));
+  const done: SignatureCheckedBackup[] = [];
+  while (done.length < all.length && !done.some(isBackupAccepted)) {
+    done.push(...(await Promise.all(all.slice(done.length, done.length + count).map(check))));
   }
   return [...done, ...all.slice(done.length)];
 }

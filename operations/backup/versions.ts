@@ -3,14 +3,14 @@
  * an upgrade is pending or after it has failed.
  */
 import { z } from "zod";
-import { byRelease, type Releases } from "../../model/control-plane/cluster-target";
-import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
-import { clientCertificate } from "../../pki/client-certificate";
-import type { Log } from "../log";
-import { used } from "../reconcile/session";
+import { type ClusterVersions, compareReleaseVersions } from "../../model/control-plane/cluster-target";
+import { joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import type { OperationLogger } from "../log";
+import { withTalosClient } from "../reconcile/session";
 import { TALOS_PORT, TalosClient } from "../talos/client";
 
-const scheduler = z.object({ image: z.string() });
+const schedulerSpecSchema = z.object({ image: z.string() });
 
 /**
  * Returns the oldest running version of Talos and of Kubernetes, to which an upgrade can be reverted. If no node
@@ -19,11 +19,11 @@ const scheduler = z.object({ image: z.string() });
 export async function readRunningVersions(
   addresses: readonly string[],
   bundle: SecretsBundle,
-  planned: Releases,
-  log: Log,
-): Promise<Releases> {
+  planned: ClusterVersions,
+  log: OperationLogger,
+): Promise<ClusterVersions> {
   // A certificate with the role os:reader is needed, because the Talos role for snapshots may not read versions.
-  const client = await clientCertificate({
+  const client = await issueClientCertificateAndKey({
     authority: bundle.certs.os,
     commonName: "palisade-backup",
     organizations: ["os:reader"],
@@ -32,13 +32,17 @@ export async function readRunningVersions(
   });
   const results = await Promise.allSettled(
     addresses.map((host) =>
-      used(TalosClient.configured({ host, port: TALOS_PORT }, host, joinTrusted(bundle, "os"), client), readVersions),
+      withTalosClient(
+        TalosClient.configured({ host, port: TALOS_PORT }, host, joinTrustedCaCertificates(bundle, "os"), client),
+        readVersions,
+      ),
     ),
   );
-  const found = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-  if (found.length === 0) log({ step: "manifest", what: "no node reported its versions; recording the planned ones" });
-  const pickOldest = (name: keyof Releases): string =>
-    found.map((one) => one[name]).toSorted(byRelease)[0] ?? planned[name];
+  const reported = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  if (reported.length === 0)
+    log({ step: "manifest", what: "no node reported its versions; recording the planned ones" });
+  const pickOldest = (name: keyof ClusterVersions): string =>
+    reported.map((versions) => versions[name]).toSorted(compareReleaseVersions)[0] ?? planned[name];
   return { talos: pickOldest("talos"), kubernetes: pickOldest("kubernetes") };
 }
 
@@ -46,12 +50,12 @@ export async function readRunningVersions(
  * Returns the Talos and Kubernetes versions of one node. The Kubernetes version comes from the scheduler's image, which
  * has the API server's version, and which os:reader can read even while etcd has no quorum.
  */
-async function readVersions(client: TalosClient): Promise<Releases> {
+async function readVersions(client: TalosClient): Promise<ClusterVersions> {
   const [talos, spec] = await Promise.all([
     client.version(),
     client.resource("controlplane", "SchedulerConfigs.kubernetes.talos.dev", "kube-scheduler"),
   ]);
-  const kubernetes = /:v(\d+\.\d+\.\d+)/.exec(scheduler.parse(spec).image)?.[1];
+  const kubernetes = /:v(\d+\.\d+\.\d+)/.exec(schedulerSpecSchema.parse(spec).image)?.[1];
   if (talos === undefined || kubernetes === undefined) throw new Error("the node reports no version");
   return { talos, kubernetes };
 }

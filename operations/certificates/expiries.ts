@@ -2,21 +2,21 @@
  * Checks the expiry of the certificates that the health check can read every minute: the cluster's CAs and the
  * gateways' TLS certificates. It changes nothing.
  */
-import type { Reading } from "../../model/monitoring/health";
+import type { HealthMetricReading } from "../../model/monitoring/health";
 import { parseCertificate } from "../../pki/pem";
-import { CERTIFICATE_DAYS, findCertificateProblem, listGatewayNames } from "../kubernetes/add-ons";
-import { find, type KubernetesApi } from "../kubernetes/api";
+import { CERTIFICATE_WARNING_DAYS, findCertificateProblem, listGatewayNames } from "../kubernetes/add-ons";
+import { findKubernetesObject, type KubernetesApiConnection } from "../kubernetes/api";
 
-const DAY = 86_400_000;
+const DAY_MILLISECONDS = 86_400_000;
 /**
  * The number of days before a CA expires at which the health check reports it. The daily check already warns a year
  * ahead, and a health alarm that fired for so long would hide an expiring gateway certificate.
  */
-const CA_DAYS = 30;
-const SECRETS = "/api/v1/namespaces/gateway/secrets";
+const CA_ALARM_DAYS = 30;
+const GATEWAY_SECRETS_PATH = "/api/v1/namespaces/gateway/secrets";
 
 /** A certificate whose expiry the health check monitors. */
-export interface Certificate {
+export interface MonitoredCertificate {
   readonly name: string;
   readonly pem: string;
   /** The warning period. The certificate counts as a problem when it expires in fewer than this many days. */
@@ -27,51 +27,54 @@ export interface Certificate {
  * Returns the health reading for expiring certificates, which covers the cluster's CAs and the gateways' certificates.
  * `caCertificates` has the PEM certificate of each CA by name. Rejects if the Kubernetes API fails.
  */
-export async function readCertificates(
-  api: KubernetesApi,
-  authorities: Readonly<Record<string, string>>,
+export async function checkCertificateExpiries(
+  api: KubernetesApiConnection,
+  caCertificates: Readonly<Record<string, string>>,
   now: Date,
-): Promise<Reading> {
-  const certificates = Object.entries(authorities).map(([name, pem]) => ({
+): Promise<HealthMetricReading> {
+  const certificates = Object.entries(caCertificates).map(([name, pem]) => ({
     name: `the ${name} CA`,
     pem,
-    days: CA_DAYS,
+    days: CA_ALARM_DAYS,
   }));
   const problems: string[] = [];
   for (const name of await listGatewayNames(api)) {
     const [unissued, secret] = await Promise.all([
       findCertificateProblem(api, name, now),
       // The Secret is read too, because a team that brings its own certificate has no Certificate object.
-      find<{ readonly data?: Readonly<Record<string, string>> }>(api, `${SECRETS}/${name}`),
+      findKubernetesObject<{ readonly data?: Readonly<Record<string, string>> }>(
+        api,
+        `${GATEWAY_SECRETS_PATH}/${name}`,
+      ),
     ]);
     if (unissued !== undefined) problems.push(unissued);
     else if (secret !== undefined) {
       const pem = Buffer.from(secret.data?.["tls.crt"] ?? "", "base64").toString();
-      certificates.push({ name: `the certificate in gateway/${name}`, pem, days: CERTIFICATE_DAYS });
+      certificates.push({ name: `the certificate in gateway/${name}`, pem, days: CERTIFICATE_WARNING_DAYS });
     }
   }
-  return evaluateExpiries(certificates, now, problems);
+  return summarizeExpiries(certificates, now, problems);
 }
 
 /**
  * Returns a reading that counts the certificates that are invalid or expire soon, plus the problems in `knownProblems`.
  * If there is no problem, the reading names the certificate that expires next.
  */
-export function evaluateExpiries(
-  certificates: readonly Certificate[],
+export function summarizeExpiries(
+  certificates: readonly MonitoredCertificate[],
   now: Date,
-  known: readonly string[] = [],
-): Reading {
+  knownProblems: readonly string[] = [],
+): HealthMetricReading {
   const all = certificates
     .map(({ name, pem, days }) => {
       const validTo = parseCertificate(pem)?.validTo;
       if (validTo === undefined) return { left: 0, isDue: true, text: `${name} is not a PEM certificate` };
-      const end = new Date(validTo);
-      const left = end.getTime() - now.getTime();
-      const text = `${name} ${left < 0 ? "expired" : "expires"} on ${end.toISOString().slice(0, 10)}`;
-      return { left, isDue: left < days * DAY, text };
+      const expiry = new Date(validTo);
+      const millisecondsLeft = expiry.getTime() - now.getTime();
+      const text = `${name} ${millisecondsLeft < 0 ? "expired" : "expires"} on ${expiry.toISOString().slice(0, 10)}`;
+      return { left: millisecondsLeft, isDue: millisecondsLeft < days * DAY_MILLISECONDS, text };
     })
     .toSorted((a, b) => a.left - b.left);
-  const problems = [...known, ...all.filter(({ isDue }) => isDue).map(({ text }) => text)];
+  const problems = [...knownProblems, ...all.filter(({ isDue }) => isDue).map(({ text }) => text)];
   return { value: problems.length, detail: problems.join(", ") || `next, ${all[0]?.text}` };
 }

@@ -8,7 +8,7 @@ import type { STSClient } from "@aws-sdk/client-sts";
 import { z } from "zod";
 
 /** The schema of an identity proof, which consists of the SigV4 headers of a signed sts:GetCallerIdentity request. */
-export const proofSchema = z.strictObject({
+export const identityProofSchema = z.strictObject({
   authorization: z
     .string()
     .regex(/^AWS4-HMAC-SHA256 Credential=[\w/-]+, SignedHeaders=[a-z0-9;-]+;x-palisade-for, Signature=[0-9a-f]{64}$/),
@@ -19,11 +19,11 @@ export const proofSchema = z.strictObject({
     .regex(/^[!-~]+$/)
     .exactOptional(),
 });
-export type Proof = z.infer<typeof proofSchema>;
+export type IdentityProof = z.infer<typeof identityProofSchema>;
 
-const BODY = "Action=GetCallerIdentity&Version=2011-06-15";
+const REQUEST_BODY = "Action=GetCallerIdentity&Version=2011-06-15";
 
-function headersFor(purpose: string): Readonly<Record<string, string>> {
+function buildPurposeHeaders(purpose: string): Readonly<Record<string, string>> {
   return {
     "content-type": "application/x-www-form-urlencoded",
     "x-palisade-for": createHash("sha256").update(purpose).digest("hex"),
@@ -34,29 +34,33 @@ function headersFor(purpose: string): Readonly<Record<string, string>> {
  * Signs an sts:GetCallerIdentity request with the STS client's credentials, and returns the headers as an identity
  * proof that is valid only for `purpose`.
  */
-export async function proofOf(sts: STSClient, purpose: string): Promise<Proof> {
+export async function createIdentityProof(sts: STSClient, purpose: string): Promise<IdentityProof> {
   const host = `sts.${await sts.config.region()}.amazonaws.com`;
   const request = {
     method: "POST",
     protocol: "https:",
     hostname: host,
     path: "/",
-    body: BODY,
-    headers: { ...headersFor(purpose), host },
+    body: REQUEST_BODY,
+    headers: { ...buildPurposeHeaders(purpose), host },
   };
   const { headers } = await (await sts.config.signer()).sign(request);
-  return z.object(proofSchema.shape).parse(headers);
+  return z.object(identityProofSchema.shape).parse(headers);
 }
 
 /**
  * Sends an identity proof to STS, and returns the ARN of the principal that signed it, or undefined if STS rejects it.
  * The URL and the request body are fixed here, so the sender of the proof can choose neither.
  */
-export async function provenBy(proof: Proof, purpose: string, region: string): Promise<string | undefined> {
+export async function verifyIdentityProof(
+  proof: IdentityProof,
+  purpose: string,
+  region: string,
+): Promise<string | undefined> {
   const response = await fetch(process.env["AWS_ENDPOINT_URL"] ?? `https://sts.${region}.amazonaws.com`, {
     method: "POST",
-    body: BODY,
-    headers: { ...proof, ...headersFor(purpose) },
+    body: REQUEST_BODY,
+    headers: { ...proof, ...buildPurposeHeaders(purpose) },
     redirect: "error",
     signal: AbortSignal.timeout(10_000),
   });

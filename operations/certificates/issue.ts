@@ -5,27 +5,27 @@
 
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import { CERTIFICATE_GROUPS } from "../../model/kubernetes/people";
+import { CERTIFICATE_GROUPS_BY_ROLE } from "../../model/kubernetes/user-permissions";
 import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../model/talos-roles";
-import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
-import { certify, type Signer, signerOf } from "../../pki/client-certificate";
-import type { Authorities } from "../../pki/issuer";
-import { deriveControlPlaneToken, digestToken } from "../../pki/join-tokens";
-import { spellCommand } from "../../policy/spelling";
-import type { Log } from "../log";
-import { messageOf, StepError } from "../step-error";
-import { type Proof, proofSchema } from "./identity-proof";
+import { joinTrustedCaCertificates, type SecretsBundle } from "../../pki/bundle";
+import { type CertificateSigner, createCaSigner, issueCertificateForPublicKey } from "../../pki/client-certificate";
+import type { ClusterCaPublicData } from "../../pki/issuer";
+import { deriveControlPlaneJoinToken, digestControlPlaneToken } from "../../pki/join-tokens";
+import { formatCliCommand } from "../../policy/spelling";
+import type { OperationLogger } from "../log";
+import { formatErrorMessage, StepError } from "../step-error";
+import { type IdentityProof, identityProofSchema } from "./identity-proof";
 
 /**
  * The lifetime of a Kubernetes client certificate in hours. It can be short, because kubectl requests a certificate for
  * each call.
  */
-export const KUBECTL_HOURS = 1;
+export const KUBECTL_CERTIFICATE_HOURS = 1;
 /**
  * The error message for a certificate request that doesn't match the schema. The Lambda function of an earlier release
  * also responds with this message to a newer kind of request.
  */
-export const UNREADABLE = "the request cannot be read";
+export const UNREADABLE_REQUEST_MESSAGE = "the request cannot be read";
 
 const requestSchema = z.strictObject({
   /** The API that the certificate is for. The field is absent for the Talos API. */
@@ -38,37 +38,37 @@ const requestSchema = z.strictObject({
    * An identity proof signed with the user's own credentials. It is needed because the caller can choose any name for a
    * role session.
    */
-  person: proofSchema,
+  person: identityProofSchema,
   /** An identity proof signed with a session of the IAM role that grants the Talos role in `role`. */
-  session: proofSchema,
+  session: identityProofSchema,
 });
-export type IssueRequest = z.infer<typeof requestSchema>;
+export type CertificateIssueRequest = z.infer<typeof requestSchema>;
 
 /** The response to a certificate request. */
-export interface Issued {
+export interface IssuedCertificate {
   /** The client certificate in PEM. A certificate for Talos is followed by the issuer's certificate. */
   readonly crt: string;
   /** The PEM certificates of the CAs with which the client verifies the servers of the requested API. */
   readonly authority: string;
-  readonly authorities: Authorities;
+  readonly authorities: ClusterCaPublicData;
 }
 
 /** The settings and dependencies with which client certificates are issued. */
-export interface Issuing {
+export interface CertificateIssuerContext {
   /** The common prefix of the assumed-role ARNs of the IAM roles for Talos. The Talos role's name follows it. */
   readonly rolePrefix: string;
-  readonly signer: Signer;
-  readonly authorities: Authorities;
+  readonly signer: CertificateSigner;
+  readonly authorities: ClusterCaPublicData;
   readonly kubectlRoles: readonly string[];
   readonly readBundle: () => Promise<SecretsBundle>;
-  readonly provenBy: (proof: Proof, purpose: string) => Promise<string | undefined>;
-  readonly log: Log;
+  readonly provenBy: (proof: IdentityProof, purpose: string) => Promise<string | undefined>;
+  readonly log: OperationLogger;
 }
 
 /**
  * Returns the purpose text that an identity proof must sign. It ties the proof to one environment and one public key.
  */
-export function purposeOf(rolePrefix: string, publicKey: string): string {
+export function buildProofPurpose(rolePrefix: string, publicKey: string): string {
   return `${rolePrefix} ${publicKey}`;
 }
 
@@ -76,51 +76,57 @@ export function purposeOf(rolePrefix: string, publicKey: string): string {
  * Validates a certificate request and the caller's identity, and returns the signed client certificate. Logs one
  * "issued" or "refused" entry for every request.
  */
-export async function issue(payload: unknown, issuing: Issuing): Promise<Issued> {
-  const { rolePrefix, authorities, provenBy, log } = issuing;
+export async function issueClientCertificate(
+  payload: unknown,
+  context: CertificateIssuerContext,
+): Promise<IssuedCertificate> {
+  const { rolePrefix, authorities, provenBy, log } = context;
   const record: Record<string, unknown> = {};
   try {
     const { data } = requestSchema.safeParse(payload);
-    if (data === undefined) throw refusal(UNREADABLE, `use ${spellCommand("talosconfig")}`);
+    if (data === undefined) throw createRejection(UNREADABLE_REQUEST_MESSAGE, `use ${formatCliCommand("talosconfig")}`);
     const { api = "talos", role, hours, publicKey } = data;
-    const [person, session] = await Promise.all(
-      [data.person, data.session].map((proof) => provenBy(proof, purposeOf(rolePrefix, publicKey))),
+    const [userArn, session] = await Promise.all(
+      [data.person, data.session].map((proof) => provenBy(proof, buildProofPurpose(rolePrefix, publicKey))),
     );
     // The access key ID is logged because CloudTrail's AssumeRole event has the same ID, and shows who really assumed
     // the role.
     const accessKeyId = /Credential=(\w+)/.exec(data.session.authorization)?.[1];
-    Object.assign(record, { api, role: `os:${role}`, hours, person, session, accessKeyId });
-    if (person === undefined || session === undefined)
-      throw refusal("STS did not confirm the caller's identity", "sign in again, and check your clock");
-    if (person.startsWith(rolePrefix))
-      throw refusal(`${person} is a Talos role, not a user`, "use your own credentials");
+    Object.assign(record, { api, role: `os:${role}`, hours, person: userArn, session, accessKeyId });
+    if (userArn === undefined || session === undefined)
+      throw createRejection("STS did not confirm the caller's identity", "sign in again, and check your clock");
+    if (userArn.startsWith(rolePrefix))
+      throw createRejection(`${userArn} is a Talos role, not a user`, "use your own credentials");
     // The user's account is checked, because anybody can create an IAM user with any name in an account of their own.
-    if (person.split(":")[4] !== rolePrefix.split(":")[4])
-      throw refusal(`${person} is in another account`, "sign in to the environment's account");
+    if (userArn.split(":")[4] !== rolePrefix.split(":")[4])
+      throw createRejection(`${userArn} is in another account`, "sign in to the environment's account");
     if (!session.startsWith(`${rolePrefix}${role}/`))
-      throw refusal(`${session} does not grant os:${role}`, `ask to be listed in access.talos.${role}`);
-    const mostHours = api === "talos" ? TALOS_ROLES[role].mostHours : KUBECTL_HOURS;
-    if (hours > mostHours)
-      throw refusal(`os:${role} lasts ${mostHours} hours at most, got ${hours}`, "request fewer hours");
+      throw createRejection(`${session} does not grant os:${role}`, `ask to be listed in access.talos.${role}`);
+    const maxHours = api === "talos" ? TALOS_ROLES[role].mostHours : KUBECTL_CERTIFICATE_HOURS;
+    if (hours > maxHours)
+      throw createRejection(`os:${role} lasts ${maxHours} hours at most, got ${hours}`, "request fewer hours");
     const sign = api === "talos" ? signForTalos : signForKubernetes;
-    const { crt, authority } = await sign(person, data, issuing);
+    const { crt, authority } = await sign(userArn, data, context);
     const { serialNumber, validTo } = new X509Certificate(crt);
     log({ step: "issue", what: "issued", ...record, serialNumber, until: new Date(validTo).toISOString() });
     return { crt, authority, authorities };
   } catch (error) {
-    log({ step: "issue", what: "refused", ...record, reason: messageOf(error) });
+    log({ step: "issue", what: "refused", ...record, reason: formatErrorMessage(error) });
     throw error;
   }
 }
 
 async function signForTalos(
-  person: string,
-  { role, hours, publicKey }: IssueRequest,
-  { signer, authorities }: Issuing,
+  userArn: string,
+  { role, hours, publicKey }: CertificateIssueRequest,
+  { signer, authorities }: CertificateIssuerContext,
 ) {
   // A common name is limited to 64 characters, so it gets the end of the ARN, which names the user.
-  const subject = { commonName: person.slice(-64), organizations: [`os:${role}`], now: new Date(), hours };
-  return { crt: (await certify(publicKey, subject, signer)) + signer.crt, authority: authorities.talos };
+  const subject = { commonName: userArn.slice(-64), organizations: [`os:${role}`], now: new Date(), hours };
+  return {
+    crt: (await issueCertificateForPublicKey(publicKey, subject, signer)) + signer.crt,
+    authority: authorities.talos,
+  };
 }
 
 /**
@@ -130,20 +136,27 @@ async function signForTalos(
  * every stage of a key rotation. Reading the bundle gives the Lambda function no new power, because it can sign an
  * os:admin certificate, which can read the same keys.
  */
-async function signForKubernetes(person: string, { role, hours, publicKey }: IssueRequest, issuing: Issuing) {
-  if (!issuing.kubectlRoles.includes(role))
-    throw refusal(`${role} has no access to Kubernetes`, `set access.talos.kubectl, and run ${spellCommand("up")}`);
-  const bundle = await issuing.readBundle();
-  const group = CERTIFICATE_GROUPS[role].prefix + digestToken(deriveControlPlaneToken(bundle));
+async function signForKubernetes(
+  userArn: string,
+  { role, hours, publicKey }: CertificateIssueRequest,
+  context: CertificateIssuerContext,
+) {
+  if (!context.kubectlRoles.includes(role))
+    throw createRejection(
+      `${role} has no access to Kubernetes`,
+      `set access.talos.kubectl, and run ${formatCliCommand("up")}`,
+    );
+  const bundle = await context.readBundle();
+  const group = CERTIFICATE_GROUPS_BY_ROLE[role].prefix + digestControlPlaneToken(deriveControlPlaneJoinToken(bundle));
   // The common name is the full ARN, because Kubernetes accepts more than X.509's 64 characters, and two users' ARNs
   // could have the same ending.
-  const subject = { commonName: person, organizations: [group], now: new Date(), hours };
+  const subject = { commonName: userArn, organizations: [group], now: new Date(), hours };
   return {
-    crt: await certify(publicKey, subject, await signerOf(bundle.certs.k8s)),
-    authority: joinTrusted(bundle, "k8s"),
+    crt: await issueCertificateForPublicKey(publicKey, subject, await createCaSigner(bundle.certs.k8s)),
+    authority: joinTrustedCaCertificates(bundle, "k8s"),
   };
 }
 
-function refusal(message: string, next: string): StepError {
+function createRejection(message: string, next: string): StepError {
   return new StepError("issue", undefined, message, next);
 }

@@ -1,15 +1,15 @@
 import { KMSClient, SignCommand } from "@aws-sdk/client-kms";
-import type { Signer } from "../../pki/client-certificate";
-import { remoteSigner } from "../../pki/issuer";
-import { asked } from "../aws-call";
+import type { CertificateSigner } from "../../pki/client-certificate";
+import { createRemoteSigner } from "../../pki/issuer";
+import { callAwsInStep } from "../aws-call";
 import { createClient } from "../aws-client";
-import type { Log } from "../log";
+import type { OperationLogger } from "../log";
 
 /** Creates a certificate signer whose private key is in KMS. `issuer` is the certificate of that KMS key. */
-export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signer {
-  return remoteSigner(issuer, async (Message) => {
+export function createKmsSigner(issuer: string, keyArn: string, log: OperationLogger): CertificateSigner {
+  return createRemoteSigner(issuer, async (Message) => {
     const command = new SignCommand({ KeyId: keyArn, Message, SigningAlgorithm: "ECDSA_SHA_256" });
-    const { Signature, $metadata } = await asked("issue", undefined, "kms:Sign", () =>
+    const { Signature, $metadata } = await callAwsInStep("issue", undefined, "kms:Sign", () =>
       createClient(KMSClient).send(command),
     );
     if (Signature === undefined) throw new Error("KMS returned no signature");

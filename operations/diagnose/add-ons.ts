@@ -1,18 +1,18 @@
 /** Checks the add-ons, and collects the events and the log of a pod that isn't ready. */
 import { ADD_ON_WORKLOADS } from "../../model/add-ons/catalog";
-import { spellCommand, spellDocs } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import {
-  describeUnready,
+  describeUnreadyWorkload,
   findCertificateProblem,
   listUnreadyAddOns,
-  SETTLING_SECONDS,
+  POD_SETTLING_SECONDS,
   type UnreadyWorkload,
 } from "../kubernetes/add-ons";
-import { ask, type KubernetesApi, list } from "../kubernetes/api";
+import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "../kubernetes/api";
 import type { ContainerStatus, Pod } from "../kubernetes/pods";
-import { messageOf } from "../step-error";
-import { type Evidence, type Finding, type Findings, passIfEmpty } from "./finding";
-import type { Subject } from "./subject";
+import { formatErrorMessage } from "../step-error";
+import type { DiagnosisContext } from "./context";
+import { type DiagnosisEvidence, type DiagnosisFinding, type DiagnosisFindings, passIfNoFindings } from "./finding";
 
 interface KubernetesEvent {
   readonly type?: string;
@@ -29,38 +29,44 @@ interface PodProblem {
   readonly isBroken: boolean;
 }
 
-const EVENTS = 5;
-const LOG_LINES = 10;
+const MAX_EVENTS = 5;
+const MAX_LOG_LINES = 10;
 
 /** Reports the add-ons that aren't installed or aren't ready, and problems with the gateways' certificates. */
-export async function checkAddOns(subject: Subject, api: KubernetesApi): Promise<Findings> {
+export async function diagnoseAddOns(
+  context: DiagnosisContext,
+  api: KubernetesApiConnection,
+): Promise<DiagnosisFindings> {
   const now = new Date();
   const [unready, absent, certificates] = await Promise.all([
     listUnreadyAddOns(api, now),
-    listAbsent(subject, api),
-    Promise.all(subject.plan.gateways.map(({ name }) => findCertificateProblem(api, name, now))),
+    listAbsentAddOns(context, api),
+    Promise.all(context.plan.gateways.map(({ name }) => findCertificateProblem(api, name, now))),
   ]);
-  const findings = await Promise.all(unready.map((one) => explainWorkload(subject, api, one, absent.length > 0)));
+  const findings = await Promise.all(unready.map((entry) => explainWorkload(context, api, entry, absent.length > 0)));
   if (absent.length > 0) {
-    const next = `Run ${spellCommand("up", subject.plan.environment)}.`;
+    const next = `Run ${formatCliCommand("up", context.plan.environment)}.`;
     findings.push({ status: "pending", summary: `not installed: ${absent.join(", ")}`, next });
   }
-  for (const certificate of certificates.filter((one) => one !== undefined)) {
+  for (const certificate of certificates.filter((entry) => entry !== undefined)) {
     const next =
       "A new certificate takes some minutes. Then run kubectl -n gateway describe certificate,order,challenge.";
     findings.push({ status: "warn", summary: certificate, next });
   }
-  return passIfEmpty(findings, "all pods are ready");
+  return passIfNoFindings(findings, "all pods are ready");
 }
 
 /** Returns the planned add-ons that aren't installed, which it detects by looking for each add-on's first workload. */
-async function listAbsent({ plan }: Subject, api: KubernetesApi): Promise<readonly string[]> {
+async function listAbsentAddOns({ plan }: DiagnosisContext, api: KubernetesApiConnection): Promise<readonly string[]> {
   const absent = await Promise.all(
     plan.addOns.parts.map(async ({ name: addOn }) => {
-      const first = ADD_ON_WORKLOADS.find((one) => one.addOn === addOn);
+      const first = ADD_ON_WORKLOADS.find((entry) => entry.addOn === addOn);
       if (first === undefined) return [];
       const path = `/apis/apps/v1/namespaces/${first.namespace}/${first.kind.toLowerCase()}s`;
-      const found = await list<Pick<Pod, "metadata">>(api, `${path}?fieldSelector=metadata.name%3D${first.name}`);
+      const found = await listKubernetesObjects<Pick<Pod, "metadata">>(
+        api,
+        `${path}?fieldSelector=metadata.name%3D${first.name}`,
+      );
       return found.length === 0 ? [addOn] : [];
     }),
   );
@@ -72,14 +78,14 @@ async function listAbsent({ plan }: Subject, api: KubernetesApi): Promise<readon
  * add-on isn't installed yet, so a late pod may only be waiting for that add-on.
  */
 async function explainWorkload(
-  subject: Subject,
-  api: KubernetesApi,
+  context: DiagnosisContext,
+  api: KubernetesApiConnection,
   workload: UnreadyWorkload,
   isIncomplete: boolean,
-): Promise<Finding> {
+): Promise<DiagnosisFinding> {
   const { namespace, selector, kind, name } = workload;
   const base = `/api/v1/namespaces/${namespace}`;
-  const pods = await list<Pod>(api, `${base}/pods?labelSelector=${encodeURIComponent(selector)}`);
+  const pods = await listKubernetesObjects<Pod>(api, `${base}/pods?labelSelector=${encodeURIComponent(selector)}`);
   const explained = pods.flatMap((pod) => {
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const containers = [...initContainerStatuses, ...containerStatuses];
@@ -95,14 +101,19 @@ async function explainWorkload(
     // reports that on its own object, or on its ReplicaSet.
     const events = await readEvents(api, base, "reason=FailedCreate");
     const isRejected = pods.length < workload.desired && events.lines.length > 0;
-    return { status: isRejected ? "fail" : "pending", summary: describeUnready(workload), evidence: [events], next };
+    return {
+      status: isRejected ? "fail" : "pending",
+      summary: describeUnreadyWorkload(workload),
+      evidence: [events],
+      next,
+    };
   }
   const { pod, container, what, next, isBroken } = worst;
-  const isLate = !isIncomplete && !subject.isStarting(new Date(pod.metadata.creationTimestamp));
+  const isLate = !isIncomplete && !context.isStarting(new Date(pod.metadata.creationTimestamp));
   const hasRun = container !== undefined && (container.restartCount > 0 || container.state?.waiting === undefined);
   return {
     status: isBroken || isLate ? "fail" : "pending",
-    summary: `${describeUnready(workload)}: the pod ${pod.metadata.name} ${what}`,
+    summary: `${describeUnreadyWorkload(workload)}: the pod ${pod.metadata.name} ${what}`,
     evidence: await Promise.all([
       readEvents(api, base, `involvedObject.name=${pod.metadata.name}`),
       ...(hasRun ? [readLog(api, `${base}/pods/${pod.metadata.name}`, container)] : []),
@@ -114,7 +125,7 @@ async function explainWorkload(
 function hasJustRestarted({ restartCount, state }: ContainerStatus): boolean {
   const startedAt = state?.running?.startedAt;
   if (startedAt === undefined) return false;
-  return restartCount > 0 && Date.now() - Date.parse(startedAt) < SETTLING_SECONDS * 1000;
+  return restartCount > 0 && Date.now() - Date.parse(startedAt) < POD_SETTLING_SECONDS * 1000;
 }
 
 function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {
@@ -125,7 +136,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
   if (/Image/.test(reason)) {
     return {
       what: `cannot pull ${container?.image}`,
-      next: `Check that the registry or mirror has the image, and that nodes reach it. ${spellCommand("images")} lists what a mirror must contain, and pins.images overrides a wrong digest.`,
+      next: `Check that the registry or mirror has the image, and that nodes reach it. ${formatCliCommand("images")} lists what a mirror must contain, and pins.images overrides a wrong digest.`,
       isBroken: true,
     };
   }
@@ -135,7 +146,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
       what: `restarts: ${container?.name} exited with code ${ended.exitCode} (${ended.reason})`,
       next:
         ended.reason === "OOMKilled"
-          ? `Raise its memory limit (${spellDocs("docs/guides/add-ons.md")}).`
+          ? `Raise its memory limit (${formatDocsPath("docs/guides/add-ons.md")}).`
           : "Fix what its log names.",
       // Only a third restart counts as broken, because a container may fail once or twice while its dependencies are
       // starting.
@@ -147,26 +158,33 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
 }
 
 /** Returns the newest events that match a field selector. If any of them are warnings, it returns only warnings. */
-async function readEvents(api: KubernetesApi, base: string, selector: string): Promise<Evidence> {
-  const timeOf = (event: KubernetesEvent): string => event.lastTimestamp ?? event.eventTime ?? "";
+async function readEvents(api: KubernetesApiConnection, base: string, selector: string): Promise<DiagnosisEvidence> {
+  const getEventTime = (event: KubernetesEvent): string => event.lastTimestamp ?? event.eventTime ?? "";
   try {
-    const events = await list<KubernetesEvent>(api, `${base}/events?fieldSelector=${encodeURIComponent(selector)}`);
+    const events = await listKubernetesObjects<KubernetesEvent>(
+      api,
+      `${base}/events?fieldSelector=${encodeURIComponent(selector)}`,
+    );
     const warnings = events.filter(({ type }) => type === "Warning");
     const lines = (warnings.length > 0 ? warnings : events)
-      .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)))
+      .toSorted((a, b) => getEventTime(a).localeCompare(getEventTime(b)))
       .map(({ reason, message }) => `${reason}: ${message}`);
-    return { title: "Events", lines: [...new Set(lines)].slice(-EVENTS) };
+    return { title: "Events", lines: [...new Set(lines)].slice(-MAX_EVENTS) };
   } catch (error) {
-    return { title: "The events could not be read", lines: [messageOf(error)] };
+    return { title: "The events could not be read", lines: [formatErrorMessage(error)] };
   }
 }
 
 /** Returns the last lines of a container's log, or of its previous run if that has terminated. */
-async function readLog(api: KubernetesApi, pod: string, { name, lastState }: ContainerStatus): Promise<Evidence> {
-  const query = `container=${name}&tailLines=${LOG_LINES}&limitBytes=65536&previous=${lastState?.terminated !== undefined}`;
-  const { status, text } = await ask(api, "GET", `${pod}/log?${query}`).catch((error: unknown) => ({
+async function readLog(
+  api: KubernetesApiConnection,
+  pod: string,
+  { name, lastState }: ContainerStatus,
+): Promise<DiagnosisEvidence> {
+  const query = `container=${name}&tailLines=${MAX_LOG_LINES}&limitBytes=65536&previous=${lastState?.terminated !== undefined}`;
+  const { status, text } = await sendKubernetesRequest(api, "GET", `${pod}/log?${query}`).catch((error: unknown) => ({
     status: 0,
-    text: messageOf(error),
+    text: formatErrorMessage(error),
   }));
   return { title: status === 200 ? `Log of ${name}` : "The log could not be read", lines: text.trimEnd().split("\n") };
 }

@@ -3,19 +3,19 @@
  * machines, and errors that didn't stop a run.
  */
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
-import { autoscalingRoleArn, deployRoleArns, listEventRegions } from "../../model/arns";
+import { getAutoScalingRoleArn, listCloudTrailEventRegions, listDeployRoleArns } from "../../model/arns";
 import { createClient } from "../aws-client";
-import { callAws, isFailure } from "../aws-error";
-import { type Findings, passIfEmpty } from "./finding";
-import { explainErrors } from "./run-errors";
-import type { Subject } from "./subject";
+import { isAwsErrorOfKind, withAwsErrors } from "../aws-error";
+import type { DiagnosisContext } from "./context";
+import { type DiagnosisFindings, passIfNoFindings } from "./finding";
+import { explainRunErrors } from "./run-errors";
 
-const HOURS = 3;
+const LOOKBACK_HOURS = 3;
 /**
  * The maximum number of pages to read in one lookup. A page has 50 events, newest first, and CloudTrail allows two
  * requests a second.
  */
-const PAGES = 15;
+const MAX_PAGES = 15;
 
 interface TrailEvent {
   readonly eventSource?: string;
@@ -25,48 +25,57 @@ interface TrailEvent {
   readonly userIdentity?: { readonly arn?: string };
 }
 
-const WRITES: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue: "false" };
+const WRITE_EVENTS: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue: "false" };
 /**
  * Selects KMS events. They need their own lookup, because AWS services use keys with the caller's permissions, in
  * events that count as read-only.
  */
-const KEY_USE: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
+const KMS_EVENTS: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
 
 /**
  * Warns of the denials and known errors, such as exceeded limits, that the environment's roles got in the last three
  * hours.
  */
-export async function checkCloudTrail(subject: Subject): Promise<Findings> {
-  const { config, plan } = subject;
+export async function diagnoseCloudTrailErrors(context: DiagnosisContext): Promise<DiagnosisFindings> {
+  const { config, plan } = context;
   // A denial by a service control policy is ignored, because Control Tower's Region deny can forbid the region that has
   // the global events.
   const ignoreScp = (error: unknown) =>
-    isFailure(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
+    isAwsErrorOfKind(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
   const events = await Promise.all([
-    ...listEventRegions(config).map((region) => lookUp(subject, region, WRITES).catch(ignoreScp)),
-    lookUp(subject, plan.account.region, KEY_USE),
+    ...listCloudTrailEventRegions(config).map((region) => lookUpEvents(context, region, WRITE_EVENTS).catch(ignoreScp)),
+    lookUpEvents(context, plan.account.region, KMS_EVENTS),
   ]);
-  const arns = [...deployRoleArns(config), autoscalingRoleArn(config)];
+  const arns = [...listDeployRoleArns(config), getAutoScalingRoleArn(config)];
   const roles = [...plan.roles.map(({ name }) => name), ...arns.map((arn) => arn.split("/").at(-1))];
-  const own = events.flat().filter(({ userIdentity }) => roles.includes(userIdentity?.arn?.split("/")[1]));
-  const errors = own
+  const environmentEvents = events
+    .flat()
+    .filter(({ userIdentity }) => roles.includes(userIdentity?.arn?.split("/")[1]));
+  const errors = environmentEvents
     .filter(({ errorCode }) => errorCode !== undefined)
     .map(({ eventSource = "", eventName, errorCode, errorMessage = "" }) => ({
       message: `operation error ${eventSource.split(".")[0]}: ${eventName}, ${errorCode}: ${errorMessage}`,
     }));
   // These findings are only warnings, because an event remains after its cause is fixed, and because the AWS provider
   // expects some errors.
-  const warnings = explainErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));
-  return passIfEmpty(warnings, `no denial in the ${own.length} newest events; one takes up to 15 minutes to appear`);
+  const warnings = explainRunErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));
+  return passIfNoFindings(
+    warnings,
+    `no denial in the ${environmentEvents.length} newest events; one takes up to 15 minutes to appear`,
+  );
 }
 
-async function lookUp({ now, signal }: Subject, region: string, attribute: LookupAttribute): Promise<TrailEvent[]> {
+async function lookUpEvents(
+  { now, signal }: DiagnosisContext,
+  region: string,
+  attribute: LookupAttribute,
+): Promise<TrailEvent[]> {
   const client = createClient(CloudTrail, { region }, { attempts: 6 });
-  const query = { LookupAttributes: [attribute], StartTime: new Date(now.getTime() - HOURS * 3_600_000) };
+  const query = { LookupAttributes: [attribute], StartTime: new Date(now.getTime() - LOOKBACK_HOURS * 3_600_000) };
   const pages = paginateLookupEvents({ client }, query);
   const events: TrailEvent[] = [];
-  for (let count = 0; count < PAGES && !signal.aborted; count++) {
-    const { value, done } = await callAws("cloudtrail:LookupEvents", pages.next());
+  for (let count = 0; count < MAX_PAGES && !signal.aborted; count++) {
+    const { value, done } = await withAwsErrors("cloudtrail:LookupEvents", pages.next());
     if (done) break;
     events.push(...(value.Events ?? []).map(({ CloudTrailEvent = "{}" }) => JSON.parse(CloudTrailEvent) as TrailEvent));
   }

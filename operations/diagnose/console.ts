@@ -1,11 +1,11 @@
 /** Finds the lines in a Talos node's EC2 console output that explain why the node doesn't join the cluster. */
 
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { lastFingerprint } from "../talos/peer";
-import type { Evidence } from "./finding";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { findLastConsoleFingerprint } from "../talos/peer";
+import type { DiagnosisEvidence } from "./finding";
 
 /** A known cause of a node's failure that its console output reveals, with the advice to fix it. */
-export interface ConsoleCause {
+export interface ConsoleFailureCause {
   readonly summary: string;
   readonly next: string;
   /** Whether a node that has just started may have this problem for a moment. */
@@ -13,9 +13,9 @@ export interface ConsoleCause {
 }
 
 /** The result of analysing a node's console output. */
-export interface ConsoleReading {
-  readonly cause: ConsoleCause | undefined;
-  readonly evidence: readonly Evidence[];
+export interface ConsoleAnalysis {
+  readonly cause: ConsoleFailureCause | undefined;
+  readonly evidence: readonly DiagnosisEvidence[];
   /**
    * Whether the console shows the fingerprint of Talos' maintenance certificate. It is absent if the console could not
    * be read.
@@ -25,15 +25,15 @@ export interface ConsoleReading {
   readonly isApiRunning?: boolean;
 }
 
-const PULL = /pull(?:ing)? image|resolve reference|resolve image|image verification|verify image/i;
+const IMAGE_PULL_LINE = /pull(?:ing)? image|resolve reference|resolve image|image verification|verify image/i;
 
 /** The known causes of a failed image pull, each with the pattern of its console line. The first match is used. */
-const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
+const PULL_CAUSES: readonly (readonly [RegExp, ConsoleFailureCause])[] = [
   [
     /certificate signed by unknown authority/,
     {
       summary: "it doesn't trust the certificate of the registry or mirror",
-      next: `Put the CA that signed the mirror's certificate into talos.trustedRoots, or correct registryMirrors (${spellDocs("docs/guides/images.md#mirrors")}).`,
+      next: `Put the CA that signed the mirror's certificate into talos.trustedRoots, or correct registryMirrors (${formatDocsPath("docs/guides/images.md#mirrors")}).`,
     },
   ],
   [
@@ -47,7 +47,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
     /image verification|verify image|signature|Public key PEM/i,
     {
       summary: "an image fails its signature check",
-      next: `Check talos.imageVerification, and that a mirror has the signatures too (${spellDocs("docs/guides/images.md#signatures")}).`,
+      next: `Check talos.imageVerification, and that a mirror has the signatures too (${formatDocsPath("docs/guides/images.md#signatures")}).`,
     },
   ],
   [
@@ -61,7 +61,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
     /not found/i,
     {
       summary: "the registry or mirror lacks an image",
-      next: `${spellCommand("images")} lists what a mirror must contain.`,
+      next: `${formatCliCommand("images")} lists what a mirror must contain.`,
     },
   ],
   [
@@ -82,7 +82,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
   ],
 ];
 
-const OTHER_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
+const OTHER_CAUSES: readonly (readonly [RegExp, ConsoleFailureCause])[] = [
   [
     /service\[kubelet\]\(Waiting\): Error running/,
     {
@@ -98,12 +98,13 @@ const OTHER_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
   ],
 ];
 
-const PROBLEM = /error|fail|panic|denied|invalid|timeout|unable|service\[\w+\]\(Waiting\)/i;
+const PROBLEM_LINE = /error|fail|panic|denied|invalid|timeout|unable|service\[\w+\]\(Waiting\)/i;
 /**
  * Matches harmless console lines. Every boot logs "overriding KSPP" because of Palisade's own kernel parameters, and
  * the other lines only mean that no API server runs yet.
  */
-const NOISE = /overriding KSPP|"controller": "k8s\.|kubernetes endpoint watch error|Waiting for (?:volumes|service)/;
+const HARMLESS_LINE =
+  /overriding KSPP|"controller": "k8s\.|kubernetes endpoint watch error|Waiting for (?:volumes|service)/;
 
 const SHOWN_LINES = 6;
 const BUNDLE_LINES = 200;
@@ -112,7 +113,7 @@ const BUNDLE_LINES = 200;
  * Analyses the console output of an instance's latest boot, and returns the likely cause of a failure with the lines
  * that show it.
  */
-export function readConsole(instance: string, text: string): ConsoleReading {
+export function analyzeConsoleOutput(instance: string, text: string): ConsoleAnalysis {
   const all = text.split(/\r*\n/).filter((line) => line.trim() !== "");
   // Lines from earlier boots are dropped, because they say nothing about the latest boot. Kernel panics are kept,
   // because a panic may have caused the reboot.
@@ -120,23 +121,25 @@ export function readConsole(instance: string, text: string): ConsoleReading {
   const lines = all.filter((line, index) => index >= boot || line.includes("Kernel panic"));
   const causes = lines.map(findCause);
   // A failed image pull is resolved once its service starts, and a crash is resolved once the service is healthy.
-  const isOver = (line: string, index: number): boolean =>
+  const isResolved = (line: string, index: number): boolean =>
     ["kubelet", "etcd"].some((name) => {
-      const recovery = `service[${name}](Running)${PULL.test(line) ? "" : ": Health check successful"}`;
+      const recovery = `service[${name}](Running)${IMAGE_PULL_LINE.test(line) ? "" : ": Health check successful"}`;
       return line.includes(name) && lines.slice(index).some((later) => later.includes(recovery));
     });
-  const open = lines.flatMap((line, index) => (causes[index] && !isOver(line, index) ? [{ line, index }] : []));
-  const lastPermanent = open.findLast(({ index }) => !causes[index]?.isTransient);
-  const decisive = lastPermanent ?? open.at(-1);
+  const unresolved = lines.flatMap((line, index) =>
+    causes[index] && !isResolved(line, index) ? [{ line, index }] : [],
+  );
+  const lastPermanent = unresolved.findLast(({ index }) => !causes[index]?.isTransient);
+  const decisive = lastPermanent ?? unresolved.at(-1);
   const cause = decisive === undefined ? undefined : causes[decisive.index];
-  const hasFingerprint = lastFingerprint(lines.join("\n")) !== undefined;
+  const hasFingerprint = findLastConsoleFingerprint(lines.join("\n")) !== undefined;
   const api = lines.findLast((line) => line.includes("service[apid]("));
   const problems =
     cause === undefined
-      ? lines.filter((line) => PROBLEM.test(line) && !NOISE.test(line))
-      : open.filter(({ index }) => causes[index] === cause).map(({ line }) => line);
+      ? lines.filter((line) => PROBLEM_LINE.test(line) && !HARMLESS_LINE.test(line))
+      : unresolved.filter(({ index }) => causes[index] === cause).map(({ line }) => line);
   const shown = dropRepeats(problems).slice(cause === undefined ? -SHOWN_LINES : -2);
-  const last = dropRepeats(lines.filter((line) => !NOISE.test(line))).slice(-3);
+  const last = dropRepeats(lines.filter((line) => !HARMLESS_LINE.test(line))).slice(-3);
   return {
     cause,
     hasFingerprint,
@@ -144,15 +147,15 @@ export function readConsole(instance: string, text: string): ConsoleReading {
     evidence: [
       {
         title: `Console of ${instance}`,
-        lines: cause ? shown : [...shown.filter((one) => !last.includes(one)), ...last],
+        lines: cause ? shown : [...shown.filter((line) => !last.includes(line)), ...last],
       },
       { title: `End of the console of ${instance}`, lines: all.slice(-BUNDLE_LINES), isForBundle: true },
     ],
   };
 }
 
-function findCause(line: string): ConsoleCause | undefined {
-  return (PULL.test(line) ? PULL_CAUSES : OTHER_CAUSES).find(([pattern]) => pattern.test(line))?.[1];
+function findCause(line: string): ConsoleFailureCause | undefined {
+  return (IMAGE_PULL_LINE.test(line) ? PULL_CAUSES : OTHER_CAUSES).find(([pattern]) => pattern.test(line))?.[1];
 }
 
 /** Removes repeated lines, and keeps the last of each set of lines that differ only in times and counters. */

@@ -3,13 +3,13 @@
  * messages".
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { deployRoleArns } from "../../model/arns";
-import { arn } from "../../model/names";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Finding } from "./finding";
+import { listDeployRoleArns } from "../../model/arns";
+import { buildArn } from "../../model/names";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { DiagnosisFinding } from "./finding";
 
 /** The parts of an AWS access denied message. */
-export interface Denial {
+export interface AwsAccessDenial {
   /** The name of the denied role or user, if the message has it. */
   readonly principal: string | undefined;
   readonly action: string;
@@ -18,22 +18,22 @@ export interface Denial {
   readonly reason: string;
 }
 
-const DENIED = /AccessDenied|UnauthorizedOperation|AuthorizationError|not authorized to perform/;
-const DETAILED =
+const DENIAL_PATTERN = /AccessDenied|UnauthorizedOperation|AuthorizationError|not authorized to perform/;
+const DETAILED_DENIAL_PATTERN =
   /(?:User: (\S+) )?is not authorized to perform:? ([A-Za-z0-9-]+:\w+)(?: on resource:? "?((?:[a-zA-Z ]{1,20} (?!because|with))?[^\s"]+)"?)?(?: ((?:because|with an explicit deny) [^\n]*))?/;
 /**
  * Matches the message in which GuardDuty reports the caller's missing permission as a bad request instead of a denial.
  */
-const REQUIRED = /do not have the required ([a-z0-9-]+:\w+) permission/;
+const REQUIRED_PERMISSION_PATTERN = /do not have the required ([a-z0-9-]+:\w+) permission/;
 
-export function isDenied(message: string): boolean {
-  return DENIED.test(message) || REQUIRED.test(message);
+export function isAccessDeniedMessage(message: string): boolean {
+  return DENIAL_PATTERN.test(message) || REQUIRED_PERMISSION_PATTERN.test(message);
 }
 
 /** Parses an AWS access denied message. Returns undefined if the message names no IAM action. */
-export function parseDenial(config: StackConfig, message: string): Denial | undefined {
-  const [, user, deniedAction, resource = "*", reason = ""] = DETAILED.exec(message) ?? [];
-  const named = deniedAction ?? REQUIRED.exec(message)?.[1];
+export function parseAccessDenial(config: StackConfig, message: string): AwsAccessDenial | undefined {
+  const [, user, deniedAction, resource = "*", reason = ""] = DETAILED_DENIAL_PATTERN.exec(message) ?? [];
+  const named = deniedAction ?? REQUIRED_PERMISSION_PATTERN.exec(message)?.[1];
   if (named === undefined) return undefined;
   // The service prefix is lowercased, because SNS writes it in upper case, which the stack file doesn't accept.
   const action = named.replace(/^[^:]+/, (service) => service.toLowerCase());
@@ -46,13 +46,13 @@ export function parseDenial(config: StackConfig, message: string): Denial | unde
  * exist yet, IAM and Secrets Manager give the name from the request instead of an ARN.
  */
 function toArn(config: StackConfig, action: string, resource: string): string {
-  const [, whole] = /(?:^| )(arn:(?:[a-z0-9*-]*:){4}[!-~]+)$/.exec(resource) ?? [];
-  if (whole !== undefined) return whole;
+  const [, fullArn] = /(?:^| )(arn:(?:[a-z0-9*-]*:){4}[!-~]+)$/.exec(resource) ?? [];
+  if (fullArn !== undefined) return fullArn;
   const [, kind, name] = /^(role|policy|instance profile) ([\w+=,.@-]+)$/.exec(resource) ?? [];
   // The wildcard before the name matches any IAM path.
-  if (action.startsWith("iam:") && kind) return arn(config, "iam", `${kind.replace(" ", "-")}/*${name}`, "");
+  if (action.startsWith("iam:") && kind) return buildArn(config, "iam", `${kind.replace(" ", "-")}/*${name}`, "");
   if (action.startsWith("secretsmanager:") && /^[\w/+=.@-]+$/.test(resource)) {
-    return arn(config, "secretsmanager", `secret:${resource}-??????`);
+    return buildArn(config, "secretsmanager", `secret:${resource}-??????`);
   }
   return "*";
 }
@@ -61,9 +61,9 @@ function toArn(config: StackConfig, action: string, resource: string): string {
  * Returns findings that explain AWS access denied messages. The denials that an entry in `account.deployPermissions`
  * would fix are merged into one finding.
  */
-export function explainDenials(config: StackConfig, messages: readonly string[]): readonly Finding[] {
+export function explainAccessDenials(config: StackConfig, messages: readonly string[]): readonly DiagnosisFinding[] {
   const explained = messages.map((message) => {
-    const denial = parseDenial(config, message);
+    const denial = parseAccessDenial(config, message);
     return {
       message,
       denial,
@@ -71,22 +71,24 @@ export function explainDenials(config: StackConfig, messages: readonly string[])
     };
   });
   const fixable = explained.filter(({ obstacle }) => obstacle === undefined);
-  const denials = [...new Map(fixable.flatMap(({ denial }) => (denial ? [[describe(denial), denial]] : []))).values()];
+  const denials = [
+    ...new Map(fixable.flatMap(({ denial }) => (denial ? [[describeDenial(denial), denial]] : []))).values(),
+  ];
   const [first] = denials;
-  return explained.flatMap((one): readonly Finding[] => {
-    const { message, denial, obstacle } = one;
+  return explained.flatMap((item): readonly DiagnosisFinding[] => {
+    const { message, denial, obstacle } = item;
     const evidence = [{ title: "Error", lines: [message] }];
     if (obstacle !== undefined) {
-      const summary = denial === undefined ? `AWS denied ${nameOperation(message)}` : describe(denial);
+      const summary = denial === undefined ? `AWS denied ${nameOperation(message)}` : describeDenial(denial);
       return [{ status: "fail", summary, evidence, next: obstacle }];
     }
-    if (one !== fixable[0] || first === undefined) return [];
-    const summary = describe(first) + (denials.length > 1 ? `, and ${denials.length - 1} more` : "");
-    return [{ status: "fail", summary, evidence, ...adviseEntries(config, denials) }];
+    if (item !== fixable[0] || first === undefined) return [];
+    const summary = describeDenial(first) + (denials.length > 1 ? `, and ${denials.length - 1} more` : "");
+    return [{ status: "fail", summary, evidence, ...adviseDeployPermissions(config, denials) }];
   });
 }
 
-function describe({ action, resource }: Denial): string {
+function describeDenial({ action, resource }: AwsAccessDenial): string {
   return `AWS denied ${action} on ${resource}`;
 }
 
@@ -102,21 +104,25 @@ function nameOperation(message: string): string {
 function adviseWithoutAction(message: string): string {
   return message.includes("Encoded authorization failure message")
     ? "As an administrator, pass the encoded message of Pulumi's error to aws sts decode-authorization-message, which names the action and the resource."
-    : `AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (${spellDocs("docs/guides/iam.md")}).`;
+    : `AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (${formatDocsPath("docs/guides/iam.md")}).`;
 }
 
 /**
  * Returns the advice for a denial that a new Allow statement for the deploy role would not fix, or undefined if such a
  * statement would fix it.
  */
-function findObstacle(config: StackConfig, { principal, action, resource, reason }: Denial): string | undefined {
-  const bootstrap = spellCommand("bootstrap", config.environment);
-  const isDeployRole = principal === undefined || deployRoleArns(config).some((one) => one.endsWith(`/${principal}`));
+function findObstacle(
+  config: StackConfig,
+  { principal, action, resource, reason }: AwsAccessDenial,
+): string | undefined {
+  const bootstrap = formatCliCommand("bootstrap", config.environment);
+  const isDeployRole =
+    principal === undefined || listDeployRoleArns(config).some((roleArn) => roleArn.endsWith(`/${principal}`));
   if (/(?:service|resource) control policy/i.test(reason)) {
     return `A policy of your AWS organization denies this, and no stack file entry overrides it. Ask the organization's administrators to allow ${action}.`;
   }
   if (/block public access/i.test(reason)) {
-    return `S3 Block Public Access rejects the policy. ${spellCommand("doctor", config.environment)} shows what to change.`;
+    return `S3 Block Public Access rejects the policy. ${formatCliCommand("doctor", config.environment)} shows what to change.`;
   }
   if (/resource-based policy|trust policy/.test(reason)) {
     return `The resource's own policy doesn't allow ${principal ?? "the caller"}. If the resource is Palisade's, deploy as the deploy role, or list the role in account.deployRoleArns.`;
@@ -130,7 +136,7 @@ function findObstacle(config: StackConfig, { principal, action, resource, reason
       : `The permissions boundary of ${principal} doesn't allow this. As an administrator, run ${bootstrap}, which updates it. For a PodRole, first add the action to account.podPermissions.`;
   }
   if (!isDeployRole) {
-    return `The caller was ${principal}, to which account.deployPermissions doesn't apply. Deploy with ${spellCommand("up", config.environment)}, which also updates the policies of the environment's roles.`;
+    return `The caller was ${principal}, to which account.deployPermissions doesn't apply. Deploy with ${formatCliCommand("up", config.environment)}, which also updates the policies of the environment's roles.`;
   }
   if (/explicit deny/.test(reason)) {
     return "A Deny statement applies to the deploy role, and no stack file entry overrides it. Palisade's denials protect the role, its boundaries and the keys of the state: have an administrator make this change.";
@@ -150,13 +156,16 @@ function findObstacle(config: StackConfig, { principal, action, resource, reason
  * Returns the `account.deployPermissions` entries that would allow the denied actions, with instructions for adding
  * them.
  */
-function adviseEntries({ environment }: StackConfig, denials: readonly Denial[]): Pick<Finding, "next" | "entry"> {
+function adviseDeployPermissions(
+  { environment }: StackConfig,
+  denials: readonly AwsAccessDenial[],
+): Pick<DiagnosisFinding, "next" | "entry"> {
   const needsReview = denials.some(
     ({ action, resource }) => resource === "*" || /^(?:iam|sts):(?!Get|List)/.test(action),
   );
   return {
     next: [
-      `Merge this into the same section of Pulumi.${environment}.yaml. Then run ${spellCommand("bootstrap", environment)} as an administrator, and up again.`,
+      `Merge this into the same section of Pulumi.${environment}.yaml. Then run ${formatCliCommand("bootstrap", environment)} as an administrator, and up again.`,
       "After an upgrade of Palisade or with a new resource type, try bootstrap alone first.",
       ...(needsReview ? ["Review the entry: it applies to all resources, or can extend other permissions."] : []),
     ].join(" "),

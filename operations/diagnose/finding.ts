@@ -2,7 +2,7 @@
  * Defines the findings of the `diagnose` command. Their texts quote consoles, logs and AWS, so the caller must sanitize
  * them before printing.
  */
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 
 /**
  * The status of a diagnosis finding:
@@ -13,10 +13,10 @@ import { spellCommand } from "../../policy/spelling";
  * - `warn`: something is wrong, but it doesn't stop a deployment
  * - `unknown`: the check could not run
  */
-export type Status = "pass" | "warn" | "pending" | "fail" | "unknown";
+export type DiagnosisStatus = "pass" | "warn" | "pending" | "fail" | "unknown";
 
 /** Quoted lines that support a finding, such as a pod's events or a node's console output. */
-export interface Evidence {
+export interface DiagnosisEvidence {
   readonly title: string;
   readonly lines: readonly string[];
   /** Whether the lines are too long for a terminal, and so are left out there and kept for the bug report bundle. */
@@ -24,10 +24,10 @@ export interface Evidence {
 }
 
 /** One observation of a diagnosis check, with its evidence and the advice on what to do next. */
-export interface Finding {
-  readonly status: Status;
+export interface DiagnosisFinding {
+  readonly status: DiagnosisStatus;
   readonly summary: string;
-  readonly evidence?: readonly Evidence[];
+  readonly evidence?: readonly DiagnosisEvidence[];
   readonly next?: string;
   /** Lines of YAML for the stack file, to which `next` refers. */
   readonly entry?: readonly string[];
@@ -35,15 +35,15 @@ export interface Finding {
   readonly isLimit?: true;
 }
 
-export type Findings = readonly Finding[];
+export type DiagnosisFindings = readonly DiagnosisFinding[];
 
 /** A diagnosis finding together with the name of the check that produced it. */
-export interface CheckResult extends Finding {
+export interface DiagnosisCheckResult extends DiagnosisFinding {
   readonly check: string;
 }
 
 /** Returns the findings, or a single passing finding with `summary` if there are none. */
-export function passIfEmpty(findings: Findings, summary: string): Findings {
+export function passIfNoFindings(findings: DiagnosisFindings, summary: string): DiagnosisFindings {
   return findings.length > 0 ? findings : [{ status: "pass", summary }];
 }
 
@@ -51,7 +51,7 @@ export function passIfEmpty(findings: Findings, summary: string): Findings {
  * Returns the first failed result, or else the first pending one. Failures take precedence regardless of their
  * position, because a failure may be the reason why something is absent or still starting.
  */
-export function findFirstProblem(results: readonly CheckResult[]): CheckResult | undefined {
+export function findFirstProblem(results: readonly DiagnosisCheckResult[]): DiagnosisCheckResult | undefined {
   return results.find(({ status }) => status === "fail") ?? results.find(({ status }) => status === "pending");
 }
 
@@ -59,11 +59,11 @@ export function findFirstProblem(results: readonly CheckResult[]): CheckResult |
  * Returns the advice to create a missing resource with `up --refresh`. Without a refresh, `up` doesn't notice what was
  * deleted outside Pulumi.
  */
-export function adviseCreation({ environment }: { readonly environment: string }): string {
-  return `Run ${spellCommand("up", environment, "--refresh")}.`;
+export function adviseUpWithRefresh({ environment }: { readonly environment: string }): string {
+  return `Run ${formatCliCommand("up", environment, "--refresh")}.`;
 }
 
 /** Returns a pending finding that says that a resource doesn't exist, with the advice to create it. */
-export function reportAbsent(what: string, plan: { readonly environment: string }): Findings {
-  return [{ status: "pending", summary: `${what} does not exist`, next: adviseCreation(plan) }];
+export function reportMissingResource(what: string, plan: { readonly environment: string }): DiagnosisFindings {
+  return [{ status: "pending", summary: `${what} does not exist`, next: adviseUpWithRefresh(plan) }];
 }

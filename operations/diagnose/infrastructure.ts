@@ -2,20 +2,31 @@
  * Checks the resources that AWS creates asynchronously, and that can therefore fail after Pulumi's call has succeeded.
  */
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
-import { explain } from "../aws-error";
-import { describeRefreshes, listRefreshes } from "../status";
-import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
-import { explainAwsError } from "./known-errors";
-import type { Subject } from "./subject";
+import { toAwsError } from "../aws-error";
+import { buildRolloutsRow, listInstanceRefreshes } from "../status";
+import type { DiagnosisContext } from "./context";
+import {
+  adviseUpWithRefresh,
+  type DiagnosisFinding,
+  type DiagnosisFindings,
+  passIfNoFindings,
+  reportMissingResource,
+} from "./finding";
+import { explainKnownAwsError } from "./known-errors";
 
 /**
  * Checks that the VPC exists, and that its NAT gateways, VPC endpoints and transit gateway attachment are available.
  */
-export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subject): Promise<Findings> {
+export async function diagnoseNetwork({
+  ec2,
+  filters: Filters,
+  plan,
+  config,
+}: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.network.vpcId !== undefined) {
-    const next = `Run ${spellCommand("doctor", plan.environment)}, which evaluates its routes and network ACLs.`;
+    const next = `Run ${formatCliCommand("doctor", plan.environment)}, which evaluates its routes and network ACLs.`;
     return [{ status: "unknown", summary: `${plan.network.vpcId} is an existing VPC`, next }];
   }
   const [{ Vpcs = [] }, { NatGateways = [] } = {}, { VpcEndpoints = [] }, attachments] = await Promise.all([
@@ -25,9 +36,13 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
     ec2.describeVpcEndpoints({ Filters }),
     config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
   ]);
-  const next = adviseCreation(plan);
-  if (Vpcs.length === 0) return reportAbsent("the VPC", plan);
-  const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
+  const next = adviseUpWithRefresh(plan);
+  if (Vpcs.length === 0) return reportMissingResource("the VPC", plan);
+  const checkAvailableCount = (
+    kind: string,
+    planned: number,
+    found: readonly (readonly [string?, string?])[],
+  ): DiagnosisFindings => {
     // Only the number of available resources matters, because AWS lists failed and deleted ones for an hour, beside
     // their replacements.
     const others = found.filter(([state = ""]) => !/^available$/i.test(state));
@@ -45,19 +60,19 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
       },
     ];
   };
-  return passIfEmpty(
+  return passIfNoFindings(
     [
-      ...compare(
+      ...checkAvailableCount(
         "NAT gateways",
         plan.network.natZoneKeys.length,
         NatGateways.map(({ State = "", FailureMessage = "" }) => [State, FailureMessage]),
       ),
-      ...compare(
+      ...checkAvailableCount(
         "VPC endpoints",
         plan.endpoints.interfaces.length + 1,
         VpcEndpoints.map(({ State = "", ServiceName = "" }) => [State, ServiceName]),
       ),
-      ...compare(
+      ...checkAvailableCount(
         "transit gateway attachments",
         attachments === undefined ? 0 : 1,
         (attachments?.TransitGatewayVpcAttachments ?? []).map(({ State = "" }) => [State]),
@@ -68,14 +83,14 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
 }
 
 /** Checks that each worker Auto Scaling group has its desired instances, and that no instance refresh has failed. */
-export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
-  const client = createClient(AutoScaling, plan.account, { explain });
+export async function diagnoseWorkerGroups({ plan }: DiagnosisContext): Promise<DiagnosisFindings> {
+  const client = createClient(AutoScaling, plan.account, { explain: toAwsError });
   const findings = await Promise.all(
-    plan.workers.map(async ({ name, key }): Promise<Finding | Findings> => {
+    plan.workers.map(async ({ name, key }): Promise<DiagnosisFinding | DiagnosisFindings> => {
       const { AutoScalingGroups: [group] = [] } = await client.describeAutoScalingGroups({
         AutoScalingGroupNames: [name],
       });
-      if (group === undefined) return reportAbsent(key, plan);
+      if (group === undefined) return reportMissingResource(key, plan);
       const count = group.Instances?.length ?? 0;
       const desired = group.DesiredCapacity ?? 0;
       if (count >= desired) return [];
@@ -86,7 +101,7 @@ export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
       const summary = `${key} has ${count} of ${desired} instances`;
       const { StatusCode = "", StatusMessage = "" } = Activities.find(({ EndTime }) => EndTime !== undefined) ?? {};
       if (!["Failed", "Cancelled"].includes(StatusCode)) return { status: "pending", summary };
-      const known = explainAwsError(plan.environment, StatusMessage);
+      const known = explainKnownAwsError(plan.environment, StatusMessage);
       return {
         status: "fail",
         summary: `${summary}: ${known?.summary ?? "its last launch failed"}`,
@@ -95,8 +110,8 @@ export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
       };
     }),
   );
-  const { state, detail } = describeRefreshes(findings.flat().length > 0 ? [] : await listRefreshes(plan));
+  const { state, detail } = buildRolloutsRow(findings.flat().length > 0 ? [] : await listInstanceRefreshes(plan));
   const next = "Fix its cause. If that leaves the stack file unchanged, start a new refresh, because up starts none.";
   if (state === "failed") return [{ status: "fail", summary: `an instance refresh has stopped: ${detail}`, next }];
-  return passIfEmpty(findings.flat(), "all have their instances");
+  return passIfNoFindings(findings.flat(), "all have their instances");
 }

@@ -1,6 +1,6 @@
 /** Recognizes errors that are caused by an account's limits, and errors whose own text doesn't lead to the fix. */
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Finding } from "./finding";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { DiagnosisFinding } from "./finding";
 
 /**
  * A map from a regular expression to the explanation of the errors that it matches. The first match is used. An
@@ -9,17 +9,17 @@ import type { Finding } from "./finding";
 type Explanations = Readonly<Record<string, string>>;
 
 /** Returns a finding that explains a known AWS error, such as an exceeded quota, or undefined for an unknown error. */
-export function explainAwsError(environment: string, message: string): Finding | undefined {
-  const raise = `Run ${spellCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
+export function explainKnownAwsError(environment: string, message: string): DiagnosisFinding | undefined {
+  const requestIncreaseAdvice = `Run ${formatCliCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
   const limit = matchError(message, {
     "'[Mm]emorySize' value failed to satisfy constraint:\\s+Member must have value less than or equal to (\\d+)":
       "the account limits Lambda functions to $1 MB of memory. Set backups.memoryMiB to $1, and run up again. Service Quotas doesn't show this limit of new accounts, and only AWS Support lifts it.",
     "does not support creating load balancers":
       "the account may not create load balancers. Ask AWS Support to lift this limit of new accounts, which can take days. The Kubernetes API needs a load balancer. What exists costs money meanwhile.",
-    "VcpuLimitExceeded|more vCPU capacity than your current vCPU limit|MaxSpotInstanceCountExceeded|Max spot instance count exceeded": `the account's quota of vCPUs is used up. ${raise}`,
-    "\\bAddressLimitExceeded": `the account's quota of Elastic IPs is used up. ${raise}`,
-    "\\bVpcLimitExceeded": `the account's quota of VPCs is used up. ${raise}`,
-    "\\bInternetGatewayLimitExceeded": `the account's quota of internet gateways is used up. ${raise}`,
+    "VcpuLimitExceeded|more vCPU capacity than your current vCPU limit|MaxSpotInstanceCountExceeded|Max spot instance count exceeded": `the account's quota of vCPUs is used up. ${requestIncreaseAdvice}`,
+    "\\bAddressLimitExceeded": `the account's quota of Elastic IPs is used up. ${requestIncreaseAdvice}`,
+    "\\bVpcLimitExceeded": `the account's quota of VPCs is used up. ${requestIncreaseAdvice}`,
+    "\\bInternetGatewayLimitExceeded": `the account's quota of internet gateways is used up. ${requestIncreaseAdvice}`,
     "not eligible for [Ff]ree [Tt]ier":
       "the account's Free plan doesn't include the instance type. Upgrade the account to the paid plan.",
     PendingVerification: "AWS is still verifying the account for this region. Wait for AWS' email, and run up again.",
@@ -31,9 +31,9 @@ export function explainAwsError(environment: string, message: string): Finding |
   });
   if (limit !== undefined) return { ...limit, isLimit: true };
   return matchError(message, {
-    "not authorized to use launch template": `Auto Scaling's trial launch was denied. The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${spellCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
+    "not authorized to use launch template": `Auto Scaling's trial launch was denied. The deploy role needs ec2:RunInstances, ec2:CreateTags and iam:PassRole, which ${formatCliCommand("bootstrap", environment)} grants. If that changes nothing, ask your organization's administrators which service control policy denies them, for example for an instance type, AMI or missing tag.`,
     // EC2 reports an invalid key state (InvalidKMSKey) also when the key policy denies the call.
-    "InvalidKMSKey|AWSServiceRoleForAutoScaling\\S+ is not authorized to perform: kms:(?!.*control policy)": `EC2 cannot use the KMS key of a volume or of the AMI. The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${spellCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
+    "InvalidKMSKey|AWSServiceRoleForAutoScaling\\S+ is not authorized to perform: kms:(?!.*control policy)": `EC2 cannot use the KMS key of a volume or of the AMI. The key must be enabled, and for workers its key policy must allow the environment's service-linked role of Auto Scaling. ${formatCliCommand("up", environment, "--refresh")} restores Palisade's key policies. For another key, ask its owner.`,
     "does not match the architecture '(\\w+)' of the specified AMI":
       "the AMI is for $1, but the instance type is not. Set talos.image, or the pool's or bastion's own image, to an AMI of the instance type's architecture.",
     "secret with this name is already scheduled for deletion":
@@ -42,9 +42,9 @@ export function explainAwsError(environment: string, message: string): Finding |
 }
 
 /** Returns a finding that explains a known Kubernetes or Helm error, or undefined for an unknown error. */
-export function explainClusterError(message: string): Finding | undefined {
+export function explainKnownKubernetesError(message: string): DiagnosisFinding | undefined {
   return matchError(message, {
-    "database space exceeded": `etcd is full, and rejects writes. Follow ${spellDocs("docs/runbooks/full-etcd.md")}.`,
+    "database space exceeded": `etcd is full, and rejects writes. Follow ${formatDocsPath("docs/runbooks/full-etcd.md")}.`,
     "another operation \\(install/upgrade/rollback\\) is in progress":
       "Helm has an unfinished revision of the release. Once no other run is active, delete that revision's Secret. kubectl get secrets -A -l owner=helm -L status shows it as pending.",
     "failed calling webhook":
@@ -54,8 +54,8 @@ export function explainClusterError(message: string): Finding | undefined {
   });
 }
 
-function matchError(message: string, explanations: Explanations): Finding | undefined {
-  const [pattern, text = ""] = Object.entries(explanations).find(([one]) => message.match(one)) ?? [];
+function matchError(message: string, explanations: Explanations): DiagnosisFinding | undefined {
+  const [pattern, text = ""] = Object.entries(explanations).find(([candidate]) => message.match(candidate)) ?? [];
   if (pattern === undefined) return undefined;
   const [summary = "", ...advice] = text.replaceAll("$1", message.match(pattern)?.[1] ?? "").split(". ");
   return { status: "fail", summary, evidence: [{ title: "Error", lines: [message] }], next: advice.join(". ") };

@@ -6,20 +6,20 @@ import { CloudWatch } from "@aws-sdk/client-cloudwatch";
 import { CloudWatchLogs, paginateFilterLogEvents } from "@aws-sdk/client-cloudwatch-logs";
 import { S3 } from "@aws-sdk/client-s3";
 import { SNS } from "@aws-sdk/client-sns";
-import { eventRuleName, logGroupName } from "../../model/arns";
-import { ISSUER_FILES } from "../../model/iam/bucket-policies";
+import { getEventRuleName, getLogGroupName } from "../../model/arns";
+import { OIDC_ISSUER_FILE_PATHS } from "../../model/iam/bucket-policies";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
-import { issuerUrl } from "../../model/storage";
-import { spellCommand } from "../../policy/spelling";
+import { getTokenIssuerUrl } from "../../model/storage";
+import { formatCliCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
-import { callAws, explain, ignoreMissing, isFailure } from "../aws-error";
-import { listAlarms } from "../status";
-import { type Findings, passIfEmpty, reportAbsent } from "./finding";
-import type { Subject } from "./subject";
+import { ignoreMissingResource, isAwsErrorOfKind, toAwsError, withAwsErrors } from "../aws-error";
+import { listMetricAlarms } from "../status";
+import type { DiagnosisContext } from "./context";
+import { type DiagnosisFindings, passIfNoFindings, reportMissingResource } from "./finding";
 
 const DAY_SECONDS = 86_400;
 
-function warn(summary: string, next: string): Findings {
+function warn(summary: string, next: string): DiagnosisFindings {
   return [{ status: "warn", summary, next }];
 }
 
@@ -27,20 +27,21 @@ function warn(summary: string, next: string): Findings {
  * Checks that the OIDC discovery document is public and names the right issuer. It reads the document anonymously, as
  * STS does.
  */
-export async function checkIssuer({ config, plan }: Subject): Promise<Findings> {
+export async function diagnoseOidcIssuer({ config, plan }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("irsa")) return [];
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
-  const s3 = createClient(S3, config.account, { isAnonymous: true, explain });
+  const s3 = createClient(S3, config.account, { isAnonymous: true, explain: toAwsError });
   try {
-    const { Body } = await s3.getObject({ Bucket, Key: ISSUER_FILES.configuration });
+    const { Body } = await s3.getObject({ Bucket, Key: OIDC_ISSUER_FILE_PATHS.configuration });
     const { issuer } = JSON.parse((await Body?.transformToString()) ?? "{}") as { readonly issuer?: string };
-    if (issuer === issuerUrl(config)) return [{ status: "pass", summary: "the discovery document is public" }];
+    if (issuer === getTokenIssuerUrl(config)) return [{ status: "pass", summary: "the discovery document is public" }];
     return warn(`the discovery document names the issuer ${issuer}`, "Run up with --refresh.");
   } catch (error) {
-    if (!isFailure(error, "denied")) return ignoreMissing(error) ?? reportAbsent("the discovery document", plan);
+    if (!isAwsErrorOfKind(error, "denied"))
+      return ignoreMissingResource(error) ?? reportMissingResource("the discovery document", plan);
     return warn(
       "the discovery document is missing or not public, so no pod can assume a role",
-      `If up has finished, ${spellCommand("doctor", plan.environment)} checks S3 Block Public Access.`,
+      `If up has finished, ${formatCliCommand("doctor", plan.environment)} checks S3 Block Public Access.`,
     );
   }
 }
@@ -49,14 +50,14 @@ export async function checkIssuer({ config, plan }: Subject): Promise<Findings> 
  * Checks that the alarm topic has confirmed subscriptions, and warns if security group changes raised alarms or failed
  * to reach the topic within the last day.
  */
-export async function checkNotifications({ config, plan, now }: Subject): Promise<Findings> {
+export async function diagnoseNotifications({ config, plan, now }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("alarm-topic")) return [];
-  const cloudWatch = createClient(CloudWatch, config.account, { explain });
+  const cloudWatch = createClient(CloudWatch, config.account, { explain: toAwsError });
   const sum = async (MetricName: string): Promise<number> => {
     const { Datapoints = [] } = await cloudWatch.getMetricStatistics({
       Namespace: "AWS/Events",
       MetricName,
-      Dimensions: [{ Name: "RuleName", Value: eventRuleName(config, "security-group-change") }],
+      Dimensions: [{ Name: "RuleName", Value: getEventRuleName(config, "security-group-change") }],
       StartTime: new Date(now.getTime() - DAY_SECONDS * 1000),
       EndTime: now,
       Period: DAY_SECONDS,
@@ -64,61 +65,67 @@ export async function checkNotifications({ config, plan, now }: Subject): Promis
     });
     return Datapoints.reduce((all, { Sum = 0 }) => all + Sum, 0);
   };
-  const sns = createClient(SNS, config.account, { explain });
+  const sns = createClient(SNS, config.account, { explain: toAwsError });
   const [topic, failed, triggered] = await Promise.all([
-    sns.listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn }).catch(ignoreMissing),
+    sns.listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn }).catch(ignoreMissingResource),
     sum("FailedInvocations"),
     sum("TriggeredRules"),
   ]);
-  if (topic === undefined) return reportAbsent("the SNS topic", plan);
+  if (topic === undefined) return reportMissingResource("the SNS topic", plan);
   const { Subscriptions: all = [] } = topic;
   // Only the protocols of unconfirmed subscriptions are shown, not their endpoints, because a webhook's URL is a
   // secret.
-  const open = all.filter(({ SubscriptionArn }) => !SubscriptionArn?.startsWith("arn:")).map((one) => one.Protocol);
-  const warnOf = (count: number, summary: string, next: string) => (count > 0 ? warn(summary, next) : []);
-  const ifOwn = "If only Palisade has changed them, this is a bug: please report it.";
+  const unconfirmed = all
+    .filter(({ SubscriptionArn }) => !SubscriptionArn?.startsWith("arn:"))
+    .map((subscription) => subscription.Protocol);
+  const warnIfAny = (count: number, summary: string, next: string) => (count > 0 ? warn(summary, next) : []);
+  const reportBugAdvice = "If only Palisade has changed them, this is a bug: please report it.";
   const findings = [
     ...(all.length === 0 ? warn("alarms reach nobody", "Set logs.alarmEmails.") : []),
-    ...warnOf(
-      open.length,
-      `unconfirmed subscriptions: ${open.join(", ")}`,
+    ...warnIfAny(
+      unconfirmed.length,
+      `unconfirmed subscriptions: ${unconfirmed.join(", ")}`,
       "Follow the link that AWS has sent to each.",
     ),
-    ...warnOf(failed, `${failed} events did not reach the SNS topic`, "Run up with --refresh to restore its policy."),
-    ...warnOf(triggered, `${triggered} changes of security groups raised an alarm within a day`, ifOwn),
+    ...warnIfAny(
+      failed,
+      `${failed} events did not reach the SNS topic`,
+      "Run up with --refresh to restore its policy.",
+    ),
+    ...warnIfAny(triggered, `${triggered} changes of security groups raised an alarm within a day`, reportBugAdvice),
   ];
-  return passIfEmpty(findings, `${all.length} of ${all.length} subscriptions are confirmed`);
+  return passIfNoFindings(findings, `${all.length} of ${all.length} subscriptions are confirmed`);
 }
 
 /** Checks that the cluster's health alarms exist and are in the state OK. */
-export async function checkAlarms({ plan }: Subject): Promise<Findings> {
+export async function diagnoseHealthAlarms({ plan }: DiagnosisContext): Promise<DiagnosisFindings> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const names = HEALTH_ALARMS.map(({ key }) => `${plan.prefix}-${key}`);
-  const alarms = (await callAws("cloudwatch:DescribeAlarms", listAlarms(plan))).filter(({ AlarmName = "" }) =>
-    names.includes(AlarmName),
+  const alarms = (await withAwsErrors("cloudwatch:DescribeAlarms", listMetricAlarms(plan))).filter(
+    ({ AlarmName = "" }) => names.includes(AlarmName),
   );
-  if (alarms.length < names.length) return reportAbsent("a health alarm", plan);
+  if (alarms.length < names.length) return reportMissingResource("a health alarm", plan);
   const others = alarms.filter(({ StateValue }) => StateValue !== "OK");
   if (others.length === 0) return [{ status: "pass", summary: `${alarms.length} health alarms are OK` }];
   return warn(
     others
       .map(({ AlarmName = "", StateValue }) => `${AlarmName.slice(plan.prefix.length + 1)} ${StateValue}`)
       .join(", "),
-    `New alarms need some minutes of data. Then run ${spellCommand("status", plan.environment)}.`,
+    `New alarms need some minutes of data. Then run ${formatCliCommand("status", plan.environment)}.`,
   );
 }
 
 /** Checks that the nodes' logs have reached CloudWatch within the last day. */
-export async function checkNodeLogs(subject: Subject): Promise<Findings> {
-  const { config, plan, now } = subject;
+export async function diagnoseNodeLogs(context: DiagnosisContext): Promise<DiagnosisFindings> {
+  const { config, plan, now } = context;
   if (plan.disabledParts.includes("logs")) return [];
-  const [newest] = await subject.listInstances("control-plane", "worker");
-  if (newest === undefined) return reportAbsent("a node", plan);
+  const [newest] = await context.listInstances("control-plane", "worker");
+  if (newest === undefined) return reportMissingResource("a node", plan);
   const startTime = now.getTime() - DAY_SECONDS * 1000;
   // Kernel lines are expected only if a node was launched within the last day, because the kernel may log nothing after
   // its boot.
   const hasBooted = (newest.LaunchTime?.getTime() ?? 0) > startTime;
-  const group = logGroupName(config, "nodes");
+  const group = getLogGroupName(config, "nodes");
   const query = { logGroupName: group, startTime, limit: 1, ...(hasBooted ? { filterPattern: '"/kernel.log"' } : {}) };
   const search = async (): Promise<boolean> => {
     for await (const { events = [] } of paginateFilterLogEvents(
@@ -126,12 +133,12 @@ export async function checkNodeLogs(subject: Subject): Promise<Findings> {
       query,
     )) {
       if (events.length > 0) return true;
-      subject.signal.throwIfAborted();
+      context.signal.throwIfAborted();
     }
     return false;
   };
-  const isFound = await callAws("logs:FilterLogEvents", search()).catch(ignoreMissing);
-  if (isFound === undefined) return reportAbsent(group, plan);
+  const isFound = await withAwsErrors("logs:FilterLogEvents", search()).catch(ignoreMissingResource);
+  if (isFound === undefined) return reportMissingResource(group, plan);
   const what = hasBooted ? "kernel lines" : "lines";
   if (isFound) return [{ status: "pass", summary: `${what} arrive` }];
   return warn(`${group} has no ${what} of the last day`, "Run kubectl -n kube-system logs daemonset/log-forwarder.");

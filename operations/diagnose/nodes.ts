@@ -3,26 +3,36 @@
  * as Kubernetes sees them.
  */
 import type { Instance } from "@aws-sdk/client-ec2";
-import { logGroupName } from "../../model/arns";
-import { type ClusterStatus, type ControlPlaneStatus, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import { tagOf } from "../aws-call";
-import { CHECK_CONNECTION } from "../aws-failure";
-import { allNodes, type KubernetesApi } from "../kubernetes/api";
-import { adviseReplacement } from "../reconcile/stuck";
+import { getLogGroupName } from "../../model/arns";
+import {
+  type ClusterStatus,
+  type ControlPlaneNodeStatus,
+  ISOLATED_NODE_TAG,
+} from "../../model/control-plane/cluster-target";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import { getEc2Tag } from "../aws-call";
+import { CHECK_CONNECTION_ADVICE } from "../aws-failure";
+import { type KubernetesApiConnection, listKubernetesNodes } from "../kubernetes/api";
+import { buildLearnerReplacementAdvice } from "../reconcile/persistent-problems";
 import { TALOS_PORT } from "../talos/client";
-import type { ConsoleReading } from "./console";
-import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
-import type { Subject } from "./subject";
+import type { ConsoleAnalysis } from "./console";
+import type { DiagnosisContext } from "./context";
+import {
+  adviseUpWithRefresh,
+  type DiagnosisFinding,
+  type DiagnosisFindings,
+  passIfNoFindings,
+  reportMissingResource,
+} from "./finding";
 
 /**
  * The maximum number of unready nodes whose console output is read. The nodes of one cluster usually fail for the same
  * reason.
  */
-const MOST_CONSOLES = 3;
+const MAX_CONSOLES = 3;
 
 /** The step at which a joining node is stuck, with the symptom and the advice. */
-interface Obstacle {
+interface JoinObstacle {
   readonly step: string;
   readonly what: string;
   readonly next: string;
@@ -32,54 +42,54 @@ interface Obstacle {
  * Checks that every control plane node is a voting etcd member, serves the API and is registered with the load
  * balancer.
  */
-export async function checkControlPlane(subject: Subject): Promise<Findings> {
-  const { plan, config } = subject;
-  const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
-  const up = adviseCreation(plan);
-  if (status === undefined) return reportAbsent("the reconcile function", plan);
+export async function diagnoseControlPlane(context: DiagnosisContext): Promise<DiagnosisFindings> {
+  const { plan, config } = context;
+  const [status, instances] = await Promise.all([context.readClusterStatus(), context.listInstances("control-plane")]);
+  const up = adviseUpWithRefresh(plan);
+  if (status === undefined) return reportMissingResource("the reconcile function", plan);
   if ("failure" in status) {
     const evidence = [{ title: "Error", lines: [status.failure] }];
-    const next = `Read the log group ${logGroupName(config, "reconcile")}.`;
+    const next = `Read the log group ${getLogGroupName(config, "reconcile")}.`;
     return [{ status: "fail", summary: "the reconcile function fails", evidence, next }];
   }
-  const ofNodes = await Promise.all(
-    status.controlPlanes.map(async (node): Promise<Finding | []> => {
+  const nodeFindings = await Promise.all(
+    status.controlPlanes.map(async (node): Promise<DiagnosisFinding | []> => {
       const name = `control plane node ${node.identity}`;
       const instance = instances.find(({ InstanceId }) => InstanceId === node.instance);
       if (instance === undefined) return { status: "pending", summary: `${name} has no instance`, next: up };
       if (node.unready?.some((part) => part !== "Node")) {
         const next = "Read the pod's log in kube-system. Then fix or revert the last change of the control plane.";
         const summary = `${name} is not Ready (${node.unready.join(", ")})`;
-        return { status: subject.isStarting(instance.LaunchTime) ? "pending" : "fail", summary, next };
+        return { status: context.isStarting(instance.LaunchTime) ? "pending" : "fail", summary, next };
       }
       if (node.state === "voting" && node.apiDown !== true) return [];
       if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
       // A node that the Lambda function reports as stuck doesn't count as starting. The function runs a little after
       // this check starts, and so may already count a node as stuck. The node is still explained here, because the
       // function's message lacks the console output.
-      const isStarting = subject.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
-      const find = (reading: ConsoleReading): Obstacle => findObstacle(subject, node, instance, reading);
-      return await explainNode(subject, name, instance, find, isStarting);
+      const isStarting = context.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
+      const find = (reading: ConsoleAnalysis): JoinObstacle => findObstacle(context, node, instance, reading);
+      return await explainNode(context, name, instance, find, isStarting);
     }),
   );
   const count = status.controlPlanes.length;
   const unregistered = (status.unregistered ?? []).map(
-    (identity): Finding => ({
+    (identity): DiagnosisFinding => ({
       status: "pending",
       summary: `control plane node ${identity} is not in the API's load balancer`,
-      next: `Run ${spellCommand("reconcile", plan.environment)}, which registers it or says why it cannot.`,
+      next: `Run ${formatCliCommand("reconcile", plan.environment)}, which registers it or says why it cannot.`,
     }),
   );
-  return passIfEmpty(
-    [...ofNodes.flat(), ...describeProblem(status), ...unregistered],
+  return passIfNoFindings(
+    [...nodeFindings.flat(), ...describeProblem(status), ...unregistered],
     `${count} of ${count} vote and serve the API`,
   );
 }
 
-function describeProblem({ problem }: ClusterStatus): Findings {
+function describeProblem({ problem }: ClusterStatus): DiagnosisFindings {
   if (problem === undefined) return [];
   const next =
-    problem.next === CHECK_CONNECTION
+    problem.next === CHECK_CONNECTION_ADVICE
       ? "The reconcile function, not this machine, cannot reach AWS. The management subnets need a VPC endpoint for that service, or a route to a NAT or transit gateway, and port 443 open in their network ACL. For an existing VPC, doctor evaluates them."
       : problem.next;
   return [{ status: "fail", summary: `step ${problem.step}: ${problem.message}`, next }];
@@ -87,13 +97,13 @@ function describeProblem({ problem }: ClusterStatus): Findings {
 
 /** Returns the step at which a control plane node is stuck, based on its state and its console output. */
 function findObstacle(
-  { plan: { environment } }: Subject,
-  { identity, state }: ControlPlaneStatus,
+  { plan: { environment } }: DiagnosisContext,
+  { identity, state }: ControlPlaneNodeStatus,
   { PrivateIpAddress: address }: Instance,
-  { hasFingerprint, isApiRunning }: ConsoleReading,
-): Obstacle {
+  { hasFingerprint, isApiRunning }: ConsoleAnalysis,
+): JoinObstacle {
   const talosctl = (command: string) =>
-    `${spellCommand("talosconfig", environment, "--exec")} 'talosctl -n ${address} ${command}'`;
+    `${formatCliCommand("talosconfig", environment, "--exec")} 'talosctl -n ${address} ${command}'`;
   switch (state) {
     case "absent":
     case "booting":
@@ -101,7 +111,7 @@ function findObstacle(
         ? {
             step: "connect",
             what: `Talos runs, but the reconcile function gets no answer from ${address} on port ${TALOS_PORT}`,
-            next: `Something blocks the port. Check the security groups, network ACLs and host firewall: ${spellCommand("up", environment, "--refresh")} restores the planned rules, but removes none that others added.`,
+            next: `Something blocks the port. Check the security groups, network ACLs and host firewall: ${formatCliCommand("up", environment, "--refresh")} restores the planned rules, but removes none that others added.`,
           }
         : {
             step: "boot",
@@ -113,7 +123,7 @@ function findObstacle(
         ? {
             step: "configure",
             what: "it is still in maintenance mode",
-            next: `Run ${spellCommand("reconcile", environment)}, which sends the configuration or says why it cannot.`,
+            next: `Run ${formatCliCommand("reconcile", environment)}, which sends the configuration or says why it cannot.`,
           }
         : {
             step: "read-console",
@@ -124,13 +134,13 @@ function findObstacle(
       return {
         step: "etcd",
         what: "etcd has not started",
-        next: `Run ${spellCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
+        next: `Run ${formatCliCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
       };
     case "learning":
       return {
         step: "etcd",
         what: "its etcd member does not vote",
-        next: `Run ${talosctl("logs etcd")}. If the cause is gone and it stays a learner: ${adviseReplacement(environment, identity)}.`,
+        next: `Run ${talosctl("logs etcd")}. If the cause is gone and it stays a learner: ${buildLearnerReplacementAdvice(environment, identity)}.`,
       };
     case "voting":
       return { step: "api", what: "its API server is not ready", next: `Run ${talosctl("logs kubelet")}.` };
@@ -139,17 +149,17 @@ function findObstacle(
 
 /** Returns the finding for a node that hasn't joined, with the cause that its console output shows. */
 async function explainNode(
-  subject: Subject,
+  context: DiagnosisContext,
   name: string,
   { InstanceId: id = "", State, LaunchTime }: Instance,
-  find: (reading: ConsoleReading) => Obstacle,
-  isStarting = subject.isStarting(LaunchTime),
-): Promise<Finding> {
+  find: (reading: ConsoleAnalysis) => JoinObstacle,
+  isStarting = context.isStarting(LaunchTime),
+): Promise<DiagnosisFinding> {
   if (State?.Name?.startsWith("stop")) {
     const next = `Run aws ec2 start-instances --instance-ids ${id}.`;
     return { status: "fail", summary: `${name} is ${State.Name}`, next };
   }
-  const reading = await subject.readConsole(id);
+  const reading = await context.readConsole(id);
   const { step, what, next } = find(reading);
   const { cause, evidence } = reading;
   const mayPass = isStarting && (cause === undefined || cause.isTransient === true);
@@ -162,13 +172,16 @@ async function explainNode(
 }
 
 /** Checks that every instance that isn't isolated has a Ready Node in Kubernetes. */
-export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<Findings> {
-  const [nodes, all] = await Promise.all([allNodes(api), subject.listInstances("control-plane", "worker")]);
+export async function diagnoseNodes(
+  context: DiagnosisContext,
+  api: KubernetesApiConnection,
+): Promise<DiagnosisFindings> {
+  const [nodes, all] = await Promise.all([listKubernetesNodes(api), context.listInstances("control-plane", "worker")]);
   // The oldest instances come first, because they have had the most time to join.
-  const instances = all.filter((one) => tagOf(one, ISOLATED_TAG) === undefined).reverse();
+  const instances = all.filter((entry) => getEc2Tag(entry, ISOLATED_NODE_TAG) === undefined).reverse();
   const unready = instances.flatMap((instance) => {
     const node = nodes.find(({ status }) =>
-      status?.addresses?.some((one) => one.address === instance.PrivateIpAddress),
+      status?.addresses?.some((entry) => entry.address === instance.PrivateIpAddress),
     );
     const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
     return ready?.status === "True"
@@ -179,19 +192,19 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
   const broken = unready.filter(({ message }) => !/NetworkPluginNotReady/.test(message));
   const findings = await Promise.all(
     broken
-      .slice(0, MOST_CONSOLES)
+      .slice(0, MAX_CONSOLES)
       .map(({ instance, isRegistered, message }) =>
-        explainNode(subject, `${tagOf(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
+        explainNode(context, `${getEc2Tag(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
           findUnreadyNodeObstacle(isRegistered, message),
         ),
       ),
   );
-  const count = (number: number, what: string): Findings =>
+  const count = (number: number, what: string): DiagnosisFindings =>
     number > 0 ? [{ status: "pending", summary: `${number} of ${instances.length} nodes ${what}` }] : [];
-  return passIfEmpty(
+  return passIfNoFindings(
     [
       ...findings,
-      ...count(broken.length > MOST_CONSOLES ? broken.length : 0, "have not joined"),
+      ...count(broken.length > MAX_CONSOLES ? broken.length : 0, "have not joined"),
       ...count(unready.length - broken.length, "wait for Cilium"),
     ],
     `${instances.length} of ${instances.length} are Ready`,
@@ -199,12 +212,12 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
 }
 
 /** Returns the step at which an instance without a Ready Node is stuck. `message` is from the Ready condition. */
-function findUnreadyNodeObstacle(isRegistered: boolean, message: string): Obstacle {
+function findUnreadyNodeObstacle(isRegistered: boolean, message: string): JoinObstacle {
   if (isRegistered) {
     return {
       step: "ready",
       what: `its node is not Ready (${message})`,
-      next: `See ${spellDocs("docs/runbooks/lost-node.md")}.`,
+      next: `See ${formatDocsPath("docs/runbooks/lost-node.md")}.`,
     };
   }
   return {

@@ -1,70 +1,70 @@
 /** Explains the errors of a failed `up` command. */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { resourceName, typeOf } from "../../model/state";
-import { spellDocs } from "../../policy/spelling";
-import { explainDenials, isDenied } from "./denials";
-import type { Finding, Findings } from "./finding";
-import { explainAwsError, explainClusterError } from "./known-errors";
-import { adviseRecovery } from "./state";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
+import { formatDocsPath } from "../../policy/spelling";
+import { explainAccessDenials, isAccessDeniedMessage } from "./denials";
+import type { DiagnosisFinding, DiagnosisFindings } from "./finding";
+import { explainKnownAwsError, explainKnownKubernetesError } from "./known-errors";
+import { adviseStateRecovery } from "./state";
 
 /** An error that Pulumi reported during a run. */
-export interface RunError {
+export interface PulumiRunError {
   /** The URN of the resource that failed. It is absent for errors of the program and of the engine. */
   readonly urn?: string;
   readonly message: string;
 }
 
 /** A Pulumi run that failed, with its errors. */
-export interface FailedRun {
+export interface FailedPulumiRun {
   /** The time at which the run ended, in ISO 8601 format. */
   readonly ended: string;
   /** The run's errors, in the order in which Pulumi reported them. */
-  readonly errors: readonly RunError[];
+  readonly errors: readonly PulumiRunError[];
   /** Whether the run was only a preview, so that its errors say nothing about the deployed environment. */
   readonly isHarmless?: true;
 }
 
 /** The findings for a failed run's errors, split into likely root causes and likely symptoms. */
-export interface ExplainedErrors {
+export interface ExplainedRunErrors {
   /**
    * The findings for calls that AWS rejected, and for a state that could not be saved. Any resource that is missing
    * afterwards may be a consequence.
    */
-  readonly causes: Findings;
+  readonly causes: DiagnosisFindings;
   /** The findings for the remaining errors, such as a Helm timeout, which the other checks may explain. */
-  readonly symptoms: Findings;
+  readonly symptoms: DiagnosisFindings;
 }
 
 /** Converts a failed run's errors to findings with advice, and separates the causes from the symptoms. */
-export function explainErrors(config: StackConfig, errors: readonly RunError[]): ExplainedErrors {
+export function explainRunErrors(config: StackConfig, errors: readonly PulumiRunError[]): ExplainedRunErrors {
   const denied: string[] = [];
-  const unsaved: Finding[] = [];
-  const known: Finding[] = [];
-  const rejected: Finding[] = [];
-  const symptoms: Finding[] = [];
+  const unsaved: DiagnosisFinding[] = [];
+  const known: DiagnosisFinding[] = [];
+  const rejected: DiagnosisFinding[] = [];
+  const symptoms: DiagnosisFinding[] = [];
   for (const { urn = "", message } of errors) {
-    const type = typeOf(urn);
-    const name = resourceName(urn);
-    const failure: Finding = {
+    const type = getResourceTypeFromUrn(urn);
+    const name = getResourceNameFromUrn(urn);
+    const failure: DiagnosisFinding = {
       status: "fail",
       summary: name === "" || type === "pulumi:pulumi:Stack" ? "the program failed" : `${type} ${name} failed`,
       evidence: [{ title: "Error", lines: message.split("\n") }],
-      next: `Follow the error's own advice, or search ${spellDocs("docs/guides/troubleshooting.md")} for it. diagnose knows no fix, and without one up may fail the same way.`,
+      next: `Follow the error's own advice, or search ${formatDocsPath("docs/guides/troubleshooting.md")} for it. diagnose knows no fix, and without one up may fail the same way.`,
     };
-    const explained = explainAwsError(config.environment, message);
+    const explained = explainKnownAwsError(config.environment, message);
     if (/failed to save snapshot/.test(message)) {
-      const next = `Don't run up yet: resources may be missing from the state. Sign in to AWS again, check that you can write to the state bucket, and ${adviseRecovery(config.environment)}`;
+      const next = `Don't run up yet: resources may be missing from the state. Sign in to AWS again, check that you can write to the state bucket, and ${adviseStateRecovery(config.environment)}`;
       unsaved.push({ ...failure, summary: "Pulumi could not save the state", next });
     }
     // Kubernetes errors are handled before AWS errors, because they may quote a pod's output, which must not turn into
     // advice on IAM.
-    else if (type.startsWith("kubernetes:")) symptoms.push(explainClusterError(message) ?? failure);
+    else if (type.startsWith("kubernetes:")) symptoms.push(explainKnownKubernetesError(message) ?? failure);
     else if (explained !== undefined) known.push(explained);
-    else if (isDenied(message)) denied.push(message);
+    else if (isAccessDeniedMessage(message)) denied.push(message);
     else if (type.startsWith("aws:")) rejected.push(failure);
     else symptoms.push(failure);
   }
   // The errors of one run are independent of each other, so those with a known fix come first.
-  return { causes: [...unsaved, ...explainDenials(config, denied), ...known, ...rejected], symptoms };
+  return { causes: [...unsaved, ...explainAccessDenials(config, denied), ...known, ...rejected], symptoms };
 }

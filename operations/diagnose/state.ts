@@ -2,26 +2,26 @@
  * Checks that the Pulumi state is safe for another `up`. After an interrupted run, `up` would create resources again
  * that exist but are missing from the state.
  */
-import { type ExportedState, resourceName, typeOf } from "../../model/state";
-import { spellCommand } from "../../policy/spelling";
-import type { Findings } from "./finding";
+import { type ExportedState, getResourceNameFromUrn, getResourceTypeFromUrn } from "../../model/state";
+import { formatCliCommand } from "../../policy/spelling";
+import type { DiagnosisFindings } from "./finding";
 
 /** Reads a stack's lock and its Pulumi state from the state bucket. */
-export interface StateSource {
+export interface PulumiStateReader {
   isLocked(): Promise<boolean>;
   /** Returns the stack's state, or undefined if the state bucket has no such stack. */
   readState(): Promise<ExportedState["deployment"] | undefined>;
 }
 
 /** Returns the end of a sentence that advises the user to repair the state with the `recover` command. */
-export function adviseRecovery(environment: string): string {
-  return `follow the steps that ${spellCommand("recover", environment)} prints in ${spellCommand("shell", environment)}.`;
+export function adviseStateRecovery(environment: string): string {
+  return `follow the steps that ${formatCliCommand("recover", environment)} prints in ${formatCliCommand("shell", environment)}.`;
 }
 
 /** Checks that the stack isn't locked, and that its state has no pending operations. */
-export async function checkState(environment: string, source: StateSource): Promise<Findings> {
+export async function diagnosePulumiState(environment: string, source: PulumiStateReader): Promise<DiagnosisFindings> {
   const [isLocked, state] = await Promise.all([source.isLocked(), source.readState()]);
-  const recover = adviseRecovery(environment);
+  const recover = adviseStateRecovery(environment);
   if (isLocked) {
     // A lock is only reported as pending, because a running update has pending operations too, and nothing in the
     // bucket distinguishes it from a killed one.
@@ -31,7 +31,9 @@ export async function checkState(environment: string, source: StateSource): Prom
   if (state === undefined) return [];
   const { pending_operations: pending = [] } = state;
   if (pending.length === 0) return [{ status: "pass", summary: "no lock and no pending operation" }];
-  const lines = pending.map(({ type, resource: { urn } }) => `${type} ${typeOf(urn)} ${resourceName(urn)}`);
+  const lines = pending.map(
+    ({ type, resource: { urn } }) => `${type} ${getResourceTypeFromUrn(urn)} ${getResourceNameFromUrn(urn)}`,
+  );
   const evidence = [{ title: "Pending operations", lines }];
   return [{ status: "fail", summary: "a run was interrupted", evidence, next: `Don't run up yet: ${recover}` }];
 }

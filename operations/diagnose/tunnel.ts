@@ -1,38 +1,38 @@
 /** Connects this machine to the Kubernetes API by the same route as `up`, and explains why if that fails. */
-import { joinTrusted } from "../../pki/bundle";
-import { AwsLookups } from "../access/aws-lookups";
-import { answerOf } from "../access/handshake";
-import { signOperator } from "../access/operator";
-import type { Upstream } from "../access/relay";
-import { findRoute, upstreamOf } from "../access/routes";
+import { joinTrustedCaCertificates } from "../../pki/bundle";
+import { ClusterAccessLookups } from "../access/aws-lookups";
+import { probeApiServer } from "../access/handshake";
+import { signOperatorCertificate } from "../access/operator";
+import type { RelayUpstream } from "../access/relay";
+import { createRelayUpstream, findApiRoute } from "../access/routes";
 import { AwsError } from "../aws-error";
-import { NOT_DEPLOYED } from "../aws-identity";
+import { NOT_DEPLOYED_MESSAGE } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
-import type { KubernetesApi } from "../kubernetes/api";
-import { explainDenials, isDenied } from "./denials";
-import type { Finding, Findings } from "./finding";
-import type { Subject } from "./subject";
+import type { KubernetesApiConnection } from "../kubernetes/api";
+import type { DiagnosisContext } from "./context";
+import { explainAccessDenials, isAccessDeniedMessage } from "./denials";
+import type { DiagnosisFinding, DiagnosisFindings } from "./finding";
 
 const HANDSHAKE_MILLISECONDS = 10_000;
 
 /** The result of an attempt to connect to the Kubernetes API. */
-export interface Connection {
-  readonly findings: Findings;
+export interface ApiConnectionResult {
+  readonly findings: DiagnosisFindings;
   /** The connection to the API. It is absent if the API could not be reached. */
-  readonly api?: KubernetesApi;
+  readonly api?: KubernetesApiConnection;
 }
 
 /** The connection to the Kubernetes API that the diagnosis checks share. It is opened on first use. */
-export class Tunnel {
-  readonly #subject: Subject;
-  #connection: Promise<Connection> | undefined;
-  #upstream: Upstream | undefined;
+export class SharedApiConnection {
+  readonly #context: DiagnosisContext;
+  #connection: Promise<ApiConnectionResult> | undefined;
+  #upstream: RelayUpstream | undefined;
 
-  constructor(subject: Subject) {
-    this.#subject = subject;
+  constructor(context: DiagnosisContext) {
+    this.#context = context;
   }
 
-  open(): Promise<Connection> {
+  open(): Promise<ApiConnectionResult> {
     this.#connection ??= this.#connect();
     return this.#connection;
   }
@@ -44,17 +44,17 @@ export class Tunnel {
     await this.#upstream?.close();
   }
 
-  async #connect(): Promise<Connection> {
-    const { config, plan } = this.#subject;
-    const aws = new AwsLookups(config);
+  async #connect(): Promise<ApiConnectionResult> {
+    const { config, plan } = this.#context;
+    const aws = new ClusterAccessLookups(config);
     try {
       const bundle = await aws.bundle();
-      const authority = joinTrusted(bundle, "k8s");
-      const route = await findRoute(plan, aws, authority);
-      this.#upstream = upstreamOf(route, () => {});
-      const server = await this.#upstream.place();
+      const authority = joinTrustedCaCertificates(bundle, "k8s");
+      const route = await findApiRoute(plan, aws, authority);
+      this.#upstream = createRelayUpstream(route, () => {});
+      const server = await this.#upstream.getEndpoint();
       const { serverName } = plan.access.kubernetes;
-      const answer = await answerOf({ ...server, serverName, authority }, HANDSHAKE_MILLISECONDS);
+      const answer = await probeApiServer({ ...server, serverName, authority }, HANDSHAKE_MILLISECONDS);
       const how = "direct" in route ? "directly" : "through the bastion";
       if (answer !== "api") {
         const detail = typeof answer === "string" ? answer : answer.other;
@@ -65,7 +65,7 @@ export class Tunnel {
       const target = { server, name: serverName, authority };
       return {
         findings: [{ status: "pass", summary: `this machine reaches the API ${how}` }],
-        api: { ...target, client: await signOperator(bundle, target, new Date()) },
+        api: { ...target, client: await signOperatorCertificate(bundle, target, new Date()) },
       };
     } catch (error) {
       if (!(error instanceof ExpectedError) || error instanceof AwsError) throw error;
@@ -73,15 +73,18 @@ export class Tunnel {
     }
   }
 
-  async #explain(message: string): Promise<Findings> {
-    const subject = this.#subject;
-    if (message.includes(NOT_DEPLOYED)) return [{ status: "pending", summary: "the cluster has no secrets yet" }];
+  async #explain(message: string): Promise<DiagnosisFindings> {
+    const context = this.#context;
+    if (message.includes(NOT_DEPLOYED_MESSAGE))
+      return [{ status: "pending", summary: "the cluster has no secrets yet" }];
     if (message.startsWith("aws ssm start-session")) {
-      return isDenied(message) ? explainDenials(subject.config, [message]) : [await this.#explainSession(message)];
+      return isAccessDeniedMessage(message)
+        ? explainAccessDenials(context.config, [message])
+        : [await this.#explainSession(message)];
     }
     // The reconcile Lambda function is asked whether the API is ready, because without an API server a working route
     // can't be distinguished from a broken one.
-    const status = await subject.look().catch(() => undefined);
+    const status = await context.readClusterStatus().catch(() => undefined);
     const [summary = "", ...next] = message.split("; ");
     const isApiReady = status !== undefined && "apiReady" in status && status.apiReady;
     return [
@@ -91,13 +94,13 @@ export class Tunnel {
     ];
   }
 
-  async #explainSession(message: string): Promise<Finding> {
-    const subject = this.#subject;
-    const [bastion] = await subject.listInstances("bastion");
+  async #explainSession(message: string): Promise<DiagnosisFinding> {
+    const context = this.#context;
+    const [bastion] = await context.listInstances("bastion");
     const isOffline = message.includes("TargetNotConnected");
-    const { evidence = [] } = isOffline && bastion?.InstanceId ? await subject.readConsole(bastion.InstanceId) : {};
+    const { evidence = [] } = isOffline && bastion?.InstanceId ? await context.readConsole(bastion.InstanceId) : {};
     return {
-      status: isOffline && subject.isStarting(bastion?.LaunchTime) ? "pending" : "fail",
+      status: isOffline && context.isStarting(bastion?.LaunchTime) ? "pending" : "fail",
       summary: `the tunnel does not open${isOffline ? ": the bastion is not connected to Systems Manager" : ""}`,
       evidence: [{ title: "Error", lines: [message] }, ...evidence],
       next: isOffline

@@ -5,21 +5,21 @@
  */
 import { createHash } from "node:crypto";
 import { parse } from "protobufjs";
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 import { DamagedError } from "../backup/snapshot-check";
 import { createScratchFile, type ScratchFile } from "./scratch-file";
 
 /** The size of a database page. bbolt uses the kernel's page size, which is 4 KiB on Talos for both architectures. */
-const PAGE = 4096;
+const PAGE_BYTES = 4096;
 /** The size of the two meta pages at the start of a bbolt file. Every transaction rewrites one of the two. */
-export const META_BYTES = 2 * PAGE;
+export const META_PAGES_BYTES = 2 * PAGE_BYTES;
 /** The size in bytes of a bbolt page header, which is also the size of each page element and of a bucket header. */
-const HEADER = 16;
+const HEADER_BYTES = 16;
 const BRANCH_PAGE = 1;
 const LEAF_PAGE = 2;
 const MAGIC = 0xed0cdaed;
-const DIGEST = 32;
-const CHUNK = 64 * 1024;
+const DIGEST_BYTES = 32;
+const CHUNK_BYTES = 64 * 1024;
 /** The length of a revision key in etcd's "key" bucket. The revision key of a deletion is one byte longer. */
 const REVISION_BYTES = 17;
 
@@ -43,22 +43,22 @@ export class EtcdDatabase {
   private constructor(file: ScratchFile, meta: Buffer) {
     this.#file = file;
     this.#root = readNumber(meta, 16);
-    this.bytes = readNumber(meta, 40) * PAGE;
+    this.bytes = readNumber(meta, 40) * PAGE_BYTES;
   }
 
   /**
    * Copies a snapshot or a member's db file to a scratch file, and verifies its size and, if it has one, its digest.
    */
-  static async open(content: Bytes): Promise<EtcdDatabase> {
+  static async open(content: ByteStream): Promise<EtcdDatabase> {
     const file = await createScratchFile(content);
-    const database = new EtcdDatabase(file, findMeta(await file.read(0, META_BYTES)));
-    const hasDigest = file.size === database.bytes + DIGEST;
-    if (!hasDigest && (file.size < database.bytes || file.size % PAGE !== 0))
+    const database = new EtcdDatabase(file, findCurrentMetaPage(await file.read(0, META_PAGES_BYTES)));
+    const hasDigest = file.size === database.bytes + DIGEST_BYTES;
+    if (!hasDigest && (file.size < database.bytes || file.size % PAGE_BYTES !== 0))
       throw new DamagedError(`it has ${file.size} bytes, and its header says ${database.bytes}`);
     const hash = createHash("sha256");
     for await (const chunk of database.#readPages()) hash.update(chunk);
     database.#digest = hash.digest();
-    if (hasDigest && !database.#digest.equals(await file.read(database.bytes, DIGEST)))
+    if (hasDigest && !database.#digest.equals(await file.read(database.bytes, DIGEST_BYTES)))
       throw new DamagedError("it does not match its checksum");
     return database;
   }
@@ -71,7 +71,7 @@ export class EtcdDatabase {
    * Streams the database as an etcd snapshot. The SHA-256 digest is appended even if the source had none, so that Talos
    * verifies the upload.
    */
-  async *readSnapshot(): Bytes {
+  async *readSnapshot(): ByteStream {
     yield* this.#readPages();
     yield this.#digest;
   }
@@ -101,29 +101,34 @@ export class EtcdDatabase {
     return values;
   }
 
-  async *#readPages(): Bytes {
-    for (let at = 0; at < this.bytes; at += CHUNK) yield await this.#file.read(at, Math.min(CHUNK, this.bytes - at));
+  async *#readPages(): ByteStream {
+    for (let at = 0; at < this.bytes; at += CHUNK_BYTES)
+      yield await this.#file.read(at, Math.min(CHUNK_BYTES, this.bytes - at));
   }
 
   async *#readBucket(name: string): AsyncIterable<Entry> {
-    const seen = new Set<number>();
-    for await (const [key, value] of this.#walk(await this.#readPage(this.#root, seen), seen)) {
+    const visitedPages = new Set<number>();
+    for await (const [key, value] of this.#walk(await this.#readPage(this.#root, visitedPages), visitedPages)) {
       if (String(key) !== name) continue;
       const root = readNumber(value, 0);
       // A root page ID of 0 marks a small bucket, whose page is stored inline after the bucket header.
-      return yield* this.#walk(root === 0 ? value.subarray(HEADER) : await this.#readPage(root, seen), seen);
+      return yield* this.#walk(
+        root === 0 ? value.subarray(HEADER_BYTES) : await this.#readPage(root, visitedPages),
+        visitedPages,
+      );
     }
     throw new DamagedError(`it has no bucket "${name}"`);
   }
 
   /** Yields the keys and values of a B+tree page and of all pages below it, in order. */
-  async *#walk(page: Buffer, seen: Set<number>): AsyncIterable<Entry> {
-    const kind = slice(page, 0, HEADER).readUInt16LE(8);
+  async *#walk(page: Buffer, visitedPages: Set<number>): AsyncIterable<Entry> {
+    const kind = slice(page, 0, HEADER_BYTES).readUInt16LE(8);
     if (kind !== BRANCH_PAGE && kind !== LEAF_PAGE) throw new DamagedError("a page has an invalid type");
     const elementCount = page.readUInt16LE(10);
-    for (let at = HEADER; at <= elementCount * HEADER; at += HEADER) {
-      const element = slice(page, at, HEADER);
-      if (kind === BRANCH_PAGE) yield* this.#walk(await this.#readPage(readNumber(element, 8), seen), seen);
+    for (let at = HEADER_BYTES; at <= elementCount * HEADER_BYTES; at += HEADER_BYTES) {
+      const element = slice(page, at, HEADER_BYTES);
+      if (kind === BRANCH_PAGE)
+        yield* this.#walk(await this.#readPage(readNumber(element, 8), visitedPages), visitedPages);
       else {
         const start = at + element.readUInt32LE(4);
         const key = slice(page, start, element.readUInt32LE(8));
@@ -132,13 +137,15 @@ export class EtcdDatabase {
     }
   }
 
-  async #readPage(id: number, seen: Set<number>): Promise<Buffer> {
-    if (seen.has(id) || id * PAGE >= this.bytes) throw new DamagedError(`a reference to page ${id} is invalid`);
-    seen.add(id);
-    const page = await this.#file.read(id * PAGE, PAGE);
-    const length = (1 + page.readUInt32LE(12)) * PAGE;
-    if (readNumber(page, 0) !== id || id * PAGE + length > this.bytes) throw new DamagedError(`page ${id} is invalid`);
-    return length === PAGE ? page : await this.#file.read(id * PAGE, length);
+  async #readPage(id: number, visitedPages: Set<number>): Promise<Buffer> {
+    if (visitedPages.has(id) || id * PAGE_BYTES >= this.bytes)
+      throw new DamagedError(`a reference to page ${id} is invalid`);
+    visitedPages.add(id);
+    const page = await this.#file.read(id * PAGE_BYTES, PAGE_BYTES);
+    const length = (1 + page.readUInt32LE(12)) * PAGE_BYTES;
+    if (readNumber(page, 0) !== id || id * PAGE_BYTES + length > this.bytes)
+      throw new DamagedError(`page ${id} is invalid`);
+    return length === PAGE_BYTES ? page : await this.#file.read(id * PAGE_BYTES, length);
   }
 }
 
@@ -146,8 +153,9 @@ export class EtcdDatabase {
  * Returns the valid meta page with the later transaction ID, as bbolt does. A power failure can leave the other meta
  * page partly written.
  */
-function findMeta(pages: Buffer): Buffer {
-  const candidates = pages.length < META_BYTES ? [] : [pages.subarray(HEADER), pages.subarray(PAGE + HEADER)];
+function findCurrentMetaPage(pages: Buffer): Buffer {
+  const candidates =
+    pages.length < META_PAGES_BYTES ? [] : [pages.subarray(HEADER_BYTES), pages.subarray(PAGE_BYTES + HEADER_BYTES)];
   const readTransactionId = (candidate: Buffer): number => readNumber(candidate, 48);
   const [meta] = candidates.filter(isValidMetaPage).toSorted((a, b) => readTransactionId(b) - readTransactionId(a));
   if (meta === undefined) throw new DamagedError("it is neither an etcd snapshot nor a member's db file");
@@ -156,7 +164,8 @@ function findMeta(pages: Buffer): Buffer {
 
 /** Checks a meta page's magic number, format version, page size and checksum. */
 function isValidMetaPage(meta: Buffer): boolean {
-  const hasKnownFormat = meta.readUInt32LE(0) === MAGIC && meta.readUInt32LE(4) === 2 && meta.readUInt32LE(8) === PAGE;
+  const hasKnownFormat =
+    meta.readUInt32LE(0) === MAGIC && meta.readUInt32LE(4) === 2 && meta.readUInt32LE(8) === PAGE_BYTES;
   return hasKnownFormat && hashFnv1a(meta.subarray(0, 56)) === meta.readBigUInt64LE(56);
 }
 

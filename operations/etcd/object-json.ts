@@ -7,11 +7,11 @@ import { parse } from "yaml";
 import { FIELDS } from "./fields";
 import type { StoredObject } from "./stored-object";
 
-export type Json = Record<string, unknown>;
+export type JsonObject = Record<string, unknown>;
 
 /** The result of converting a stored Kubernetes object to JSON. */
-export interface Converted {
-  readonly json: Json;
+export interface JsonConversionResult {
+  readonly json: JsonObject;
   /**
    * The protobuf fields that were left out because they come from a Kubernetes release that is newer than the table in
    * fields.ts, such as "core.v1.PodSpec field 99".
@@ -20,7 +20,7 @@ export interface Converted {
 }
 
 /** A protobuf field's raw value, which is a number for a varint, and bytes for a string or a nested message. */
-type Wire = bigint | Buffer;
+type WireValue = bigint | Buffer;
 type FieldRow = readonly [name: string, shape: string, type: string];
 
 /** The table in fields.ts, parsed into the fields of each protobuf message by field number. */
@@ -36,53 +36,57 @@ const MESSAGES: ReadonlyMap<string, ReadonlyMap<number, FieldRow>> = new Map(
 const EMPTY = Buffer.alloc(0);
 
 /** Returns whether a kind is one of the built-in Kubernetes kinds whose protobuf fields are listed in fields.ts. */
-export function isConvertible(object: Pick<StoredObject, "apiVersion" | "kind">): boolean {
-  return MESSAGES.has(nameMessage(object));
+export function isConvertibleToJson(object: Pick<StoredObject, "apiVersion" | "kind">): boolean {
+  return MESSAGES.has(toMessageName(object));
 }
 
 /**
  * Converts a stored Kubernetes object to JSON. Throws if the object is malformed, or if it is stored as protobuf and
  * its kind isn't listed in fields.ts.
  */
-export function convertToJson(object: StoredObject): Converted {
+export function convertToJson(object: StoredObject): JsonConversionResult {
   const { apiVersion, kind, body } = object;
   if (body.type === "application/json") {
     const text = String(body.content);
     // Text with 16 or more digits in a row goes to the YAML parser, because JSON.parse rounds 64-bit integers.
     const { status: _, ...json } = (
       /\d{16}/.test(text) ? parse(text, { intAsBigInt: true }) : JSON.parse(text)
-    ) as Json;
+    ) as JsonObject;
     return { json, unknownFields: [] };
   }
-  const unknown = new Set<string>();
+  const unknownFields = new Set<string>();
   // The stored value is four magic bytes and then a runtime.Unknown message, whose second field is the object.
   const content = new Map(readFields(body.content.subarray(4))).get(2);
-  const json = { apiVersion, kind, ...decodeMessage(nameMessage(object), toBytes(content), unknown) };
-  return { json, unknownFields: [...unknown] };
+  const json = { apiVersion, kind, ...decodeMessage(toMessageName(object), toBytes(content), unknownFields) };
+  return { json, unknownFields: [...unknownFields] };
 }
 
 /** Returns the name under which fields.ts lists a kind's protobuf message, such as "apps.v1.Deployment". */
-function nameMessage({ apiVersion, kind }: Pick<StoredObject, "apiVersion" | "kind">): string {
+function toMessageName({ apiVersion, kind }: Pick<StoredObject, "apiVersion" | "kind">): string {
   const groupVersion = apiVersion === "v1" ? "core/v1" : apiVersion;
   const [, group, version] = /^(\w+)(?:(?:\.authorization)?\.k8s\.io)?\/(\w+)$/.exec(groupVersion) ?? [];
   return `${group}.${version}.${kind}`;
 }
 
-function decodeMessage(message: string, bytes: Buffer, unknown: Set<string>): Json {
+function decodeMessage(message: string, bytes: Buffer, unknownFields: Set<string>): JsonObject {
   const fields = MESSAGES.get(message);
   if (fields === undefined) throw new Error("unknown message");
-  const json: Json = {};
+  const json: JsonObject = {};
   for (const [id, wire] of readFields(bytes)) {
     const [name, shape, type] = fields.get(id) ?? [];
     if (name === undefined || type === undefined) {
       const hasValue = typeof wire === "bigint" ? wire !== 0n : wire.length > 0;
-      if (hasValue) unknown.add(`${message} field ${id}`);
+      if (hasValue) unknownFields.add(`${message} field ${id}`);
     } else if (shape === "map") {
       const entry = new Map(readFields(toBytes(wire)));
       json[name] ??= Object.create(null);
-      (json[name] as Json)[String(toBytes(entry.get(1)))] = decodeValue(type, entry.get(2) ?? EMPTY, unknown);
+      (json[name] as JsonObject)[String(toBytes(entry.get(1)))] = decodeValue(
+        type,
+        entry.get(2) ?? EMPTY,
+        unknownFields,
+      );
     } else if (type !== "skipped") {
-      const value = decodeValue(type, wire, unknown);
+      const value = decodeValue(type, wire, unknownFields);
       if (shape === "list") {
         json[name] ??= [];
         (json[name] as unknown[]).push(value);
@@ -93,7 +97,7 @@ function decodeMessage(message: string, bytes: Buffer, unknown: Set<string>): Js
   return json;
 }
 
-function decodeValue(type: string, wire: Wire, unknown: Set<string>): unknown {
+function decodeValue(type: string, wire: WireValue, unknownFields: Set<string>): unknown {
   if (typeof wire === "bigint") {
     if (type === "bool") return wire !== 0n;
     if (!type.startsWith("int")) throw new Error("unexpected number");
@@ -101,7 +105,7 @@ function decodeValue(type: string, wire: Wire, unknown: Set<string>): unknown {
   }
   if (type === "string") return String(wire);
   if (type === "bytes") return wire.toString("base64");
-  if (MESSAGES.has(type)) return decodeMessage(type, wire, unknown);
+  if (MESSAGES.has(type)) return decodeMessage(type, wire, unknownFields);
   const parts = new Map(readFields(wire));
   switch (type) {
     case "Quantity":
@@ -121,7 +125,7 @@ function decodeValue(type: string, wire: Wire, unknown: Set<string>): unknown {
  * Yields the number and raw value of each field of a protobuf message. Kubernetes' messages use only the varint and
  * length-delimited wire types, and have no packed lists.
  */
-function* readFields(bytes: Buffer): Iterable<readonly [id: number, value: Wire]> {
+function* readFields(bytes: Buffer): Iterable<readonly [id: number, value: WireValue]> {
   const reader = Reader.create(bytes);
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
@@ -131,7 +135,7 @@ function* readFields(bytes: Buffer): Iterable<readonly [id: number, value: Wire]
   }
 }
 
-function toBytes(wire: Wire | undefined): Buffer {
+function toBytes(wire: WireValue | undefined): Buffer {
   if (typeof wire === "bigint") throw new Error("unexpected number");
   return wire ?? EMPTY;
 }

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 import { ExpectedError } from "../expected-error";
 
 const BLOCK = 16;
@@ -24,7 +24,7 @@ export interface ScratchFile {
 }
 
 /** Writes a stream to a new encrypted temporary file, and returns a handle for reading it. */
-export async function createScratchFile(content: Bytes): Promise<ScratchFile> {
+export async function createScratchFile(content: ByteStream): Promise<ScratchFile> {
   const key = randomBytes(32);
   const createCipher = (position: number): ReturnType<typeof createCipheriv> => {
     const counter = Buffer.alloc(BLOCK);

@@ -25,12 +25,12 @@ message Owner { string kind = 1; string name = 3; string uid = 4; string api_ver
 message Fields { string manager = 1; }
 `).root.lookupType("Envelope");
 
-const PROTOBUF = "k8s\0";
+const PROTOBUF_MAGIC = "k8s\0";
 /**
  * Matches the prefix of an encrypted etcd value, and captures the encryption provider. Clusters that were created with
  * Talos 1.2 or older use AES-CBC instead of secretbox.
  */
-const ENCRYPTED = /^k8s:enc:(secretbox|aescbc):v1:[^:]+:/;
+const ENCRYPTED_PREFIX = /^k8s:enc:(secretbox|aescbc):v1:[^:]+:/;
 const NONCE_BYTES = 24;
 const IV_BYTES = 16;
 
@@ -69,11 +69,11 @@ export function decodeStoredObject(
 ): StoredObject {
   try {
     const content = decrypt(value, encryptionKey);
-    if (content.toString("latin1", 0, PROTOBUF.length) !== PROTOBUF) {
+    if (content.toString("latin1", 0, PROTOBUF_MAGIC.length) !== PROTOBUF_MAGIC) {
       const { apiVersion, kind, metadata } = JSON.parse(String(content)) as StoredObject;
       return { apiVersion, kind, metadata, body: { type: "application/json", content } };
     }
-    const envelope = ENVELOPE.toObject(ENVELOPE.decode(content.subarray(PROTOBUF.length))) as {
+    const envelope = ENVELOPE.toObject(ENVELOPE.decode(content.subarray(PROTOBUF_MAGIC.length))) as {
       readonly type: Pick<StoredObject, "apiVersion" | "kind">;
       readonly content: Pick<StoredObject, "metadata">;
     };
@@ -99,7 +99,7 @@ export function isEncryptedWith(value: Buffer, keys: readonly string[]): boolean
 }
 
 function decrypt(value: Buffer, key: string): Buffer {
-  const [prefix, provider] = ENCRYPTED.exec(value.toString("latin1", 0, 128)) ?? [];
+  const [prefix, provider] = ENCRYPTED_PREFIX.exec(value.toString("latin1", 0, 128)) ?? [];
   if (prefix === undefined) return value;
   if (provider === "aescbc") {
     const secret = Buffer.from(key, "base64");

@@ -1,45 +1,45 @@
 /** Groups the Kubernetes objects in an etcd backup by the step of a failover that restores them. */
-import { AWS_ROLE } from "../../model/kubernetes/admission";
-import { DEFAULT_DENY } from "../../model/kubernetes/namespace";
-import { attempt } from "../../pki/attempt";
+import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
+import { DEFAULT_DENY_POLICY_NAME } from "../../model/kubernetes/namespace";
+import { tryOrUndefined } from "../../pki/attempt";
 import type { EtcdDatabase } from "../etcd/database";
-import { convertToJson, isConvertible } from "../etcd/object-json";
+import { convertToJson, isConvertibleToJson } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import {
-  DEPLOYED,
-  explainOmission,
-  hasDeployer,
-  isOurs,
-  type Manifest,
-  prepareObject,
-  UNSUPPORTED,
+  DEPLOYED_FROM_SOURCE_REASON,
+  findOmissionReason,
+  isManagedByDeployTool,
+  isManagedByPalisade,
+  type KubernetesManifest,
+  prepareObjectForExport,
+  UNSUPPORTED_KIND_REASON,
 } from "../incidents/export-rules";
-import { explainSkip } from "../incidents/restore-namespace";
-import type { ObjectName } from "../kubernetes/objects";
+import { findRestoreSkipReason } from "../incidents/restore-namespace";
+import type { KubernetesObjectIdentity } from "../kubernetes/objects";
 import type { Pod } from "../kubernetes/pods";
-import { CLAIM_KEYS, decodeClaim, isClaim, type SavedClaim, VOLUME_KEYS } from "../volumes/claims";
+import { decodeSavedPvc, isPvc, PV_ETCD_KEY_PREFIX, PVC_ETCD_KEY_PREFIX, type SavedPvc } from "../volumes/pvcs";
 
 /** The Kubernetes objects of an etcd backup, grouped by how a failover treats them. */
-export interface Contents {
+export interface FailoverObjects {
   /** The namespaces that have a PVC or another object to restore. */
-  readonly namespaces: readonly ObjectName[];
-  readonly claims: readonly SavedClaim[];
+  readonly namespaces: readonly KubernetesObjectIdentity[];
+  readonly claims: readonly SavedPvc[];
   /**
    * The EBS-backed PVCs of pods that a controller will create again. PVCs of Jobs and of bare pods are not listed,
    * because they may stay unused.
    */
-  readonly mounted: readonly ObjectName[];
+  readonly mounted: readonly KubernetesObjectIdentity[];
   /** The Secrets to restore. They are created before any workload, because Flux and Helm charts look for them. */
-  readonly secrets: readonly ObjectName[];
+  readonly secrets: readonly KubernetesObjectIdentity[];
   /**
    * The objects that neither Pulumi, Flux nor Argo CD will deploy again, such as those from kubectl and the Helm CLI.
    */
-  readonly objects: readonly ObjectName[];
+  readonly objects: readonly KubernetesObjectIdentity[];
   /**
    * The names of each namespace's default-deny network policy and pod role objects. No pod should start before they
    * exist.
    */
-  readonly guards: readonly ObjectName[];
+  readonly guards: readonly KubernetesObjectIdentity[];
   /**
    * The objects that no tool will deploy again and that Palisade cannot restore, each as "<kind> <namespace>/<name>".
    */
@@ -64,25 +64,27 @@ const ENDPOINT_GROUP = "discovery.k8s.io/";
  * Reads the objects that a failover restores from an etcd database. `keys` are the encryption keys for Secrets. If it
  * is undefined, the result has only the PVCs and the names of their namespaces.
  */
-export async function readContents(
+export async function readFailoverObjects(
   database: Pick<EtcdDatabase, "readValues">,
   keys: readonly string[] | undefined,
-): Promise<Contents> {
-  const isOfVolume = (key: string): boolean =>
-    [CLAIM_KEYS, VOLUME_KEYS, POD_KEYS].some((prefix) => key.startsWith(prefix));
+): Promise<FailoverObjects> {
+  const isVolumeRelated = (key: string): boolean =>
+    [PVC_ETCD_KEY_PREFIX, PV_ETCD_KEY_PREFIX, POD_KEYS].some((prefix) => key.startsWith(prefix));
   const values = await database.readValues(
-    (key) => isOfVolume(key) || (keys !== undefined && key.startsWith("/registry/") && !IGNORED_KEYS.test(key)),
+    (key) => isVolumeRelated(key) || (keys !== undefined && key.startsWith("/registry/") && !IGNORED_KEYS.test(key)),
   );
   const stored = [...values]
     .filter(([key]) => key.split("/").length > 4 || key.startsWith(NAMESPACE_KEYS))
     .map(([key, value]) => decodeStoredObject(key, value, ...(keys ?? [])));
-  const namespaces = new Map(stored.filter(isNamespace).map((one) => [one.metadata.name, one]));
+  const namespaces = new Map(stored.filter(isNamespace).map((namespace) => [namespace.metadata.name, namespace]));
   const current = stored.filter((object) => {
     const { namespace } = object.metadata;
-    return namespace && !namespaces.get(namespace)?.metadata.deletionTimestamp && explainSkip(object) === undefined;
+    return (
+      namespace && !namespaces.get(namespace)?.metadata.deletionTimestamp && findRestoreSkipReason(object) === undefined
+    );
   });
-  const claims = current.filter(isClaim).map((object) => decodeClaim(object, values));
-  const inUse = new Set(stored.flatMap(listServingClaims));
+  const claims = current.filter(isPvc).map((object) => decodeSavedPvc(object, values));
+  const inUse = new Set(stored.flatMap(listLongRunningPodPvcs));
   const result = groupObjectsToRestore(current);
   const used = [...claims.map(({ manifest }) => manifest), ...result.secrets, ...result.objects];
   return {
@@ -92,31 +94,33 @@ export async function readContents(
       .filter(({ title, storage }) => storage === "ebs" && inUse.has(title))
       .map(({ manifest }) => manifest),
     namespaces: [...new Set(used.map(({ metadata }) => metadata.namespace ?? ""))].map((name) =>
-      describeNamespace(name, namespaces.get(name)),
+      buildNamespaceManifest(name, namespaces.get(name)),
     ),
-    guards: current.filter(isGuard).map(({ apiVersion, kind, metadata }) => ({ apiVersion, kind, metadata })),
+    guards: current.filter(isNamespaceGuard).map(({ apiVersion, kind, metadata }) => ({ apiVersion, kind, metadata })),
   };
 }
 
 /** Groups the objects that no tool deploys again into Secrets, other objects, and those that can't be restored. */
 function groupObjectsToRestore(
   current: readonly StoredObject[],
-): Pick<Contents, "secrets" | "objects" | "unsupported"> {
-  const deployedReleases = new Set(current.filter(hasDeployer).flatMap((object) => findRelease(object) ?? []));
-  const secrets: ObjectName[] = [];
-  const objects: ObjectName[] = [];
+): Pick<FailoverObjects, "secrets" | "objects" | "unsupported"> {
+  const deployedReleases = new Set(
+    current.filter(isManagedByDeployTool).flatMap((object) => findRelease(object) ?? []),
+  );
+  const secrets: KubernetesObjectIdentity[] = [];
+  const objects: KubernetesObjectIdentity[] = [];
   const unsupported: string[] = [];
-  for (const object of current.filter((candidate) => !isClaim(candidate) && !isOurs(candidate))) {
+  for (const object of current.filter((candidate) => !isPvc(candidate) && !isManagedByPalisade(candidate))) {
     const { apiVersion, kind, metadata } = object;
     const release = findRelease(object);
     const isSecret = apiVersion === "v1" && kind === "Secret" && !isReleaseRecord(object);
     // A chart's Secrets are restored even if the chart is deployed again. Charts generate passwords but keep existing
     // ones, and a database in a restored volume needs the old password.
-    const isChartSecret = isSecret && isOfChart(object);
-    const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
+    const isChartSecret = isSecret && belongsToChart(object);
+    const isDeployed = isManagedByDeployTool(object) || (release !== undefined && deployedReleases.has(release));
     if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
     const manifest = convertObject(object);
-    if (manifest === UNSUPPORTED) unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
+    if (manifest === UNSUPPORTED_KIND_REASON) unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
     if (typeof manifest === "string") continue;
     if (isSecret) secrets.push(manifest);
     else objects.push(manifest);
@@ -128,18 +132,18 @@ function groupObjectsToRestore(
  * Converts a stored object to a manifest without the fields that the old cluster assigned. Returns the reason instead
  * if the object is left out.
  */
-function convertObject(object: StoredObject): ObjectName | string {
-  if (object.body.type !== "application/json" && !isConvertible(object)) return UNSUPPORTED;
-  const json = attempt(() => convertToJson(object).json as Manifest);
-  if (json === undefined) return UNSUPPORTED;
-  const reason = explainOmission(json, { withRbac: true, withSecrets: true, isTrusted: true });
-  if (reason !== undefined && reason !== DEPLOYED) return reason;
-  const { manifest } = prepareObject(json, true, []);
+function convertObject(object: StoredObject): KubernetesObjectIdentity | string {
+  if (object.body.type !== "application/json" && !isConvertibleToJson(object)) return UNSUPPORTED_KIND_REASON;
+  const json = tryOrUndefined(() => convertToJson(object).json as KubernetesManifest);
+  if (json === undefined) return UNSUPPORTED_KIND_REASON;
+  const reason = findOmissionReason(json, { withRbac: true, withSecrets: true, isTrusted: true });
+  if (reason !== undefined && reason !== DEPLOYED_FROM_SOURCE_REASON) return reason;
+  const { manifest } = prepareObjectForExport(json, true, []);
   const { ownerReferences } = object.metadata;
   return { ...manifest, metadata: { ...manifest.metadata, ...(ownerReferences && { ownerReferences }) } };
 }
 
-function describeNamespace(name: string, stored: StoredObject | undefined): ObjectName {
+function buildNamespaceManifest(name: string, stored: StoredObject | undefined): KubernetesObjectIdentity {
   const { labels, annotations } = stored?.metadata ?? {};
   return {
     apiVersion: "v1",
@@ -152,9 +156,12 @@ function describeNamespace(name: string, stored: StoredObject | undefined): Obje
  * Checks whether an object is Palisade's default-deny network policy or belongs to a pod role. Palisade's other objects
  * can differ in the standby, which may lack a destination and its network policy, for example.
  */
-function isGuard(object: StoredObject): boolean {
+function isNamespaceGuard(object: StoredObject): boolean {
   const { name, labels = {} } = object.metadata;
-  return isOurs(object) && (name === DEFAULT_DENY || Object.keys(AWS_ROLE).some((label) => label in labels));
+  return (
+    isManagedByPalisade(object) &&
+    (name === DEFAULT_DENY_POLICY_NAME || Object.keys(AWS_ROLE_CONFIG_MAP_LABEL).some((label) => label in labels))
+  );
 }
 
 function isNamespace({ apiVersion, kind }: StoredObject): boolean {
@@ -165,11 +172,11 @@ function isNamespace({ apiVersion, kind }: StoredObject): boolean {
  * Returns "<namespace>/<name>" for each PVC that the object mounts, if it is a long-running pod of a controller. The
  * pods of Jobs and workflows are recognized by their restart policy, which is not `Always`.
  */
-function listServingClaims(object: StoredObject): readonly string[] {
+function listLongRunningPodPvcs(object: StoredObject): readonly string[] {
   const { apiVersion, kind, metadata } = object;
   if (apiVersion !== "v1" || kind !== "Pod" || !metadata.ownerReferences?.some(({ controller }) => controller))
     return [];
-  const spec = attempt(() => convertToJson(object).json["spec"]) as Pod["spec"] | undefined;
+  const spec = tryOrUndefined(() => convertToJson(object).json["spec"]) as Pod["spec"] | undefined;
   if (spec?.restartPolicy !== "Always") return [];
   return (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
     claim === undefined ? [] : `${metadata.namespace}/${claim.claimName}`,
@@ -180,7 +187,7 @@ function listServingClaims(object: StoredObject): readonly string[] {
  * Checks whether an object belongs to a Helm chart. The labels that most charts set count too, because Helm doesn't
  * annotate the objects of hooks, and a `helm.v4.Chart` has no release.
  */
-function isOfChart(object: StoredObject): boolean {
+function belongsToChart(object: StoredObject): boolean {
   const { labels = {} } = object.metadata;
   return (
     findRelease(object) !== undefined || labels["app.kubernetes.io/managed-by"] === "Helm" || "helm.sh/chart" in labels

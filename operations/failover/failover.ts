@@ -3,27 +3,31 @@
  * repeated.
  */
 import type { StandbyStage } from "../../config/schema/standby-schema";
-import { sortGatewayNames } from "../../model/standby";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import { groupGatewayNamesByRecordOwner } from "../../model/standby";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import { type Procedure, type ProcedureStep, waitFor } from "../incidents/procedure";
-import { type Cluster, type ObjectName, RESTORED_FROM } from "../kubernetes/objects";
-import { abridge } from "../readings";
-import { messageOf } from "../step-error";
-import { createClaim } from "../volumes/binding";
-import type { ClaimRestore } from "../volumes/choice";
-import { createGuard, deleteGuard, findGuardRecord } from "../volumes/claim-guard";
+import { abbreviateList } from "../health-readings";
+import { type IncidentProcedure, type ProcedureStep, waitFor } from "../incidents/procedure";
+import {
+  type KubernetesObjectClient,
+  type KubernetesObjectIdentity,
+  RESTORED_FROM_ANNOTATION,
+} from "../kubernetes/objects";
+import type { RunningEnvironment } from "../running-environment";
+import { formatErrorMessage } from "../step-error";
+import { createPvcFromSource } from "../volumes/binding";
+import type { PvcWithSource } from "../volumes/choice";
+import { createEmptyPvcGuard, deleteEmptyPvcGuard, findPvcGuardResumeRecord } from "../volumes/pvc-guard";
 import type { VolumeSource } from "../volumes/sources";
-import type { Contents } from "./contents";
-import { restoreBeside, restoreObjects } from "./objects";
-import { listUnready } from "./readiness";
-import type { ChosenSources } from "./sources";
+import type { FailoverObjects } from "./contents";
+import { restoreMissingObjects, restoreObjectsDuringDeploy } from "./objects";
+import { listReadinessProblems } from "./readiness";
+import type { FailoverPvcSources } from "./sources";
 
 /** The operations that the `failover` command provides to its steps. */
-export interface FailoverEffects extends Pick<Deployed, "config" | "plan"> {
+export interface FailoverOperations extends Pick<RunningEnvironment, "config" | "plan"> {
   /** The standby's Kubernetes API. The client connects at its first request, which comes after the first deployment. */
-  readonly cluster: Cluster;
+  readonly cluster: KubernetesObjectClient;
   /**
    * Writes the stage into the stack file, and runs `up`. Rejects with a `DeploymentError` if `up` fails. With `adopts`,
    * Pulumi takes over declared objects that already exist. Pulumi records that setting, so the next `up` has one more
@@ -36,7 +40,7 @@ export interface FailoverEffects extends Pick<Deployed, "config" | "plan"> {
 }
 
 /** The options of the `failover` command that affect its steps. */
-export interface FailoverChoices {
+export interface FailoverStepOptions {
   /** The PVCs that are not in the backup and that workloads may create, each as "<namespace>/<name>". */
   readonly newPvc?: readonly string[];
   readonly ignoreUnready?: true;
@@ -45,29 +49,29 @@ export interface FailoverChoices {
 }
 
 /** The Kubernetes objects and volumes that a failover restores. */
-export interface Restoration {
+export interface FailoverRestoreData {
   /** The origin of the data as "<environment>/<backup>", which is written into an annotation of restored objects. */
   readonly origin: string;
   /** A message that tells the user which backup is restored, and what is lost. */
   readonly description: string;
-  readonly contents: Contents;
-  readonly volumes: ChosenSources;
+  readonly contents: FailoverObjects;
+  readonly volumes: FailoverPvcSources;
 }
 
 /** Reports that `up` ran to its end and failed. */
 export class DeploymentError extends ExpectedError {}
 
-const GUARD = "palisade-failover";
-const READY_MINUTES = 15;
-const REPORT_MILLISECONDS = 30_000;
-const RUNBOOK = spellDocs("docs/runbooks/lost-region.md");
+const PVC_GUARD_NAME = "palisade-failover";
+const READY_TIMEOUT_MINUTES = 15;
+const REPORT_INTERVAL_MILLISECONDS = 30_000;
+const RUNBOOK = formatDocsPath("docs/runbooks/lost-region.md");
 
 /**
  * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. Such a run
  * leaves its admission policy for PVCs in the cluster.
  */
-export async function isUnfinished(cluster: Cluster): Promise<boolean> {
-  return (await findGuardRecord(cluster, GUARD)) !== undefined;
+export async function isFailoverUnfinished(cluster: KubernetesObjectClient): Promise<boolean> {
+  return (await findPvcGuardResumeRecord(cluster, PVC_GUARD_NAME)) !== undefined;
 }
 
 /**
@@ -75,16 +79,16 @@ export async function isUnfinished(cluster: Cluster): Promise<boolean> {
  * everything.
  */
 export function planFailover(
-  effects: FailoverEffects,
-  restoration: Restoration | undefined,
-  choices: FailoverChoices,
-): Procedure {
-  const { environment } = effects.config;
-  const dnsSteps = choices.dns === false ? [] : [planDns(effects)];
+  operations: FailoverOperations,
+  restoration: FailoverRestoreData | undefined,
+  choices: FailoverStepOptions,
+): IncidentProcedure {
+  const { environment } = operations.config;
+  const dnsSteps = choices.dns === false ? [] : [planDns(operations)];
   const afterwards =
     choices.dns === false
       ? ["No DNS record was changed. To send requests here, run the same command without --no-dns."]
-      : describeRest(effects);
+      : describeRemainingTasks(operations);
   if (restoration === undefined) {
     return {
       situation: [`An earlier run has made ${environment} active. NOTHING IS RESTORED AGAIN.`],
@@ -92,23 +96,23 @@ export function planFailover(
       afterwards,
     };
   }
-  if (effects.config.standby?.stage === "active" && choices.dns === false) {
+  if (operations.config.standby?.stage === "active" && choices.dns === false) {
     throw new ExpectedError(
       `--no-dns: ${environment} is active already, so every up writes its DNS records; leave it out`,
     );
   }
-  const isWaiting = effects.config.standby?.stage === "waiting";
+  const isWaiting = operations.config.standby?.stage === "waiting";
   const deployCluster: ProcedureStep = {
     text: `Deploy the cluster of ${environment}, without workloads and DNS records`,
-    run: () => effects.deploy("waiting"),
+    run: () => operations.deploy("waiting"),
     hasOwnOutput: true,
   };
   return {
     situation: describeRestoration(restoration, isWaiting),
     steps: [
       ...(isWaiting ? [deployCluster] : []),
-      ...planVolumes(effects, restoration),
-      ...planWorkloads(effects, restoration, choices, afterwards),
+      ...planVolumes(operations, restoration),
+      ...planWorkloads(operations, restoration, choices, afterwards),
       ...dnsSteps,
     ],
     afterwards,
@@ -116,7 +120,10 @@ export function planFailover(
 }
 
 /** Returns the messages that tell the user what the failover restores, and what it can't restore. */
-function describeRestoration({ description, contents, volumes }: Restoration, isWaiting: boolean): readonly string[] {
+function describeRestoration(
+  { description, contents, volumes }: FailoverRestoreData,
+  isWaiting: boolean,
+): readonly string[] {
   const { secrets, objects, unsupported } = contents;
   const messages = [description, ...volumes.situation];
   if (!isWaiting) messages.push("An earlier run has started the workloads. ONLY WHAT IS MISSING IS RESTORED.");
@@ -136,22 +143,22 @@ function describeRestoration({ description, contents, volumes }: Restoration, is
  * because Helm deletes a chart's PVCs and Secrets when it uninstalls a failed release.
  */
 function planVolumes(
-  effects: FailoverEffects,
-  { contents, origin, volumes: { restores } }: Restoration,
+  operations: FailoverOperations,
+  { contents, origin, volumes: { restores } }: FailoverRestoreData,
 ): readonly ProcedureStep[] {
-  const { cluster, config } = effects;
+  const { cluster, config } = operations;
   let missing = restores;
   let copies: ReadonlyMap<string, string> = new Map();
-  const requireRestored = async (objects: readonly ObjectName[]): Promise<void> => {
-    const problems = await restoreObjects(cluster, objects, origin);
+  const requireRestored = async (objects: readonly KubernetesObjectIdentity[]): Promise<void> => {
+    const problems = await restoreMissingObjects(cluster, objects, origin);
     if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   };
   return [
     {
       text: `Copy the data of ${restores.length} PVCs with the key of ${config.environment} (can take hours)`,
       run: async () => {
-        missing = await selectMissing(effects, restores);
-        copies = await effects.copy(missing.map(({ source }) => source));
+        missing = await selectMissingPvcs(operations, restores);
+        copies = await operations.copy(missing.map(({ source }) => source));
       },
     },
     {
@@ -159,7 +166,7 @@ function planVolumes(
       run: async () => {
         await requireRestored(contents.namespaces);
         for (const restore of missing) {
-          await createClaim(cluster, config.environment, restore, copies.get(restore.source.id));
+          await createPvcFromSource(cluster, config.environment, restore, copies.get(restore.source.id));
         }
         // PVCs that still don't exist are created empty. They had no data, or the user has accepted that they start
         // empty.
@@ -173,15 +180,15 @@ function planVolumes(
 /**
  * Returns the PVCs that no earlier run has restored. Rejects if a PVC exists but was not restored in this environment.
  */
-async function selectMissing(
-  { cluster, config, report }: FailoverEffects,
-  restores: readonly ClaimRestore[],
-): Promise<readonly ClaimRestore[]> {
-  const missing: ClaimRestore[] = [];
+async function selectMissingPvcs(
+  { cluster, config, report }: FailoverOperations,
+  restores: readonly PvcWithSource[],
+): Promise<readonly PvcWithSource[]> {
+  const missing: PvcWithSource[] = [];
   const foreign: string[] = [];
   for (const restore of restores) {
-    const live = await cluster.findLive<ObjectName>(restore.claim.manifest);
-    const [environment, id] = live?.metadata.annotations?.[RESTORED_FROM]?.split("/") ?? [];
+    const live = await cluster.findLive<KubernetesObjectIdentity>(restore.claim.manifest);
+    const [environment, id] = live?.metadata.annotations?.[RESTORED_FROM_ANNOTATION]?.split("/") ?? [];
     if (live === undefined) missing.push(restore);
     else if (environment !== config.environment) foreign.push(restore.claim.title);
     else if (id !== restore.source.id)
@@ -198,15 +205,15 @@ async function selectMissing(
  * afterwards.
  */
 function planWorkloads(
-  effects: FailoverEffects,
-  { contents, origin }: Restoration,
-  choices: FailoverChoices,
+  operations: FailoverOperations,
+  { contents, origin }: FailoverRestoreData,
+  choices: FailoverStepOptions,
   notes: string[],
 ): readonly ProcedureStep[] {
-  const { cluster, config } = effects;
+  const { cluster, config } = operations;
   const { newPvc = [], ignoreUnready, dns } = choices;
-  const elsewhere = contents.claims.filter(({ storage }) => storage === "other").map(({ title }) => title);
-  const message = `this PVC would be empty. Run ${spellCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
+  const nonEbsPvcs = contents.claims.filter(({ storage }) => storage === "other").map(({ title }) => title);
+  const message = `this PVC would be empty. Run ${formatCliCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
   // An environment that is already active, after --ignore-unready, stays active, because an earlier stage would delete
   // its DNS records.
   const stage = config.standby?.stage === "active" ? "active" : "workloads";
@@ -217,18 +224,22 @@ function planWorkloads(
   const deploy: ProcedureStep = {
     text: "Deploy the workloads: those of the program, of Flux and of the backup",
     hasOwnOutput: true,
-    run: async (miss) => {
-      await createGuard(cluster, { name: GUARD, claims: { except: [...elsewhere, ...newPvc] }, message });
+    run: async (reportFailure) => {
+      await createEmptyPvcGuard(cluster, {
+        name: PVC_GUARD_NAME,
+        claims: { except: [...nonEbsPvcs, ...newPvc] },
+        message,
+      });
       // Pulumi waits for the program's workloads, so `up` fails if a workload is not ready.
       const runUp = (): Promise<void> =>
-        effects.deploy(stage, { adopts: true }).catch((error: unknown) => {
+        operations.deploy(stage, { adopts: true }).catch((error: unknown) => {
           if (!(error instanceof DeploymentError)) throw error;
           if (!ignoreUnready) throw new ExpectedError(describeStop(error.message));
-          miss(error.message);
+          reportFailure(error.message);
           isComplete = false;
         });
-      const problems = await restoreBeside(runUp, cluster, contents, origin);
-      for (const problem of problems) miss(problem);
+      const problems = await restoreObjectsDuringDeploy(runUp, cluster, contents, origin);
+      for (const problem of problems) reportFailure(problem);
       isComplete &&= problems.length === 0;
       if (problems.length > 0 && !ignoreUnready) throw new ExpectedError(describeStop("objects are missing"));
     },
@@ -237,20 +248,20 @@ function planWorkloads(
     text: ignoreUnready
       ? "List the workloads that are not ready"
       : "Wait until the workloads and the gateways are ready",
-    run: async (miss) => {
+    run: async (reportFailure) => {
       // With --no-dns, unused PVCs are no problem: in a move to a new cluster, the user creates some workloads between
       // this run and the run that writes the DNS records.
       const mounted = dns === false ? [] : contents.mounted;
-      const unready = await awaitReadiness(effects, mounted, ignoreUnready ? 0 : READY_MINUTES);
-      for (const problem of unready) miss(problem);
+      const unready = await awaitReadiness(operations, mounted, ignoreUnready ? 0 : READY_TIMEOUT_MINUTES);
+      for (const problem of unready) reportFailure(problem);
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
-      if (isComplete && unready.length === 0) return await deleteGuard(cluster, GUARD);
+      if (isComplete && unready.length === 0) return await deleteEmptyPvcGuard(cluster, PVC_GUARD_NAME);
       if (!ignoreUnready) throw new ExpectedError(describeStop("the cluster does not serve yet"));
       // The PVC guard is left in place, because it may be what keeps a workload from starting on an empty volume.
       notes.unshift(
         "NEW PVCS ARE STILL REJECTED. Fix what FAILED, and run the same command again. To do without the rest, run:",
-        `  ${spellCommand("shell", config.environment)} -- kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy ${GUARD}`,
+        `  ${formatCliCommand("shell", config.environment)} -- kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy ${PVC_GUARD_NAME}`,
       );
     },
   };
@@ -262,16 +273,18 @@ function planWorkloads(
  * ready.
  */
 async function awaitReadiness(
-  { cluster, plan, report }: FailoverEffects,
-  mounted: readonly ObjectName[],
+  { cluster, plan, report }: FailoverOperations,
+  mounted: readonly KubernetesObjectIdentity[],
   minutes: number,
 ): Promise<readonly string[]> {
   let unready: readonly string[] = [];
   let reported = 0;
   const isReady = async (): Promise<boolean> => {
-    unready = await listUnready(cluster, plan, mounted).catch((error: unknown) => [messageOf(error)]);
-    if (unready.length > 0 && minutes > 0 && Date.now() - reported >= REPORT_MILLISECONDS) {
-      report(`waiting: ${abridge(unready)}`);
+    unready = await listReadinessProblems(cluster, plan, mounted).catch((error: unknown) => [
+      formatErrorMessage(error),
+    ]);
+    if (unready.length > 0 && minutes > 0 && Date.now() - reported >= REPORT_INTERVAL_MILLISECONDS) {
+      report(`waiting: ${abbreviateList(unready)}`);
       reported = Date.now();
     }
     return unready.length === 0;
@@ -282,30 +295,30 @@ async function awaitReadiness(
 }
 
 /** Plans the step that makes the environment active, which writes its DNS records. */
-function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
-  const { owned, shared } = sortGatewayNames(config);
+function planDns({ deploy, config }: FailoverOperations): ProcedureStep {
+  const { owned, shared } = groupGatewayNamesByRecordOwner(config);
   const names = [...owned, ...shared];
   return {
-    text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abridge(names)}`,
+    text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abbreviateList(names)}`,
     // The DNS records depend on no workload, so Pulumi writes them even if a workload then fails the run.
     run: () =>
       deploy("active").catch((error: unknown) => {
-        throw new ExpectedError(`${messageOf(error)}; its output shows whether the records were written`);
+        throw new ExpectedError(`${formatErrorMessage(error)}; its output shows whether the records were written`);
       }),
     hasOwnOutput: true,
   };
 }
 
 /** Returns the instructions for what the user must still do after the failover. */
-function describeRest({ config }: FailoverEffects): string[] {
+function describeRemainingTasks({ config }: FailoverOperations): string[] {
   const { environment } = config;
-  const { shared, none } = sortGatewayNames(config);
+  const { shared, none } = groupGatewayNamesByRecordOwner(config);
   return [
     ...(none.length === 0 ? [] : [`Point ${none.join(", ")} to the load balancer in the stack output gateways.`]),
     ...(shared.length === 0
       ? []
       : [`The primary still gets requests whenever it runs. Delete its weighted records of ${shared.join(", ")}.`]),
     `Commit Pulumi.${environment}.yaml, and test a backup of the new cluster:`,
-    `  ${spellCommand("shell", environment, "--", spellCommand("backups", environment, "--now --test"))}`,
+    `  ${formatCliCommand("shell", environment, "--", formatCliCommand("backups", environment, "--now --test"))}`,
   ];
 }

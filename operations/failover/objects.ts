@@ -1,16 +1,16 @@
 /** Restores the objects of a backup that Pulumi, Flux and Argo CD have no source for, while Pulumi deploys the rest. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { grouped } from "../../model/grouped";
-import type { Cluster, ObjectName } from "../kubernetes/objects";
-import { messageOf } from "../step-error";
-import type { Contents } from "./contents";
+import { groupByKey } from "../../model/grouping";
+import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
+import { formatErrorMessage } from "../step-error";
+import type { FailoverObjects } from "./contents";
 
 const PAUSE_MILLISECONDS = 1_000;
 
 /** Creates the objects that don't exist yet, and returns an error message for each object that could not be created. */
-export async function restoreObjects(
-  cluster: Cluster,
-  objects: readonly ObjectName[],
+export async function restoreMissingObjects(
+  cluster: KubernetesObjectClient,
+  objects: readonly KubernetesObjectIdentity[],
   origin: string,
 ): Promise<readonly string[]> {
   const problems: string[] = [];
@@ -20,7 +20,9 @@ export async function restoreObjects(
       if ((await cluster.findLive(object)) === undefined) await cluster.restore(object, origin);
     } catch (error) {
       const { namespace, name } = object.metadata;
-      problems.push(`${object.kind} ${namespace === undefined ? "" : `${namespace}/`}${name}: ${messageOf(error)}`);
+      problems.push(
+        `${object.kind} ${namespace === undefined ? "" : `${namespace}/`}${name}: ${formatErrorMessage(error)}`,
+      );
     }
   }
   return problems;
@@ -32,13 +34,13 @@ export async function restoreObjects(
  * the Helm CLI installed. Returns the errors of a final pass after `deploy`, when the program's CRDs and webhooks
  * exist.
  */
-export async function restoreBeside(
+export async function restoreObjectsDuringDeploy(
   deploy: () => Promise<void>,
-  cluster: Cluster,
-  { objects, guards }: Pick<Contents, "objects" | "guards">,
+  cluster: KubernetesObjectClient,
+  { objects, guards }: Pick<FailoverObjects, "objects" | "guards">,
   origin: string,
 ): Promise<readonly string[]> {
-  const waiting = new Map(grouped(objects, ({ metadata }) => metadata.namespace ?? ""));
+  const pendingByNamespace = new Map(groupByKey(objects, ({ metadata }) => metadata.namespace ?? ""));
   const hasGuards = async (namespace: string): Promise<boolean> => {
     for (const guard of guards.filter(({ metadata }) => metadata.namespace === namespace)) {
       if ((await cluster.findLive(guard)) === undefined) return false;
@@ -47,12 +49,12 @@ export async function restoreBeside(
   };
   const ended = new AbortController();
   const restoreEarly = async (): Promise<void> => {
-    while (waiting.size > 0 && !ended.signal.aborted) {
-      for (const [namespace, own] of waiting) {
+    while (pendingByNamespace.size > 0 && !ended.signal.aborted) {
+      for (const [namespace, namespaceObjects] of pendingByNamespace) {
         // Errors are ignored during the deployment, because the final pass reports what still fails.
         if (ended.signal.aborted || !(await hasGuards(namespace).catch(() => false))) continue;
-        waiting.delete(namespace);
-        await restoreObjects(cluster, own, origin);
+        pendingByNamespace.delete(namespace);
+        await restoreMissingObjects(cluster, namespaceObjects, origin);
       }
       await sleep(PAUSE_MILLISECONDS, undefined, ended).catch(() => undefined);
     }
@@ -64,5 +66,5 @@ export async function restoreBeside(
     ended.abort();
     await early;
   }
-  return await restoreObjects(cluster, objects, origin);
+  return await restoreMissingObjects(cluster, objects, origin);
 }

@@ -1,26 +1,26 @@
 /** Finds what keeps a cluster from serving its applications, without changing anything. */
 import type { Plan } from "../../model/plan";
-import { checkGateways } from "../gateways";
-import { isOurs } from "../incidents/export-rules";
-import { findCertificateProblem, readPodCounts, type Workload } from "../kubernetes/add-ons";
-import { type Conditioned, isReady } from "../kubernetes/api";
-import type { Cluster, ObjectName } from "../kubernetes/objects";
-import { listPods } from "../kubernetes/pods";
+import { checkGatewayTargets } from "../gateways";
+import { isManagedByPalisade } from "../incidents/export-rules";
+import { findCertificateProblem, type KubernetesWorkload, readPodCounts } from "../kubernetes/add-ons";
+import { hasReadyCondition, type ObjectWithConditions } from "../kubernetes/api";
+import type { KubernetesObjectClient, KubernetesObjectIdentity } from "../kubernetes/objects";
+import { listUnfinishedPods } from "../kubernetes/pods";
 
-interface Named {
+interface NamespacedObject {
   readonly metadata: { readonly namespace: string; readonly name: string };
 }
 
-interface FluxObject extends Named, Conditioned {
+interface FluxObject extends NamespacedObject, ObjectWithConditions {
   readonly spec: { readonly suspend?: boolean };
 }
 
-interface ArgoApplication extends Named {
+interface ArgoApplication extends NamespacedObject {
   readonly status?: { readonly health?: { readonly status?: string } };
 }
 
 interface Event {
-  readonly involvedObject: Named["metadata"];
+  readonly involvedObject: NamespacedObject["metadata"];
   readonly message: string;
 }
 
@@ -34,13 +34,13 @@ const FLUX_PATHS = {
  * Returns a message for each workload, pod, GitOps object and gateway that is not ready, and for each PVC in `mounted`
  * that is not bound yet. Objects in `kube-system` are ignored.
  */
-export async function listUnready(
-  cluster: Cluster,
+export async function listReadinessProblems(
+  cluster: KubernetesObjectClient,
   { account, gateways }: Plan,
-  mounted: readonly ObjectName[],
+  mounted: readonly KubernetesObjectIdentity[],
 ): Promise<readonly string[]> {
   const problems: string[] = [];
-  const add = (kind: string, { metadata }: Named | ObjectName, problem: string): void => {
+  const add = (kind: string, { metadata }: NamespacedObject | KubernetesObjectIdentity, problem: string): void => {
     if (metadata.namespace !== "kube-system")
       problems.push(`${kind} ${metadata.namespace}/${metadata.name} ${problem}`);
   };
@@ -49,8 +49,8 @@ export async function listUnready(
     for (const object of await cluster.list<FluxObject>(path)) {
       const { message = "not applied yet" } = object.status?.conditions?.find(({ type }) => type === "Ready") ?? {};
       const isSuspended = object.spec.suspend;
-      if (!isSuspended && !isReady(object)) add(kind, object, `is not ready (${message})`);
-      if (isSuspended && isOurs(object)) {
+      if (!isSuspended && !hasReadyCondition(object)) add(kind, object, `is not ready (${message})`);
+      if (isSuspended && isManagedByPalisade(object)) {
         add(kind, object, "is suspended, as by a pipeline that deploys the stage waiting");
       }
     }
@@ -67,14 +67,14 @@ export async function listUnready(
   // Only an event tells why a controller creates no pod, for example because admission control rejects the pod's PVC.
   const failures = await cluster.list<Event>("/api/v1/events?fieldSelector=reason=FailedCreate");
   for (const kind of WORKLOAD_KINDS) {
-    for (const workload of await cluster.list<Workload>(`/apis/apps/v1/${kind.toLowerCase()}s`)) {
+    for (const workload of await cluster.list<KubernetesWorkload>(`/apis/apps/v1/${kind.toLowerCase()}s`)) {
       const { desired, ready } = readPodCounts(workload);
       if (ready >= desired) continue;
       const { namespace, name } = workload.metadata;
       // The name is matched as a prefix, because the names of a Deployment's ReplicaSets begin with the Deployment's
       // name.
       const failure = failures.findLast(
-        ({ involvedObject: one }) => one.namespace === namespace && one.name.startsWith(name),
+        ({ involvedObject: involved }) => involved.namespace === namespace && involved.name.startsWith(name),
       );
       add(kind, workload, `has ${ready} of ${desired} pods ready${failure ? ` (${failure.message})` : ""}`);
     }
@@ -82,17 +82,18 @@ export async function listUnready(
   const api = await cluster.connect();
   // Pods are also checked directly, because operators such as CloudNativePG create pods without a Deployment,
   // StatefulSet or DaemonSet. The pods of Jobs are exempt, because they serve no requests.
-  for await (const pod of listPods(api)) {
+  for await (const pod of listUnfinishedPods(api)) {
     const { initContainerStatuses = [], containerStatuses = [], phase } = pod.status;
     const waitingContainer = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting);
     const reason = waitingContainer?.state?.waiting?.reason;
     const isExempt = pod.metadata.deletionTimestamp || pod.metadata.ownerReferences?.some(({ kind }) => kind === "Job");
-    if (!isExempt && !isReady(pod as Conditioned)) add("Pod", pod, `is not ready (${reason ?? phase})`);
+    if (!isExempt && !hasReadyCondition(pod as ObjectWithConditions))
+      add("Pod", pod, `is not ready (${reason ?? phase})`);
   }
   for (const { name } of gateways) {
     const problem = await findCertificateProblem(api, name, new Date());
     if (problem !== undefined) problems.push(problem);
   }
-  const [areHealthy, detail] = await checkGateways(account.region, gateways);
+  const [areHealthy, detail] = await checkGatewayTargets(account.region, gateways);
   return areHealthy ? problems : [...problems, `the load balancer's targets are not healthy (${detail})`];
 }

@@ -1,15 +1,15 @@
 /** Chooses the EBS volume or snapshot from which a failover restores each PVC, before anything is created. */
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../../model/defined";
+import { omitUndefined } from "../../model/optional-properties";
 import { ExpectedError } from "../expected-error";
-import { messageOf } from "../step-error";
-import type { ClaimRestore } from "../volumes/choice";
-import { AttachedError, chooseEach, chooseSource, NoSourceError } from "../volumes/choice";
-import type { SavedClaim } from "../volumes/claims";
+import { formatErrorMessage } from "../step-error";
+import type { PvcWithSource } from "../volumes/choice";
+import { choosePvcSource, chooseSourceForEachPvc, NoPvcSourceError, VolumeStillAttachedError } from "../volumes/choice";
+import type { SavedPvc } from "../volumes/pvcs";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../volumes/sources";
 
 /** The options that determine from which volumes and snapshots a failover restores PVCs. */
-export interface SourceChoices {
+export interface PvcSourceOptions {
   /** The name of the primary environment. If it is undefined, the PVCs' volumes are looked up by their IDs. */
   readonly from: string | undefined;
   readonly region: string;
@@ -21,26 +21,26 @@ export interface SourceChoices {
   readonly wanted: ReadonlyMap<string, string>;
 }
 
-export interface ChosenSources {
-  readonly restores: readonly ClaimRestore[];
+export interface FailoverPvcSources {
+  readonly restores: readonly PvcWithSource[];
   /** The lines that tell the user what happens to each PVC. */
   readonly situation: readonly string[];
 }
 
 /** Chooses a volume or snapshot for each EBS-backed PVC. Rejects with one error that lists the problems of all PVCs. */
-export async function chooseSources(
+export async function chooseFailoverPvcSources(
   config: StackConfig,
-  claims: readonly SavedClaim[],
-  choices: SourceChoices,
-): Promise<ChosenSources> {
+  claims: readonly SavedPvc[],
+  choices: PvcSourceOptions,
+): Promise<FailoverPvcSources> {
   const { fromSnapshots, allowEmpty, wanted } = choices;
   const withData = claims.filter(({ storage }) => storage === "ebs");
   const sources = await listSources(config, withData, choices);
   const isCandidate = ({ id, kind }: VolumeSource): boolean =>
     kind === "snapshot" || !fromSnapshots || [...wanted.values()].includes(id);
   const candidates = sources.filter(isCandidate);
-  const { restores, situation, failures } = chooseEach(sources, withData, (claim) =>
-    chooseSource(candidates, claim, wanted.get(claim.title)),
+  const { restores, situation, failures } = chooseSourceForEachPvc(sources, withData, (claim) =>
+    choosePvcSource(candidates, claim, wanted.get(claim.title)),
   );
   const problems = [...wanted.keys()]
     .filter((title) => !withData.some((claim) => claim.title === title))
@@ -48,8 +48,8 @@ export async function chooseSources(
   const attached: string[] = [];
   const missing: string[] = [];
   for (const { claim, error } of failures) {
-    if (error instanceof AttachedError) attached.push(claim.title);
-    else if (error instanceof NoSourceError) missing.push(claim.title);
+    if (error instanceof VolumeStillAttachedError) attached.push(claim.title);
+    else if (error instanceof NoPvcSourceError) missing.push(claim.title);
     else problems.push(error.message);
   }
   if (attached.length > 0) {
@@ -63,11 +63,11 @@ export async function chooseSources(
     );
   }
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
-  const elsewhere = claims.filter(({ storage }) => storage === "other");
+  const nonEbsPvcs = claims.filter(({ storage }) => storage === "other");
   return {
     restores,
     situation: [
-      ...elsewhere.map(({ title }) => `${title}: is not on EBS, and NOT RESTORED`),
+      ...nonEbsPvcs.map(({ title }) => `${title}: is not on EBS, and NOT RESTORED`),
       ...situation,
       ...missing.map((title) => `${title}: has no snapshot, and STARTS EMPTY`),
     ],
@@ -80,20 +80,22 @@ export async function chooseSources(
  */
 async function listSources(
   config: StackConfig,
-  claims: readonly SavedClaim[],
-  { from, region, wanted }: SourceChoices,
+  claims: readonly SavedPvc[],
+  { from, region, wanted }: PvcSourceOptions,
 ): Promise<readonly VolumeSource[]> {
   if (claims.length === 0) return [];
-  const place = { region, ...defined({ from }) };
+  const location = { region, ...omitUndefined({ from }) };
   try {
-    const sources = from === undefined ? [] : [...(await listVolumeSources(config, place))];
+    const sources = from === undefined ? [] : [...(await listVolumeSources(config, location))];
     const named = from === undefined ? claims.flatMap(({ volumeId }) => volumeId ?? []) : [];
     for (const id of new Set([...named, ...wanted.values()])) {
-      const found = sources.some((one) => one.id === id) ? undefined : await findVolumeSource(config, id, place);
+      const found = sources.some((source) => source.id === id)
+        ? undefined
+        : await findVolumeSource(config, id, location);
       if (found !== undefined) sources.push(found);
     }
     return sources;
   } catch (error) {
-    throw new ExpectedError(`${region}: ${messageOf(error)}`, { cause: error });
+    throw new ExpectedError(`${region}: ${formatErrorMessage(error)}`, { cause: error });
   }
 }

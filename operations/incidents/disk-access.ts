@@ -7,16 +7,16 @@ import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Bytes } from "../../pki/age-stream";
-import { spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import type { ByteStream } from "../../pki/age-stream";
+import { formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import { nodesAt } from "../kubernetes/api";
-import { reasonOf } from "../talos/client";
-import type { NodeNames } from "./machines";
+import { listNodesWithAddress } from "../kubernetes/api";
+import type { RunningEnvironment } from "../running-environment";
+import { describeTalosError } from "../talos/client";
+import type { NodeIdentifiers } from "./machines";
 
 /** The time limit for reading a node's UUID, so that a node that does not answer can't delay its isolation for long. */
-const READ_MILLISECONDS = 15_000;
+const UUID_TIMEOUT_MILLISECONDS = 15_000;
 
 /**
  * Reads a node's machine UUID from Talos and from Kubernetes, which knows it even for a dead node. With the key type
@@ -24,8 +24,8 @@ const READ_MILLISECONDS = 15_000;
  * they differ, and an empty list if neither can be read.
  */
 export async function readMachineUuids(
-  deployed: Pick<Deployed, "session">,
-  { address }: Pick<NodeNames, "address">,
+  deployed: Pick<RunningEnvironment, "session">,
+  { address }: Pick<NodeIdentifiers, "address">,
 ): Promise<readonly string[]> {
   const opened = deployed.session();
   const fromTalos = opened.then(async (session) => {
@@ -36,9 +36,9 @@ export async function readMachineUuids(
   });
   const fromKubernetes = opened.then(async (session) => {
     const api = await session.readyKubernetes();
-    return api && (await nodesAt(api, address))[0]?.status?.nodeInfo?.systemUUID;
+    return api && (await listNodesWithAddress(api, address))[0]?.status?.nodeInfo?.systemUUID;
   });
-  const timeout = sleep(READ_MILLISECONDS, undefined, { ref: false });
+  const timeout = sleep(UUID_TIMEOUT_MILLISECONDS, undefined, { ref: false });
   const answers = await Promise.all(
     [fromTalos, fromKubernetes].map((read) => Promise.race([read.catch(() => undefined), timeout])),
   );
@@ -51,12 +51,15 @@ export async function readMachineUuids(
  * Returns lines for the user with the machine UUIDs that unlock the nodes' old disks, or no lines if the disks use TPM
  * keys. An instance keeps its UUID when it gets a new root volume, so even a node that hung can report it afterwards.
  */
-export async function describeKeptDisks(deployed: Deployed, nodes: readonly NodeNames[]): Promise<readonly string[]> {
+export async function describeOldDiskUuids(
+  deployed: RunningEnvironment,
+  nodes: readonly NodeIdentifiers[],
+): Promise<readonly string[]> {
   if (deployed.config.encryption.diskKey === "tpm") return [];
-  const describe = async (node: NodeNames): Promise<string> =>
+  const describe = async (node: NodeIdentifiers): Promise<string> =>
     `  ${node.id}  ${(await readMachineUuids(deployed, node)).join(" or ") || "UNKNOWN"}`;
   return [
-    `Keep these machine UUIDs, which open the old disks (${spellDocs("docs/runbooks/README.md")}):`,
+    `Keep these machine UUIDs, which open the old disks (${formatDocsPath("docs/runbooks/README.md")}):`,
     ...(await Promise.all(nodes.map(describe))),
   ];
 }
@@ -65,11 +68,11 @@ export async function describeKeptDisks(deployed: Deployed, nodes: readonly Node
  * Passes an archive through, and writes Talos' error about skipped files to `file` instead of throwing it. Talos ends a
  * complete archive with that error if it left out a socket or a file that vanished (pkg/archiver).
  */
-async function* noteSkipped(archive: Bytes, file: string): Bytes {
+async function* recordSkippedFiles(archive: ByteStream, file: string): ByteStream {
   try {
     yield* archive;
   } catch (error) {
-    if (!/errors? occurred: \* skipping /.test(reasonOf(error))) throw error;
+    if (!/errors? occurred: \* skipping /.test(describeTalosError(error))) throw error;
     await writeFile(file, String(error), { mode: 0o600 });
   }
 }
@@ -79,7 +82,11 @@ async function* noteSkipped(archive: Bytes, file: string): Bytes {
  * where the disk's key is lost with the instance. /var/lib/kubelet is left out, because PVCs of any size are mounted
  * there.
  */
-export async function copyFiles(deployed: Deployed, node: NodeNames, folder: string): Promise<void> {
+export async function downloadNodeFiles(
+  deployed: RunningEnvironment,
+  node: NodeIdentifiers,
+  folder: string,
+): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const etcdPaths = node.identity === undefined ? [] : ["/var/lib/etcd"];
   for (const path of ["/var/log", ...etcdPaths, "/var/lib/containerd"]) {
@@ -88,11 +95,14 @@ export async function copyFiles(deployed: Deployed, node: NodeNames, folder: str
     const session = await deployed.session();
     await session
       .withTalos(node.address, (talos) =>
-        pipeline(noteSkipped(talos.copy(path), `${file}.skipped`), createWriteStream(`${file}.part`, { mode: 0o600 })),
+        pipeline(
+          recordSkippedFiles(talos.copy(path), `${file}.skipped`),
+          createWriteStream(`${file}.part`, { mode: 0o600 }),
+        ),
       )
       .catch((error: unknown) => {
         throw new ExpectedError(
-          `could not copy ${path} of ${node.id} (${reasonOf(error)}); check that the node runs, or give up its files with --end --discard-disk`,
+          `could not copy ${path} of ${node.id} (${describeTalosError(error)}); check that the node runs, or give up its files with --end --discard-disk`,
         );
       });
     await rename(`${file}.part`, file);

@@ -3,79 +3,91 @@
  * snapshot is copied under the forensics key.
  */
 import type { Snapshot } from "@aws-sdk/client-ec2";
-import { keyAlias } from "../../model/arns";
-import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
-import { tagOf } from "../aws-call";
+import { getKmsKeyAlias } from "../../model/arns";
+import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
+import { getEc2Tag } from "../aws-call";
 import { ExpectedError } from "../expected-error";
-import type { Machines } from "./machines";
+import type { NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 
-const SOURCE = "evidence-source";
-const COPY = "evidence";
+const SOURCE_ROLE = "evidence-source";
+const COPY_ROLE = "evidence";
 const VOLUME_TAG = "palisade:volume";
 const UUID_TAG = "palisade:machine-uuid";
-const MINUTES = 120;
+const SNAPSHOT_TIMEOUT_MINUTES = 120;
 
 /**
  * Starts snapshots of all volumes of an instance, unless it already has evidence snapshots. It does not wait for them
  * to complete, because a snapshot captures the data at the moment it starts.
  */
-export async function beginEvidence(machines: Machines, id: string, uuid = ""): Promise<void> {
-  const exist = async () => (await snapshotsOf(machines, id, SOURCE, COPY)).length > 0;
-  if (await exist()) return;
+export async function startEvidenceSnapshots(machines: NodeInstanceManager, id: string, uuid = ""): Promise<void> {
+  const hasSnapshots = async () => (await listEvidenceSnapshots(machines, id, SOURCE_ROLE, COPY_ROLE)).length > 0;
+  if (await hasSnapshots()) return;
   await machines.ec2.createSnapshots({
     InstanceSpecification: { InstanceId: id },
     Description: `Isolated node ${id}`,
-    ...machines.tags("snapshot", { "palisade:role": SOURCE, [ISOLATED_TAG]: id, ...tagUuid(uuid) }),
+    ...machines.tags("snapshot", { "palisade:role": SOURCE_ROLE, [ISOLATED_NODE_TAG]: id, ...buildUuidTag(uuid) }),
   });
-  await waitFor(`the snapshots of ${id}`, 1, exist);
+  await waitFor(`the snapshots of ${id}`, 1, hasSnapshots);
 }
 
 /** Waits for the snapshots of an isolated instance, copies each under the forensics key, and deletes the originals. */
-export async function finishEvidence(machines: Machines, id: string): Promise<void> {
+export async function finishEvidenceSnapshots(machines: NodeInstanceManager, id: string): Promise<void> {
   const { config, ec2 } = machines;
-  const completed = (wanted: string | undefined) =>
-    waitFor(`the snapshot ${wanted}`, MINUTES, async () => {
-      const found = (await snapshotsOf(machines, id, SOURCE, COPY)).find(({ SnapshotId }) => SnapshotId === wanted);
+  const waitForCompletion = (wanted: string | undefined) =>
+    waitFor(`the snapshot ${wanted}`, SNAPSHOT_TIMEOUT_MINUTES, async () => {
+      const found = (await listEvidenceSnapshots(machines, id, SOURCE_ROLE, COPY_ROLE)).find(
+        ({ SnapshotId }) => SnapshotId === wanted,
+      );
       if (found?.State === "error")
         throw new ExpectedError(
           `the snapshot ${wanted} failed (${found.StateMessage}); have an administrator delete it`,
         );
       return found?.State === "completed";
     });
-  for (const { SnapshotId, VolumeId = "" } of await snapshotsOf(machines, id, SOURCE)) {
-    await completed(SnapshotId);
-    const begun = (await snapshotsOf(machines, id, COPY)).find((one) => tagOf(one, VOLUME_TAG) === VolumeId);
+  for (const { SnapshotId, VolumeId = "" } of await listEvidenceSnapshots(machines, id, SOURCE_ROLE)) {
+    await waitForCompletion(SnapshotId);
+    const startedCopy = (await listEvidenceSnapshots(machines, id, COPY_ROLE)).find(
+      (snapshot) => getEc2Tag(snapshot, VOLUME_TAG) === VolumeId,
+    );
     const copy =
-      begun ??
+      startedCopy ??
       (await ec2.copySnapshot({
         SourceRegion: config.account.region,
         SourceSnapshotId: SnapshotId,
         Description: `${VolumeId} of the isolated node ${id}`,
         Encrypted: true,
-        KmsKeyId: keyAlias(config, "forensics"),
+        KmsKeyId: getKmsKeyAlias(config, "forensics"),
         ...machines.tags("snapshot", {
-          "palisade:role": COPY,
-          [ISOLATED_TAG]: id,
+          "palisade:role": COPY_ROLE,
+          [ISOLATED_NODE_TAG]: id,
           [VOLUME_TAG]: VolumeId,
-          ...tagUuid(await findRecordedUuid(machines, id)),
+          ...buildUuidTag(await findRecordedMachineUuid(machines, id)),
         }),
       }));
-    await completed(copy.SnapshotId);
+    await waitForCompletion(copy.SnapshotId);
     await ec2.deleteSnapshot({ SnapshotId });
   }
 }
 
 /** Returns the machine UUID from the tags of an instance's evidence snapshots, or an empty string if they have none. */
-export async function findRecordedUuid(machines: Machines, id: string): Promise<string> {
-  return (await snapshotsOf(machines, id, SOURCE, COPY)).map((one) => tagOf(one, UUID_TAG)).find(Boolean) ?? "";
+export async function findRecordedMachineUuid(machines: NodeInstanceManager, id: string): Promise<string> {
+  return (
+    (await listEvidenceSnapshots(machines, id, SOURCE_ROLE, COPY_ROLE))
+      .map((snapshot) => getEc2Tag(snapshot, UUID_TAG))
+      .find(Boolean) ?? ""
+  );
 }
 
-function tagUuid(uuid: string): Readonly<Record<string, string>> {
+function buildUuidTag(uuid: string): Readonly<Record<string, string>> {
   return uuid === "" ? {} : { [UUID_TAG]: uuid };
 }
 
-async function snapshotsOf(machines: Machines, id: string, ...roles: readonly string[]): Promise<readonly Snapshot[]> {
-  const query = machines.own({ [`tag:${ISOLATED_TAG}`]: id, "tag:palisade:role": roles });
+async function listEvidenceSnapshots(
+  machines: NodeInstanceManager,
+  id: string,
+  ...roles: readonly string[]
+): Promise<readonly Snapshot[]> {
+  const query = machines.own({ [`tag:${ISOLATED_NODE_TAG}`]: id, "tag:palisade:role": roles });
   return (await machines.ec2.describeSnapshots({ OwnerIds: ["self"], ...query })).Snapshots ?? [];
 }

@@ -4,23 +4,23 @@
  * omitted with a reason.
  */
 
-import { attempt } from "../../pki/attempt";
+import { tryOrUndefined } from "../../pki/attempt";
 import type { EtcdDatabase } from "../etcd/database";
-import { convertToJson, isConvertible } from "../etcd/object-json";
+import { convertToJson, isConvertibleToJson } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
-import { decodeClaim, isClaim, type SavedClaim, VOLUME_KEYS } from "../volumes/claims";
+import { decodeSavedPvc, isPvc, PV_ETCD_KEY_PREFIX, type SavedPvc } from "../volumes/pvcs";
 import {
-  explainOmission,
-  type Manifest,
-  type Portable,
-  prepareObject,
-  UNSUPPORTED,
-  WITHOUT_SECRETS,
+  type ExportedObject,
+  findOmissionReason,
+  type KubernetesManifest,
+  prepareObjectForExport,
+  SECRET_OMISSION_REASON,
+  UNSUPPORTED_KIND_REASON,
 } from "./export-rules";
-import { explainSkip, isKeyOfNamespace, requireNamespace } from "./restore-namespace";
+import { findRestoreSkipReason, isEtcdKeyInNamespace, requireNamespaceInSnapshot } from "./restore-namespace";
 
-export interface ExportOptions {
+export interface NamespaceExportOptions {
   /** The old cluster's encryption keys, in base64. Without any, Secrets are left out. */
   readonly keys: readonly string[];
   readonly withRbac: boolean;
@@ -28,36 +28,41 @@ export interface ExportOptions {
 
 export interface NamespaceExport {
   readonly namespace: string;
-  readonly objects: readonly Portable[];
+  readonly objects: readonly ExportedObject[];
   /** The objects that were not exported, each with its name as "<kind>/<name>" and the reason. */
   readonly omitted: readonly { readonly name: string; readonly reason: string }[];
-  readonly claims: readonly SavedClaim[];
+  readonly claims: readonly SavedPvc[];
 }
 
-const BINDINGS = "/registry/clusterrolebindings/";
-const SECRETS = "/registry/secrets/";
+const CLUSTER_ROLE_BINDING_KEY_PREFIX = "/registry/clusterrolebindings/";
+const SECRET_KEY_PREFIX = "/registry/secrets/";
 /** Matches a valid PVC name. Names are validated because they become part of Kubernetes API paths. */
 const DNS_NAME = /^[a-z0-9][a-z0-9.-]*$/;
-const UNREADABLE = "Cannot be decoded: damaged, or encrypted with a key that --with-secrets did not get";
+const UNREADABLE_REASON = "Cannot be decoded: damaged, or encrypted with a key that --with-secrets did not get";
 
 /** Reads a namespace from an etcd database, and returns its exportable objects, its PVCs and what was omitted. */
 export async function exportNamespace(
   database: Pick<EtcdDatabase, "readValues">,
   namespace: string,
-  { keys, withRbac }: ExportOptions,
+  { keys, withRbac }: NamespaceExportOptions,
 ): Promise<NamespaceExport> {
   const values = await database.readValues(
-    (key) => isKeyOfNamespace(key, namespace) || key.startsWith(VOLUME_KEYS) || key.startsWith(BINDINGS),
+    (key) =>
+      isEtcdKeyInNamespace(key, namespace) ||
+      key.startsWith(PV_ETCD_KEY_PREFIX) ||
+      key.startsWith(CLUSTER_ROLE_BINDING_KEY_PREFIX),
   );
   const decode = (key: string, value: Buffer): StoredObject | undefined =>
     // Decoding errors are ignored, so that one malformed object does not prevent the export of the others.
-    attempt(() => decodeStoredObject(key, value, ...keys));
-  const read = (key: string): Manifest | undefined =>
-    attempt(() => convertToJson(decode(key, values.get(key) as Buffer) as StoredObject).json as Manifest);
-  requireNamespace(values, namespace, decode);
+    tryOrUndefined(() => decodeStoredObject(key, value, ...keys));
+  const read = (key: string): KubernetesManifest | undefined =>
+    tryOrUndefined(
+      () => convertToJson(decode(key, values.get(key) as Buffer) as StoredObject).json as KubernetesManifest,
+    );
+  requireNamespaceInSnapshot(values, namespace, decode);
 
-  const objects: Portable[] = [];
-  const claims: SavedClaim[] = [];
+  const objects: ExportedObject[] = [];
+  const claims: SavedPvc[] = [];
   const omitted = [
     { name: `Namespace/${namespace}`, reason: "Its labels set the Pod Security level; declare it in your program" },
   ];
@@ -67,53 +72,56 @@ export async function exportNamespace(
    */
   const add = (stored: StoredObject): string | undefined => {
     if (stored.metadata.namespace !== namespace) return "Not an object of this namespace";
-    const skip = explainSkip(stored);
+    const skip = findRestoreSkipReason(stored);
     if (skip !== undefined) return skip;
-    if (stored.body.type !== "application/json" && !isConvertible(stored)) return UNSUPPORTED;
+    if (stored.body.type !== "application/json" && !isConvertibleToJson(stored)) return UNSUPPORTED_KIND_REASON;
     const { json, unknownFields } = convertToJson(stored);
-    const object = json as Manifest;
+    const object = json as KubernetesManifest;
     // The name and namespace are checked again after the conversion, because Protobuf lets a field occur twice, and the
     // two decoders need not agree on the result.
-    if (object.metadata.namespace !== namespace || object.metadata.name !== stored.metadata.name) return UNREADABLE;
-    if (isClaim(object)) {
-      if (!DNS_NAME.test(object.metadata.name)) return UNREADABLE;
-      claims.push(decodeClaim(stored, values));
+    if (object.metadata.namespace !== namespace || object.metadata.name !== stored.metadata.name)
+      return UNREADABLE_REASON;
+    if (isPvc(object)) {
+      if (!DNS_NAME.test(object.metadata.name)) return UNREADABLE_REASON;
+      claims.push(decodeSavedPvc(stored, values));
       return "Would be empty; see Volumes";
     }
-    const reason = explainOmission(object, { withRbac, withSecrets: keys.length > 0 });
-    if (reason === undefined) objects.push(prepareObject(object, withRbac, unknownFields));
+    const reason = findOmissionReason(object, { withRbac, withSecrets: keys.length > 0 });
+    if (reason === undefined) objects.push(prepareObjectForExport(object, withRbac, unknownFields));
     return reason;
   };
 
-  const own = [...values].filter(([key]) => key.split("/").length > 4 && isKeyOfNamespace(key, namespace));
-  const secrets = own.filter(([key]) => key.startsWith(SECRETS));
+  const namespaceEntries = [...values].filter(
+    ([key]) => key.split("/").length > 4 && isEtcdKeyInNamespace(key, namespace),
+  );
+  const secrets = namespaceEntries.filter(([key]) => key.startsWith(SECRET_KEY_PREFIX));
   if (keys.length > 0 && secrets.length > 0 && !secrets.some(([key, value]) => decode(key, value))) {
     throw new ExpectedError(
       `--with-secrets: its keys decrypt no Secret of ${namespace}; name the secrets of the cluster that this snapshot is from`,
     );
   }
-  for (const [key, value] of own.toSorted(([one], [other]) => (one < other ? -1 : 1))) {
+  for (const [key, value] of namespaceEntries.toSorted(([keyA], [keyB]) => (keyA < keyB ? -1 : 1))) {
     const name = key.split("/").at(-1);
-    if (key.startsWith(SECRETS) && keys.length === 0) {
-      omitted.push({ name: `Secret/${name}`, reason: WITHOUT_SECRETS });
+    if (key.startsWith(SECRET_KEY_PREFIX) && keys.length === 0) {
+      omitted.push({ name: `Secret/${name}`, reason: SECRET_OMISSION_REASON });
       continue;
     }
     const stored = decode(key, value);
-    const { reason } = attempt(() => ({ reason: add(stored as StoredObject) })) ?? { reason: UNREADABLE };
+    const { reason } = tryOrUndefined(() => ({ reason: add(stored as StoredObject) })) ?? { reason: UNREADABLE_REASON };
     const kind = typeof stored?.kind === "string" ? stored.kind : key.split("/").at(-3);
     if (reason !== undefined) omitted.push({ name: `${kind}/${name}`, reason });
   }
   for (const key of values.keys()) {
-    if (key.startsWith(BINDINGS) && attempt(() => hasSubjectIn(read(key), namespace))) {
+    if (key.startsWith(CLUSTER_ROLE_BINDING_KEY_PREFIX) && tryOrUndefined(() => hasSubjectIn(read(key), namespace))) {
       const reason = "Gave service accounts of this namespace permissions in the whole cluster; never exported";
-      omitted.push({ name: `ClusterRoleBinding/${key.slice(BINDINGS.length)}`, reason });
+      omitted.push({ name: `ClusterRoleBinding/${key.slice(CLUSTER_ROLE_BINDING_KEY_PREFIX.length)}`, reason });
     }
   }
   return { namespace, objects, omitted, claims };
 }
 
 /** Checks whether a ClusterRoleBinding grants permissions to service accounts of the namespace. */
-function hasSubjectIn(binding: Manifest | undefined, namespace: string): boolean {
+function hasSubjectIn(binding: KubernetesManifest | undefined, namespace: string): boolean {
   return (binding?.subjects ?? []).some(
     (subject) =>
       subject.namespace === namespace ||

@@ -2,14 +2,14 @@
  * Decides which Kubernetes objects may move to another cluster, which fields are removed from them, and what a reviewer
  * should check in them.
  */
-import { AWS_ROLE } from "../../model/kubernetes/admission";
-import { OURS } from "../../model/kubernetes/object";
-import { isConvertible, type Json } from "../etcd/object-json";
+import { AWS_ROLE_CONFIG_MAP_LABEL } from "../../model/kubernetes/admission";
+import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
+import { isConvertibleToJson, type JsonObject } from "../etcd/object-json";
 
 type Strings = Readonly<Record<string, string>>;
 
 /** The shape of a valid Kubernetes object. The functions in this file throw on some objects that are malformed. */
-export interface Manifest extends Json {
+export interface KubernetesManifest extends JsonObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: {
@@ -19,21 +19,21 @@ export interface Manifest extends Json {
     readonly annotations?: Strings;
     readonly managedFields?: readonly { readonly manager?: string }[];
   };
-  readonly spec?: Json;
+  readonly spec?: JsonObject;
   readonly type?: string;
   readonly roleRef?: { readonly kind: string; readonly name: string };
   readonly subjects?: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[];
 }
 
 /** An object that is prepared for another cluster, with notes on what a reviewer should check. */
-export interface Portable {
-  readonly manifest: Manifest;
+export interface ExportedObject {
+  readonly manifest: KubernetesManifest;
   readonly notes: readonly string[];
 }
 
-export const WITHOUT_SECRETS = "Create new Secrets, or add --with-secrets";
-export const DEPLOYED = "Deployed by Pulumi, Flux or Argo CD; deploy it from its source";
-export const UNSUPPORTED = "This kind is not exported";
+export const SECRET_OMISSION_REASON = "Create new Secrets, or add --with-secrets";
+export const DEPLOYED_FROM_SOURCE_REASON = "Deployed by Pulumi, Flux or Argo CD; deploy it from its source";
+export const UNSUPPORTED_KIND_REASON = "This kind is not exported";
 
 /**
  * Matches the `apiVersion` of a custom resource. Kubernetes' own API groups have no dot or end in k8s.io, except that
@@ -44,25 +44,27 @@ const CUSTOM_GROUP = /^(?:(?:gateway\.networking|autoscaling)\.k8s\.io|[^/]+\.[^
  * Matches kinds that may be cluster-scoped. kubectl ignores their namespace, and would create them for the entire
  * cluster.
  */
-const CLUSTER_SCOPED = /^(?:Cluster\w+|CiliumClusterwide\w+|GatewayClass|PersistentVolume)$/;
+const CLUSTER_SCOPED_KINDS = /^(?:Cluster\w+|CiliumClusterwide\w+|GatewayClass|PersistentVolume)$/;
 /**
  * Matches "<apiVersion> <kind>" of objects that grant permissions: RBAC, access across namespaces, and objects that
  * tell Flux or Argo CD to deploy others.
  */
-const GRANTING = /^(?:rbac\.authorization\.k8s\.io\/|\S+\.fluxcd\.io\/|argoproj\.io\/\S+ App|\S+ ReferenceGrant$)/;
+const PERMISSION_GRANTING_KINDS =
+  /^(?:rbac\.authorization\.k8s\.io\/|\S+\.fluxcd\.io\/|argoproj\.io\/\S+ App|\S+ ReferenceGrant$)/;
 /**
  * Matches the field managers of tools that deploy from their own source: Pulumi, Flux and Argo CD. Helm uses the name
  * of its binary as the manager, such as that of Pulumi's provider.
  */
-const DEPLOYERS = /^(?:pulumi-(?:resource-)?kubernetes|kustomize-controller$|helm-controller$|argocd-controller$)/;
-const BUILT_IN = /^(?:ConfigMap \S+ kube-root-ca\.crt|ServiceAccount \S+ default|Service default kubernetes)$/;
-const HELM_RELEASE = "helm.sh/release.v1";
+const DEPLOY_TOOL_MANAGERS =
+  /^(?:pulumi-(?:resource-)?kubernetes|kustomize-controller$|helm-controller$|argocd-controller$)/;
+const BUILT_IN_OBJECTS = /^(?:ConfigMap \S+ kube-root-ca\.crt|ServiceAccount \S+ default|Service default kubernetes)$/;
+const HELM_RELEASE_SECRET_TYPE = "helm.sh/release.v1";
 /**
  * The nesting limit for exported objects. It is far above any real object, and below what overflows the stack of the
  * YAML writer.
  */
 const MAX_DEPTH = 100;
-const TOKENS = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
+const TOKEN_SECRET_TYPES = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
 /**
  * Matches the annotations that are removed. `last-applied-configuration` repeats the object, including the fields that
  * were removed from it.
@@ -85,8 +87,8 @@ const FIELD_NOTES: readonly (readonly [RegExp, string])[] = [
  * Returns why an object is not exported, or undefined if it is. `isTrusted` skips the checks for hostile objects, for
  * when Palisade itself creates the object from a signed backup.
  */
-export function explainOmission(
-  object: Manifest,
+export function findOmissionReason(
+  object: KubernetesManifest,
   {
     withRbac,
     withSecrets,
@@ -95,45 +97,49 @@ export function explainOmission(
 ): string | undefined {
   const { apiVersion, kind, metadata } = object;
   const isCustom = CUSTOM_GROUP.test(apiVersion);
-  if (!isCustom && !isConvertible(object)) return UNSUPPORTED;
+  if (!isCustom && !isConvertibleToJson(object)) return UNSUPPORTED_KIND_REASON;
   const danger = isTrusted ? undefined : explainDanger(object);
   if (danger !== undefined) return danger;
-  if (BUILT_IN.test(`${kind} ${metadata.namespace} ${metadata.name}`)) return "The new cluster has its own";
-  if (kind === "Secret" && !withSecrets) return WITHOUT_SECRETS;
-  if (kind === "Secret" && TOKENS.includes(object.type ?? "")) return "A credential of the old cluster";
-  if (isOurs(object) || hasDeployer(object)) return DEPLOYED;
-  return !withRbac && isGranting(object) ? "Grants permissions; add --with-rbac" : undefined;
+  if (BUILT_IN_OBJECTS.test(`${kind} ${metadata.namespace} ${metadata.name}`)) return "The new cluster has its own";
+  if (kind === "Secret" && !withSecrets) return SECRET_OMISSION_REASON;
+  if (kind === "Secret" && TOKEN_SECRET_TYPES.includes(object.type ?? "")) return "A credential of the old cluster";
+  if (isManagedByPalisade(object) || isManagedByDeployTool(object)) return DEPLOYED_FROM_SOURCE_REASON;
+  return !withRbac && grantsPermissions(object) ? "Grants permissions; add --with-rbac" : undefined;
 }
 
 /**
  * Returns why an object that an attacker may have written must not be put into a file for kubectl, or undefined if it
  * may.
  */
-function explainDanger(object: Manifest): string | undefined {
+function explainDanger(object: KubernetesManifest): string | undefined {
   const { kind } = object;
   // Some operators have namespaced kinds with such names. They are omitted too, because a snapshot cannot prove a
   // kind's scope.
-  if (CLUSTER_SCOPED.test(kind)) return "Its kind may be cluster-scoped";
+  if (CLUSTER_SCOPED_KINDS.test(kind)) return "Its kind may be cluster-scoped";
   if (kind.endsWith("List") || Object.keys(object).some((key) => key.toLowerCase() === "items"))
     return "kubectl would apply its items as objects of their own";
   return isTooDeep(object) ? `Nested more than ${MAX_DEPTH} levels deep` : undefined;
 }
 
 /** Checks whether Palisade created the object, as it does the quota and the network policies of a namespace. */
-export function isOurs({ metadata }: Pick<Manifest, "metadata">): boolean {
-  return Object.entries(OURS).every(([label, value]) => metadata.labels?.[label] === value);
+export function isManagedByPalisade({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
+  return Object.entries(MANAGED_BY_PALISADE_LABEL).every(([label, value]) => metadata.labels?.[label] === value);
 }
 
 /** Checks whether Pulumi, Flux or Argo CD has written the object, according to its field managers. */
-export function hasDeployer({ metadata }: Pick<Manifest, "metadata">): boolean {
-  return metadata.managedFields?.some(({ manager = "" }) => DEPLOYERS.test(manager)) === true;
+export function isManagedByDeployTool({ metadata }: Pick<KubernetesManifest, "metadata">): boolean {
+  return metadata.managedFields?.some(({ manager = "" }) => DEPLOY_TOOL_MANAGERS.test(manager)) === true;
 }
 
 /**
  * Returns a copy of an object without what the old cluster assigned to it (UIDs, owners, finalizers, addresses, nodes
  * and tokens), and notes for its reviewer.
  */
-export function prepareObject(object: Manifest, withRbac: boolean, unknownFields: readonly string[]): Portable {
+export function prepareObjectForExport(
+  object: KubernetesManifest,
+  withRbac: boolean,
+  unknownFields: readonly string[],
+): ExportedObject {
   const { apiVersion, kind, metadata, ...content } = structuredClone(object);
   const notes = unknownFields.map((field) => `lacks a field that this Palisade does not know (${field})`);
   const annotations = Object.entries(metadata.annotations ?? {}).filter(([key, value]) => {
@@ -147,12 +153,13 @@ export function prepareObject(object: Manifest, withRbac: boolean, unknownFields
   else if (kind === "ServiceAccount") delete content["secrets"];
   else if (kind === "Service") notes.push(...prepareServiceSpec(spec));
   if (kind.endsWith("NetworkPolicy")) notes.push("may allow traffic that the namespace denies by default");
-  if (isGranting(object)) notes.push(describeGrant(object));
-  if (object.type === HELM_RELEASE) notes.push("is a Helm release, whose manifests a rollback would apply unreviewed");
+  if (grantsPermissions(object)) notes.push(describeGrant(object));
+  if (object.type === HELM_RELEASE_SECRET_TYPE)
+    notes.push("is a Helm release, whose manifests a rollback would apply unreviewed");
   prepareNestedFields(spec, notes);
   const { name, namespace, labels } = metadata;
   const kept = {
-    ...({ name, namespace } as Manifest["metadata"]),
+    ...({ name, namespace } as KubernetesManifest["metadata"]),
     ...(labels && { labels }),
     ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
   };
@@ -160,10 +167,10 @@ export function prepareObject(object: Manifest, withRbac: boolean, unknownFields
 }
 
 /** Deletes the addresses and ports that the old cluster assigned from a Service's `spec`, and returns review notes. */
-function prepareServiceSpec(spec: Json): readonly string[] {
+function prepareServiceSpec(spec: JsonObject): readonly string[] {
   for (const key of ["clusterIPs", "ipFamilies", "healthCheckNodePort"]) delete spec[key];
   if (spec["clusterIP"] !== "None") delete spec["clusterIP"];
-  for (const port of (spec["ports"] ?? []) as readonly Json[]) delete port["nodePort"];
+  for (const port of (spec["ports"] ?? []) as readonly JsonObject[]) delete port["nodePort"];
   const notes: string[] = [];
   if (["NodePort", "LoadBalancer"].includes(String(spec["type"]))) notes.push(`is exposed as a ${spec["type"]}`);
   if (!spec["selector"] && !spec["externalName"]) notes.push("has no selector, and its endpoints do not move");
@@ -171,8 +178,8 @@ function prepareServiceSpec(spec: Json): readonly string[] {
 }
 
 /** Deletes `nodeName` from each pod spec within `spec`, and adds a note for each field that a reviewer should check. */
-function prepareNestedFields(spec: Json, notes: string[]): void {
-  for (const [parent, key, value] of walk(spec)) {
+function prepareNestedFields(spec: JsonObject, notes: string[]): void {
+  for (const [parent, key, value] of walkFields(spec)) {
     if (key === "nodeName" && "containers" in parent) {
       delete parent[key];
       notes.push(`nodeName: is removed, and was ${value}`);
@@ -185,11 +192,14 @@ function prepareNestedFields(spec: Json, notes: string[]): void {
 }
 
 /**
- * Checks whether an object grants permissions. That includes a ConfigMap with the label `AWS_ROLE`, because an
+ * Checks whether an object grants permissions. That includes a ConfigMap with the label `AWS_ROLE_CONFIG_MAP_LABEL`, because an
  * admission policy gives pods the IAM role that it names.
  */
-function isGranting({ apiVersion, kind, metadata: { labels = {} } }: Manifest): boolean {
-  return GRANTING.test(`${apiVersion} ${kind}`) || Object.keys(AWS_ROLE).some((label) => label in labels);
+function grantsPermissions({ apiVersion, kind, metadata: { labels = {} } }: KubernetesManifest): boolean {
+  return (
+    PERMISSION_GRANTING_KINDS.test(`${apiVersion} ${kind}`) ||
+    Object.keys(AWS_ROLE_CONFIG_MAP_LABEL).some((label) => label in labels)
+  );
 }
 
 function isTooDeep(node: unknown, depth = 0): boolean {
@@ -197,17 +207,17 @@ function isTooDeep(node: unknown, depth = 0): boolean {
   return depth > MAX_DEPTH || Object.values(node).some((value) => isTooDeep(value, depth + 1));
 }
 
-function describeGrant({ roleRef, subjects = [] }: Manifest): string {
+function describeGrant({ roleRef, subjects = [] }: KubernetesManifest): string {
   if (roleRef === undefined) return "grants permissions, or deploys other objects";
   const names = subjects.map(({ kind, namespace, name }) => `${kind} ${namespace ? `${namespace}/` : ""}${name}`);
   return `grants ${roleRef.kind} ${roleRef.name} to ${names.join(", ") || "nobody"}`;
 }
 
 /** Yields every field of a JSON value at any depth, with the object or array that contains it. */
-function* walk(node: unknown): Iterable<readonly [parent: Json, key: string, value: unknown]> {
+function* walkFields(node: unknown): Iterable<readonly [parent: JsonObject, key: string, value: unknown]> {
   if (typeof node !== "object" || node === null) return;
   for (const [key, value] of Object.entries(node)) {
-    yield [node as Json, key, value];
-    yield* walk(value);
+    yield [node as JsonObject, key, value];
+    yield* walkFields(value);
   }
 }

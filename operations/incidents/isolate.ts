@@ -1,20 +1,26 @@
 /** Plans the `isolate` command, which takes a suspect node out of the cluster and keeps it for an investigation. */
 
 import { join } from "node:path";
-import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
-import { seenFromInside } from "../deployed";
+import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import { abandon } from "../kubernetes/drain";
-import { addressOf, isVoting } from "../reconcile/observation";
-import { observe } from "../reconcile/observe";
-import { hasLeader } from "../talos/machine-service";
-import { copyFiles, readMachineUuids } from "./disk-access";
-import { beginEvidence, findRecordedUuid, finishEvidence } from "./evidence";
-import { isCalled, type Machine, Machines, type NodeNames, titleOf } from "./machines";
-import { type Procedure, type ProcedureStep, waitFor } from "./procedure";
-import { Quarantine } from "./quarantine";
+import { forceDrainIsolatedNode } from "../kubernetes/drain";
+import { getEtcdMemberAddress, isVotingMember } from "../reconcile/observation";
+import { observeControlPlane } from "../reconcile/observe";
+import type { RunningEnvironment } from "../running-environment";
+import { readNodeStatesViaLambda } from "../running-environment";
+import { isVoterWithLeader } from "../talos/machine-service";
+import { downloadNodeFiles, readMachineUuids } from "./disk-access";
+import { findRecordedMachineUuid, finishEvidenceSnapshots, startEvidenceSnapshots } from "./evidence";
+import {
+  formatNodeTitle,
+  matchesNodeName,
+  type NodeIdentifiers,
+  type NodeInstance,
+  NodeInstanceManager,
+} from "./machines";
+import { type IncidentProcedure, type ProcedureStep, waitFor } from "./procedure";
+import { NodeQuarantine } from "./quarantine";
 
 export interface IsolateOptions {
   readonly loseQuorum?: true;
@@ -35,93 +41,109 @@ interface DiskAccess {
  * Plans the steps that isolate a node, or with `--end` those that terminate an isolated node. Copies of the node's
  * files are saved below `folder`.
  */
-export async function planIsolation(
-  deployed: Deployed,
+export async function planNodeIsolation(
+  deployed: RunningEnvironment,
   name: string,
   options: IsolateOptions,
   folder: string,
-): Promise<Procedure> {
+): Promise<IncidentProcedure> {
   const { environment } = deployed.config;
-  const machines = new Machines(deployed.config);
+  const machines = new NodeInstanceManager(deployed.config);
   // Building the tags throws if they are invalid, so this call rejects invalid tags before the first step.
   machines.tags("snapshot", {});
   if (options.end) {
-    const isolated = named(await new Quarantine(machines).nodes(), name, `isolated node of ${environment}`);
+    const isolated = requireNodeByName(
+      await new NodeQuarantine(machines).nodes(),
+      name,
+      `isolated node of ${environment}`,
+    );
     if (options.discardDisk || !(await machines.all()).some(({ id }) => id === isolated.id))
-      return ending(machines, isolated);
+      return planIsolationEnd(machines, isolated);
     const disk = await planDiskAccess(deployed, machines, isolated, folder);
-    if (disk.uuid !== "" || disk.copy !== undefined) return ending(machines, isolated, disk);
+    if (disk.uuid !== "" || disk.copy !== undefined) return planIsolationEnd(machines, isolated, disk);
     throw new ExpectedError(
-      `${titleOf(isolated)}: its machine UUID is unknown, so nobody could open its snapshots; start the instance and try again, or add --discard-disk`,
+      `${formatNodeTitle(isolated)}: its machine UUID is unknown, so nobody could open its snapshots; start the instance and try again, or add --discard-disk`,
     );
   }
-  const node = named(await machines.all(), name, `node of ${environment}`);
-  const keepsQuorum = node.identity === undefined || (await hasQuorumWithout(deployed, node));
+  const node = requireNodeByName(await machines.all(), name, `node of ${environment}`);
+  const keepsQuorum = node.identity === undefined || (await hasQuorumWithoutNode(deployed, node));
   if (!keepsQuorum && !options.loseQuorum) {
     throw new ExpectedError(
-      `${titleOf(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run ${spellCommand("rebuild")} afterwards`,
+      `${formatNodeTitle(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run ${formatCliCommand("rebuild")} afterwards`,
     );
   }
-  return isolation(deployed, machines, node, keepsQuorum, await planDiskAccess(deployed, machines, node, folder));
+  return planIsolationSteps(
+    deployed,
+    machines,
+    node,
+    keepsQuorum,
+    await planDiskAccess(deployed, machines, node, folder),
+  );
 }
 
 async function planDiskAccess(
-  deployed: Deployed,
-  machines: Machines,
-  node: NodeNames,
+  deployed: RunningEnvironment,
+  machines: NodeInstanceManager,
+  node: NodeIdentifiers,
   folder: string,
 ): Promise<DiskAccess> {
   if (deployed.config.encryption.diskKey === "tpm") {
-    const own = join(folder, node.id);
-    const copy = { text: `Copy its logs and container files to ${own}`, run: () => copyFiles(deployed, node, own) };
+    const nodeFolder = join(folder, node.id);
+    const copy = {
+      text: `Copy its logs and container files to ${nodeFolder}`,
+      run: () => downloadNodeFiles(deployed, node, nodeFolder),
+    };
     return { uuid: "", copy, note: "Only its own TPM opens its disk, so snapshots of that disk can't be read." };
   }
-  const recorded = await findRecordedUuid(machines, node.id).catch(() => "");
+  const recorded = await findRecordedMachineUuid(machines, node.id).catch(() => "");
   const uuid = recorded || (await readMachineUuids(deployed, node)).join(" or ");
   return {
     uuid,
-    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (${spellDocs("docs/runbooks/README.md#open-a-kept-disk")}).`,
+    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (${formatDocsPath("docs/runbooks/README.md#open-a-kept-disk")}).`,
   };
 }
 
 /** Returns the node that `name` refers to, or throws an error that lists the valid nodes. */
-function named<T extends NodeNames>(nodes: readonly T[], name: string, kind: string): T {
-  const node = nodes.find((one) => isCalled(one, name));
+function requireNodeByName<T extends NodeIdentifiers>(nodes: readonly T[], name: string, kind: string): T {
+  const node = nodes.find((candidate) => matchesNodeName(candidate, name));
   if (node !== undefined) return node;
-  const fix = nodes.length === 0 ? "there is none" : ["use one of:", ...nodes.map(titleOf)].join("\n  ");
+  const fix = nodes.length === 0 ? "there is none" : ["use one of:", ...nodes.map(formatNodeTitle)].join("\n  ");
   throw new ExpectedError(`node: matches no ${kind}, got ${JSON.stringify(name)}; ${fix}`);
 }
 
 /** Checks whether etcd keeps its quorum without this control plane node. */
-export async function hasQuorumWithout(deployed: Deployed, { address, identity }: Machine): Promise<boolean> {
-  const { nodes, members = [] } = await observe(await deployed.session());
+export async function hasQuorumWithoutNode(
+  deployed: RunningEnvironment,
+  { address, identity }: NodeInstance,
+): Promise<boolean> {
+  const { nodes, members = [] } = await observeControlPlane(await deployed.session());
   if (members.length === 0) {
-    const inside = await seenFromInside(deployed);
+    const inside = await readNodeStatesViaLambda(deployed);
     const otherVoters = inside.filter((node) => node.identity !== identity && node.state === "voting");
     return otherVoters.length > inside.length / 2;
   }
   // A member counts only if it has a leader, because a member that is cut off from the others still answers.
   const others = nodes.filter(
-    (node) => node.target.address !== address && isVoting(node, members) && hasLeader(node.etcd),
+    (node) => node.target.address !== address && isVotingMember(node, members) && isVoterWithLeader(node.etcd),
   );
   return others.length > members.filter(({ isLearner }) => !isLearner).length / 2;
 }
 
-function isolation(
-  deployed: Deployed,
-  machines: Machines,
-  node: Machine,
+function planIsolationSteps(
+  deployed: RunningEnvironment,
+  machines: NodeInstanceManager,
+  node: NodeInstance,
   keepsQuorum: boolean,
   disk: DiskAccess,
-): Procedure {
-  const quarantine = new Quarantine(machines);
+): IncidentProcedure {
+  const quarantine = new NodeQuarantine(machines);
   const isWorker = node.identity === undefined;
   const ownsAcls = machines.config.network.vpcId === undefined;
   const step = (text: string, run: ProcedureStep["run"], isNeeded = true): readonly ProcedureStep[] =>
     isNeeded ? [{ text, run, isIndependent: true }] : [];
   return {
     situation: [
-      `The node is ${titleOf(node)}. It keeps running, so its memory is preserved.`,
+      `The node is ${formatNodeTitle(node)}. It keeps running, so its memory is preserved.`,
       disk.note,
       ...(ownsAcls
         ? []
@@ -132,13 +154,17 @@ function isolation(
     ],
     steps: [
       { text: "Move it into a security group that allows nothing", run: () => quarantine.enter(node) },
-      ...step("Cut its open connections with network ACLs", (miss) => quarantine.cutConnections(node, miss), ownsAcls),
+      ...step(
+        "Cut its open connections with network ACLs",
+        (reportFailure) => quarantine.cutConnections(node, reportFailure),
+        ownsAcls,
+      ),
       ...step(
         "Detach it from its Auto Scaling group, which launches a replacement",
         () => machines.detach(node),
         node.group !== undefined,
       ),
-      ...step("Start EBS snapshots of its volumes", () => beginEvidence(machines, node.id, disk.uuid)),
+      ...step("Start EBS snapshots of its volumes", () => startEvidenceSnapshots(machines, node.id, disk.uuid)),
       ...step("Remove its member from etcd", () => removeMember(deployed, node), !isWorker && keepsQuorum),
       ...step(
         "Cordon it, and delete its pods so that they start elsewhere",
@@ -147,16 +173,18 @@ function isolation(
       ),
       ...step("Let the bastion and the VPN reach its Talos API", () => quarantine.admitAdministrators(node)),
       ...(disk.copy === undefined ? [] : step(disk.copy.text, disk.copy.run)),
-      ...step("Copy the snapshots under the forensics key (can take an hour)", () => finishEvidence(machines, node.id)),
+      ...step("Copy the snapshots under the forensics key (can take an hour)", () =>
+        finishEvidenceSnapshots(machines, node.id),
+      ),
     ],
     afterwards: [
       `If a pod waits for a volume that the node still has, stop the node: aws ec2 stop-instances --instance-ids ${node.id}`,
-      `The snapshots have the tag ${ISOLATED_TAG}=${node.id}.`,
+      `The snapshots have the tag ${ISOLATED_NODE_TAG}=${node.id}.`,
       isWorker
         ? "Rotate every secret that its pods had."
-        : `A control plane node has every key of the cluster. If an attacker was on it, continue with ${spellDocs("docs/runbooks/new-cluster.md")}.`,
+        : `A control plane node has every key of the cluster. If an attacker was on it, continue with ${formatDocsPath("docs/runbooks/new-cluster.md")}.`,
       "The stack file needs no change. When the investigation is over:",
-      `  ${spellCommand("isolate", deployed.config.environment, node.id, "--end")}`,
+      `  ${formatCliCommand("isolate", deployed.config.environment, node.id, "--end")}`,
     ],
   };
 }
@@ -165,32 +193,36 @@ function isolation(
  * Removes a node's member from etcd. It retries, because the node may have been the leader, and etcd rejects changes
  * for some seconds after an election.
  */
-async function removeMember(deployed: Deployed, { address }: Machine): Promise<void> {
+async function removeMember(deployed: RunningEnvironment, { address }: NodeInstance): Promise<void> {
   const session = await deployed.session();
-  await waitFor(`etcd to remove the member; check the others with ${spellCommand("reconcile --look")}`, 1, async () => {
-    const { nodes, members = [] } = await observe(session);
-    const voter = nodes.find((node) => isVoting(node, members));
-    const member = members.find((one) => addressOf(one) === address);
-    if (voter === undefined || member === undefined) return voter !== undefined;
-    return await session
-      .withTalos(voter.target.address, (talos) => talos.removeEtcdMember(member.id))
-      .then(
-        () => true,
-        () => false,
-      );
-  });
+  await waitFor(
+    `etcd to remove the member; check the others with ${formatCliCommand("reconcile --look")}`,
+    1,
+    async () => {
+      const { nodes, members = [] } = await observeControlPlane(session);
+      const voter = nodes.find((node) => isVotingMember(node, members));
+      const member = members.find((candidate) => getEtcdMemberAddress(candidate) === address);
+      if (voter === undefined || member === undefined) return voter !== undefined;
+      return await session
+        .withTalos(voter.target.address, (talos) => talos.removeEtcdMember(member.id))
+        .then(
+          () => true,
+          () => false,
+        );
+    },
+  );
 }
 
 /**
  * Cordons a node and deletes its pods. It retries, because the load balancer sends requests to an isolated control
  * plane node until its health checks fail.
  */
-async function movePods(deployed: Deployed, { address }: Machine): Promise<void> {
+async function movePods(deployed: RunningEnvironment, { address }: NodeInstance): Promise<void> {
   const session = await deployed.session();
-  await waitFor(`the Kubernetes API; check it with ${spellCommand("reconcile --look")}`, 2, async () => {
+  await waitFor(`the Kubernetes API; check it with ${formatCliCommand("reconcile --look")}`, 2, async () => {
     const api = await session.readyKubernetes();
     if (api === undefined) return undefined;
-    return await abandon(api, address).then(
+    return await forceDrainIsolatedNode(api, address).then(
       () => true,
       () => false,
     );
@@ -200,14 +232,15 @@ async function movePods(deployed: Deployed, { address }: Machine): Promise<void>
 /**
  * Plans the steps that end an isolation: they complete the snapshots, terminate the instance and remove its quarantine.
  */
-function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedure {
+function planIsolationEnd(machines: NodeInstanceManager, node: NodeIdentifiers, disk?: DiskAccess): IncidentProcedure {
   const keepEvidence = async () => {
-    if ((await machines.all()).some(({ id }) => id === node.id)) await beginEvidence(machines, node.id, disk?.uuid);
-    await finishEvidence(machines, node.id);
+    if ((await machines.all()).some(({ id }) => id === node.id))
+      await startEvidenceSnapshots(machines, node.id, disk?.uuid);
+    await finishEvidenceSnapshots(machines, node.id);
   };
   return {
     situation: [
-      `The isolated node is ${titleOf(node)}. Its memory and its own disk will be lost. The snapshots stay.`,
+      `The isolated node is ${formatNodeTitle(node)}. Its memory and its own disk will be lost. The snapshots stay.`,
       ...(disk === undefined ? [] : [disk.note]),
     ],
     steps: [
@@ -216,7 +249,7 @@ function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedu
       { text: "Terminate the instance", run: () => machines.terminate(node.id) },
       {
         text: "Remove its security group and its entries in network ACLs",
-        run: () => new Quarantine(machines).lift(node),
+        run: () => new NodeQuarantine(machines).lift(node),
       },
     ],
     afterwards:
@@ -224,7 +257,7 @@ function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedu
         ? ["The stack file needs no change."]
         : [
             "The stack file needs no change. Replace the control plane node:",
-            `  ${spellCommand("up", machines.config.environment, "--refresh")}`,
+            `  ${formatCliCommand("up", machines.config.environment, "--refresh")}`,
           ],
   };
 }

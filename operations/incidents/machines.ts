@@ -2,15 +2,15 @@
 import { AutoScalingClient, DetachInstancesCommand } from "@aws-sdk/client-auto-scaling";
 import { EC2, type Filter, type ResourceType, type TagSpecification } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../config/schema/schema";
-import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
-import { baseTags } from "../../model/names";
-import { awsProblem, nameOf, tagOf } from "../aws-call";
-import { createClient, PATIENT } from "../aws-client";
+import { ISOLATED_NODE_TAG } from "../../model/control-plane/cluster-target";
+import { getBaseTags } from "../../model/names";
+import { getEc2Tag, getErrorName, toAwsStepError } from "../aws-call";
+import { createClient, SLOW_CALL_OPTIONS } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "./procedure";
 
 /** The identifiers by which a user can refer to a node. */
-export interface NodeNames {
+export interface NodeIdentifiers {
   readonly id: string;
   readonly address: string;
   /** The identity of a control plane node. It is undefined for a worker. */
@@ -18,7 +18,7 @@ export interface NodeNames {
 }
 
 /** The EC2 instance of a node. */
-export interface Machine extends NodeNames {
+export interface NodeInstance extends NodeIdentifiers {
   readonly vpc: string;
   /** The name of the instance's Auto Scaling group, if it is in one. */
   readonly group: string | undefined;
@@ -26,12 +26,12 @@ export interface Machine extends NodeNames {
 }
 
 /** Names a node for messages, such as "worker (i-0abc, 10.0.1.5)". */
-export function titleOf({ id, address, identity }: NodeNames): string {
+export function formatNodeTitle({ id, address, identity }: NodeIdentifiers): string {
   return `${identity === undefined ? "worker" : `control plane node ${identity}`} (${id}, ${address})`;
 }
 
 /** Checks whether `name` is the node's address, instance ID, host name or control plane identity. */
-export function isCalled({ id, address, identity }: NodeNames, name: string): boolean {
+export function matchesNodeName({ id, address, identity }: NodeIdentifiers, name: string): boolean {
   const host = `ip-${address.replaceAll(".", "-")}`;
   return (
     name === address ||
@@ -41,40 +41,42 @@ export function isCalled({ id, address, identity }: NodeNames, name: string): bo
 }
 
 /** Returns the AWS CLI commands with which a user terminates an instance that has termination protection. */
-export function terminating(id: string): string {
+export function formatTerminateCommands(id: string): string {
   return `aws ec2 modify-instance-attribute --no-disable-api-termination --instance-id ${id}; aws ec2 terminate-instances --instance-ids ${id}`;
 }
 
 /** Converts a map of filter names and values to the `Filters` parameter of an EC2 request. */
-export function filters(values: Readonly<Record<string, string | readonly string[]>>): { Filters: Filter[] } {
+export function toEc2Filters(values: Readonly<Record<string, string | readonly string[]>>): { Filters: Filter[] } {
   return { Filters: Object.entries(values).map(([Name, value]) => ({ Name, Values: [value].flat() })) };
 }
 
 /** Lists, detaches, terminates and resets the EC2 instances of one environment's nodes. */
-export class Machines {
+export class NodeInstanceManager {
   readonly config: StackConfig;
   /** An EC2 client whose errors name the failed action and tell the user what to do. */
   readonly ec2: EC2;
 
   constructor(config: StackConfig) {
     this.config = config;
-    const explain = (action: string, error: unknown): Error => awsProblem("incident", undefined, action, error);
-    this.ec2 = createClient(EC2, config.account, { ...PATIENT, explain });
+    const explain = (action: string, error: unknown): Error => toAwsStepError("incident", undefined, action, error);
+    this.ec2 = createClient(EC2, config.account, { ...SLOW_CALL_OPTIONS, explain });
   }
 
   /** Returns EC2 filters that match this environment's resources, combined with the given filters. */
-  own(values: Parameters<typeof filters>[0] = {}): { Filters: Filter[] } {
-    return filters({ "tag:palisade:environment": this.config.environment, ...values });
+  own(values: Parameters<typeof toEc2Filters>[0] = {}): { Filters: Filter[] } {
+    return toEc2Filters({ "tag:palisade:environment": this.config.environment, ...values });
   }
 
   /** Returns the `TagSpecifications` for a new resource: the environment's base tags, and those in `more`. */
   tags(type: ResourceType, more: Readonly<Record<string, string>>): { TagSpecifications: TagSpecification[] } {
-    const Tags = Object.entries({ ...baseTags(this.config), ...more }).map(([Key, Value]) => ({ Key, Value }));
+    const Tags = Object.entries({ ...getBaseTags(this.config), ...more }).map(([Key, Value]) => ({ Key, Value }));
     return { TagSpecifications: [{ ResourceType: type, Tags }] };
   }
 
   /** Lists the environment's nodes whose instances are in one of these states, control plane nodes first. */
-  async all(states: readonly string[] = ["pending", "running", "stopping", "stopped"]): Promise<readonly Machine[]> {
+  async all(
+    states: readonly string[] = ["pending", "running", "stopping", "stopped"],
+  ): Promise<readonly NodeInstance[]> {
     const { Reservations = [] } = await this.ec2.describeInstances(
       this.own({ "tag:palisade:role": ["control-plane", "worker"], "instance-state-name": states }),
     );
@@ -82,29 +84,29 @@ export class Machines {
       .map((instance) => ({
         id: instance.InstanceId ?? "",
         address: instance.PrivateIpAddress ?? "",
-        identity: tagOf(instance, "palisade:identity"),
+        identity: getEc2Tag(instance, "palisade:identity"),
         vpc: instance.VpcId ?? "",
-        group: tagOf(instance, "aws:autoscaling:groupName"),
-        isIsolated: tagOf(instance, ISOLATED_TAG) !== undefined,
+        group: getEc2Tag(instance, "aws:autoscaling:groupName"),
+        isIsolated: getEc2Tag(instance, ISOLATED_NODE_TAG) !== undefined,
       }))
-      .toSorted((one, other) => titleOf(one).localeCompare(titleOf(other)));
+      .toSorted((item, other) => formatNodeTitle(item).localeCompare(formatNodeTitle(other)));
   }
 
   /**
    * Detaches an instance from its Auto Scaling group, which then launches a replacement and no longer terminates this
    * instance.
    */
-  async detach({ id, group }: Machine): Promise<void> {
+  async detach({ id, group }: NodeInstance): Promise<void> {
     const command = new DetachInstancesCommand({
       AutoScalingGroupName: group,
       InstanceIds: [id],
       ShouldDecrementDesiredCapacity: false,
     });
-    await createClient(AutoScalingClient, this.config.account, PATIENT)
+    await createClient(AutoScalingClient, this.config.account, SLOW_CALL_OPTIONS)
       .send(command)
       .catch((error: Error) => {
-        if (nameOf(error) === "ValidationError" && error.message.includes("not part of")) return;
-        throw awsProblem("incident", undefined, "autoscaling:DetachInstances", error);
+        if (getErrorName(error) === "ValidationError" && error.message.includes("not part of")) return;
+        throw toAwsStepError("incident", undefined, "autoscaling:DetachInstances", error);
       });
   }
 
@@ -113,7 +115,7 @@ export class Machines {
    * off.
    */
   async terminate(id: string): Promise<void> {
-    const find = async (states?: readonly string[]) => (await this.all(states)).find((one) => one.id === id);
+    const find = async (states?: readonly string[]) => (await this.all(states)).find((item) => item.id === id);
     const machine = await find();
     if (machine?.identity !== undefined)
       await this.ec2.modifyInstanceAttribute({ InstanceId: id, DisableApiTermination: { Value: false } });
@@ -131,17 +133,17 @@ export class Machines {
    */
   async renewDisk(id: string): Promise<void> {
     const tasks = async () =>
-      (await this.ec2.describeReplaceRootVolumeTasks(filters({ "instance-id": id }))).ReplaceRootVolumeTasks ?? [];
-    const begun = (await tasks()).find(({ TaskState }) => TaskState === "pending" || TaskState === "in-progress");
+      (await this.ec2.describeReplaceRootVolumeTasks(toEc2Filters({ "instance-id": id }))).ReplaceRootVolumeTasks ?? [];
+    const runningTask = (await tasks()).find(({ TaskState }) => TaskState === "pending" || TaskState === "in-progress");
     const request = {
       InstanceId: id,
       DeleteReplacedRootVolume: false,
       ...this.tags("volume", { "palisade:role": "control-plane" }),
     };
-    const task = begun ?? (await this.ec2.createReplaceRootVolumeTask(request)).ReplaceRootVolumeTask;
-    const fix = `if the instance is broken, terminate it: ${terminating(id)}`;
+    const task = runningTask ?? (await this.ec2.createReplaceRootVolumeTask(request)).ReplaceRootVolumeTask;
+    const fix = `if the instance is broken, terminate it: ${formatTerminateCommands(id)}`;
     await waitFor(`the new disk of ${id}; ${fix}`, 15, async () => {
-      const current = (await tasks()).find((one) => one.ReplaceRootVolumeTaskId === task?.ReplaceRootVolumeTaskId);
+      const current = (await tasks()).find((item) => item.ReplaceRootVolumeTaskId === task?.ReplaceRootVolumeTaskId);
       const state = current?.TaskState;
       if (state?.startsWith("fail")) throw new ExpectedError(`EC2 could not give ${id} a new disk; ${fix}`);
       return state === "succeeded";

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ExpectedError } from "../expected-error";
 
 /** The planned steps of a command, with the text that is shown before and after they run. */
-export interface Procedure {
+export interface IncidentProcedure {
   /** The paragraphs that describe the situation to the user, who decides whether to run the steps. */
   readonly situation: readonly string[];
   readonly steps: readonly ProcedureStep[];
@@ -22,7 +22,7 @@ export interface ProcedureStep {
    * Runs the step. The callback reports a part of it that failed: the remaining work continues, and the command exits
    * with 1.
    */
-  readonly run: (miss: (problem: string) => void) => Promise<unknown>;
+  readonly run: (reportFailure: (problem: string) => void) => Promise<unknown>;
   /** Whether the later steps still run if this step fails. */
   readonly isIndependent?: true;
   /** Whether the step runs a program that writes to the terminal. The elapsed seconds are then not displayed. */
@@ -36,15 +36,15 @@ export interface ProcedureStep {
 export async function waitFor<T>(
   what: string,
   minutes: number,
-  answer: () => Promise<T | undefined | false>,
-  longestPause = 10_000,
+  poll: () => Promise<T | undefined | false>,
+  maxPauseMilliseconds = 10_000,
 ): Promise<T> {
   const start = Date.now();
   for (;;) {
-    const found = await answer();
-    if (found !== undefined && found !== false) return found;
+    const result = await poll();
+    if (result !== undefined && result !== false) return result;
     const waited = Date.now() - start;
     if (waited > minutes * 60_000) throw new ExpectedError(`waited ${Math.round(waited / 1000)} s for ${what}`);
-    await sleep(Math.min(longestPause, 100 + waited / 20));
+    await sleep(Math.min(maxPauseMilliseconds, 100 + waited / 20));
   }
 }

@@ -3,19 +3,19 @@
  * would not work, because a new node needs a write to register. Deleting objects would not work either, because
  * Kubernetes needs a write to compact their history.
  */
-import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
+import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import { getEtcdQuotaGiB } from "../../model/nodes";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import { readQuota, setQuota } from "../reconcile/etcd-quota";
-import { isHealthy } from "../reconcile/healing-decision";
+import { readEtcdQuotaBytes, setEtcdQuotaInConfiguration } from "../reconcile/etcd-quota";
+import { isEtcdMemberHealthy } from "../reconcile/healing-decision";
 import { pauseHealing } from "../reconcile/healing-journal";
-import type { Observation } from "../reconcile/observation";
-import { observe } from "../reconcile/observe";
-import { Machines } from "./machines";
-import { type Procedure, waitFor } from "./procedure";
+import type { ControlPlaneObservation } from "../reconcile/observation";
+import { observeControlPlane } from "../reconcile/observe";
+import type { RunningEnvironment } from "../running-environment";
+import { NodeInstanceManager } from "./machines";
+import { type IncidentProcedure, waitFor } from "./procedure";
 
 const GIB = 2 ** 30;
 /**
@@ -24,9 +24,9 @@ const GIB = 2 ** 30;
  */
 const HEADROOM_GIB = 0.5;
 
-export async function planQuotaRaise(deployed: Deployed): Promise<Procedure> {
+export async function planEtcdQuotaRaise(deployed: RunningEnvironment): Promise<IncidentProcedure> {
   const gib = getEtcdQuotaGiB(deployed.config) + HEADROOM_GIB;
-  checkQuotaRaise(await observe(await deployed.session()), gib * GIB);
+  requireSafeQuotaRaise(await observeControlPlane(await deployed.session()), gib * GIB);
   const nodes = deployed.target.controlPlanes;
   return {
     situation: [
@@ -38,21 +38,21 @@ export async function planQuotaRaise(deployed: Deployed): Promise<Procedure> {
         text: `Reboot control plane node ${node.identity} with the new quota`,
         run: () => raiseOnNode(deployed, node, gib * GIB),
       })),
-      { text: "Disarm the NOSPACE alarm, and wait for the API", run: () => disarm(deployed, gib * GIB) },
+      { text: "Disarm the NOSPACE alarm, and wait for the API", run: () => disarmAlarms(deployed, gib * GIB) },
     ],
     afterwards: [`A new node gets the stack file's quota, so delete data or raise that now: ${FULL_ETCD_RUNBOOK}`],
   };
 }
 
 /** Throws an `ExpectedError` unless it is safe to reboot a member and to disarm etcd's alarms. */
-export function checkQuotaRaise(seen: Observation, bytes: number): void {
-  const problems = seen.nodes.flatMap((node) => {
+export function requireSafeQuotaRaise(observation: ControlPlaneObservation, bytes: number): void {
+  const problems = observation.nodes.flatMap((node) => {
     const name = `control plane node ${node.target.identity}`;
-    if (!isHealthy(node, seen))
-      return `${name} does not vote, so a reboot could lose the quorum; wait for it, or see ${spellDocs("docs/runbooks/lost-node.md")}`;
+    if (!isEtcdMemberHealthy(node, observation))
+      return `${name} does not vote, so a reboot could lose the quorum; wait for it, or see ${formatDocsPath("docs/runbooks/lost-node.md")}`;
     const other = node.etcd?.errors.find((error) => !error.includes("NOSPACE"));
     if (other !== undefined)
-      return `etcd on ${name} reports ${other.trim()}; see ${spellDocs("docs/runbooks/lost-node.md")}`;
+      return `etcd on ${name} reports ${other.trim()}; see ${formatDocsPath("docs/runbooks/lost-node.md")}`;
     if (Number(node.etcd?.dbSize) < bytes * 0.99) return [];
     return `etcd on ${name} already fills ${bytes / GIB} GiB; raise controlPlane.etcdQuotaGiB, or see ${FULL_ETCD_RUNBOOK}`;
   });
@@ -63,32 +63,32 @@ export function checkQuotaRaise(seen: Observation, bytes: number): void {
  * Reboots one control plane node with the new quota unless it already has it, and waits until all members are healthy.
  */
 async function raiseOnNode(
-  deployed: Deployed,
-  { address, identity }: ControlPlaneTarget,
+  deployed: RunningEnvironment,
+  { address, identity }: ControlPlaneNodeTarget,
   bytes: number,
 ): Promise<void> {
   const session = await deployed.session();
-  if ((await readQuota(session, address)) >= bytes) return;
+  if ((await readEtcdQuotaBytes(session, address)) >= bytes) return;
   await pauseHealing(session, "raise-quota");
-  const seen = await observe(session);
-  checkQuotaRaise(seen, bytes);
+  const observation = await observeControlPlane(session);
+  requireSafeQuotaRaise(observation, bytes);
   // The configuration is staged for the next boot, so that the node reports the new quota only when etcd runs with it.
   await session.withTalos(address, async (talos) =>
-    talos.stageConfiguration(setQuota(await talos.configuration(), bytes)),
+    talos.stageConfiguration(setEtcdQuotaInConfiguration(await talos.configuration(), bytes)),
   );
-  const id = seen.nodes.find(({ target }) => target.identity === identity)?.instance?.id ?? "";
-  await new Machines(deployed.config).ec2.rebootInstances({ InstanceIds: [id] });
+  const id = observation.nodes.find(({ target }) => target.identity === identity)?.instance?.id ?? "";
+  await new NodeInstanceManager(deployed.config).ec2.rebootInstances({ InstanceIds: [id] });
   await waitFor(`${identity} to vote with the new quota; read the console of ${id}`, 12, async () => {
-    if ((await readQuota(session, address).catch(() => 0)) < bytes) return false;
-    const now = await observe(session);
-    return now.nodes.every((node) => isHealthy(node, now));
+    if ((await readEtcdQuotaBytes(session, address).catch(() => 0)) < bytes) return false;
+    const now = await observeControlPlane(session);
+    return now.nodes.every((node) => isEtcdMemberHealthy(node, now));
   });
 }
 
-async function disarm(deployed: Deployed, bytes: number): Promise<void> {
+async function disarmAlarms(deployed: RunningEnvironment, bytes: number): Promise<void> {
   const session = await deployed.session();
-  const seen = await observe(session);
-  checkQuotaRaise(seen, bytes);
-  await session.withTalos(seen.nodes[0]?.target.address ?? "", (talos) => talos.disarmEtcd());
-  await waitFor(`an API server to be ready; run ${spellCommand("status")}`, 10, () => session.readyKubernetes());
+  const observation = await observeControlPlane(session);
+  requireSafeQuotaRaise(observation, bytes);
+  await session.withTalos(observation.nodes[0]?.target.address ?? "", (talos) => talos.disarmEtcd());
+  await waitFor(`an API server to be ready; run ${formatCliCommand("status")}`, 10, () => session.readyKubernetes());
 }

@@ -8,23 +8,29 @@
  * volume to its pod's node.
  */
 import { createHash } from "node:crypto";
-import { EBS_DRIVER } from "../../model/kubernetes/volume-classes";
-import { ask, type KubernetesApi } from "../kubernetes/api";
+import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
+import { type KubernetesApiConnection, sendKubernetesRequest } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
-import { ATTACHMENTS, type ClusterVolume, NODE_ID, type Storage, type VolumeAttachment } from "./rebuild-storage";
+import {
+  type ClusterStorageState,
+  type ClusterVolume,
+  CSI_NODE_ID_ANNOTATION,
+  VOLUME_ATTACHMENTS_API_PATH,
+  type VolumeAttachment,
+} from "./rebuild-storage";
 
 /** The finalizer that causes the external-attacher to detach the volume when its VolumeAttachment is deleted. */
-const FINALIZER = "external-attacher/ebs-csi-aws-com";
+const ATTACHER_FINALIZER = "external-attacher/ebs-csi-aws-com";
 /**
  * The annotation of a VolumeAttachment that exists only to be deleted. It lets the next run finish an interrupted
  * detachment.
  */
-const DETACH = "palisade/detach";
+const DETACH_ANNOTATION = "palisade/detach";
 
-type Host = Storage["hosts"][number];
+type Host = ClusterStorageState["hosts"][number];
 
 /** A difference between where a volume is attached and where Kubernetes expects it. */
-export type Mismatch =
+export type AttachmentMismatch =
   /**
    * A VolumeAttachment reports the volume as attached, but EC2 does not. `host` is undefined if the instance is gone.
    */
@@ -43,7 +49,7 @@ export type Mismatch =
  * Lists the attachment mismatches of one volume. The list is empty if Kubernetes and EC2 agree, and the volume is
  * attached to the nodes of its pods.
  */
-export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
+export function findAttachmentMismatches(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
   return [
     ...findUnexpectedInstances(volume, hosts),
     ...findStaleAttachments(volume, hosts),
@@ -57,17 +63,17 @@ function findHost(hosts: readonly Host[], node: string | undefined): Host | unde
 
 /** Returns the ID of the instance that a VolumeAttachment refers to, or an empty string if it is unknown. */
 function findInstanceId({ spec, metadata }: VolumeAttachment, hosts: readonly Host[]): string {
-  return findHost(hosts, spec.nodeName)?.id ?? metadata.annotations?.[NODE_ID] ?? "";
+  return findHost(hosts, spec.nodeName)?.id ?? metadata.annotations?.[CSI_NODE_ID_ANNOTATION] ?? "";
 }
 
 /** Finds the instances to which EC2 has attached the volume although Kubernetes doesn't expect it there. */
-function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
-  const mismatches: Mismatch[] = [];
+function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+  const mismatches: AttachmentMismatch[] = [];
   for (const instance of volume.instances) {
     const host = hosts.find(({ id }) => id === instance);
-    const attachment = volume.attachments.find((one) => findInstanceId(one, hosts) === instance);
+    const attachment = volume.attachments.find((candidate) => findInstanceId(candidate, hosts) === instance);
     if (volume.pods.some(({ spec }) => spec.nodeName === host?.node)) continue;
-    if (attachment !== undefined && attachment.metadata.annotations?.[DETACH] === undefined) continue;
+    if (attachment !== undefined && attachment.metadata.annotations?.[DETACH_ANNOTATION] === undefined) continue;
     if (host === undefined || host.isIsolated) {
       if (volume.pods.length > 0) mismatches.push({ kind: "held", instance });
     } else if (attachment?.metadata.deletionTimestamp === undefined)
@@ -77,13 +83,13 @@ function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]):
 }
 
 /** Finds the VolumeAttachments that are still being deleted, or that report an attachment that EC2 doesn't have. */
-function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
-  const mismatches: Mismatch[] = [];
+function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+  const mismatches: AttachmentMismatch[] = [];
   for (const attachment of volume.attachments) {
     const { metadata, spec, status } = attachment;
     const instance = findInstanceId(attachment, hosts);
     if (metadata.deletionTimestamp !== undefined) {
-      const reason = `is not yet detached from ${spec.nodeName}${quote(status?.detachError)}`;
+      const reason = `is not yet detached from ${spec.nodeName}${formatErrorSuffix(status?.detachError)}`;
       mismatches.push({ kind: "pending", reason });
     } else if (status?.attached === true && !volume.instances.includes(instance)) {
       const host = hosts.find(({ id }) => id === instance);
@@ -97,23 +103,23 @@ function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): re
 }
 
 /** Finds the pods to whose nodes the volume is not attached yet. */
-function findPendingAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
-  const mismatches: Mismatch[] = [];
+function findPendingAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly AttachmentMismatch[] {
+  const mismatches: AttachmentMismatch[] = [];
   for (const { metadata, spec } of volume.pods) {
-    const { status } = volume.attachments.find((one) => one.spec.nodeName === spec.nodeName) ?? {};
+    const { status } = volume.attachments.find((candidate) => candidate.spec.nodeName === spec.nodeName) ?? {};
     if (status?.attached === true && volume.instances.includes(findHost(hosts, spec.nodeName)?.id ?? "")) continue;
     const reason = `is not yet attached to ${spec.nodeName}, the node of the pod ${metadata.name}`;
-    mismatches.push({ kind: "pending", reason: reason + quote(status?.attachError) });
+    mismatches.push({ kind: "pending", reason: reason + formatErrorSuffix(status?.attachError) });
   }
   return mismatches;
 }
 
-function quote(error: { readonly message?: string } | undefined): string {
+function formatErrorSuffix(error: { readonly message?: string } | undefined): string {
   return error?.message === undefined ? "" : ` (${error.message})`;
 }
 
 /** The mount points and the running pods of a node, as Talos reports them. */
-export interface NodeUse {
+export interface NodeMountsAndPods {
   readonly mounts: readonly string[];
   readonly pods: Awaited<ReturnType<TalosClient["pods"]>>;
 }
@@ -123,9 +129,13 @@ export interface NodeUse {
  * `volumesInUse` is not reliable for this, because a restarted kubelet omits what `volumesAttached` doesn't list
  * (`updateReconstructedFromNodeStatus` in its volume manager).
  */
-export function findUse(volume: ClusterVolume, { mounts, pods }: NodeUse, storage: Storage): string | undefined {
+export function explainVolumeInUse(
+  volume: ClusterVolume,
+  { mounts, pods }: NodeMountsAndPods,
+  storage: ClusterStorageState,
+): string | undefined {
   const isMount = (path: string): boolean => {
-    if (path.endsWith(`/${EBS_DRIVER}/${hash(volume.id)}/globalmount`)) return true;
+    if (path.endsWith(`/${EBS_CSI_DRIVER_NAME}/${sha256Hex(volume.id)}/globalmount`)) return true;
     if (path.endsWith(`/kubernetes.io~csi/${volume.persistentVolume}/mount`)) return true;
     // The path of a raw block volume contains only its PersistentVolume's name, so an unknown name may belong to this
     // volume.
@@ -143,9 +153,15 @@ export function findUse(volume: ClusterVolume, { mounts, pods }: NodeUse, storag
 }
 
 /** Deletes a VolumeAttachment. A precondition on its UID protects a later VolumeAttachment with the same name. */
-export async function deleteAttachment(api: KubernetesApi, { metadata }: VolumeAttachment): Promise<void> {
+export async function deleteVolumeAttachment(
+  api: KubernetesApiConnection,
+  { metadata }: VolumeAttachment,
+): Promise<void> {
   const content = { preconditions: { uid: metadata.uid } };
-  const { status } = await ask(api, "DELETE", `${ATTACHMENTS}/${metadata.name}`, { type: "application/json", content });
+  const { status } = await sendKubernetesRequest(api, "DELETE", `${VOLUME_ATTACHMENTS_API_PATH}/${metadata.name}`, {
+    type: "application/json",
+    content,
+  });
   if (status >= 300 && status !== 404 && status !== 409)
     throw new Error(`deleting the VolumeAttachment ${metadata.name} failed with status ${status}`);
 }
@@ -155,25 +171,35 @@ export async function deleteAttachment(api: KubernetesApi, { metadata }: VolumeA
  * VolumeAttachment and deleting it. It gets the name that Kubernetes would choose (`getAttachmentName`), so nothing
  * happens if a pod has just requested the volume on that node.
  */
-export async function detachVolume(api: KubernetesApi, id: string, node: string, instance: string): Promise<void> {
+export async function detachVolume(
+  api: KubernetesApiConnection,
+  id: string,
+  node: string,
+  instance: string,
+): Promise<void> {
   const content = {
     metadata: {
-      name: `csi-${hash(id + EBS_DRIVER + node)}`,
-      annotations: { [NODE_ID]: instance, [DETACH]: "true" },
-      finalizers: [FINALIZER],
+      name: `csi-${sha256Hex(id + EBS_CSI_DRIVER_NAME + node)}`,
+      annotations: { [CSI_NODE_ID_ANNOTATION]: instance, [DETACH_ANNOTATION]: "true" },
+      finalizers: [ATTACHER_FINALIZER],
     },
     spec: {
-      attacher: EBS_DRIVER,
+      attacher: EBS_CSI_DRIVER_NAME,
       nodeName: node,
-      source: { inlineVolumeSpec: { accessModes: ["ReadWriteOnce"], csi: { driver: EBS_DRIVER, volumeHandle: id } } },
+      source: {
+        inlineVolumeSpec: { accessModes: ["ReadWriteOnce"], csi: { driver: EBS_CSI_DRIVER_NAME, volumeHandle: id } },
+      },
     },
   };
-  const { status, text } = await ask(api, "POST", ATTACHMENTS, { type: "application/json", content });
+  const { status, text } = await sendKubernetesRequest(api, "POST", VOLUME_ATTACHMENTS_API_PATH, {
+    type: "application/json",
+    content,
+  });
   if (status === 409) return;
   if (status >= 300) throw new Error(`creating a VolumeAttachment failed with status ${status}`);
-  await deleteAttachment(api, JSON.parse(text) as VolumeAttachment);
+  await deleteVolumeAttachment(api, JSON.parse(text) as VolumeAttachment);
 }
 
-function hash(text: string): string {
+function sha256Hex(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }

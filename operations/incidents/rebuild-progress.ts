@@ -3,10 +3,10 @@
  * nor the same workstation.
  */
 import type { Instance } from "@aws-sdk/client-ec2";
-import { tagOf } from "../aws-call";
-import type { Machines } from "./machines";
+import { getEc2Tag } from "../aws-call";
+import type { NodeInstanceManager } from "./machines";
 
-const TAG = "palisade:rebuild";
+const PROGRESS_TAG = "palisade:rebuild";
 /**
  * How long a progress record stays valid. It expires so that an abandoned rebuild does not choose the backup for a
  * later incident.
@@ -28,7 +28,7 @@ const WIPE_MILLISECONDS = 20 * 60_000;
  */
 const STAGES = ["chosen", "wiping", "wiped", "started"] as const;
 
-export interface Progress {
+export interface RebuildProgress {
   readonly at: Date;
   readonly stage: (typeof STAGES)[number];
   /** The ID of the backup that is being restored. */
@@ -38,41 +38,45 @@ export interface Progress {
 /**
  * Returns the newest progress record of the control plane instances, or undefined if there is none or it has expired.
  */
-export async function readProgress(machines: Machines): Promise<Progress | undefined> {
-  const values = (await listControlPlanes(machines)).map((instance) => tagOf(instance, TAG) ?? "");
+export async function readRebuildProgress(machines: NodeInstanceManager): Promise<RebuildProgress | undefined> {
+  const values = (await listControlPlanes(machines)).map((instance) => getEc2Tag(instance, PROGRESS_TAG) ?? "");
   const [time = "", word, backup] = values.toSorted().at(-1)?.split(" ") ?? [];
   const at = new Date(time);
-  const stage = STAGES.find((one) => one === word);
+  const stage = STAGES.find((candidate) => candidate === word);
   const isRecent = Date.now() - at.getTime() < VALID_MILLISECONDS;
   return isRecent && stage !== undefined && backup !== undefined ? { at, stage, backup } : undefined;
 }
 
 /** Checks whether an instance has a rebuild progress record that has not expired. */
-export function isRebuilding(instance: Instance): boolean {
-  const [time = ""] = tagOf(instance, TAG)?.split(" ") ?? [];
+export function hasUnfinishedRebuild(instance: Instance): boolean {
+  const [time = ""] = getEc2Tag(instance, PROGRESS_TAG)?.split(" ") ?? [];
   return Date.now() - Date.parse(time) < VALID_MILLISECONDS;
 }
 
 /** Checks whether a rebuild has recently begun to replace the disks, according to the instance's progress record. */
-export function isWiping(instance: Instance): boolean {
-  const [time = "", stage] = tagOf(instance, TAG)?.split(" ") ?? [];
+export function isDiskWipeInProgress(instance: Instance): boolean {
+  const [time = "", stage] = getEc2Tag(instance, PROGRESS_TAG)?.split(" ") ?? [];
   return stage === "wiping" && Date.now() - Date.parse(time) < WIPE_MILLISECONDS;
 }
 
-export async function recordProgress(machines: Machines, stage: Progress["stage"], backup: string): Promise<void> {
+export async function recordRebuildProgress(
+  machines: NodeInstanceManager,
+  stage: RebuildProgress["stage"],
+  backup: string,
+): Promise<void> {
   const Value = `${new Date().toISOString()} ${stage} ${backup}`;
-  await machines.ec2.createTags({ Resources: await listIds(machines), Tags: [{ Key: TAG, Value }] });
+  await machines.ec2.createTags({ Resources: await listIds(machines), Tags: [{ Key: PROGRESS_TAG, Value }] });
 }
 
-export async function clearProgress(machines: Machines): Promise<void> {
-  await machines.ec2.deleteTags({ Resources: await listIds(machines), Tags: [{ Key: TAG }] });
+export async function clearRebuildProgress(machines: NodeInstanceManager): Promise<void> {
+  await machines.ec2.deleteTags({ Resources: await listIds(machines), Tags: [{ Key: PROGRESS_TAG }] });
 }
 
-async function listIds(machines: Machines): Promise<string[]> {
+async function listIds(machines: NodeInstanceManager): Promise<string[]> {
   return (await listControlPlanes(machines)).flatMap(({ InstanceId }) => InstanceId ?? []);
 }
 
-async function listControlPlanes(machines: Machines): Promise<readonly Instance[]> {
+async function listControlPlanes(machines: NodeInstanceManager): Promise<readonly Instance[]> {
   const { Reservations = [] } = await machines.ec2.describeInstances(
     machines.own({
       "tag:palisade:role": "control-plane",

@@ -5,33 +5,33 @@
 
 import { status } from "@grpc/grpc-js";
 import type { StackConfig } from "../../config/schema/schema";
-import { minorOf } from "../../model/control-plane/cluster-target";
-import type { Bytes } from "../../pki/age-stream";
-import { spellDocs } from "../../policy/spelling";
-import type { Source } from "../backup/source";
-import { EtcdDatabase, META_BYTES } from "../etcd/database";
+import { getMinorVersion } from "../../model/control-plane/cluster-target";
+import type { ByteStream } from "../../pki/age-stream";
+import { formatDocsPath } from "../../policy/spelling";
+import type { AuthenticatedBackup } from "../backup/source";
+import { EtcdDatabase, META_PAGES_BYTES } from "../etcd/database";
 import { isEncryptedWith } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
 import type { NodeObservation } from "../reconcile/observation";
-import type { Session } from "../reconcile/session";
-import { codeOf } from "../talos/client";
-import { isServing, type Snapshot } from "./rebuild-source";
+import type { ClusterSession } from "../reconcile/session";
+import { getGrpcStatusCode } from "../talos/client";
+import { canServeSnapshot, type RestorableSnapshot } from "./rebuild-source";
 
 /**
  * The ID prefix of a snapshot that is in no bucket. The rest of the ID comes from the snapshot's digest, so the ID is
  * the same on every machine.
  */
-export const FILE_PREFIX = "file-";
+export const FILE_SNAPSHOT_ID_PREFIX = "file-";
 
-const DATABASE = "/var/lib/etcd/member/snap/db";
-const ROOT_CA = "/registry/configmaps/kube-system/kube-root-ca.crt";
-const TOKENS = "/registry/secrets/kube-system/bootstrap-token-";
-const API_SERVER = "/registry/pods/kube-system/kube-apiserver-";
+const ETCD_DATABASE_PATH = "/var/lib/etcd/member/snap/db";
+const ROOT_CA_KEY = "/registry/configmaps/kube-system/kube-root-ca.crt";
+const BOOTSTRAP_TOKEN_KEY_PREFIX = "/registry/secrets/kube-system/bootstrap-token-";
+const API_SERVER_POD_KEY_PREFIX = "/registry/pods/kube-system/kube-apiserver-";
 
 /**
  * Returns the snapshot of a backup in the form that a rebuild restores. Nothing is downloaded until `read` is called.
  */
-export function describeBackup({ store, backup, manifest, decrypter }: Source): Snapshot {
+export function toRestorableSnapshot({ store, backup, manifest, decrypter }: AuthenticatedBackup): RestorableSnapshot {
   return {
     id: backup.id,
     title: `backup ${backup.id} in ${store.bucket}`,
@@ -46,85 +46,97 @@ export function describeBackup({ store, backup, manifest, decrypter }: Source): 
  * Checks that a backup fits this cluster and that the age identity can decrypt it. It does not download the entire
  * snapshot, which can take minutes.
  */
-export async function checkBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
+export async function checkBackupWithoutDownload(
+  config: StackConfig,
+  cluster: string,
+  source: AuthenticatedBackup,
+): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
   await source.store.tryIdentity(source.backup, source.decrypter);
 }
 
 /** Checks that a backup fits this cluster, and downloads its snapshot to verify the checksum. */
-export async function verifyBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
+export async function downloadAndVerifyBackup(
+  config: StackConfig,
+  cluster: string,
+  source: AuthenticatedBackup,
+): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
-  await ReadableStream.from(describeBackup(source).read()).pipeTo(new WritableStream());
+  await ReadableStream.from(toRestorableSnapshot(source).read()).pipeTo(new WritableStream());
 }
 
 /**
  * Opens an etcd snapshot file, and checks that it fits this cluster. A file has no manifest, so the cluster and the
  * Kubernetes version are derived from its objects. `kubernetesCa` is the cluster's CA certificate.
  */
-export async function openFile(
+export async function openSnapshotFile(
   config: StackConfig,
-  authority: string,
+  kubernetesCa: string,
   name: string,
-  content: Bytes,
+  content: ByteStream,
   secretboxKeys: readonly string[] = [],
-): Promise<Snapshot> {
+): Promise<RestorableSnapshot> {
   const database = await EtcdDatabase.open(content);
   const values = await database.readValues(
-    (key) => key === ROOT_CA || key.startsWith(API_SERVER) || key.startsWith(TOKENS),
+    (key) =>
+      key === ROOT_CA_KEY || key.startsWith(API_SERVER_POD_KEY_PREFIX) || key.startsWith(BOOTSTRAP_TOKEN_KEY_PREFIX),
   );
   const compact = (text: unknown): string => String(text).replaceAll(/\s/g, "");
   const versions = [...values.values()].flatMap(
     (value) => /kube-apiserver:v(\d+\.\d+\.\d+)/.exec(String(value))?.[1] ?? [],
   );
-  const [newest = config.kubernetes.version] = versions.toSorted((a, b) => minorOf(b) - minorOf(a));
+  const [newest = config.kubernetes.version] = versions.toSorted((a, b) => getMinorVersion(b) - getMinorVersion(a));
   // The encryption keys of Secrets also identify the cluster, because a file from before a rotation or renewal has
   // another CA certificate.
-  const isOwn =
-    compact(values.get(ROOT_CA)).includes(compact(authority)) ||
+  const isFromThisCluster =
+    compact(values.get(ROOT_CA_KEY)).includes(compact(kubernetesCa)) ||
     [...values.values()].some((value) => isEncryptedWith(value, secretboxKeys));
-  rejectUnusable(config, name, isOwn, newest);
-  return await describeDatabase(database, `file ${name}`);
+  rejectUnusable(config, name, isFromThisCluster, newest);
+  return await databaseToSnapshot(database, `file ${name}`);
 }
 
 /**
  * Copies a node's etcd data to this process. A member that restarts without a quorum serves no snapshot, so in that
  * case its database file is read through Talos.
  */
-export async function copyData(session: Session, node: NodeObservation): Promise<Snapshot> {
+export async function copyNodeEtcdData(session: ClusterSession, node: NodeObservation): Promise<RestorableSnapshot> {
   const title = `data of control plane node ${node.target.identity}`;
   session.log({ step: "look", what: `copying the ${title}` });
   const database = await session.withTalos(node.target.address, (talos) =>
-    EtcdDatabase.open(isServing(node) ? talos.downloadSnapshot() : talos.readFile(DATABASE)),
+    EtcdDatabase.open(canServeSnapshot(node) ? talos.downloadSnapshot() : talos.readFile(ETCD_DATABASE_PATH)),
   );
   await database.readValues(() => false);
-  return await describeDatabase(database, title);
+  return await databaseToSnapshot(database, title);
 }
 
 /**
  * Returns the header of a node's etcd database file, which changes with every transaction. Returns undefined if the
  * node has no database.
  */
-export function readStamp(session: Session, { target, isReadyForEtcd }: NodeObservation): Promise<string | undefined> {
+export function readEtcdDatabaseHeader(
+  session: ClusterSession,
+  { target, isReadyForEtcd }: NodeObservation,
+): Promise<string | undefined> {
   return session.withTalos(target.address, async (talos) => {
     let head = Buffer.alloc(0);
     try {
-      for await (const chunk of talos.readFile(DATABASE)) {
+      for await (const chunk of talos.readFile(ETCD_DATABASE_PATH)) {
         head = Buffer.concat([head, chunk]);
-        if (head.length >= META_BYTES) break;
+        if (head.length >= META_PAGES_BYTES) break;
       }
     } catch (error) {
       // A missing file means no data only once the node is ready for etcd. Earlier in the boot, the file's volume isn't
       // mounted yet.
-      if (isReadyForEtcd && codeOf(error) === status.NOT_FOUND) return undefined;
+      if (isReadyForEtcd && getGrpcStatusCode(error) === status.NOT_FOUND) return undefined;
       throw error;
     }
-    return head.toString("base64", 0, META_BYTES);
+    return head.toString("base64", 0, META_PAGES_BYTES);
   });
 }
 
-async function describeDatabase(database: EtcdDatabase, title: string): Promise<Snapshot> {
+async function databaseToSnapshot(database: EtcdDatabase, title: string): Promise<RestorableSnapshot> {
   return {
-    id: FILE_PREFIX + database.sha256.slice(0, 16),
+    id: FILE_SNAPSHOT_ID_PREFIX + database.sha256.slice(0, 16),
     title,
     bytes: database.bytes,
     raftIndex: await database.readRaftIndex(),
@@ -136,13 +148,13 @@ async function describeDatabase(database: EtcdDatabase, title: string): Promise<
  * Throws unless the snapshot is from this cluster, and from the configured minor version of Kubernetes or the one
  * before.
  */
-function rejectUnusable(config: StackConfig, name: string, isOwn: boolean, kubernetes: string): void {
-  if (!isOwn) {
+function rejectUnusable(config: StackConfig, name: string, isFromThisCluster: boolean, kubernetes: string): void {
+  if (!isFromThisCluster) {
     throw new ExpectedError(
-      `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; move its applications with failover instead (${spellDocs("docs/runbooks/new-cluster.md")})`,
+      `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; move its applications with failover instead (${formatDocsPath("docs/runbooks/new-cluster.md")})`,
     );
   }
-  const minorVersionsBehind = minorOf(config.kubernetes.version) - minorOf(kubernetes);
+  const minorVersionsBehind = getMinorVersion(config.kubernetes.version) - getMinorVersion(kubernetes);
   if (minorVersionsBehind !== 0 && minorVersionsBehind !== 1) {
     throw new ExpectedError(
       `${name}: is from Kubernetes ${kubernetes}, which cannot be restored to ${config.kubernetes.version}; use another backup, or an environment with that version`,

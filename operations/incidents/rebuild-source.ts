@@ -2,15 +2,15 @@
  * Decides which data a rebuild restores: a backup, or the data of an etcd member that has survived the loss of the
  * quorum.
  */
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 import { NoBackupError } from "../backup/source";
 import { ExpectedError } from "../expected-error";
-import type { NodeObservation, Observation } from "../reconcile/observation";
-import { messageOf } from "../step-error";
-import type { Progress } from "./rebuild-progress";
+import type { ControlPlaneObservation, NodeObservation } from "../reconcile/observation";
+import { formatErrorMessage } from "../step-error";
+import type { RebuildProgress } from "./rebuild-progress";
 
 /** The value of `--backup` that selects the data of a surviving etcd member. */
-export const SURVIVOR = "survivor";
+export const SURVIVOR_BACKUP_OPTION = "survivor";
 
 export interface RebuildOptions {
   /** The ID of the backup to restore, or "survivor" for the data of a surviving etcd member. */
@@ -24,7 +24,7 @@ export interface RebuildOptions {
 }
 
 /** A verified etcd snapshot that a rebuild can restore. */
-export interface Snapshot {
+export interface RestorableSnapshot {
   readonly id: string;
   /** The snapshot's name in messages, such as "file etcd.db". */
   readonly title: string;
@@ -32,35 +32,35 @@ export interface Snapshot {
   readonly taken?: Date;
   readonly bytes: number;
   readonly raftIndex: number;
-  read(): Bytes;
+  read(): ByteStream;
 }
 
 /** An etcd member that still has its data after the quorum was lost. */
-export interface Survivor {
+export interface SurvivingEtcdMember {
   readonly node: NodeObservation;
   readonly raftIndex: number;
   /** A copy of the member's database file, which is set if the member serves no snapshot. */
-  readonly copy?: Snapshot;
+  readonly copy?: RestorableSnapshot;
 }
 
 /**
  * A function that returns the newest undamaged backup, or throws a `NoBackupError`. With `id`, it considers only that
  * backup or file, and any backups that were taken after `since`.
  */
-export type LoadBackup = (id?: string, since?: Date) => Promise<Snapshot>;
+export type BackupLoader = (id?: string, since?: Date) => Promise<RestorableSnapshot>;
 
 /** The functions with which a rebuild reads backups. */
-export interface Backups {
-  readonly load: LoadBackup;
+export interface BackupReader {
+  readonly load: BackupLoader;
   /**
    * Returns the metadata of the newest authentic manifest, without verifying its snapshot. Throws a `NoBackupError` if
    * there is none.
    */
-  describeNewest(): Promise<Pick<Snapshot, "id" | "taken" | "raftIndex">>;
+  describeNewest(): Promise<Pick<RestorableSnapshot, "id" | "taken" | "raftIndex">>;
 }
 
 /** Checks whether a node's etcd member can serve a snapshot. It must be running, and not be a learner. */
-export function isServing({ etcd }: NodeObservation): boolean {
+export function canServeSnapshot({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
 }
 
@@ -73,39 +73,39 @@ export function getRaftIndex(node: NodeObservation | undefined): number {
  * Returns the node with the highest Raft index among those that can serve a snapshot, or undefined if etcd has a
  * quorum.
  */
-export function findSurvivor({ nodes, members }: Observation): NodeObservation | undefined {
+export function findSurvivingMember({ nodes, members }: ControlPlaneObservation): NodeObservation | undefined {
   if (members !== undefined) return undefined;
-  return nodes.filter(isServing).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
+  return nodes.filter(canServeSnapshot).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
 }
 
 /** Returns the backup that a rebuild restores, or undefined if it restores the surviving member's data. */
-export async function chooseSource(
-  { load, describeNewest }: Backups,
-  survivor: Survivor | undefined,
+export async function chooseRebuildSnapshot(
+  { load, describeNewest }: BackupReader,
+  survivor: SurvivingEtcdMember | undefined,
   { backup, from, region, secondAccount, before }: RebuildOptions,
-  progress: Progress | undefined,
-): Promise<Snapshot | undefined> {
+  progress: RebuildProgress | undefined,
+): Promise<RestorableSnapshot | undefined> {
   // After an interrupted wipe, the recorded backup is restored. Data that is left on the nodes is unwanted, or older
   // than that of the member that was saved.
   if (progress?.stage === "wiping" || progress?.stage === "wiped") return await load(progress.backup);
-  if (backup !== undefined && backup !== SURVIVOR) return await load(backup);
-  const restored = progress?.stage === "started" ? progress.at : undefined;
-  if (backup === SURVIVOR) {
+  if (backup !== undefined && backup !== SURVIVOR_BACKUP_OPTION) return await load(backup);
+  const restoredAt = progress?.stage === "started" ? progress.at : undefined;
+  if (backup === SURVIVOR_BACKUP_OPTION) {
     if (survivor !== undefined) return undefined;
-    if (restored === undefined)
+    if (restoredAt === undefined)
       throw new ExpectedError(
-        `--backup ${SURVIVOR}: no etcd member has outlived a lost quorum; name a backup, or omit the option`,
+        `--backup ${SURVIVOR_BACKUP_OPTION}: no etcd member has outlived a lost quorum; name a backup, or omit the option`,
       );
   }
   const hasBackupOptions = (from ?? region ?? secondAccount ?? before) !== undefined;
   if (survivor === undefined || hasBackupOptions)
-    return await load(progress?.backup, before === undefined ? restored : undefined);
+    return await load(progress?.backup, before === undefined ? restoredAt : undefined);
 
   const name = `control plane node ${survivor.node.target.identity}`;
   const explain = (error: unknown): undefined => {
     if (error instanceof NoBackupError) return undefined;
     throw new ExpectedError(
-      `${messageOf(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVOR}`,
+      `${formatErrorMessage(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVOR_BACKUP_OPTION}`,
     );
   };
   const described = await describeNewest().catch(explain);
@@ -114,8 +114,8 @@ export async function chooseSource(
   if (newest === undefined || survivor.raftIndex >= newest.raftIndex) return undefined;
   // The survivor wins over a backup from before the last restore. A restore resets the Raft index, so a lower index
   // doesn't prove older data.
-  if (restored !== undefined && newest.taken !== undefined && newest.taken < restored) return undefined;
+  if (restoredAt !== undefined && newest.taken !== undefined && newest.taken < restoredAt) return undefined;
   throw new ExpectedError(
-    `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVOR} or --backup ${newest.id}`,
+    `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVOR_BACKUP_OPTION} or --backup ${newest.id}`,
   );
 }

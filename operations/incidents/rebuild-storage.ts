@@ -1,21 +1,27 @@
 /** Reads what Kubernetes and EC2 each record about the EBS volumes of a cluster. */
 import { paginateDescribeVolumes, type Volume } from "@aws-sdk/client-ec2";
-import { EBS_DRIVER } from "../../model/kubernetes/volume-classes";
-import { clusterTags } from "../../model/names";
-import { collect, tagOf } from "../aws-call";
-import { addressOfNode, allNodes, type KubernetesApi, type KubernetesNode, list } from "../kubernetes/api";
-import { listPods, type Pod } from "../kubernetes/pods";
-import { VOLUMES } from "../volumes/binding";
-import type { PersistentVolume } from "../volumes/claims";
-import { readOrigin } from "../volumes/sources";
-import type { Machine, Machines } from "./machines";
+import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
+import { getClusterTags } from "../../model/names";
+import { collectPageItems, getEc2Tag } from "../aws-call";
+import {
+  getNodeInternalIp,
+  type KubernetesApiConnection,
+  type KubernetesNode,
+  listKubernetesNodes,
+  listKubernetesObjects,
+} from "../kubernetes/api";
+import { listUnfinishedPods, type Pod } from "../kubernetes/pods";
+import { PERSISTENT_VOLUMES_API_PATH } from "../volumes/binding";
+import type { PersistentVolume } from "../volumes/pvcs";
+import { readPvcOriginTags } from "../volumes/sources";
+import type { NodeInstance, NodeInstanceManager } from "./machines";
 
-export const ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments";
+export const VOLUME_ATTACHMENTS_API_PATH = "/apis/storage.k8s.io/v1/volumeattachments";
 /**
  * The annotation of a VolumeAttachment in which the external-attacher records the instance's ID before it attaches the
  * volume.
  */
-export const NODE_ID = "csi.alpha.kubernetes.io/node-id";
+export const CSI_NODE_ID_ANNOTATION = "csi.alpha.kubernetes.io/node-id";
 
 export interface VolumeAttachment {
   readonly metadata: {
@@ -59,10 +65,10 @@ export interface ClusterVolume {
 }
 
 /** The volumes, instances and pods of a cluster at one moment. */
-export interface Storage {
+export interface ClusterStorageState {
   readonly volumes: readonly ClusterVolume[];
   /** The cluster's EC2 instances, each with the name of its Node if it has registered. */
-  readonly hosts: readonly (Machine & { readonly node: string | undefined })[];
+  readonly hosts: readonly (NodeInstance & { readonly node: string | undefined })[];
   readonly pods: readonly Pod[];
   /** The volume handles of all CSI drivers, keyed by the name of their PersistentVolume. */
   readonly handles: ReadonlyMap<string, string | undefined>;
@@ -72,33 +78,39 @@ export interface Storage {
  * Checks whether a Kubernetes Node belongs to an EC2 instance. It compares addresses if the Node has no provider ID,
  * which is the case until the cloud controller has initialized it.
  */
-export function isNodeOf(node: KubernetesNode, { id, address }: Machine): boolean {
-  return node.spec?.providerID?.endsWith(`/${id}`) ?? addressOfNode(node) === address;
+export function isNodeOfInstance(node: KubernetesNode, { id, address }: NodeInstance): boolean {
+  return node.spec?.providerID?.endsWith(`/${id}`) ?? getNodeInternalIp(node) === address;
 }
 
 /** Reads the cluster's volumes, attachments, nodes and pods from Kubernetes and EC2, and matches them up. */
-export async function readStorage(api: KubernetesApi, machines: Machines): Promise<Storage> {
-  const persistentVolumes = await list<PersistentVolume>(api, VOLUMES);
-  const attachments = await list<VolumeAttachment>(api, ATTACHMENTS);
-  const nodes = await allNodes(api);
+export async function readClusterStorageState(
+  api: KubernetesApiConnection,
+  machines: NodeInstanceManager,
+): Promise<ClusterStorageState> {
+  const persistentVolumes = await listKubernetesObjects<PersistentVolume>(api, PERSISTENT_VOLUMES_API_PATH);
+  const attachments = await listKubernetesObjects<VolumeAttachment>(api, VOLUME_ATTACHMENTS_API_PATH);
+  const nodes = await listKubernetesNodes(api);
   const pods: Pod[] = [];
-  for await (const pod of listPods(api)) pods.push(pod);
+  for await (const pod of listUnfinishedPods(api)) pods.push(pod);
   // The request has no filter, because a statically provisioned volume lacks the cluster's tags.
-  const existing = await collect(paginateDescribeVolumes({ client: machines.ec2 }, {}), (page) => page.Volumes);
+  const existing = await collectPageItems(
+    paginateDescribeVolumes({ client: machines.ec2 }, {}),
+    (page) => page.Volumes,
+  );
   const hosts = (await machines.all()).map((machine) => ({
     ...machine,
-    node: nodes.find((node) => isNodeOf(node, machine))?.metadata.name,
+    node: nodes.find((node) => isNodeOfInstance(node, machine))?.metadata.name,
   }));
 
   const handles = new Map(persistentVolumes.map(({ metadata, spec }) => [metadata.name, spec.csi?.volumeHandle]));
   const byId = new Map(existing.map((volume) => [volume.VolumeId, volume]));
   const isOwn = (volume: Volume): boolean =>
-    Object.entries(clusterTags(machines.config)).every(([key, value]) => tagOf(volume, key) === value);
+    Object.entries(getClusterTags(machines.config)).every(([key, value]) => getEc2Tag(volume, key) === value);
   const classify = (volume: Volume | undefined): ClusterVolume["kind"] => {
     if (volume === undefined) return "missing";
     return !isOwn(volume) && hasOwner(volume) ? "foreign" : "known";
   };
-  const locate = (id: string): Pick<ClusterVolume, "id" | "instances" | "attachments"> => ({
+  const describeAttachments = (id: string): Pick<ClusterVolume, "id" | "instances" | "attachments"> => ({
     id,
     instances: (byId.get(id)?.Attachments ?? []).flatMap(({ State, InstanceId = "" }) =>
       State === "detached" ? [] : InstanceId,
@@ -109,28 +121,28 @@ export async function readStorage(api: KubernetesApi, machines: Machines): Promi
     ),
   });
   const known = persistentVolumes.flatMap(({ metadata, spec: { csi, claimRef }, status }): ClusterVolume[] => {
-    if (csi?.driver !== EBS_DRIVER) return [];
+    if (csi?.driver !== EBS_CSI_DRIVER_NAME) return [];
     const kind = classify(byId.get(csi.volumeHandle));
     const isBound = status?.phase === "Bound";
     const pvc = claimRef && `${claimRef.namespace}/${claimRef.name}`;
     return [
       {
-        ...locate(csi.volumeHandle),
+        ...describeAttachments(csi.volumeHandle),
         kind,
         pvc,
         isBound,
         persistentVolume: metadata.name,
-        pods: isBound ? pods.filter((pod) => listClaims(pod).some((claim) => claim === pvc)) : [],
+        pods: isBound ? pods.filter((pod) => listPodPvcs(pod).some((claim) => claim === pvc)) : [],
       },
     ];
   });
   const orphans = existing
-    .filter((volume) => isOwn(volume) && tagOf(volume, "ebs.csi.aws.com/cluster") !== undefined)
+    .filter((volume) => isOwn(volume) && getEc2Tag(volume, "ebs.csi.aws.com/cluster") !== undefined)
     .filter(({ VolumeId }) => !known.some(({ id }) => id === VolumeId))
     .map(
       (volume): ClusterVolume => ({
-        ...locate(volume.VolumeId ?? ""),
-        ...readOrigin(volume),
+        ...describeAttachments(volume.VolumeId ?? ""),
+        ...readPvcOriginTags(volume),
         kind: "orphaned",
         isBound: false,
         pods: [],
@@ -148,7 +160,7 @@ function hasOwner({ Tags = [] }: Volume): boolean {
  * Returns the PVCs that a scheduled pod needs, as "<namespace>/<name>". The PVC of an ephemeral volume is named after
  * the pod and the volume.
  */
-function listClaims({ metadata, spec: { nodeName, volumes = [] } }: Pod): readonly string[] {
+function listPodPvcs({ metadata, spec: { nodeName, volumes = [] } }: Pod): readonly string[] {
   if (nodeName === undefined) return [];
   return volumes
     .flatMap(({ name, persistentVolumeClaim, ephemeral }) =>

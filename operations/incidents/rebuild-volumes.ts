@@ -2,29 +2,29 @@
  * Repairs volume attachments after a rebuild, and reports what it can't repair. An etcd restore rolls back Kubernetes'
  * record of the volumes, but not EBS.
  */
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
-import { messageOf } from "../step-error";
-import { reasonOf } from "../talos/client";
-import { Machines, titleOf } from "./machines";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
+import type { RunningEnvironment } from "../running-environment";
+import { formatErrorMessage } from "../step-error";
+import { describeTalosError } from "../talos/client";
+import { formatNodeTitle, NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 import {
-  deleteAttachment,
+  type AttachmentMismatch,
+  deleteVolumeAttachment,
   detachVolume,
-  findMismatches,
-  findUse,
-  type Mismatch,
-  type NodeUse,
+  explainVolumeInUse,
+  findAttachmentMismatches,
+  type NodeMountsAndPods,
 } from "./rebuild-attachments";
-import { type ClusterVolume, readStorage, type Storage } from "./rebuild-storage";
+import { type ClusterStorageState, type ClusterVolume, readClusterStorageState } from "./rebuild-storage";
 
 /**
  * The time limit for repairing attachments. A node's new add-on pods must start before it can unmount a volume, and
  * Kubernetes retries with pauses of minutes.
  */
-const REPAIR_MILLISECONDS = 10 * 60_000;
-const ROUND_MILLISECONDS = 5_000;
-const RUNBOOK = spellDocs("docs/runbooks/lost-quorum.md#volumes");
+const REPAIR_TIMEOUT_MILLISECONDS = 10 * 60_000;
+const ROUND_INTERVAL_MILLISECONDS = 5_000;
+const RUNBOOK = formatDocsPath("docs/runbooks/lost-quorum.md#volumes");
 
 /** The reason why a volume isn't attached where it belongs, and the command that helps the user with it. */
 interface Obstacle {
@@ -36,9 +36,9 @@ interface Obstacle {
 }
 
 /** The state that one round of repairs works with. */
-interface Round {
-  readonly storage: Storage;
-  inspect(address: string): Promise<NodeUse>;
+interface RepairRound {
+  readonly storage: ClusterStorageState;
+  inspect(address: string): Promise<NodeMountsAndPods>;
 }
 
 /**
@@ -46,23 +46,23 @@ interface Round {
  * in the wrong place. A missing volume is no failure, because every volume is missing after a restore of another
  * environment's backup, which `from` names.
  */
-export async function repairVolumes(
-  deployed: Deployed,
-  miss: (problem: string) => void,
+export async function repairVolumeAttachments(
+  deployed: RunningEnvironment,
+  reportFailure: (problem: string) => void,
   from?: string,
 ): Promise<readonly string[]> {
-  const { volumes, obstacles } = await repairAttachments(deployed);
+  const { volumes, obstacles } = await repairInRounds(deployed);
   const stuck = volumes.flatMap((volume) => {
     const obstacle = obstacles.get(volume.id);
     if (obstacle === undefined) return [];
     // Each clause of the reason gets its own line, because indented lines aren't wrapped.
     const details = [...obstacle.reason.split(/(?<=,) (?=and |which |the node of )/), obstacle.command];
-    return [describe(volume), ...details.map((line) => `    ${line}`)];
+    return [formatVolumeLine(volume), ...details.map((line) => `    ${line}`)];
   });
   const missing = volumes.filter(({ kind }) => kind === "missing" || kind === "foreign");
   const orphans = volumes.filter(({ kind }) => kind === "orphaned");
   const advise = (volume: ClusterVolume): readonly string[] => [
-    describe(volume),
+    formatVolumeLine(volume),
     ...listRestoreCommands(deployed.config.environment, volume, volumes, from).map((command) => `    ${command}`),
   ];
   const lines = Object.entries({
@@ -71,13 +71,13 @@ export async function repairVolumes(
     "Orphaned volumes (an EBS volume without a PersistentVolume):": orphans.flatMap(advise),
   }).flatMap(([title, entries]) => (entries.length === 0 ? [] : [title, ...entries]));
   const count = obstacles.size;
-  if (count > 0) miss(`${count === 1 ? "1 volume needs" : `${count} volumes need`} the commands below`);
+  if (count > 0) reportFailure(`${count === 1 ? "1 volume needs" : `${count} volumes need`} the commands below`);
   return lines.length === 0
     ? ["Every volume is where its pod is. None is missing or orphaned."]
     : [...lines, `About these volumes: ${RUNBOOK}`];
 }
 
-function describe({ id, pvc, persistentVolume }: ClusterVolume): string {
+function formatVolumeLine({ id, pvc, persistentVolume }: ClusterVolume): string {
   return `  ${id}  ${pvc ?? persistentVolume ?? ""}`.trimEnd();
 }
 
@@ -89,16 +89,16 @@ function listRestoreCommands(
   from: string | undefined,
 ): readonly string[] {
   if (pvc === undefined || (kind !== "orphaned" && !isBound)) return [];
-  const namesakes = volumes.filter((other) => other.pvc === pvc);
-  const replace = namesakes.some((other) => other.isBound) ? ["--replace"] : [];
+  const volumesOfPvc = volumes.filter((other) => other.pvc === pvc);
+  const replace = volumesOfPvc.some((other) => other.isBound) ? ["--replace"] : [];
   const restore = (...flags: readonly string[]): readonly string[] => [
-    spellCommand("restore-volume", environment, pvc, ...replace, ...flags),
+    formatCliCommand("restore-volume", environment, pvc, ...replace, ...flags),
   ];
   if (kind === "orphaned") return restore("--source", id);
   if (kind === "foreign") return restore("--source", id, "--profile", "ADMINISTRATOR");
   // An orphaned volume of the same PVC was created after the backup, so it is newer than any snapshot of the missing
   // volume.
-  const successor = namesakes.find((other) => other.kind === "orphaned");
+  const successor = volumesOfPvc.find((other) => other.kind === "orphaned");
   if (successor !== undefined) return restore("--source", successor.id);
   return from === undefined ? restore() : restore("--from", from, "--profile", "ADMINISTRATOR");
 }
@@ -107,41 +107,41 @@ function listRestoreCommands(
  * Repairs attachments in rounds, until no obstacle can be resolved by waiting or the time is over. A volume is done
  * once it has been seen in the right place, because in a busy cluster some volume is always moving.
  */
-async function repairAttachments(
-  deployed: Deployed,
+async function repairInRounds(
+  deployed: RunningEnvironment,
 ): Promise<{ readonly volumes: readonly ClusterVolume[]; readonly obstacles: ReadonlyMap<string, Obstacle> }> {
-  const machines = new Machines(deployed.config);
-  const end = Date.now() + REPAIR_MILLISECONDS;
-  const told = new Set<string>();
-  let open: ReadonlyMap<string, Obstacle> | undefined;
-  let earlier = new Set<string>();
+  const machines = new NodeInstanceManager(deployed.config);
+  const deadline = Date.now() + REPAIR_TIMEOUT_MILLISECONDS;
+  const loggedMessages = new Set<string>();
+  let unresolved: ReadonlyMap<string, Obstacle> | undefined;
+  let previousMismatches = new Set<string>();
   for (;;) {
-    const storage = await readPatiently(deployed, machines);
-    const round = { storage, inspect: inspectOnce(deployed) };
+    const storage = await readStorageWithRetries(deployed, machines);
+    const round = { storage, inspect: createCachedInspector(deployed) };
     const obstacles = new Map<string, Obstacle>();
-    const seen = new Set<string>();
+    const currentMismatches = new Set<string>();
     for (const volume of storage.volumes) {
-      if (volume.kind === "missing" || volume.kind === "foreign" || open?.has(volume.id) === false) continue;
-      const found: Obstacle[] = [];
-      for (const mismatch of findMismatches(volume, storage.hosts)) {
+      if (volume.kind === "missing" || volume.kind === "foreign" || unresolved?.has(volume.id) === false) continue;
+      const volumeObstacles: Obstacle[] = [];
+      for (const mismatch of findAttachmentMismatches(volume, storage.hosts)) {
         // A mismatch is repaired only if two rounds in a row show it, because EC2's answers are eventually consistent.
         const key = JSON.stringify([volume.id, mismatch]);
-        seen.add(key);
-        found.push(await repair(deployed, round, volume, mismatch, earlier.has(key)));
+        currentMismatches.add(key);
+        volumeObstacles.push(await repairMismatch(deployed, round, volume, mismatch, previousMismatches.has(key)));
       }
       // Only the first obstacle is reported, because the first mismatch causes the others.
-      const [obstacle] = found;
+      const [obstacle] = volumeObstacles;
       if (obstacle === undefined) continue;
       obstacles.set(volume.id, obstacle);
       const what = `${volume.pvc ?? volume.id}: ${obstacle.reason}`;
-      if (!told.has(what)) deployed.dependencies.log({ step: "look", what });
-      told.add(what);
+      if (!loggedMessages.has(what)) deployed.dependencies.log({ step: "look", what });
+      loggedMessages.add(what);
     }
-    if (Date.now() >= end || [...obstacles.values()].every(({ isFinal }) => isFinal))
+    if (Date.now() >= deadline || [...obstacles.values()].every(({ isFinal }) => isFinal))
       return { volumes: storage.volumes, obstacles };
-    open = obstacles;
-    earlier = seen;
-    await new Promise((resolve) => setTimeout(resolve, ROUND_MILLISECONDS));
+    unresolved = obstacles;
+    previousMismatches = currentMismatches;
+    await new Promise((resolve) => setTimeout(resolve, ROUND_INTERVAL_MILLISECONDS));
   }
 }
 
@@ -149,15 +149,18 @@ async function repairAttachments(
  * Reads the state of the volumes, and retries for two minutes. The API server may miss a request while every client of
  * the restored cluster lists its objects again.
  */
-async function readPatiently(deployed: Deployed, machines: Machines): Promise<Storage> {
+async function readStorageWithRetries(
+  deployed: RunningEnvironment,
+  machines: NodeInstanceManager,
+): Promise<ClusterStorageState> {
   let reason = "no API server is ready";
-  const read = async (): Promise<Storage | undefined> => {
+  const read = async (): Promise<ClusterStorageState | undefined> => {
     const api = await (await deployed.session()).readyKubernetes();
-    return api && (await readStorage(api, machines));
+    return api && (await readClusterStorageState(api, machines));
   };
   return await waitFor("the volumes", 2, () =>
     read().catch((error: unknown) => {
-      reason = messageOf(error);
+      reason = formatErrorMessage(error);
       return undefined;
     }),
   ).catch(() => {
@@ -169,9 +172,9 @@ async function readPatiently(deployed: Deployed, machines: Machines): Promise<St
  * Returns a function that reads a node's pods and mounts. It asks each node only once, however many volumes the node
  * has.
  */
-function inspectOnce(deployed: Deployed): Round["inspect"] {
-  const answers = new Map<string, Promise<NodeUse>>();
-  const inspect = async (address: string): Promise<NodeUse> =>
+function createCachedInspector(deployed: RunningEnvironment): RepairRound["inspect"] {
+  const answers = new Map<string, Promise<NodeMountsAndPods>>();
+  const inspect = async (address: string): Promise<NodeMountsAndPods> =>
     (await deployed.session()).withTalos(address, async (talos) => ({
       pods: await talos.pods(),
       mounts: (await talos.mounts()).map(({ mountedOn }) => mountedOn),
@@ -187,11 +190,11 @@ function inspectOnce(deployed: Deployed): Round["inspect"] {
  * Repairs a mismatch if it is confirmed and the repair is safe. Returns the obstacle that currently keeps the volume
  * from its place.
  */
-async function repair(
-  deployed: Deployed,
-  { storage, inspect }: Round,
+async function repairMismatch(
+  deployed: RunningEnvironment,
+  { storage, inspect }: RepairRound,
   volume: ClusterVolume,
-  mismatch: Mismatch,
+  mismatch: AttachmentMismatch,
   isConfirmed: boolean,
 ): Promise<Obstacle> {
   const readLogs = "kubectl -n kube-system logs deployment/ebs-csi-controller -c csi-attacher";
@@ -207,12 +210,12 @@ async function repair(
   const state =
     mismatch.kind === "stale"
       ? `has a stale VolumeAttachment for ${mismatch.attachment.spec.nodeName}`
-      : `is attached to ${titleOf(mismatch.host)} without a pod`;
+      : `is attached to ${formatNodeTitle(mismatch.host)} without a pod`;
   if (!isConfirmed) return { reason: state, command: readLogs };
   if (host !== undefined) {
     const use = await inspect(host.address).then(
-      (found) => findUse(volume, found, storage),
-      (error: unknown) => `the node does not answer (${reasonOf(error)})`,
+      (usage) => explainVolumeInUse(volume, usage, storage),
+      (error: unknown) => `the node does not answer (${describeTalosError(error)})`,
     );
     // The advice is to terminate the instance, because a stopped instance releases no volume. Its Auto Scaling group
     // then replaces it.
@@ -224,11 +227,11 @@ async function repair(
   try {
     const api = await (await deployed.session()).readyKubernetes();
     if (api === undefined) throw new Error("no API server is ready");
-    if (attachment !== undefined) await deleteAttachment(api, attachment);
+    if (attachment !== undefined) await deleteVolumeAttachment(api, attachment);
     else if (host?.node !== undefined) await detachVolume(api, volume.id, host.node, host.id);
     return { reason: state, command: readLogs };
   } catch (error) {
     const command = "kubectl get validatingwebhookconfigurations,validatingadmissionpolicies";
-    return { reason: `${state}, and ${messageOf(error)}`, command };
+    return { reason: `${state}, and ${formatErrorMessage(error)}`, command };
   }
 }

@@ -3,29 +3,29 @@
  * and the cluster lacks. It changes no existing object.
  */
 
-import { spellCommand } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import { formatCliCommand } from "../../policy/spelling";
 import type { EtcdDatabase } from "../etcd/database";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
-import { Cluster, ignoreStatus, type ObjectName } from "../kubernetes/objects";
-import { messageOf } from "../step-error";
-import { createClaim, VOLUMES } from "../volumes/binding";
-import { type Choices, chooseEach, chooseSource } from "../volumes/choice";
+import { ignoreKubernetesStatus, KubernetesObjectClient, type KubernetesObjectIdentity } from "../kubernetes/objects";
+import type { RunningEnvironment } from "../running-environment";
+import { formatErrorMessage } from "../step-error";
+import { createPvcFromSource, PERSISTENT_VOLUMES_API_PATH } from "../volumes/binding";
+import { choosePvcSource, chooseSourceForEachPvc, type PvcSourceChoices } from "../volumes/choice";
 import {
-  CLAIM_KIND,
-  decodeClaim,
-  isClaim,
+  decodeSavedPvc,
+  isPvc,
   type PersistentVolume,
-  type SavedClaim,
-  VOLUME_KEYS,
-} from "../volumes/claims";
-import { checkOwnVolume } from "../volumes/restore";
+  PV_ETCD_KEY_PREFIX,
+  PVC_KIND,
+  type SavedPvc,
+} from "../volumes/pvcs";
+import { createVolumeReuseCheck } from "../volumes/restore";
 import { listVolumeSources } from "../volumes/sources";
-import type { Procedure, ProcedureStep } from "./procedure";
+import type { IncidentProcedure, ProcedureStep } from "./procedure";
 
 /** The kinds that are never restored, because they only record the past or would run a second time. */
-const SKIPPED = [
+const SKIPPED_KINDS = [
   "v1 Event",
   "v1 Pod",
   "v1 Endpoints",
@@ -40,41 +40,45 @@ const SKIPPED = [
  * The kinds that are restored even if a controller owns them. The controller would recreate them without their
  * contents, such as the password of a database in a volume.
  */
-const WITH_DATA = [`v1 ${CLAIM_KIND}`, "v1 Secret"];
+const KINDS_WITH_DATA = [`v1 ${PVC_KIND}`, "v1 Secret"];
 /** Matches the API versions whose restored objects start no pods and create no PVCs. */
-const PASSIVE = /^(?:v1$|(?:policy|cilium\.io|(?:networking|rbac\.authorization)\.k8s\.io)\/)/;
+const PASSIVE_API_VERSIONS = /^(?:v1$|(?:policy|cilium\.io|(?:networking|rbac\.authorization)\.k8s\.io)\/)/;
 
 /** The restorable contents of one namespace in an etcd snapshot. */
 export interface SavedNamespace {
   /** The objects to restore, beginning with the Namespace itself. */
   readonly objects: readonly StoredObject[];
   /** The PVCs among `objects`, with what is known about their volumes. */
-  readonly claims: readonly SavedClaim[];
+  readonly claims: readonly SavedPvc[];
 }
 
 /** Reads the restorable objects of a namespace from an etcd database. */
-export async function readNamespace(
+export async function readSavedNamespace(
   database: Pick<EtcdDatabase, "readValues">,
   namespace: string,
   ...secretboxKeys: readonly string[]
 ): Promise<SavedNamespace> {
-  const values = await database.readValues((key) => isKeyOfNamespace(key, namespace) || key.startsWith(VOLUME_KEYS));
-  const first = requireNamespace(values, namespace, (key, value) => decodeStoredObject(key, value, ...secretboxKeys));
+  const values = await database.readValues(
+    (key) => isEtcdKeyInNamespace(key, namespace) || key.startsWith(PV_ETCD_KEY_PREFIX),
+  );
+  const first = requireNamespaceInSnapshot(values, namespace, (key, value) =>
+    decodeStoredObject(key, value, ...secretboxKeys),
+  );
   const objects = [...values]
     .map(([key, stored]) => decodeStoredObject(key, stored, ...secretboxKeys))
     .filter(({ metadata }) => metadata.namespace === namespace)
-    .filter((object) => explainSkip(object) === undefined);
-  const claims = objects.filter(isClaim).map((stored) => decodeClaim(stored, values));
+    .filter((object) => findRestoreSkipReason(object) === undefined);
+  const claims = objects.filter(isPvc).map((stored) => decodeSavedPvc(stored, values));
   return { objects: [first, ...objects], claims };
 }
 
 /** Checks whether an etcd key stores the Namespace itself or one of its objects. */
-export function isKeyOfNamespace(key: string, namespace: string): boolean {
+export function isEtcdKeyInNamespace(key: string, namespace: string): boolean {
   return key === `/registry/namespaces/${namespace}` || key.split("/").slice(3).at(-2) === namespace;
 }
 
 /** Returns the decoded Namespace object, or throws if the snapshot lacks it or it was being deleted. */
-export function requireNamespace(
+export function requireNamespaceInSnapshot(
   values: ReadonlyMap<string, Buffer>,
   namespace: string,
   decode: (key: string, value: Buffer) => StoredObject | undefined,
@@ -89,13 +93,15 @@ export function requireNamespace(
 }
 
 /** Returns why an object should never be restored from a snapshot, or undefined if it may be. */
-export function explainSkip({ apiVersion, kind, metadata }: StoredObject): string | undefined {
+export function findRestoreSkipReason({ apiVersion, kind, metadata }: StoredObject): string | undefined {
   if (metadata.deletionTimestamp !== undefined) return "Was being deleted";
   const controller = metadata.ownerReferences?.find((owner) => owner.controller);
   // A PVC that a pod owns is not restored, because it belongs to a generic ephemeral volume, which ends with its pod.
-  const hasData = WITH_DATA.includes(`${apiVersion} ${kind}`) && controller?.kind !== "Pod";
+  const hasData = KINDS_WITH_DATA.includes(`${apiVersion} ${kind}`) && controller?.kind !== "Pod";
   if (controller !== undefined && !hasData) return "Owned by a controller";
-  return SKIPPED.includes(`${apiVersion} ${kind}`) ? "A record of the past, or would run a second time" : undefined;
+  return SKIPPED_KINDS.includes(`${apiVersion} ${kind}`)
+    ? "A record of the past, or would run a second time"
+    : undefined;
 }
 
 /**
@@ -103,13 +109,13 @@ export function explainSkip({ apiVersion, kind, metadata }: StoredObject): strin
  * but no PVC that had data.
  */
 export async function planNamespaceRestore(
-  deployed: Deployed,
+  deployed: RunningEnvironment,
   namespace: string,
   { objects, claims }: SavedNamespace,
   withoutVolumes: boolean,
-): Promise<Procedure> {
+): Promise<IncidentProcedure> {
   const { environment } = deployed.config;
-  const cluster = new Cluster(deployed);
+  const cluster = new KubernetesObjectClient(deployed);
   const live = await cluster.find<Partial<StoredObject>>(`/api/v1/namespaces/${namespace}`);
   // A namespace that is being deleted is rejected, because its objects would count as existing and vanish a moment
   // later.
@@ -126,28 +132,33 @@ export async function planNamespaceRestore(
   const { restores, failures, situation } = await chooseSources(deployed, cluster, withoutVolumes ? [] : lost);
   const problems = failures.map(({ error }) => error.message);
   const others = missing.filter((object) => !lostNames.has(formatName(object)));
-  const passive = others.filter(({ apiVersion }) => PASSIVE.test(apiVersion));
-  const active = others.filter(({ apiVersion }) => !PASSIVE.test(apiVersion));
+  const passive = others.filter(({ apiVersion }) => PASSIVE_API_VERSIONS.test(apiVersion));
+  const active = others.filter(({ apiVersion }) => !PASSIVE_API_VERSIONS.test(apiVersion));
 
-  const createAll = async (wanted: readonly StoredObject[], miss: (problem: string) => void): Promise<void> => {
+  const createAll = async (
+    wanted: readonly StoredObject[],
+    reportFailure: (problem: string) => void,
+  ): Promise<void> => {
     for (const object of wanted) {
-      await create(cluster, object).catch((error: unknown) => miss(`${formatName(object)}: ${messageOf(error)}`));
+      await createStoredObject(cluster, object).catch((error: unknown) =>
+        reportFailure(`${formatName(object)}: ${formatErrorMessage(error)}`),
+      );
     }
   };
   const volumeStep: ProcedureStep = {
     text: `Restore ${restores.length} of the ${lost.length} missing PVCs`,
-    run: async (miss) => {
-      for (const restore of restores) await createClaim(cluster, environment, restore);
-      for (const problem of problems) miss(problem);
-      if (problems.length > 0) miss("workloads and custom resources are not restored while PVCs are missing");
+    run: async (reportFailure) => {
+      for (const restore of restores) await createPvcFromSource(cluster, environment, restore);
+      for (const problem of problems) reportFailure(problem);
+      if (problems.length > 0) reportFailure("workloads and custom resources are not restored while PVCs are missing");
     },
   };
   // Workloads are created only if no PVC is left to restore, because a StatefulSet or an operator would replace a
   // missing PVC with an empty one.
   const workloadStep: ProcedureStep = {
     text: `Create ${active.length} workloads and custom resources`,
-    run: async (miss) => {
-      await createAll(active, miss);
+    run: async (reportFailure) => {
+      await createAll(active, reportFailure);
       for (const object of missing) await cluster.linkOwners(object);
     },
   };
@@ -159,7 +170,10 @@ export async function planNamespaceRestore(
       ...problems,
     ],
     steps: [
-      { text: `Create ${passive.length} objects that start no pods`, run: (miss) => createAll(passive, miss) },
+      {
+        text: `Create ${passive.length} objects that start no pods`,
+        run: (reportFailure) => createAll(passive, reportFailure),
+      },
       ...(restores.length + problems.length > 0 ? [volumeStep] : []),
       ...(problems.length === 0 ? [workloadStep] : []),
     ],
@@ -170,18 +184,22 @@ export async function planNamespaceRestore(
             "Restore the other PVCs and run the same command again, or add --without-volumes:",
             ...failures.map(
               ({ claim }) =>
-                `  ${spellCommand("restore-volume", environment, claim.title)} --identity FILE --source ID`,
+                `  ${formatCliCommand("restore-volume", environment, claim.title)} --identity FILE --source ID`,
             ),
           ],
   };
 }
 
-async function chooseSources({ config }: Deployed, cluster: Cluster, claims: readonly SavedClaim[]): Promise<Choices> {
+async function chooseSources(
+  { config }: RunningEnvironment,
+  cluster: KubernetesObjectClient,
+  claims: readonly SavedPvc[],
+): Promise<PvcSourceChoices> {
   if (claims.length === 0) return { restores: [], situation: [], failures: [] };
   const sources = await listVolumeSources(config, {});
-  const volumes = await cluster.list<PersistentVolume>(VOLUMES);
-  return chooseEach(sources, claims, (claim) =>
-    chooseSource(sources, claim, undefined, checkOwnVolume(volumes, claim.title)),
+  const volumes = await cluster.list<PersistentVolume>(PERSISTENT_VOLUMES_API_PATH);
+  return chooseSourceForEachPvc(sources, claims, (claim) =>
+    choosePvcSource(sources, claim, undefined, createVolumeReuseCheck(volumes, claim.title)),
   );
 }
 
@@ -189,7 +207,7 @@ async function chooseSources({ config }: Deployed, cluster: Cluster, claims: rea
  * Creates an object from the bytes that etcd stored, so that kinds and fields that Palisade doesn't know are restored
  * too.
  */
-async function create(cluster: Cluster, object: StoredObject): Promise<void> {
+async function createStoredObject(cluster: KubernetesObjectClient, object: StoredObject): Promise<void> {
   const collection = await cluster.requireCollection(object);
   const { type, content } = object.body;
   const post = async (): Promise<unknown> => {
@@ -200,9 +218,9 @@ async function create(cluster: Cluster, object: StoredObject): Promise<void> {
     return await cluster.send("POST", collection, { ...json, metadata: { ...json.metadata, ownerReferences: [] } });
   };
   // A conflict is ignored, because Kubernetes itself creates some objects in a new namespace.
-  await post().catch(ignoreStatus(409));
+  await post().catch(ignoreKubernetesStatus(409));
 }
 
-function formatName({ kind, metadata }: ObjectName): string {
+function formatName({ kind, metadata }: KubernetesObjectIdentity): string {
   return `${kind}/${metadata.name}`;
 }

@@ -6,19 +6,25 @@ import type { AddOnWorkload } from "../../model/add-ons/catalog";
 // The names come from a generated list instead of the add-ons' modules. Those modules would put the chart pins into the
 // Lambda bundle, so that a chart update would redeploy the Lambda functions.
 import { WORKLOAD_NAMES } from "../../model/add-ons/workload-names";
-import { type Condition, type Conditioned, find, type KubernetesApi, list } from "./api";
+import {
+  findKubernetesObject,
+  type KubernetesApiConnection,
+  type KubernetesCondition,
+  listKubernetesObjects,
+  type ObjectWithConditions,
+} from "./api";
 
 /**
  * How long a pod without a readiness probe must have been Ready before it counts as ready. Such a pod is Ready whenever
  * it runs, even between two crashes.
  */
-export const SETTLING_SECONDS = 60;
+export const POD_SETTLING_SECONDS = 60;
 /**
  * A gateway's certificate is reported if it expires in fewer than this many days. cert-manager renews after two thirds
  * of the lifetime, which is 30 days before a 90-day certificate expires, and 15 days before a 45-day one does.
  */
-export const CERTIFICATE_DAYS = 14;
-const GATEWAYS = "/apis/gateway.networking.k8s.io/v1/namespaces/gateway/gateways";
+export const CERTIFICATE_WARNING_DAYS = 14;
+const GATEWAYS_PATH = "/apis/gateway.networking.k8s.io/v1/namespaces/gateway/gateways";
 
 type WorkloadName = Pick<AddOnWorkload, "addOn" | "kind" | "namespace" | "name">;
 
@@ -31,7 +37,7 @@ export interface UnreadyWorkload extends WorkloadName {
 }
 
 /** The fields that Palisade reads from a Deployment, a StatefulSet or a DaemonSet. */
-export interface Workload {
+export interface KubernetesWorkload {
   readonly metadata: { readonly namespace: string; readonly name: string };
   readonly spec: {
     readonly replicas?: number;
@@ -46,7 +52,7 @@ export interface Workload {
 }
 
 /** Returns the numbers of desired and ready pods that the workload's controller reports. */
-export function readPodCounts({ spec, status }: Workload): Pick<UnreadyWorkload, "desired" | "ready"> {
+export function readPodCounts({ spec, status }: KubernetesWorkload): Pick<UnreadyWorkload, "desired" | "ready"> {
   return {
     desired: spec.replicas ?? status?.desiredNumberScheduled ?? 0,
     ready: status?.readyReplicas ?? status?.numberReady ?? 0,
@@ -60,9 +66,13 @@ export function readPodCounts({ spec, status }: Workload): Pick<UnreadyWorkload,
  * `ready: 0` is an outage, while a higher number may just be a rollout or a joining node. A pod without a readiness
  * probe counts as ready only after `POD_SETTLING_SECONDS`, so after a deployment, call this until it returns nothing.
  */
-export async function listUnreadyAddOns(api: KubernetesApi, now: Date): Promise<readonly UnreadyWorkload[]> {
+export async function listUnreadyAddOns(api: KubernetesApiConnection, now: Date): Promise<readonly UnreadyWorkload[]> {
   const paths = [...new Set(WORKLOAD_NAMES.map(formatListPath))];
-  const lists = new Map(await Promise.all(paths.map(async (path) => [path, await list<Workload>(api, path)] as const)));
+  const lists = new Map(
+    await Promise.all(
+      paths.map(async (path) => [path, await listKubernetesObjects<KubernetesWorkload>(api, path)] as const),
+    ),
+  );
   const counted = await Promise.all(
     WORKLOAD_NAMES.map(async (planned) => {
       const found = lists.get(formatListPath(planned))?.find(({ metadata }) => metadata.name === planned.name);
@@ -73,12 +83,12 @@ export async function listUnreadyAddOns(api: KubernetesApi, now: Date): Promise<
 }
 
 /** Returns one message for each add-on workload that has no ready pod at all. */
-export async function listAddOnOutages(api: KubernetesApi, now: Date): Promise<readonly string[]> {
-  return (await listUnreadyAddOns(api, now)).filter(({ ready }) => ready === 0).map(describeUnready);
+export async function listAddOnOutages(api: KubernetesApiConnection, now: Date): Promise<readonly string[]> {
+  return (await listUnreadyAddOns(api, now)).filter(({ ready }) => ready === 0).map(describeUnreadyWorkload);
 }
 
 /** Returns a message such as "kube-system/ebs-csi-controller has 0 of 1 pods ready". */
-export function describeUnready({ namespace, name, ready, desired }: UnreadyWorkload): string {
+export function describeUnreadyWorkload({ namespace, name, ready, desired }: UnreadyWorkload): string {
   return `${namespace}/${name} has ${ready} of ${desired} pods ready`;
 }
 
@@ -88,9 +98,9 @@ function formatListPath({ kind, namespace }: WorkloadName): string {
 
 /** Counts a workload's pods. If no container has a readiness probe, only the pods that have settled count as ready. */
 async function countPods(
-  api: KubernetesApi,
+  api: KubernetesApiConnection,
   { addOn, kind, namespace, name }: WorkloadName,
-  found: Workload,
+  found: KubernetesWorkload,
   now: Date,
 ): Promise<UnreadyWorkload> {
   const { spec } = found;
@@ -100,9 +110,9 @@ async function countPods(
   const workload = { addOn, kind, namespace, name, selector, ...readPodCounts(found) };
   if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) return workload;
   const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
-  const settled = (await list<Conditioned>(api, path)).filter((pod) => {
+  const settled = (await listKubernetesObjects<ObjectWithConditions>(api, path)).filter((pod) => {
     const { status: isReady, lastTransitionTime = "" } = findCondition(pod, "Ready") ?? {};
-    return isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= SETTLING_SECONDS * 1000;
+    return isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= POD_SETTLING_SECONDS * 1000;
   });
   return { ...workload, ready: settled.length };
 }
@@ -111,8 +121,11 @@ async function countPods(
  * Returns the names of the Gateways, which are also the names of their Certificates and Secrets. The list is empty
  * while the Gateway CRD is missing, as it is early in the first `up`.
  */
-export async function listGatewayNames(api: KubernetesApi): Promise<readonly string[]> {
-  const found = await find<{ readonly items: readonly Pick<Workload, "metadata">[] }>(api, GATEWAYS);
+export async function listGatewayNames(api: KubernetesApiConnection): Promise<readonly string[]> {
+  const found = await findKubernetesObject<{ readonly items: readonly Pick<KubernetesWorkload, "metadata">[] }>(
+    api,
+    GATEWAYS_PATH,
+  );
   return found?.items.map(({ metadata }) => metadata.name) ?? [];
 }
 
@@ -121,9 +134,15 @@ export async function listGatewayNames(api: KubernetesApi): Promise<readonly str
  * cert-manager doesn't manage it. Pulumi doesn't wait for the Certificate, because a failed order at Let's Encrypt
  * would then stop every `up`, even one that repairs a node.
  */
-export async function findCertificateProblem(api: KubernetesApi, name: string, now: Date): Promise<string | undefined> {
+export async function findCertificateProblem(
+  api: KubernetesApiConnection,
+  name: string,
+  now: Date,
+): Promise<string | undefined> {
   const path = `/apis/cert-manager.io/v1/namespaces/gateway/certificates/${name}`;
-  const certificate = await find<Conditioned & { readonly status?: { readonly notAfter?: string } }>(api, path);
+  const certificate = await findKubernetesObject<
+    ObjectWithConditions & { readonly status?: { readonly notAfter?: string } }
+  >(api, path);
   if (certificate === undefined) return undefined;
   const ready = findCondition(certificate, "Ready");
   // A failed order appears only in the Issuing condition, because the Ready condition describes the Secret.
@@ -132,10 +151,10 @@ export async function findCertificateProblem(api: KubernetesApi, name: string, n
     `the Certificate gateway/${name} ${state}${reason === undefined ? "" : ` (${reason})`}`;
   if (ready?.status !== "True") return describe("is not Ready", issuing ?? ready?.message);
   const { notAfter = "" } = certificate.status ?? {};
-  const isExpiring = Date.parse(notAfter) - now.getTime() < CERTIFICATE_DAYS * 86_400_000;
+  const isExpiring = Date.parse(notAfter) - now.getTime() < CERTIFICATE_WARNING_DAYS * 86_400_000;
   return isExpiring ? describe(`expires at ${notAfter}`, issuing) : undefined;
 }
 
-function findCondition({ status }: Conditioned, type: string): Condition | undefined {
+function findCondition({ status }: ObjectWithConditions, type: string): KubernetesCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type);
 }

@@ -2,13 +2,22 @@
  * Summarizes the cluster's nodes: their versions, their readiness, and the nodes on which the log forwarder or Falco
  * doesn't run.
  */
-import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "../../model/add-ons/accounts";
-import { type Conditioned, isReady, type KubernetesApi, list, type Metadata } from "./api";
+import {
+  CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
+  WORKER_LOG_FORWARDER_ACCOUNT,
+} from "../../model/add-ons/service-accounts";
+import {
+  hasReadyCondition,
+  type KubernetesApiConnection,
+  type KubernetesMetadata,
+  listKubernetesObjects,
+  type ObjectWithConditions,
+} from "./api";
 
-const LABEL = "app.kubernetes.io/name";
-const AGENTS = ["falco", LOG_FORWARDER.name];
+const NAME_LABEL = "app.kubernetes.io/name";
+const AGENTS = ["falco", CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name];
 /** The name of the log forwarder on worker nodes. Its pods are counted under the name log-forwarder. */
-const WORKER_FORWARDER = WORKER_LOG_FORWARDER.name;
+const WORKER_FORWARDER = WORKER_LOG_FORWARDER_ACCOUNT.name;
 const NEW_NODE_MINUTES = 10;
 /**
  * How long a new pod counts as running although it isn't ready, because during a rolling update some pod is always
@@ -21,14 +30,16 @@ const NEW_POD_MINUTES = 2;
  */
 const NEW_CLUSTER_MINUTES = 60;
 
-interface Listed {
-  readonly metadata: Metadata;
-  readonly status?: Conditioned["status"] & { readonly nodeInfo?: Record<"osImage" | "kubeletVersion", string> };
+interface ListedObject {
+  readonly metadata: KubernetesMetadata;
+  readonly status?: ObjectWithConditions["status"] & {
+    readonly nodeInfo?: Record<"osImage" | "kubeletVersion", string>;
+  };
   readonly spec?: { readonly providerID?: string; readonly nodeName?: string; readonly unschedulable?: boolean };
 }
 
 /** A summary of the cluster's nodes, for the health check. */
-export interface NodeSurvey {
+export interface NodeHealthSummary {
   readonly count: number;
   /** The number of nodes for each combination of versions, with keys such as "Talos v1.14.1, Kubernetes v1.36.2". */
   readonly versions: Readonly<Record<string, number>>;
@@ -41,30 +52,30 @@ export interface NodeSurvey {
  * Counts the nodes by version, and lists those that aren't Ready or that lack a running Falco or log forwarder pod. New
  * nodes and nodes that are leaving aren't expected to have these agents.
  */
-export async function surveyNodes(
-  api: KubernetesApi,
+export async function summarizeNodeHealth(
+  api: KubernetesApiConnection,
   now: Date,
   withoutFalco = false,
   withoutLogForwarder = false,
-): Promise<NodeSurvey> {
+): Promise<NodeHealthSummary> {
   const expected = AGENTS.filter((agent) => !(agent === "falco" ? withoutFalco : withoutLogForwarder));
-  const selector = encodeURIComponent(`${LABEL} in (${AGENTS.join()},${WORKER_FORWARDER})`);
+  const selector = encodeURIComponent(`${NAME_LABEL} in (${AGENTS.join()},${WORKER_FORWARDER})`);
   const [nodes, pods, namespaces] = await Promise.all([
-    list<Listed>(api, "/api/v1/nodes"),
-    list<Listed>(api, `/api/v1/namespaces/kube-system/pods?labelSelector=${selector}`),
-    list<Listed>(api, "/api/v1/namespaces?fieldSelector=metadata.name%3Dkube-system"),
+    listKubernetesObjects<ListedObject>(api, "/api/v1/nodes"),
+    listKubernetesObjects<ListedObject>(api, `/api/v1/namespaces/kube-system/pods?labelSelector=${selector}`),
+    listKubernetesObjects<ListedObject>(api, "/api/v1/namespaces?fieldSelector=metadata.name%3Dkube-system"),
   ]);
-  const isNew = ({ metadata }: Listed, minutes: number): boolean =>
+  const isNew = ({ metadata }: ListedObject, minutes: number): boolean =>
     now.getTime() - Date.parse(metadata.creationTimestamp) < minutes * 60_000;
   const running = new Set(
     pods
-      .filter((pod) => isReady(pod) || isNew(pod, NEW_POD_MINUTES))
+      .filter((pod) => hasReadyCondition(pod) || isNew(pod, NEW_POD_MINUTES))
       .map(
         ({ metadata, spec }) =>
-          `${spec?.nodeName} ${metadata.labels?.[LABEL]?.replace(WORKER_FORWARDER, LOG_FORWARDER.name)}`,
+          `${spec?.nodeName} ${metadata.labels?.[NAME_LABEL]?.replace(WORKER_FORWARDER, CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name)}`,
       ),
   );
-  const isLeaving = (node: Listed): boolean => node.spec?.unschedulable === true && !isReady(node);
+  const isLeaving = (node: ListedObject): boolean => node.spec?.unschedulable === true && !hasReadyCondition(node);
   const versions: Record<string, number> = {};
   for (const { osImage, kubeletVersion } of nodes.flatMap(({ status }) => status?.nodeInfo ?? [])) {
     const version = `${osImage.replaceAll(/[()]/g, "")}, Kubernetes ${kubeletVersion}`;
@@ -73,12 +84,12 @@ export async function surveyNodes(
   return {
     count: nodes.length,
     versions,
-    notReady: nodes.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
+    notReady: nodes.filter((node) => !hasReadyCondition(node)).map(({ metadata }) => metadata.name),
     missingAgents: nodes
       .filter((node) => !isNew(node, NEW_NODE_MINUTES) && !isLeaving(node))
       .map(({ metadata: { name } }) => ({
         node: name,
-        agents: expected.filter((one) => !running.has(`${name} ${one}`)),
+        agents: expected.filter((agent) => !running.has(`${name} ${agent}`)),
       }))
       .filter(({ agents }) => agents.length > 0),
     isNewCluster: namespaces.some((namespace) => isNew(namespace, NEW_CLUSTER_MINUTES)),

@@ -7,7 +7,7 @@ import type { CertificateAndKey } from "../../pki/bundle";
 import type { HostAndPort } from "../reach";
 
 /** The endpoint of a Kubernetes API server, and the TLS credentials for calling it. */
-export interface KubernetesApi {
+export interface KubernetesApiConnection {
   readonly server: HostAndPort;
   /** The server name that the API server's certificate must have. */
   readonly name: string;
@@ -16,12 +16,12 @@ export interface KubernetesApi {
   readonly client: CertificateAndKey;
 }
 
-const SECONDS = 5;
+const REQUEST_TIMEOUT_SECONDS = 5;
 const BUSY_RETRIES = 3;
 
 class NoAnswerError extends Error {}
 
-export interface Metadata {
+export interface KubernetesMetadata {
   readonly name: string;
   readonly creationTimestamp: string;
   readonly deletionTimestamp?: string;
@@ -29,7 +29,7 @@ export interface Metadata {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-export interface Condition {
+export interface KubernetesCondition {
   readonly type: string;
   readonly status: string;
   readonly message?: string;
@@ -37,27 +37,30 @@ export interface Condition {
 }
 
 /** A Kubernetes object whose status may have conditions. */
-export interface Conditioned {
-  readonly status?: { readonly conditions?: readonly Condition[] };
+export interface ObjectWithConditions {
+  readonly status?: { readonly conditions?: readonly KubernetesCondition[] };
 }
 
 export interface KubernetesNode {
-  readonly metadata: Metadata;
+  readonly metadata: KubernetesMetadata;
   readonly spec?: {
     readonly providerID?: string;
     readonly unschedulable?: boolean;
     readonly taints?: readonly { readonly key: string }[];
   };
   readonly status?: {
-    readonly conditions?: readonly Condition[];
+    readonly conditions?: readonly KubernetesCondition[];
     readonly nodeInfo?: { readonly systemUUID: string };
     readonly addresses?: readonly { readonly type: string; readonly address: string }[];
   };
 }
 
 /** Returns the Kubernetes version of an API server, such as "v1.36.2", or undefined if the server isn't ready. */
-export async function readyRelease(api: KubernetesApi): Promise<string | undefined> {
-  const [ready, version] = await Promise.all([ask(api, "GET", "/readyz"), ask(api, "GET", "/version")]);
+export async function readVersionIfReady(api: KubernetesApiConnection): Promise<string | undefined> {
+  const [ready, version] = await Promise.all([
+    sendKubernetesRequest(api, "GET", "/readyz"),
+    sendKubernetesRequest(api, "GET", "/version"),
+  ]);
   if (ready.status !== 200 || version.status !== 200) return undefined;
   return (JSON.parse(version.text) as { readonly gitVersion: string }).gitVersion;
 }
@@ -67,30 +70,30 @@ export async function readyRelease(api: KubernetesApi): Promise<string | undefin
  * Rejects if the API returns an error.
  */
 export async function deleteFormerNodes(
-  api: KubernetesApi,
+  api: KubernetesApiConnection,
   address: string,
   launched: Date,
 ): Promise<readonly string[]> {
-  const names = (await nodesAt(api, address))
+  const names = (await listNodesWithAddress(api, address))
     .filter(({ metadata }) => Date.parse(metadata.creationTimestamp) < launched.getTime())
     .map(({ metadata }) => metadata.name);
-  for (const name of names) await remove(api, nodePath(name));
+  for (const name of names) await deleteKubernetesObject(api, getNodeApiPath(name));
   return names;
 }
 
-export function nodePath(name: string): string {
+export function getNodeApiPath(name: string): string {
   return `/api/v1/nodes/${encodeURIComponent(name)}`;
 }
 
 /** Deletes the object at an API path. It succeeds if the object is already gone. */
-export async function remove(api: KubernetesApi, path: string): Promise<void> {
-  const { status } = await ask(api, "DELETE", path);
+export async function deleteKubernetesObject(api: KubernetesApiConnection, path: string): Promise<void> {
+  const { status } = await sendKubernetesRequest(api, "DELETE", path);
   if (status >= 300 && status !== 404) throw new Error(`deleting ${path} failed with status ${status}`);
 }
 
 /** Returns the objects of the collection at an API path. Rejects if the API returns an error. */
-export async function list<T>(api: KubernetesApi, path: string): Promise<readonly T[]> {
-  const { status, text } = await read(api, path);
+export async function listKubernetesObjects<T>(api: KubernetesApiConnection, path: string): Promise<readonly T[]> {
+  const { status, text } = await sendGetWithRetries(api, path);
   if (status !== 200) throw new Error(`listing ${path} failed with status ${status}`);
   return (JSON.parse(text) as { readonly items: readonly T[] }).items;
 }
@@ -99,14 +102,14 @@ export async function list<T>(api: KubernetesApi, path: string): Promise<readonl
  * Lists a core API resource in pages, to avoid timeouts. `query` may set `limit`, and may set `continue` to resume from
  * a page's `next`.
  */
-export async function* listPages<T>(
-  api: KubernetesApi,
+export async function* listKubernetesObjectPages<T>(
+  api: KubernetesApiConnection,
   resource: string,
   query: Readonly<Record<string, string>>,
 ): AsyncIterable<{ readonly items: readonly T[]; readonly next: string }> {
   let next = query["continue"] ?? "";
   do {
-    const { status, text } = await read(
+    const { status, text } = await sendGetWithRetries(
       api,
       `/api/v1/${resource}?${new URLSearchParams({ limit: "100", ...query, continue: next })}`,
     );
@@ -123,8 +126,8 @@ export async function* listPages<T>(
 }
 
 /** Returns the object at an API path, or undefined if it doesn't exist. Rejects if the API returns another error. */
-export async function find<T>(api: KubernetesApi, path: string): Promise<T | undefined> {
-  const { status, text } = await read(api, path);
+export async function findKubernetesObject<T>(api: KubernetesApiConnection, path: string): Promise<T | undefined> {
+  const { status, text } = await sendGetWithRetries(api, path);
   if (status === 404) return undefined;
   if (status !== 200) throw new Error(`reading ${path} failed with status ${status}`);
   return JSON.parse(text) as T;
@@ -136,32 +139,39 @@ export async function find<T>(api: KubernetesApi, path: string): Promise<T | und
  * The first request for a custom resource starts its watch cache, and gets status 429 until the cache is filled. A
  * ready API server can also time out after a restore, when every client lists everything again.
  */
-export async function read(api: KubernetesApi, path: string, retries = BUSY_RETRIES): ReturnType<typeof ask> {
-  const answer = await ask(api, "GET", path).catch((error: unknown) => {
-    if (error instanceof NoAnswerError) return ask(api, "GET", path);
+export async function sendGetWithRetries(
+  api: KubernetesApiConnection,
+  path: string,
+  retries = BUSY_RETRIES,
+): ReturnType<typeof sendKubernetesRequest> {
+  const answer = await sendKubernetesRequest(api, "GET", path).catch((error: unknown) => {
+    if (error instanceof NoAnswerError) return sendKubernetesRequest(api, "GET", path);
     throw error;
   });
   if (answer.status !== 429 || retries === 0) return answer;
   await sleep(1000);
-  return await read(api, path, retries - 1);
+  return await sendGetWithRetries(api, path, retries - 1);
 }
 
-export function allNodes(api: KubernetesApi): Promise<readonly KubernetesNode[]> {
-  return list(api, "/api/v1/nodes");
+export function listKubernetesNodes(api: KubernetesApiConnection): Promise<readonly KubernetesNode[]> {
+  return listKubernetesObjects(api, "/api/v1/nodes");
 }
 
 /**
  * Returns the Node objects whose internal IP address is `address`. There can be several after an instance was replaced.
  */
-export async function nodesAt(api: KubernetesApi, address: string): Promise<readonly KubernetesNode[]> {
-  return (await allNodes(api)).filter((node) => addressOfNode(node) === address);
+export async function listNodesWithAddress(
+  api: KubernetesApiConnection,
+  address: string,
+): Promise<readonly KubernetesNode[]> {
+  return (await listKubernetesNodes(api)).filter((node) => getNodeInternalIp(node) === address);
 }
 
-export function addressOfNode({ status }: KubernetesNode): string | undefined {
+export function getNodeInternalIp({ status }: KubernetesNode): string | undefined {
   return status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
 }
 
-export function isReady({ status }: Conditioned): boolean {
+export function hasReadyCondition({ status }: ObjectWithConditions): boolean {
   return status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
 }
 
@@ -169,8 +179,8 @@ export function isReady({ status }: Conditioned): boolean {
  * Sends one request to the Kubernetes API, and returns the response's status and body, whatever the status is. Rejects
  * if the connection fails or times out.
  */
-export async function ask(
-  { server, name, authority, client }: KubernetesApi,
+export async function sendKubernetesRequest(
+  { server, name, authority, client }: KubernetesApiConnection,
   method: string,
   path: string,
   body?: { readonly type: string; readonly content: object },
@@ -189,12 +199,14 @@ export async function ask(
       // The content length is set explicitly, because Node sets none for DELETE, and the API server would then ignore
       // the body and its preconditions.
       ...(body === undefined ? {} : { headers: { "content-type": body.type, "content-length": payload?.length } }),
-      signal: AbortSignal.timeout(SECONDS * 1000),
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_SECONDS * 1000),
     };
     const fail = (error: Error): void =>
       reject(
         options.signal.aborted
-          ? new NoAnswerError(`${method} ${path}: the Kubernetes API did not answer within ${SECONDS} s`)
+          ? new NoAnswerError(
+              `${method} ${path}: the Kubernetes API did not answer within ${REQUEST_TIMEOUT_SECONDS} s`,
+            )
           : error,
       );
     request(options, (response) => {

@@ -1,12 +1,12 @@
 /** Checks that the controller manager and the scheduler work, by reading their leader election Leases. */
-import { find, type KubernetesApi } from "./api";
+import { findKubernetesObject, type KubernetesApiConnection } from "./api";
 
 const CONTROLLERS = ["kube-controller-manager", "kube-scheduler"];
 /**
  * The age at which a Lease counts as stale. By default the leader renews its Lease every 2 s, and another instance
  * takes over after 15 s.
  */
-const STALE_SECONDS = 60;
+const STALE_LEASE_SECONDS = 60;
 
 interface Lease {
   readonly spec?: { readonly renewTime?: string; readonly leaseDurationSeconds?: number };
@@ -16,14 +16,17 @@ interface Lease {
  * Returns one message for each of kube-controller-manager and kube-scheduler that has no current leader. Rejects if the
  * API fails.
  */
-export async function listStaleControllers(api: KubernetesApi, now: Date): Promise<readonly string[]> {
+export async function listLeaderlessControllers(api: KubernetesApiConnection, now: Date): Promise<readonly string[]> {
   const problems = await Promise.all(
     CONTROLLERS.map(async (name) => {
-      const lease = await find<Lease>(api, `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`);
+      const lease = await findKubernetesObject<Lease>(
+        api,
+        `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`,
+      );
       const { renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
       if (renewTime === undefined) return [`${name} has no leader`];
       const seconds = (now.getTime() - Date.parse(renewTime)) / 1000;
-      if (seconds <= Math.max(STALE_SECONDS, leaseDurationSeconds)) return [];
+      if (seconds <= Math.max(STALE_LEASE_SECONDS, leaseDurationSeconds)) return [];
       return [`${name} has had no leader for ${Math.floor(seconds / 60)} min`];
     }),
   );

@@ -1,8 +1,8 @@
 /** Manages the bootstrap tokens and RBAC bindings that determine which credentials Kubernetes accepts. */
 import { isDeepStrictEqual } from "node:util";
-import { CERTIFICATE_GROUPS } from "../../model/kubernetes/people";
-import { digestToken } from "../../pki/join-tokens";
-import { ask, type KubernetesApi, list } from "./api";
+import { CERTIFICATE_GROUPS_BY_ROLE } from "../../model/kubernetes/user-permissions";
+import { digestControlPlaneToken } from "../../pki/join-tokens";
+import { type KubernetesApiConnection, listKubernetesObjects, sendKubernetesRequest } from "./api";
 
 /** The bootstrap tokens with which control plane nodes and workers join the cluster. */
 export interface BootstrapTokens {
@@ -16,14 +16,14 @@ export interface BootstrapTokens {
 }
 
 /** Talos' group for bootstrap tokens. kube-controller-manager approves this group's CSRs for any node name. */
-export const AUTO_APPROVED_GROUP = "system:bootstrappers:nodes";
+export const CSR_AUTO_APPROVED_GROUP = "system:bootstrappers:nodes";
 /** The group of the workers' bootstrap token. It may create CSRs, which only the reconcile Lambda function approves. */
 const WORKER_GROUP = "system:bootstrappers:palisade-workers";
 
 const TOKEN_TYPE = "bootstrap.kubernetes.io/token";
-const USAGE = "usage-bootstrap-authentication";
-const SECRETS = "/api/v1/namespaces/kube-system/secrets";
-const RBAC = "rbac.authorization.k8s.io";
+const AUTHENTICATION_USAGE_KEY = "usage-bootstrap-authentication";
+const SECRETS_PATH = "/api/v1/namespaces/kube-system/secrets";
+const RBAC_API_GROUP = "rbac.authorization.k8s.io";
 
 interface TokenSecret {
   readonly metadata: { readonly name: string };
@@ -31,7 +31,7 @@ interface TokenSecret {
 }
 
 /** A Kubernetes object to write with server-side apply, and its API path. */
-interface Change {
+interface ObjectChange {
   readonly path: string;
   readonly content: object;
 }
@@ -40,13 +40,16 @@ interface Change {
  * Returns the changes that would bring the bootstrap tokens and RBAC bindings up to date, without applying them. The
  * list is empty unless the cluster is new, upgraded or restored, or the tokens were rotated.
  */
-export async function planCredentials(api: KubernetesApi, tokens: BootstrapTokens): Promise<readonly Change[]> {
+export async function planTokenAndBindingChanges(
+  api: KubernetesApiConnection,
+  tokens: BootstrapTokens,
+): Promise<readonly ObjectChange[]> {
   const sets = tokens.accepted === undefined ? [tokens] : [tokens, tokens.accepted];
   // The digests are sorted, so that no binding changes when a rotation swaps the two sets of tokens.
-  const digests = sets.map(({ controlPlane }) => digestToken(controlPlane)).sort();
+  const digests = sets.map(({ controlPlane }) => digestControlPlaneToken(controlPlane)).sort();
   const changes = await Promise.all([
     planTokens(api, sets),
-    ...Object.values(CERTIFICATE_GROUPS).flatMap(({ prefix, bindings }) => {
+    ...Object.values(CERTIFICATE_GROUPS_BY_ROLE).flatMap(({ prefix, bindings }) => {
       const groups = digests.map((digest) => prefix + digest);
       return Object.entries(bindings).map(([name, role]) => planBinding(api, name, role, groups));
     }),
@@ -56,66 +59,86 @@ export async function planCredentials(api: KubernetesApi, tokens: BootstrapToken
 }
 
 /** Writes an object with a forced server-side apply, as the field manager palisade-reconcile. */
-export async function applyChange(api: KubernetesApi, { path, content }: Change): Promise<void> {
+export async function applyObjectChange(api: KubernetesApiConnection, { path, content }: ObjectChange): Promise<void> {
   const body = { type: "application/apply-patch+yaml", content };
-  const { status } = await ask(api, "PATCH", `${path}?fieldManager=palisade-reconcile&force=true`, body);
+  const { status } = await sendKubernetesRequest(
+    api,
+    "PATCH",
+    `${path}?fieldManager=palisade-reconcile&force=true`,
+    body,
+  );
   if (status >= 300) throw new Error(`applying ${path} failed with status ${status}`);
 }
 
-async function planTokens(api: KubernetesApi, sets: readonly BootstrapTokens[]): Promise<readonly Change[]> {
-  const existing = await list<TokenSecret>(api, `${SECRETS}?fieldSelector=type%3D${TOKEN_TYPE}`);
+async function planTokens(
+  api: KubernetesApiConnection,
+  sets: readonly BootstrapTokens[],
+): Promise<readonly ObjectChange[]> {
+  const existing = await listKubernetesObjects<TokenSecret>(api, `${SECRETS_PATH}?fieldSelector=type%3D${TOKEN_TYPE}`);
   const current = sets.flatMap(({ worker, controlPlane }) => [
-    describeToken(worker, WORKER_GROUP),
-    describeToken(controlPlane, AUTO_APPROVED_GROUP),
+    buildTokenSecret(worker, WORKER_GROUP),
+    buildTokenSecret(controlPlane, CSR_AUTO_APPROVED_GROUP),
   ]);
-  const find = (secrets: readonly TokenSecret[], { metadata }: TokenSecret): TokenSecret | undefined =>
-    secrets.find((one) => one.metadata.name === metadata.name);
+  const findSameSecret = (secrets: readonly TokenSecret[], { metadata }: TokenSecret): TokenSecret | undefined =>
+    secrets.find((candidate) => candidate.metadata.name === metadata.name);
   // Old tokens are disabled instead of deleted, because Talos may recreate a missing token from a node whose
   // configuration still has it.
   const disabled = existing
-    .filter((secret) => find(current, secret) === undefined && canJoin(secret))
-    .map(({ metadata: { name }, data }) => ({ metadata: { name }, data: { ...data, [USAGE]: btoa("false") } }));
+    .filter((secret) => findSameSecret(current, secret) === undefined && canJoin(secret))
+    .map(({ metadata: { name }, data }) => ({
+      metadata: { name },
+      data: { ...data, [AUTHENTICATION_USAGE_KEY]: btoa("false") },
+    }));
   return [...disabled, ...current]
     .filter((secret) =>
-      Object.entries(secret.data ?? {}).some(([key, value]) => find(existing, secret)?.data?.[key] !== value),
+      Object.entries(secret.data ?? {}).some(([key, value]) => findSameSecret(existing, secret)?.data?.[key] !== value),
     )
     .map((secret) => ({
-      path: `${SECRETS}/${secret.metadata.name}`,
+      path: `${SECRETS_PATH}/${secret.metadata.name}`,
       content: { apiVersion: "v1", kind: "Secret", type: TOKEN_TYPE, ...secret },
     }));
 }
 
 function canJoin({ data }: TokenSecret): boolean {
   const groups = atob(data?.["auth-extra-groups"] ?? "").split(",");
-  return groups.includes(AUTO_APPROVED_GROUP) || groups.includes(WORKER_GROUP);
+  return groups.includes(CSR_AUTO_APPROVED_GROUP) || groups.includes(WORKER_GROUP);
 }
 
-function describeToken(token: string, group: string): TokenSecret {
+function buildTokenSecret(token: string, group: string): TokenSecret {
   const [id = "", secret = ""] = token.split(".");
   return {
     metadata: { name: `bootstrap-token-${id}` },
     data: {
       "token-id": btoa(id),
       "token-secret": btoa(secret),
-      [USAGE]: btoa("true"),
+      [AUTHENTICATION_USAGE_KEY]: btoa("true"),
       "auth-extra-groups": btoa(group),
     },
   };
 }
 
 async function planBinding(
-  api: KubernetesApi,
+  api: KubernetesApiConnection,
   name: string,
   role: string,
   groups: readonly string[],
-): Promise<readonly Change[]> {
-  const path = `/apis/${RBAC}/v1/clusterrolebindings/${name}`;
-  const subjects = groups.map((group) => ({ apiGroup: RBAC, kind: "Group", name: group }));
-  const { status, text } = await ask(api, "GET", path);
+): Promise<readonly ObjectChange[]> {
+  const path = `/apis/${RBAC_API_GROUP}/v1/clusterrolebindings/${name}`;
+  const subjects = groups.map((group) => ({ apiGroup: RBAC_API_GROUP, kind: "Group", name: group }));
+  const { status, text } = await sendKubernetesRequest(api, "GET", path);
   if (status === 200 && isDeepStrictEqual((JSON.parse(text) as { readonly subjects?: unknown }).subjects, subjects))
     return [];
-  const roleRef = { apiGroup: RBAC, kind: "ClusterRole", name: role };
+  const roleRef = { apiGroup: RBAC_API_GROUP, kind: "ClusterRole", name: role };
   return [
-    { path, content: { apiVersion: `${RBAC}/v1`, kind: "ClusterRoleBinding", metadata: { name }, roleRef, subjects } },
+    {
+      path,
+      content: {
+        apiVersion: `${RBAC_API_GROUP}/v1`,
+        kind: "ClusterRoleBinding",
+        metadata: { name },
+        roleRef,
+        subjects,
+      },
+    },
   ];
 }

@@ -1,5 +1,11 @@
 /** Cordons a node and evicts its pods, as `kubectl drain` does. */
-import { ask, type KubernetesApi, nodePath, nodesAt, remove } from "./api";
+import {
+  deleteKubernetesObject,
+  getNodeApiPath,
+  type KubernetesApiConnection,
+  listNodesWithAddress,
+  sendKubernetesRequest,
+} from "./api";
 import type { Pod } from "./pods";
 
 const PAUSE_MILLISECONDS = 1_000;
@@ -7,10 +13,10 @@ const PAUSE_MILLISECONDS = 1_000;
 const TOO_MANY_REQUESTS = 429;
 
 /** The annotation that records on a Node when Palisade began to drain it. */
-export const DRAINING_SINCE = "palisade/draining-since";
+export const DRAINING_SINCE_ANNOTATION = "palisade/draining-since";
 
 /** The drain status of a node that is leaving the cluster. Its times are in milliseconds since the epoch. */
-export interface LeavingNode {
+export interface NodeDrainStatus {
   readonly name: string;
   /** The pods that still have to be evicted, as "namespace/name". */
   readonly pods: readonly string[];
@@ -19,27 +25,30 @@ export interface LeavingNode {
 }
 
 /** Cordons the node at an address and returns its drain status, or undefined if Kubernetes has no such node. */
-export async function cordonAndInspect(api: KubernetesApi, address: string): Promise<LeavingNode | undefined> {
+export async function cordonAndReadDrainStatus(
+  api: KubernetesApiConnection,
+  address: string,
+): Promise<NodeDrainStatus | undefined> {
   const node = await findNode(api, address);
   if (node === undefined) return undefined;
   await cordon(api, node.name);
   return {
     ...node,
-    pods: (await podsOf(api, node.name, node.drainingSince)).map(({ metadata }) => fullName(metadata)),
+    pods: (await listPodsToEvict(api, node.name, node.drainingSince)).map(({ metadata }) => formatPodName(metadata)),
   };
 }
 
 /** Cordons a node, and records the start of its drain in an annotation. It evicts no pods. */
-export async function beginDrain(api: KubernetesApi, name: string): Promise<void> {
-  await cordon(api, name, {}, { [DRAINING_SINCE]: new Date().toISOString() });
+export async function beginDrain(api: KubernetesApiConnection, name: string): Promise<void> {
+  await cordon(api, name, {}, { [DRAINING_SINCE_ANNOTATION]: new Date().toISOString() });
 }
 
 /**
  * Begins to drain the nodes at an address in such a way that `cancelDrain` can uncordon them, and skips nodes that are
  * already cordoned. Returns whether the address has a Node.
  */
-export async function beginCancelableDrain(api: KubernetesApi, address: string): Promise<boolean> {
-  const nodes = await nodesAt(api, address);
+export async function beginCancelableDrain(api: KubernetesApiConnection, address: string): Promise<boolean> {
+  const nodes = await listNodesWithAddress(api, address);
   for (const { metadata, spec } of nodes) if (spec?.unschedulable !== true) await beginDrain(api, metadata.name);
   return nodes.length > 0;
 }
@@ -48,24 +57,25 @@ export async function beginCancelableDrain(api: KubernetesApi, address: string):
  * Uncordons the nodes at an address that Palisade began to drain, even in an earlier, interrupted run. A node that the
  * user cordoned stays cordoned.
  */
-export async function cancelDrain(api: KubernetesApi, address: string): Promise<void> {
-  for (const { metadata } of await nodesAt(api, address)) {
-    if (metadata.annotations?.[DRAINING_SINCE] !== undefined)
-      await cordon(api, metadata.name, { unschedulable: false }, { [DRAINING_SINCE]: null });
+export async function cancelDrain(api: KubernetesApiConnection, address: string): Promise<void> {
+  for (const { metadata } of await listNodesWithAddress(api, address)) {
+    if (metadata.annotations?.[DRAINING_SINCE_ANNOTATION] !== undefined)
+      await cordon(api, metadata.name, { unschedulable: false }, { [DRAINING_SINCE_ANNOTATION]: null });
   }
 }
 
-async function findNode(api: KubernetesApi, address: string): Promise<Omit<LeavingNode, "pods"> | undefined> {
+async function findNode(
+  api: KubernetesApiConnection,
+  address: string,
+): Promise<Omit<NodeDrainStatus, "pods"> | undefined> {
   // The newest Node is used, because the Node of a former instance can have the same address.
-  const nodes = await nodesAt(api, address);
-  const [node] = nodes.toSorted((one, other) =>
-    other.metadata.creationTimestamp.localeCompare(one.metadata.creationTimestamp),
-  );
+  const nodes = await listNodesWithAddress(api, address);
+  const [node] = nodes.toSorted((a, b) => b.metadata.creationTimestamp.localeCompare(a.metadata.creationTimestamp));
   if (node === undefined) return undefined;
   const unready = node.status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
   return {
     name: node.metadata.name,
-    drainingSince: parseOptionalTime(node.metadata.annotations?.[DRAINING_SINCE]),
+    drainingSince: parseOptionalTime(node.metadata.annotations?.[DRAINING_SINCE_ANNOTATION]),
     notReadySince: parseOptionalTime(unready?.lastTransitionTime),
   };
 }
@@ -80,8 +90,8 @@ function parseOptionalTime(timestamp: string | undefined): number | undefined {
  * the names of the remaining pods, or an empty list if Kubernetes has no such node. Rejects if the API returns an
  * error.
  */
-export async function drain(
-  api: KubernetesApi,
+export async function drainNodeAtAddress(
+  api: KubernetesApiConnection,
   address: string,
   end: number,
   isSelected: (pod: Pod) => boolean = () => true,
@@ -90,8 +100,8 @@ export async function drain(
   if (node === undefined) return [];
   await cordon(api, node.name);
   for (;;) {
-    const pods = (await podsOf(api, node.name, node.drainingSince)).filter(isSelected);
-    if (pods.length === 0 || Date.now() >= end) return pods.map(({ metadata }) => fullName(metadata));
+    const pods = (await listPodsToEvict(api, node.name, node.drainingSince)).filter(isSelected);
+    if (pods.length === 0 || Date.now() >= end) return pods.map(({ metadata }) => formatPodName(metadata));
     await Promise.all(
       pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((pod) => evict(api, pod)),
     );
@@ -100,19 +110,22 @@ export async function drain(
 }
 
 /** The taint that makes Kubernetes detach a node's volumes without waiting for its kubelet. */
-const OUT_OF_SERVICE = { key: "node.kubernetes.io/out-of-service", value: "isolated", effect: "NoExecute" };
+const OUT_OF_SERVICE_TAINT = { key: "node.kubernetes.io/out-of-service", value: "isolated", effect: "NoExecute" };
 
 /**
  * Marks an isolated node as out of service, and force-deletes its pods regardless of their disruption budgets.
  * Evictions would not work, because the kubelet of an isolated node never confirms them.
  */
-export async function abandon(api: KubernetesApi, address: string): Promise<void> {
-  for (const node of await nodesAt(api, address)) {
+export async function forceDrainIsolatedNode(api: KubernetesApiConnection, address: string): Promise<void> {
+  for (const node of await listNodesWithAddress(api, address)) {
     const { name } = node.metadata;
-    const others = (node.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE.key);
-    await cordon(api, name, { taints: [...others, OUT_OF_SERVICE] });
-    for (const { metadata } of await podsOf(api, name)) {
-      await remove(api, `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}?gracePeriodSeconds=0`);
+    const others = (node.spec?.taints ?? []).filter(({ key }) => key !== OUT_OF_SERVICE_TAINT.key);
+    await cordon(api, name, { taints: [...others, OUT_OF_SERVICE_TAINT] });
+    for (const { metadata } of await listPodsToEvict(api, name)) {
+      await deleteKubernetesObject(
+        api,
+        `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}?gracePeriodSeconds=0`,
+      );
     }
   }
 }
@@ -121,10 +134,15 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
  * Marks a node as unschedulable. Further fields for the Node's spec can override that, and `annotations` are merged
  * into the Node's.
  */
-async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {
-  const { status } = await ask(api, "PATCH", nodePath(name), {
+async function cordon(
+  api: KubernetesApiConnection,
+  name: string,
+  specOverrides: object = {},
+  annotations: object = {},
+): Promise<void> {
+  const { status } = await sendKubernetesRequest(api, "PATCH", getNodeApiPath(name), {
     type: "application/merge-patch+json",
-    content: { metadata: { annotations }, spec: { unschedulable: true, ...more } },
+    content: { metadata: { annotations }, spec: { unschedulable: true, ...specOverrides } },
   });
   if (status !== 200) throw new Error(`cordoning ${name} failed with status ${status}`);
 }
@@ -133,12 +151,12 @@ async function cordon(api: KubernetesApi, name: string, more: object = {}, annot
  * Returns the pods that a drain must remove from a node. It omits finished pods, the pods of DaemonSets, which every
  * node has, and static pods, which the node itself defines.
  */
-async function podsOf(
-  api: KubernetesApi,
+async function listPodsToEvict(
+  api: KubernetesApiConnection,
   node: string,
   drainingSince = Number.POSITIVE_INFINITY,
 ): Promise<readonly Pod[]> {
-  const { status, text } = await ask(
+  const { status, text } = await sendKubernetesRequest(
     api,
     "GET",
     `/api/v1/pods?fieldSelector=${encodeURIComponent(`spec.nodeName=${node}`)}`,
@@ -161,17 +179,17 @@ function toleratesCordon({ key }: { readonly key?: string }): boolean {
   return key === undefined || key === "node.kubernetes.io/unschedulable";
 }
 
-async function evict(api: KubernetesApi, { metadata }: Pod): Promise<void> {
+async function evict(api: KubernetesApiConnection, { metadata }: Pod): Promise<void> {
   const { name, namespace } = metadata;
-  const { status } = await ask(api, "POST", `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, {
+  const { status } = await sendKubernetesRequest(api, "POST", `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, {
     type: "application/json",
     content: { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace } },
   });
   if (status >= 400 && status !== 404 && status !== TOO_MANY_REQUESTS) {
-    throw new Error(`evicting ${fullName(metadata)} failed with status ${status}`);
+    throw new Error(`evicting ${formatPodName(metadata)} failed with status ${status}`);
   }
 }
 
-function fullName({ name, namespace }: Pod["metadata"]): string {
+function formatPodName({ name, namespace }: Pod["metadata"]): string {
   return `${namespace}/${name}`;
 }

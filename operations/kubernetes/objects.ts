@@ -1,13 +1,13 @@
 /** Finds and creates Kubernetes objects of any kind, for the commands that restore objects from a backup. */
-import { spellCommand } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import { formatCliCommand } from "../../policy/spelling";
 import type { OwnerReference } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
-import { ask, find, type KubernetesApi } from "./api";
+import type { RunningEnvironment } from "../running-environment";
+import { findKubernetesObject, type KubernetesApiConnection, sendKubernetesRequest } from "./api";
 
 /** The fields that identify a Kubernetes object, together with its annotations and owners. */
-export interface ObjectName {
+export interface KubernetesObjectIdentity {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: {
@@ -23,16 +23,16 @@ interface LiveObject {
 }
 
 /** The annotation that marks a restored object. Its value is "<environment>/<source>". */
-export const RESTORED_FROM = "palisade/restored-from";
+export const RESTORED_FROM_ANNOTATION = "palisade/restored-from";
 
 /**
  * How long a connection is reused before a new client certificate is signed. A session's certificate is valid for 15
  * minutes, and most of that time must remain for the step that gets the connection.
  */
-const CONNECTION_MILLISECONDS = 60_000;
+const CONNECTION_REUSE_MILLISECONDS = 60_000;
 
 /** An error response of the Kubernetes API server, with its HTTP status. */
-export class KubernetesError extends ExpectedError {
+export class KubernetesApiError extends ExpectedError {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -45,21 +45,21 @@ export class KubernetesError extends ExpectedError {
  * A client for the Kubernetes API of a deployed cluster. It renews its client certificate, because a restore can take
  * hours.
  */
-export class Cluster {
-  readonly #deployed: Pick<Deployed, "config" | "session">;
+export class KubernetesObjectClient {
+  readonly #deployed: Pick<RunningEnvironment, "config" | "session">;
   /** The cached discovery results: the resources that each API version serves. */
   readonly #resources = new Map<string, readonly { readonly name: string; readonly kind: string }[]>();
-  #connection: { readonly api: KubernetesApi; readonly opened: number } | undefined;
+  #connection: { readonly api: KubernetesApiConnection; readonly opened: number } | undefined;
 
-  constructor(deployed: Pick<Deployed, "config" | "session">) {
+  constructor(deployed: Pick<RunningEnvironment, "config" | "session">) {
     this.#deployed = deployed;
   }
 
   /** Returns a connection to a ready API server, and opens a new one if the last is older than a minute. */
-  async connect(): Promise<KubernetesApi> {
-    if (this.#connection === undefined || Date.now() - this.#connection.opened > CONNECTION_MILLISECONDS) {
+  async connect(): Promise<KubernetesApiConnection> {
+    if (this.#connection === undefined || Date.now() - this.#connection.opened > CONNECTION_REUSE_MILLISECONDS) {
       const session = await this.#deployed.session();
-      const advice = `check ${spellCommand("status", this.#deployed.config.environment)}`;
+      const advice = `check ${formatCliCommand("status", this.#deployed.config.environment)}`;
       const api = await waitFor(`the Kubernetes API; ${advice}`, 1, () => session.readyKubernetes());
       this.#connection = { api, opened: Date.now() };
     }
@@ -68,7 +68,7 @@ export class Cluster {
 
   /** Returns the object at an API path, or undefined if it doesn't exist. */
   async find<T>(path: string): Promise<T | undefined> {
-    return await find<T>(await this.connect(), path);
+    return await findKubernetesObject<T>(await this.connect(), path);
   }
 
   /** Returns the objects of the collection at an API path, or an empty list if the cluster doesn't serve their kind. */
@@ -78,7 +78,7 @@ export class Cluster {
 
   /**
    * Sends a write request with JSON or with content of the given type, and returns the parsed response. Rejects with a
-   * `KubernetesError` if the API server returns an error.
+   * `KubernetesApiError` if the API server returns an error.
    */
   async send<T>(
     method: "DELETE" | "PATCH" | "POST",
@@ -88,12 +88,12 @@ export class Cluster {
   ): Promise<T> {
     const body = {
       type,
-      content: Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content, keepInteger)),
+      content: Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content, serializeBigInt)),
     };
     // The request is retried while the quota's status is unknown. A ResourceQuota that is older than a CRD counts the
     // CRD's objects only after the controller's resync, which happens every five minutes.
     const { status, text } = await waitFor("Kubernetes to compute the namespace's quota", 6, async () => {
-      const response = await ask(await this.connect(), method, path, body);
+      const response = await sendKubernetesRequest(await this.connect(), method, path, body);
       const isQuotaUnknown = response.status === 403 && response.text.includes("status unknown for quota");
       return !isQuotaUnknown && response;
     });
@@ -101,19 +101,23 @@ export class Cluster {
     const message = text.startsWith("{")
       ? (JSON.parse(text) as { readonly message: string }).message
       : `${method} ${path} failed with status ${status}`;
-    throw new KubernetesError(status, message);
+    throw new KubernetesApiError(status, message);
   }
 
   /** Deletes the object at an API path. It succeeds if the object is already gone. */
   async delete(path: string, options: object = {}): Promise<void> {
-    await this.send("DELETE", path, options).catch(ignoreStatus(404));
+    await this.send("DELETE", path, options).catch(ignoreKubernetesStatus(404));
   }
 
   /** Returns the path of the object's collection, or undefined if the cluster doesn't serve its kind. */
-  async findCollection({ apiVersion, kind, metadata: { namespace } }: ObjectName): Promise<string | undefined> {
+  async findCollection({
+    apiVersion,
+    kind,
+    metadata: { namespace },
+  }: KubernetesObjectIdentity): Promise<string | undefined> {
     const root = apiVersion === "v1" ? "/api/v1" : `/apis/${apiVersion}`;
     const findResource = (): string | undefined =>
-      this.#resources.get(root)?.find((one) => one.kind === kind && !one.name.includes("/"))?.name;
+      this.#resources.get(root)?.find((candidate) => candidate.kind === kind && !candidate.name.includes("/"))?.name;
     // A kind that isn't in the cache is looked up again, because its CRD can be installed at any time.
     if (findResource() === undefined) {
       const discovery = await this.find<{ readonly resources: readonly { name: string; kind: string }[] }>(root);
@@ -123,14 +127,14 @@ export class Cluster {
     return resource && `${root}/${namespace ? `namespaces/${encodeURIComponent(namespace)}/` : ""}${resource}`;
   }
 
-  async requireCollection(object: ObjectName): Promise<string> {
+  async requireCollection(object: KubernetesObjectIdentity): Promise<string> {
     const collection = await this.findCollection(object);
     if (collection !== undefined) return collection;
     throw new ExpectedError(`the cluster does not serve this kind in ${object.apiVersion}; install its CRD`);
   }
 
   /** Returns the live object that has the same kind, namespace and name, or undefined if the cluster has none. */
-  async findLive<T = LiveObject>(object: ObjectName): Promise<T | undefined> {
+  async findLive<T = LiveObject>(object: KubernetesObjectIdentity): Promise<T | undefined> {
     const collection = await this.findCollection(object);
     return collection === undefined
       ? undefined
@@ -142,11 +146,11 @@ export class Cluster {
    * field manager owns its restored fields, because with server-side apply, Pulumi and Flux would otherwise get a
    * conflict when they first change a restored value.
    */
-  async restore(object: ObjectName, origin: string): Promise<void> {
+  async restore(object: KubernetesObjectIdentity, origin: string): Promise<void> {
     const collection = await this.requireCollection(object);
-    const annotations = { ...object.metadata.annotations, [RESTORED_FROM]: origin };
+    const annotations = { ...object.metadata.annotations, [RESTORED_FROM_ANNOTATION]: origin };
     const metadata = { ...object.metadata, annotations, ownerReferences: await this.#findOwners(object) };
-    const created = await this.send("POST", collection, { ...object, metadata }).catch(ignoreStatus(409));
+    const created = await this.send("POST", collection, { ...object, metadata }).catch(ignoreKubernetesStatus(409));
     if (created === undefined) return;
     // One managedFields entry is kept, because the API server assigns all fields of an object without any entry to a
     // manager called before-first-apply.
@@ -155,7 +159,7 @@ export class Cluster {
       operation: "Update",
       apiVersion: object.apiVersion,
       fieldsType: "FieldsV1",
-      fieldsV1: { "f:metadata": { "f:annotations": { [`f:${RESTORED_FROM}`]: {} } } },
+      fieldsV1: { "f:metadata": { "f:annotations": { [`f:${RESTORED_FROM_ANNOTATION}`]: {} } } },
     };
     await this.send("PATCH", `${collection}/${encodeURIComponent(metadata.name)}`, {
       metadata: { managedFields: [entry] },
@@ -166,7 +170,7 @@ export class Cluster {
    * Adds the references to owners that were created after a restored object, unless the object already has an owner, as
    * when a controller has adopted it.
    */
-  async linkOwners(object: ObjectName): Promise<void> {
+  async linkOwners(object: KubernetesObjectIdentity): Promise<void> {
     const ownerReferences = await this.#findOwners(object);
     if (ownerReferences.length === 0) return;
     const live = await this.findLive(object);
@@ -179,7 +183,7 @@ export class Cluster {
    * Returns the object's references to owners that exist, with the owners' current UIDs. The garbage collector would
    * delete an object whose reference has an old UID.
    */
-  async #findOwners({ metadata }: ObjectName): Promise<readonly OwnerReference[]> {
+  async #findOwners({ metadata }: KubernetesObjectIdentity): Promise<readonly OwnerReference[]> {
     const owners: OwnerReference[] = [];
     for (const owner of metadata.ownerReferences ?? []) {
       const live = await this.findLive({ ...owner, metadata: { ...metadata, name: owner.name } });
@@ -190,12 +194,12 @@ export class Cluster {
 }
 
 /**
- * Returns a `catch` handler that turns a `KubernetesError` with this status into undefined, and rethrows any other
+ * Returns a `catch` handler that turns a `KubernetesApiError` with this status into undefined, and rethrows any other
  * error.
  */
-export function ignoreStatus(status: number): (error: unknown) => undefined {
+export function ignoreKubernetesStatus(status: number): (error: unknown) => undefined {
   return (error) => {
-    if (error instanceof KubernetesError && error.status === status) return undefined;
+    if (error instanceof KubernetesApiError && error.status === status) return undefined;
     throw error;
   };
 }
@@ -204,6 +208,6 @@ export function ignoreStatus(status: number): (error: unknown) => undefined {
  * A `JSON.stringify` replacer that writes a BigInt as a JSON number. Custom resources from etcd keep their 64-bit
  * integers as BigInt, which `JSON.stringify` otherwise rejects.
  */
-function keepInteger(_: string, value: unknown): unknown {
+function serializeBigInt(_: string, value: unknown): unknown {
   return typeof value === "bigint" ? (JSON as JSON & { rawJSON(text: string): object }).rawJSON(String(value)) : value;
 }

@@ -1,5 +1,5 @@
 /** Lists the cluster's pods, and declares the fields of a pod that Palisade reads. */
-import { type KubernetesApi, listPages, type Metadata } from "./api";
+import { type KubernetesApiConnection, type KubernetesMetadata, listKubernetesObjectPages } from "./api";
 
 export interface ContainerStatus {
   readonly name: string;
@@ -14,7 +14,7 @@ export interface ContainerStatus {
 }
 
 export interface Pod {
-  readonly metadata: Metadata & {
+  readonly metadata: KubernetesMetadata & {
     readonly namespace: string;
     readonly uid?: string;
     readonly ownerReferences?: readonly {
@@ -42,15 +42,17 @@ export interface Pod {
   };
 }
 
-const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";
+const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** Yields the pods of all namespaces that have neither succeeded nor failed. */
-export async function* listPods(api: KubernetesApi): AsyncIterable<Pod> {
+export async function* listUnfinishedPods(api: KubernetesApiConnection): AsyncIterable<Pod> {
   const fieldSelector = "status.phase!=Succeeded,status.phase!=Failed";
-  for await (const { items } of listPages<Pod>(api, "pods", { fieldSelector })) yield* items;
+  for await (const { items } of listKubernetesObjectPages<Pod>(api, "pods", { fieldSelector })) yield* items;
 }
 
 /** Returns whether a pod mounts the service account token volume, which also contains the cluster's CA certificate. */
-export function mountsToken({ containers }: Pod["spec"]): boolean {
-  return containers.some(({ volumeMounts = [] }) => volumeMounts.some(({ mountPath }) => mountPath === TOKEN));
+export function mountsServiceAccountToken({ containers }: Pod["spec"]): boolean {
+  return containers.some(({ volumeMounts = [] }) =>
+    volumeMounts.some(({ mountPath }) => mountPath === TOKEN_MOUNT_PATH),
+  );
 }

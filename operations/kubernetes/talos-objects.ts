@@ -3,10 +3,10 @@
  * of Talos' field manager.
  */
 import { createHash } from "node:crypto";
-import { ask, find, type KubernetesApi } from "./api";
+import { findKubernetesObject, type KubernetesApiConnection, sendKubernetesRequest } from "./api";
 
 /** A Kubernetes object from one of Talos' bootstrap manifests. */
-export interface ManifestObject {
+export interface BootstrapManifestObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: {
@@ -22,16 +22,19 @@ interface ApiResources {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[];
 }
 
-interface Failure {
+interface ApiFailureStatus {
   readonly details?: { readonly causes?: readonly { readonly field?: string }[] };
 }
 
 /** The annotation that Talos sets on the objects that it creates (controllers/k8s/manifest_apply.go). */
-const INVENTORY = { key: "config.k8s.io/owning-inventory", value: "talos-bootstrap-manifests-inventory" } as const;
+const TALOS_INVENTORY_ANNOTATION = {
+  key: "config.k8s.io/owning-inventory",
+  value: "talos-bootstrap-manifests-inventory",
+} as const;
 /** The annotation that records the digest of the manifest that Palisade last applied to an object. */
-export const DIGEST_ANNOTATION = "palisade/manifest-digest";
+export const MANIFEST_DIGEST_ANNOTATION = "palisade/manifest-digest";
 
-export function digestObject(object: ManifestObject): string {
+export function computeManifestDigest(object: BootstrapManifestObject): string {
   return createHash("sha256").update(JSON.stringify(object)).digest("hex");
 }
 
@@ -40,40 +43,49 @@ export function digestObject(object: ManifestObject): string {
  * field manager owns them. Returns undefined without changing anything if the object is up to date, is missing, or was
  * not created by Talos.
  */
-export async function updateTalosObject(
-  api: KubernetesApi,
-  object: ManifestObject,
+export async function updateTalosBootstrapObject(
+  api: KubernetesApiConnection,
+  object: BootstrapManifestObject,
 ): Promise<readonly string[] | undefined> {
-  const place = await locate(api, object);
-  if (place === undefined) return undefined;
-  const live = (await find<ManifestObject>(api, place.path))?.metadata.annotations;
-  const digest = digestObject(object);
-  if (live?.[INVENTORY.key] !== INVENTORY.value || live[DIGEST_ANNOTATION] === digest) return undefined;
+  const location = await locateObject(api, object);
+  if (location === undefined) return undefined;
+  const live = (await findKubernetesObject<BootstrapManifestObject>(api, location.path))?.metadata.annotations;
+  const digest = computeManifestDigest(object);
+  if (
+    live?.[TALOS_INVENTORY_ANNOTATION.key] !== TALOS_INVENTORY_ANNOTATION.value ||
+    live[MANIFEST_DIGEST_ANNOTATION] === digest
+  )
+    return undefined;
 
-  const annotations = { ...object.metadata.annotations, [INVENTORY.key]: INVENTORY.value, [DIGEST_ANNOTATION]: digest };
-  const whole = { ...object, metadata: { ...object.metadata, namespace: place.namespace, annotations } };
+  const annotations = {
+    ...object.metadata.annotations,
+    [TALOS_INVENTORY_ANNOTATION.key]: TALOS_INVENTORY_ANNOTATION.value,
+    [MANIFEST_DIGEST_ANNOTATION]: digest,
+  };
+  const manifest = { ...object, metadata: { ...object.metadata, namespace: location.namespace, annotations } };
   const apply = (content: unknown) =>
-    ask(api, "PATCH", `${place.path}?fieldManager=talos`, {
+    sendKubernetesRequest(api, "PATCH", `${location.path}?fieldManager=talos`, {
       type: "application/apply-patch+yaml",
       content: content as object,
     });
-  const first = await apply(whole);
-  const kept = first.status === 409 ? listFields(first.text) : [];
-  const { status, text } = kept.length === 0 ? first : await apply(kept.reduce(omitField, whole));
-  if (status < 300) return kept;
+  const first = await apply(manifest);
+  const conflictingFields = first.status === 409 ? listFailedFields(first.text) : [];
+  const { status, text } =
+    conflictingFields.length === 0 ? first : await apply(conflictingFields.reduce(omitConflictingField, manifest));
+  if (status < 300) return conflictingFields;
   // The error names only the status and the fields, because the API server's message may quote a Secret's values.
-  const fields = listFields(text);
+  const fields = listFailedFields(text);
   throw new Error(`status ${status}${fields.length === 0 ? "" : ` for ${fields.join(", ")}`}`);
 }
 
 /** Returns the API path and the namespace of an object, or undefined if the API server doesn't serve its kind. */
-async function locate(
-  api: KubernetesApi,
-  { apiVersion, kind, metadata }: ManifestObject,
+async function locateObject(
+  api: KubernetesApiConnection,
+  { apiVersion, kind, metadata }: BootstrapManifestObject,
 ): Promise<{ readonly path: string; readonly namespace: string | undefined } | undefined> {
   const group = `/${apiVersion.includes("/") ? "apis" : "api"}/${apiVersion}`;
-  const resource = (await find<ApiResources>(api, group))?.resources.find(
-    (one) => one.kind === kind && !one.name.includes("/"),
+  const resource = (await findKubernetesObject<ApiResources>(api, group))?.resources.find(
+    (candidate) => candidate.kind === kind && !candidate.name.includes("/"),
   );
   if (resource === undefined) return undefined;
   const namespace = resource.namespaced ? metadata.namespace || "default" : undefined;
@@ -82,15 +94,15 @@ async function locate(
 }
 
 /** Returns the field paths that an error response of the API server names as causes. */
-function listFields(status: string): readonly string[] {
-  return (JSON.parse(status) as Failure).details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
+function listFailedFields(status: string): readonly string[] {
+  return (JSON.parse(status) as ApiFailureStatus).details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
 }
 
 /**
  * Returns a copy of `value` without the field at `path`. The path has the format of a server-side apply conflict, such
  * as `.spec.containers[name="coredns"].image`.
  */
-export function omitField(value: unknown, path: string): unknown {
+export function omitConflictingField(value: unknown, path: string): unknown {
   if (Array.isArray(value)) {
     const [, keys = "", rest = ""] = /^\[(.*?)\](.*)$/s.exec(path) ?? [];
     const pairs = [...keys.matchAll(/(\w+)=("(?:\\.|[^"])*"|[^,]+)/g)];
@@ -100,7 +112,7 @@ export function omitField(value: unknown, path: string): unknown {
       pairs.length > 0 && pairs.every(([, key = "", text]) => !(key in item) || JSON.stringify(item[key]) === text);
     return value.flatMap((item) => {
       if (!isItem(item)) return [item];
-      return rest === "" ? [] : [omitField(item, rest)];
+      return rest === "" ? [] : [omitConflictingField(item, rest)];
     });
   }
   if (typeof value !== "object" || value === null) return value;
@@ -109,7 +121,7 @@ export function omitField(value: unknown, path: string): unknown {
     Object.entries(value).flatMap(([key, inner]) => {
       if (path === `.${key}`) return [];
       const isAbove = path.startsWith(`.${key}.`) || path.startsWith(`.${key}[`);
-      return [[key, isAbove ? omitField(inner, path.slice(key.length + 1)) : inner]];
+      return [[key, isAbove ? omitConflictingField(inner, path.slice(key.length + 1)) : inner]];
     }),
   );
 }

@@ -2,31 +2,31 @@
  * Publishes the CAs that pods and extension API servers trust. Kubernetes by itself publishes the wrong set during a CA
  * rotation.
  */
-import { find, type KubernetesApi, list } from "./api";
-import type { applyChange } from "./credentials";
+import { findKubernetesObject, type KubernetesApiConnection, listKubernetesObjects } from "./api";
+import type { applyObjectChange } from "./credentials";
 
-type Change = Parameters<typeof applyChange>[1];
+type ObjectChange = Parameters<typeof applyObjectChange>[1];
 
-const GROUP = "admissionregistration.k8s.io/v1";
-const NAME = "palisade-root-ca";
-const POLICY = `/apis/${GROUP}/mutatingadmissionpolicies/${NAME}`;
-const BINDING = `/apis/${GROUP}/mutatingadmissionpolicybindings/${NAME}`;
-const PUBLISHED = "palisade/published";
-const ROOT_CA = "kube-root-ca.crt";
+const ADMISSION_API_VERSION = "admissionregistration.k8s.io/v1";
+const POLICY_NAME = "palisade-root-ca";
+const POLICY_PATH = `/apis/${ADMISSION_API_VERSION}/mutatingadmissionpolicies/${POLICY_NAME}`;
+const BINDING_PATH = `/apis/${ADMISSION_API_VERSION}/mutatingadmissionpolicybindings/${POLICY_NAME}`;
+const PUBLISHED_ANNOTATION = "palisade/published";
+const ROOT_CA_CONFIG_MAP = "kube-root-ca.crt";
 
 interface ConfigMap {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly data?: Readonly<Record<string, string>>;
 }
 
-interface Policy {
+interface MutatingAdmissionPolicy {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
   readonly spec: { readonly mutations: readonly { readonly jsonPatch?: { readonly expression: string } }[] };
 }
 
 /** The changes to Kubernetes objects that make pods and extension API servers trust the current CAs. */
-export interface TrustPlan {
-  readonly changes: readonly Change[];
+export interface CaTrustChanges {
+  readonly changes: readonly ObjectChange[];
   /** The API paths of the objects that are no longer needed, and are to be deleted. */
   readonly obsolete: readonly string[];
   /** The time at which the installed admission policy began to publish its CAs to pods, in ISO 8601 format. */
@@ -41,23 +41,27 @@ export interface TrustPlan {
  * MutatingAdmissionPolicy puts all trusted CAs into each ConfigMap that the controller writes, including those of new
  * namespaces. Kubernetes before 1.36 has no such policy.
  */
-export async function planTrust(
-  api: KubernetesApi,
+export async function planCaTrustChanges(
+  api: KubernetesApiConnection,
   { kubernetes, aggregator }: Readonly<Record<"kubernetes" | "aggregator", string>>,
   isRotated: boolean,
-): Promise<TrustPlan> {
-  const policy = await find<Policy>(api, POLICY);
+): Promise<CaTrustChanges> {
+  const policy = await findKubernetesObject<MutatingAdmissionPolicy>(api, POLICY_PATH);
   if (policy === undefined) {
     if (!isRotated) return { changes: [], obsolete: [] };
-    const policyList = await find(api, `/apis/${GROUP}/mutatingadmissionpolicies?limit=1`);
+    const policyList = await findKubernetesObject(
+      api,
+      `/apis/${ADMISSION_API_VERSION}/mutatingadmissionpolicies?limit=1`,
+    );
     // The list is missing if this Kubernetes version doesn't serve MutatingAdmissionPolicies.
     if (!policyList) return { changes: [], obsolete: [] };
   }
   const expression = `[JSONPatch{op: "add", path: "/data", value: {"ca.crt": ${JSON.stringify(kubernetes)}}}]`;
-  const isInstalled = policy?.spec.mutations[0]?.jsonPatch?.expression === expression && (await find(api, BINDING));
+  const isInstalled =
+    policy?.spec.mutations[0]?.jsonPatch?.expression === expression && (await findKubernetesObject(api, BINDING_PATH));
   const changes = [
-    ...(isInstalled ? [] : describePolicy(expression)),
-    ...(await planConfigMaps(api, `metadata.name=${ROOT_CA}`, { "ca.crt": kubernetes })),
+    ...(isInstalled ? [] : buildPolicyAndBinding(expression)),
+    ...(await planConfigMaps(api, `metadata.name=${ROOT_CA_CONFIG_MAP}`, { "ca.crt": kubernetes })),
     // This ConfigMap is overwritten directly, because API servers only add CAs to it, and keep a dropped CA until that
     // CA expires.
     ...(await planConfigMaps(api, "metadata.name=extension-apiserver-authentication,metadata.namespace=kube-system", {
@@ -65,18 +69,18 @@ export async function planTrust(
       "requestheader-client-ca-file": aggregator,
     })),
   ];
-  const obsolete = isRotated || changes.length > 0 ? [] : [BINDING, POLICY];
-  return { changes, obsolete, published: policy?.metadata.annotations?.[PUBLISHED] };
+  const obsolete = isRotated || changes.length > 0 ? [] : [BINDING_PATH, POLICY_PATH];
+  return { changes, obsolete, published: policy?.metadata.annotations?.[PUBLISHED_ANNOTATION] };
 }
 
 /** Returns a change for each selected ConfigMap whose PEM values differ from `data`, ignoring white space. */
 async function planConfigMaps(
-  api: KubernetesApi,
+  api: KubernetesApiConnection,
   fieldSelector: string,
   data: Readonly<Record<string, string>>,
-): Promise<readonly Change[]> {
+): Promise<readonly ObjectChange[]> {
   const compact = (pem = ""): string => pem.replaceAll(/\s/g, "");
-  return (await list<ConfigMap>(api, `/api/v1/configmaps?${new URLSearchParams({ fieldSelector })}`))
+  return (await listKubernetesObjects<ConfigMap>(api, `/api/v1/configmaps?${new URLSearchParams({ fieldSelector })}`))
     .filter((found) => Object.entries(data).some(([key, pem]) => compact(found.data?.[key]) !== compact(pem)))
     .map(({ metadata: { namespace, name } }) => ({
       path: `/api/v1/namespaces/${namespace}/configmaps/${name}`,
@@ -87,9 +91,9 @@ async function planConfigMaps(
 /**
  * Returns the MutatingAdmissionPolicy, and its binding, that apply a JSON patch to every kube-root-ca.crt ConfigMap.
  */
-function describePolicy(expression: string): readonly Change[] {
-  const metadata = { name: NAME, annotations: { [PUBLISHED]: new Date().toISOString() } };
-  const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], resourceNames: [ROOT_CA] };
+function buildPolicyAndBinding(expression: string): readonly ObjectChange[] {
+  const metadata = { name: POLICY_NAME, annotations: { [PUBLISHED_ANNOTATION]: new Date().toISOString() } };
+  const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], resourceNames: [ROOT_CA_CONFIG_MAP] };
   const spec = {
     failurePolicy: "Fail",
     reinvocationPolicy: "Never",
@@ -97,10 +101,18 @@ function describePolicy(expression: string): readonly Change[] {
     mutations: [{ patchType: "JSONPatch", jsonPatch: { expression } }],
   };
   return [
-    { path: POLICY, content: { apiVersion: GROUP, kind: "MutatingAdmissionPolicy", metadata, spec } },
     {
-      path: BINDING,
-      content: { apiVersion: GROUP, kind: "MutatingAdmissionPolicyBinding", metadata, spec: { policyName: NAME } },
+      path: POLICY_PATH,
+      content: { apiVersion: ADMISSION_API_VERSION, kind: "MutatingAdmissionPolicy", metadata, spec },
+    },
+    {
+      path: BINDING_PATH,
+      content: {
+        apiVersion: ADMISSION_API_VERSION,
+        kind: "MutatingAdmissionPolicyBinding",
+        metadata,
+        spec: { policyName: POLICY_NAME },
+      },
     },
   ];
 }

@@ -4,35 +4,35 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
-import type { Signer } from "../../pki/client-certificate";
-import type { Authorities } from "../../pki/issuer";
-import { asked } from "../aws-call";
+import type { CertificateSigner } from "../../pki/client-certificate";
+import type { ClusterCaPublicData } from "../../pki/issuer";
+import { callAwsInStep } from "../aws-call";
 import { createClient } from "../aws-client";
-import { runDailyCheck } from "../certificates/daily-check";
-import { provenBy } from "../certificates/identity-proof";
-import type { Finding } from "../certificates/inspect";
-import { issue } from "../certificates/issue";
+import { runDailyCertificateCheck } from "../certificates/daily-check";
+import { verifyIdentityProof } from "../certificates/identity-proof";
+import type { InspectionFinding } from "../certificates/inspect";
+import { issueClientCertificate } from "../certificates/issue";
 import { createKmsSigner } from "../certificates/kms-signer";
-import { toStandardOutput as log } from "../log";
-import { directly } from "../reach";
-import { bundleAt, job, variable } from "./job";
+import { logToStandardOutput as log } from "../log";
+import { resolveWithoutTunnel } from "../reach";
+import { fetchSecretsBundle, requireEnvironmentVariable, runLambdaJob } from "./job";
 
-const HEALTH = { request: "health" };
+const HEALTH_REQUEST = { request: "health" };
 
 /**
  * Handles an invocation of the `talosconfig` Lambda function, which issues a client certificate or relays a health
  * request.
  */
 export function talosconfig(payload: unknown): Promise<unknown> {
-  if (isDeepStrictEqual(payload, HEALTH)) return job(relayHealthCheck);
-  return job(() =>
-    issue(payload, {
-      rolePrefix: variable("ROLE_PREFIX"),
-      signer: kmsSigner(),
-      authorities: knownAuthorities(),
-      kubectlRoles: variable("KUBECTL_ROLES").split(","),
-      readBundle: () => bundleAt(variable("BUNDLE_ARN")),
-      provenBy: (proof, purpose) => provenBy(proof, purpose, variable("AWS_REGION")),
+  if (isDeepStrictEqual(payload, HEALTH_REQUEST)) return runLambdaJob(relayHealthCheck);
+  return runLambdaJob(() =>
+    issueClientCertificate(payload, {
+      rolePrefix: requireEnvironmentVariable("ROLE_PREFIX"),
+      signer: createIssuerSigner(),
+      authorities: readPinnedCas(),
+      kubectlRoles: requireEnvironmentVariable("KUBECTL_ROLES").split(","),
+      readBundle: () => fetchSecretsBundle(requireEnvironmentVariable("BUNDLE_ARN")),
+      provenBy: (proof, purpose) => verifyIdentityProof(proof, purpose, requireEnvironmentVariable("AWS_REGION")),
       log,
     }),
   );
@@ -43,8 +43,11 @@ export function talosconfig(payload: unknown): Promise<unknown> {
  * for users who may not invoke the reconcile Lambda function themselves.
  */
 async function relayHealthCheck(): Promise<unknown> {
-  const command = new InvokeCommand({ FunctionName: variable("RECONCILE_FUNCTION"), Payload: JSON.stringify(HEALTH) });
-  const { FunctionError, Payload } = await asked("inspect", undefined, "lambda:InvokeFunction", () =>
+  const command = new InvokeCommand({
+    FunctionName: requireEnvironmentVariable("RECONCILE_FUNCTION"),
+    Payload: JSON.stringify(HEALTH_REQUEST),
+  });
+  const { FunctionError, Payload } = await callAwsInStep("inspect", undefined, "lambda:InvokeFunction", () =>
     createClient(LambdaClient, {}, { attempts: 1, idleSeconds: 110 }).send(command),
   );
   const answer = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };
@@ -53,26 +56,26 @@ async function relayHealthCheck(): Promise<unknown> {
 }
 
 /** Handles an invocation of the `certificate-monitor` Lambda function, which runs the daily certificate check. */
-export function certificateMonitor(): Promise<readonly Finding[]> {
-  return job(() =>
-    runDailyCheck({
-      environment: variable("ENVIRONMENT"),
-      region: variable("AWS_REGION"),
-      warningDays: Number(variable("WARNING_DAYS")),
-      controlPlaneCount: Number(variable("CONTROL_PLANE_COUNT")),
-      authorities: knownAuthorities(),
-      fingerprints: variable("CA_FINGERPRINTS"),
-      signer: kmsSigner(),
-      reach: directly,
+export function certificateMonitor(): Promise<readonly InspectionFinding[]> {
+  return runLambdaJob(() =>
+    runDailyCertificateCheck({
+      environment: requireEnvironmentVariable("ENVIRONMENT"),
+      region: requireEnvironmentVariable("AWS_REGION"),
+      warningDays: Number(requireEnvironmentVariable("WARNING_DAYS")),
+      controlPlaneCount: Number(requireEnvironmentVariable("CONTROL_PLANE_COUNT")),
+      authorities: readPinnedCas(),
+      fingerprints: requireEnvironmentVariable("CA_FINGERPRINTS"),
+      signer: createIssuerSigner(),
+      reach: resolveWithoutTunnel,
       log,
     }),
   );
 }
 
-function knownAuthorities(): Authorities {
-  return JSON.parse(variable("AUTHORITIES")) as Authorities;
+function readPinnedCas(): ClusterCaPublicData {
+  return JSON.parse(requireEnvironmentVariable("AUTHORITIES")) as ClusterCaPublicData;
 }
 
-function kmsSigner(): Signer {
-  return createKmsSigner(variable("ISSUER"), variable("SIGNER_ARN"), log);
+function createIssuerSigner(): CertificateSigner {
+  return createKmsSigner(requireEnvironmentVariable("ISSUER"), requireEnvironmentVariable("SIGNER_ARN"), log);
 }

@@ -4,9 +4,9 @@
  */
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle } from "../../pki/bundle-yaml";
-import { spellCommand } from "../../policy/spelling";
-import { asked } from "../aws-call";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import { formatCliCommand } from "../../policy/spelling";
+import { callAwsInStep } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 
@@ -14,7 +14,7 @@ import { StepError } from "../step-error";
  * Runs the work of a Lambda handler. Lambda logs only an error's message, so a `StepError` is rethrown with its step
  * and advice in the message.
  */
-export async function job<T>(work: () => Promise<T>): Promise<T> {
+export async function runLambdaJob<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -23,25 +23,28 @@ export async function job<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** Returns the value of an environment variable. Throws a `StepError` if the variable is unset or empty. */
-export function variable(name: string): string {
+export function requireEnvironmentVariable(name: string): string {
   const value = process.env[name] ?? "";
   if (value === "")
-    throw new StepError("target", undefined, `the variable ${name} is empty`, `run ${spellCommand("up")}`);
+    throw new StepError("target", undefined, `the variable ${name} is empty`, `run ${formatCliCommand("up")}`);
   return value;
 }
 
 /** Reads the secrets bundle from Secrets Manager and validates it. Rejects with a `StepError`. */
-export async function bundleAt(arn: string): Promise<SecretsBundle> {
-  const { SecretString = "" } = await asked("read-configuration", undefined, "secretsmanager:GetSecretValue", () =>
-    createClient(SecretsManagerClient).send(new GetSecretValueCommand({ SecretId: arn })),
+export async function fetchSecretsBundle(arn: string): Promise<SecretsBundle> {
+  const { SecretString = "" } = await callAwsInStep(
+    "read-configuration",
+    undefined,
+    "secretsmanager:GetSecretValue",
+    () => createClient(SecretsManagerClient).send(new GetSecretValueCommand({ SecretId: arn })),
   );
-  const read = readBundle(SecretString, new Date());
+  const read = parseSecretsBundle(SecretString, new Date());
   if ("bundle" in read) return read.bundle;
   const problems = read.problems.map(({ path, message }) => `${path} ${message}`).join(", ");
   throw new StepError(
     "read-configuration",
     undefined,
     `${arn}: ${problems}`,
-    `run ${spellCommand("up")} to write it again`,
+    `run ${formatCliCommand("up")} to write it again`,
   );
 }

@@ -3,32 +3,32 @@
  * planned cluster, and ../reconcile/request.ts defines the requests.
  */
 import {
-  CLUSTER_TARGET_VARIABLE,
+  CLUSTER_TARGET_ENV_VARIABLE,
   type ClusterTarget,
   ClusterTargetError,
   parseClusterTarget,
 } from "../../model/control-plane/cluster-target";
-import { spellCommand } from "../../policy/spelling";
-import { toStandardOutput } from "../log";
-import { directly } from "../reach";
+import { formatCliCommand } from "../../policy/spelling";
+import { logToStandardOutput } from "../log";
+import { resolveWithoutTunnel } from "../reach";
 import { AwsCloud } from "../reconcile/aws-cloud";
-import { type Answer, dispatch } from "../reconcile/dispatch";
+import { dispatchInvocation, type ReconcileResponse } from "../reconcile/dispatch";
 import { StepError } from "../step-error";
 
 /** Handles a request or an EventBridge event that invokes the reconcile Lambda function. */
-export function handler(payload: unknown): Promise<Answer> {
-  return dispatch(payload, () => {
-    const target = targetOfFunction();
-    return [target, { cloud: new AwsCloud(target), reach: directly, log: toStandardOutput }];
+export function handler(payload: unknown): Promise<ReconcileResponse> {
+  return dispatchInvocation(payload, () => {
+    const target = readClusterTarget();
+    return [target, { cloud: new AwsCloud(target), reach: resolveWithoutTunnel, log: logToStandardOutput }];
   });
 }
 
-function targetOfFunction(): ClusterTarget {
+function readClusterTarget(): ClusterTarget {
   try {
-    return parseClusterTarget(process.env[CLUSTER_TARGET_VARIABLE]);
+    return parseClusterTarget(process.env[CLUSTER_TARGET_ENV_VARIABLE]);
   } catch (error) {
     if (error instanceof ClusterTargetError)
-      throw new StepError("target", undefined, error.message, `run ${spellCommand("up")}`);
+      throw new StepError("target", undefined, error.message, `run ${formatCliCommand("up")}`);
     throw error;
   }
 }

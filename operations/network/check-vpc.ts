@@ -4,11 +4,11 @@ import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 import { AwsError } from "../aws-error";
-import { describeVpc, listInterfaces } from "./describe-vpc";
-import { checkInterfaces, findVpcProblems, listDedicatedSubnets } from "./vpc-problems";
+import { describeVpc, listSubnetNetworkInterfaces } from "./describe-vpc";
+import { checkForeignInterfaces, findVpcProblems, listDedicatedSubnets } from "./vpc-problems";
 
 /** The result of checking an existing VPC: problems that prevent a deployment, and warnings that don't. */
-export interface VpcCheck {
+export interface VpcCheckResult {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
 }
@@ -17,11 +17,11 @@ export interface VpcCheck {
  * Checks that the existing VPC and its subnets match the stack file. It finds nothing if Palisade creates the VPC.
  * Rejects with `AwsError` if the VPC can't be read.
  */
-export async function checkVpc(client: EC2, config: StackConfig, plan: Plan): Promise<VpcCheck> {
+export async function checkVpcAgainstStackFile(client: EC2, config: StackConfig, plan: Plan): Promise<VpcCheckResult> {
   const { vpcId, subnets = [] } = config.network;
   if (vpcId === undefined) return { problems: [], warnings: [] };
   const described = await describeVpc(client, vpcId, subnets.map(toId));
-  const { problems, warnings } = await findInterfaceProblems(client, config, plan);
+  const { problems, warnings } = await findForeignInterfaceProblems(client, config, plan);
   return { problems: [...findVpcProblems(config, described), ...problems], warnings };
 }
 
@@ -29,9 +29,17 @@ export async function checkVpc(client: EC2, config: StackConfig, plan: Plan): Pr
  * Looks for network interfaces of other workloads in the control plane and provisioning subnets. If the AWS call fails,
  * the result is a warning.
  */
-export async function findInterfaceProblems(client: EC2, config: StackConfig, plan: Plan): Promise<VpcCheck> {
+export async function findForeignInterfaceProblems(
+  client: EC2,
+  config: StackConfig,
+  plan: Plan,
+): Promise<VpcCheckResult> {
   try {
-    return checkInterfaces(config, plan, await listInterfaces(client, listDedicatedSubnets(config).map(toId)));
+    return checkForeignInterfaces(
+      config,
+      plan,
+      await listSubnetNetworkInterfaces(client, listDedicatedSubnets(config).map(toId)),
+    );
   } catch (error) {
     if (!(error instanceof AwsError)) throw error;
     const message = "were not checked for foreign network interfaces";

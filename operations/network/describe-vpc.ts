@@ -20,8 +20,8 @@ import {
   type Vpc,
   type VpcEndpoint,
 } from "@aws-sdk/client-ec2";
-import { collect } from "../aws-call";
-import { callAws, ignoreHidden } from "../aws-error";
+import { collectPageItems } from "../aws-call";
+import { ignoreMissingOrDenied, withAwsErrors } from "../aws-error";
 
 /** An existing VPC with its subnets, route tables, network ACLs and endpoints, as EC2 describes them. */
 export interface DescribedVpc {
@@ -56,24 +56,36 @@ export async function describeVpc(
   // The VPC is selected by a filter, because an unknown ID in a list of IDs would fail the whole call instead of
   // returning nothing.
   const Filters = [{ Name: "vpc-id", Values: [vpcId] }];
-  const { Vpcs: [vpc] = [] } = await callAws("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
+  const { Vpcs: [vpc] = [] } = await withAwsErrors("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
   if (vpc === undefined) return undefined;
   const readAttribute = (Attribute: "enableDnsSupport" | "enableDnsHostnames") =>
-    callAws("ec2:DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(ignoreHidden);
+    withAwsErrors("ec2:DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(
+      ignoreMissingOrDenied,
+    );
   const readOptions = (id: string) =>
-    callAws("ec2:DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(ignoreHidden);
+    withAwsErrors("ec2:DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(
+      ignoreMissingOrDenied,
+    );
   const [dhcp, support, hostnames, subnets, routeTables, networkAcls, endpoints] = await Promise.all([
     vpc.DhcpOptionsId?.startsWith("dopt-") ? readOptions(vpc.DhcpOptionsId) : undefined,
     readAttribute("enableDnsSupport"),
     readAttribute("enableDnsHostnames"),
     listSubnets(client, "vpc-id", [vpcId]),
-    list("DescribeRouteTables", paginateDescribeRouteTables({ client }, { Filters }), (page) => page.RouteTables),
-    list("DescribeNetworkAcls", paginateDescribeNetworkAcls({ client }, { Filters }), (page) => page.NetworkAcls),
-    list(
+    collectEc2Pages(
+      "DescribeRouteTables",
+      paginateDescribeRouteTables({ client }, { Filters }),
+      (page) => page.RouteTables,
+    ),
+    collectEc2Pages(
+      "DescribeNetworkAcls",
+      paginateDescribeNetworkAcls({ client }, { Filters }),
+      (page) => page.NetworkAcls,
+    ),
+    collectEc2Pages(
       "DescribeVpcEndpoints",
       paginateDescribeVpcEndpoints({ client }, { Filters }),
       (page) => page.VpcEndpoints,
-    ).catch(ignoreHidden),
+    ).catch(ignoreMissingOrDenied),
   ]);
   const elsewhere = subnetIds.filter((id) => !subnets.some(({ SubnetId }) => SubnetId === id));
   return {
@@ -93,20 +105,26 @@ export async function describeVpc(
  * Returns the network interfaces in the given subnets that are visible to the caller. Rejects with `AwsError` if the
  * call fails.
  */
-export async function listInterfaces(client: EC2, subnetIds: readonly string[]): Promise<readonly NetworkInterface[]> {
+export async function listSubnetNetworkInterfaces(
+  client: EC2,
+  subnetIds: readonly string[],
+): Promise<readonly NetworkInterface[]> {
   if (subnetIds.length === 0) return [];
   const pages = paginateDescribeNetworkInterfaces(
     { client },
     { Filters: [{ Name: "subnet-id", Values: [...subnetIds] }] },
   );
-  return await list("DescribeNetworkInterfaces", pages, (page) => page.NetworkInterfaces);
+  return await collectEc2Pages("DescribeNetworkInterfaces", pages, (page) => page.NetworkInterfaces);
 }
 
 /**
  * Returns the route table that is associated with a subnet, or else the VPC's main route table. Returns undefined if
  * the caller sees neither.
  */
-export function findRouteTable({ routeTables }: DescribedVpc, subnetId: string | undefined): RouteTable | undefined {
+export function findSubnetRouteTable(
+  { routeTables }: DescribedVpc,
+  subnetId: string | undefined,
+): RouteTable | undefined {
   const find = (matches: (association: { readonly SubnetId?: string; readonly Main?: boolean }) => boolean) =>
     routeTables.find(({ Associations = [] }) =>
       Associations.some(
@@ -121,7 +139,7 @@ export function findRouteTable({ routeTables }: DescribedVpc, subnetId: string |
  * Returns the VPC's IPv4 CIDR blocks, including the primary one. Removed blocks are filtered out, because EC2 keeps
  * listing them for a while.
  */
-export function listVpcBlocks({ vpc }: DescribedVpc): readonly string[] {
+export function listVpcCidrBlocks({ vpc }: DescribedVpc): readonly string[] {
   const associated = (vpc.CidrBlockAssociationSet ?? []).filter(({ CidrBlockState }) =>
     /^associat/.test(CidrBlockState?.State ?? "associated"),
   );
@@ -131,13 +149,13 @@ export function listVpcBlocks({ vpc }: DescribedVpc): readonly string[] {
 async function listSubnets(client: EC2, Name: string, values: readonly string[]): Promise<readonly Subnet[]> {
   if (values.length === 0) return [];
   const pages = paginateDescribeSubnets({ client }, { Filters: [{ Name, Values: [...values] }] });
-  return await list("DescribeSubnets", pages, (page) => page.Subnets);
+  return await collectEc2Pages("DescribeSubnets", pages, (page) => page.Subnets);
 }
 
-function list<Page, Item>(
+function collectEc2Pages<Page, Item>(
   action: string,
   pages: AsyncIterable<Page>,
   pick: (page: Page) => readonly Item[] | undefined,
 ): Promise<readonly Item[]> {
-  return callAws(`ec2:${action}`, collect(pages, pick));
+  return withAwsErrors(`ec2:${action}`, collectPageItems(pages, pick));
 }

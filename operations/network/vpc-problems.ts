@@ -4,13 +4,13 @@ import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { ExistingSubnet } from "../../config/schema/vpc-schema";
 import { getNodeDomain } from "../../model/names";
-import { addressAt, cidrContains } from "../../model/network/cidr";
+import { cidrContains, getAddressAtOffset } from "../../model/network/cidr";
 import { ANY_CIDR } from "../../model/network/network";
 import type { Plan } from "../../model/plan";
-import { type DescribedVpc, findRouteTable, listVpcBlocks } from "./describe-vpc";
+import { type DescribedVpc, findSubnetRouteTable, listVpcCidrBlocks } from "./describe-vpc";
 
 /** The part of a configuration that is compared with the VPC. */
-export interface VpcSettings {
+export interface ExistingVpcSettings {
   readonly account: Pick<StackConfig["account"], "id" | "region">;
   readonly network: Pick<StackConfig["network"], "vpcId" | "vpcCidr" | "subnets" | "hostedZoneId"> &
     Partial<Pick<StackConfig["network"], "podCidr" | "serviceCidr">>;
@@ -21,28 +21,30 @@ export interface VpcSettings {
  * `described` if the VPC was not found.
  */
 export function findVpcProblems(
-  { account, network }: VpcSettings,
+  { account, network }: ExistingVpcSettings,
   described: DescribedVpc | undefined,
 ): readonly Problem[] {
   const { vpcId, vpcCidr, hostedZoneId } = network;
   if (vpcId === undefined) return [];
   if (described === undefined) {
     const message = `is not a VPC of account ${account.id} in ${account.region}`;
-    return [report("vpcId", message, vpcId, "correct the id, or have its owner share the subnets through RAM")];
+    return [
+      createNetworkProblem("vpcId", message, vpcId, "correct the id, or have its owner share the subnets through RAM"),
+    ];
   }
-  const blocks = listVpcBlocks(described);
+  const blocks = listVpcCidrBlocks(described);
   const problems: Problem[] = [];
   if (!blocks.includes(vpcCidr)) {
     const fix = `use the one that contains the subnets: ${blocks.join(", ")}`;
-    problems.push(report("vpcCidr", `is not a CIDR block of ${vpcId}`, vpcCidr, fix));
+    problems.push(createNetworkProblem("vpcCidr", `is not a CIDR block of ${vpcId}`, vpcCidr, fix));
   }
   for (const key of ["podCidr", "serviceCidr"] as const) {
     const range = network[key];
     if (range === undefined) continue;
-    const block = blocks.find((one) => cidrContains(one, range) || cidrContains(range, one));
+    const block = blocks.find((candidate) => cidrContains(candidate, range) || cidrContains(range, candidate));
     if (block === undefined) continue;
     const fix = `choose a range outside ${blocks.join(", ")}`;
-    problems.push(report(key, `overlaps ${block}, a CIDR block of ${vpcId}`, range, fix));
+    problems.push(createNetworkProblem(key, `overlaps ${block}, a CIDR block of ${vpcId}`, range, fix));
   }
   // A private hosted zone needs both enableDnsSupport and enableDnsHostnames on the VPC.
   const disabled = [
@@ -51,17 +53,20 @@ export function findVpcProblems(
   ].join(" and ");
   if (disabled !== "") {
     const message = `has ${disabled} turned off, so nodes could not resolve the API's name`;
-    problems.push(report("vpcId", message, vpcId, `have the VPC's owner turn on ${disabled}`));
+    problems.push(createNetworkProblem("vpcId", message, vpcId, `have the VPC's owner turn on ${disabled}`));
   }
   problems.push(...checkDhcpOptions(described, account.region));
-  if (isShared(described, account.id) && hostedZoneId === undefined) {
+  if (isVpcOwnedByOtherAccount(described, account.id) && hostedZoneId === undefined) {
     problems.push({
       path: "palisade:network.hostedZoneId",
       message: `is needed, because ${vpcId} belongs to account ${described.vpc.OwnerId}, and only its owner can associate a private hosted zone with it`,
       fix: "create the zone in this account, have the owner associate it, and set its id",
     });
   }
-  return [...problems, ...(network.subnets ?? []).flatMap((pinned, index) => checkSubnet(pinned, index, described))];
+  return [
+    ...problems,
+    ...(network.subnets ?? []).flatMap((configuredSubnet, index) => checkSubnet(configuredSubnet, index, described)),
+  ];
 }
 
 /**
@@ -73,8 +78,17 @@ function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): r
   const read = (key: string): readonly string[] =>
     dhcpOptions.DhcpConfigurations?.find(({ Key }) => Key === key)?.Values?.flatMap(({ Value }) => Value ?? []) ?? [];
   const reject = (message: string, fix: string): Problem =>
-    report("vpcId", `has the DHCP options ${dhcpOptions.DhcpOptionsId} with ${message}`, vpc.VpcId ?? "", fix);
-  const resolvers = ["AmazonProvidedDNS", "169.254.169.253", ...(vpc.CidrBlock ? [addressAt(vpc.CidrBlock, 2)] : [])];
+    createNetworkProblem(
+      "vpcId",
+      `has the DHCP options ${dhcpOptions.DhcpOptionsId} with ${message}`,
+      vpc.VpcId ?? "",
+      fix,
+    );
+  const resolvers = [
+    "AmazonProvidedDNS",
+    "169.254.169.253",
+    ...(vpc.CidrBlock ? [getAddressAtOffset(vpc.CidrBlock, 2)] : []),
+  ];
   const foreign = read("domain-name-servers").filter((server) => !resolvers.includes(server));
   const domain = read("domain-name").join(" ");
   const wanted = getNodeDomain(region);
@@ -93,22 +107,24 @@ function checkDhcpOptions({ dhcpOptions, vpc }: DescribedVpc, region: string): r
 }
 
 /** Returns whether the VPC belongs to another account, which shares it with this one. */
-export function isShared({ vpc }: DescribedVpc, accountId: string): boolean {
+export function isVpcOwnedByOtherAccount({ vpc }: DescribedVpc, accountId: string): boolean {
   return vpc.OwnerId !== undefined && vpc.OwnerId !== accountId;
 }
 
 /** Returns the routes that apply to a subnet, without blackhole routes, whose targets no longer exist. */
-export function listRoutes(described: DescribedVpc, subnetId: string | undefined): readonly Route[] {
-  return (findRouteTable(described, subnetId)?.Routes ?? []).filter(({ State }) => State !== "blackhole");
+export function listActiveSubnetRoutes(described: DescribedVpc, subnetId: string | undefined): readonly Route[] {
+  return (findSubnetRouteTable(described, subnetId)?.Routes ?? []).filter(({ State }) => State !== "blackhole");
 }
 
 /**
  * Returns the reasons why a subnet is public, each phrased as the end of a sentence. The list is empty for a private
  * subnet.
  */
-export function listPublicSigns(described: DescribedVpc, subnet: Subnet): readonly string[] {
-  const table = findRouteTable(described, subnet.SubnetId)?.RouteTableId;
-  const route = listRoutes(described, subnet.SubnetId).find(({ GatewayId }) => GatewayId?.startsWith("igw-"));
+export function listReasonsSubnetIsPublic(described: DescribedVpc, subnet: Subnet): readonly string[] {
+  const table = findSubnetRouteTable(described, subnet.SubnetId)?.RouteTableId;
+  const route = listActiveSubnetRoutes(described, subnet.SubnetId).find(({ GatewayId }) =>
+    GatewayId?.startsWith("igw-"),
+  );
   return [
     ...(route === undefined ? [] : [`its route table ${table} leads to ${route.GatewayId}`]),
     ...(subnet.MapPublicIpOnLaunch === true ? ["it assigns public IPv4 addresses"] : []),
@@ -124,40 +140,49 @@ function checkSubnet({ tier, zone, id, cidr }: ExistingSubnet, index: number, de
     const other = described.otherSubnets.find(({ SubnetId }) => SubnetId === id);
     return [
       other === undefined
-        ? report(`${key}.id`, "does not exist or is not shared with this account", id, `use a subnet of ${VpcId}`)
-        : report(`${key}.id`, `is a subnet of ${other.VpcId}`, id, `use a subnet of ${VpcId}`),
+        ? createNetworkProblem(
+            `${key}.id`,
+            "does not exist or is not shared with this account",
+            id,
+            `use a subnet of ${VpcId}`,
+          )
+        : createNetworkProblem(`${key}.id`, `is a subnet of ${other.VpcId}`, id, `use a subnet of ${VpcId}`),
     ];
   }
   const problems: Problem[] = [];
   if (subnet.AvailabilityZone !== zone) {
     const message = `differs from the zone of ${id}, ${subnet.AvailabilityZone} (${subnet.AvailabilityZoneId})`;
     const fix = `use a subnet in ${zone}, or write ${subnet.AvailabilityZone}: each account has its own zone names`;
-    problems.push(report(`${key}.zone`, message, zone, fix));
+    problems.push(createNetworkProblem(`${key}.zone`, message, zone, fix));
   }
   if (subnet.CidrBlock === undefined) {
-    problems.push(report(`${key}.id`, "has no IPv4 range", id, "use a subnet that has one"));
+    problems.push(createNetworkProblem(`${key}.id`, "has no IPv4 range", id, "use a subnet that has one"));
   } else if (subnet.CidrBlock !== cidr) {
     const fix = `write ${subnet.CidrBlock}, or correct the id`;
-    problems.push(report(`${key}.cidr`, `differs from the range of ${id}`, cidr, fix));
+    problems.push(createNetworkProblem(`${key}.cidr`, `differs from the range of ${id}`, cidr, fix));
   }
   const hasNodes = tier === "control-plane" || tier === "worker";
   if (hasNodes && subnet.PrivateDnsNameOptionsOnLaunch?.HostnameType === "resource-name") {
     const message = "has the hostname type resource-name, but kubelets get certificates only for IP names";
-    problems.push(report(`${key}.id`, message, id, "have the VPC's owner set the hostname type ip-name"));
+    problems.push(createNetworkProblem(`${key}.id`, message, id, "have the VPC's owner set the hostname type ip-name"));
   }
-  const signs = listPublicSigns(described, subnet);
-  if (tier !== "public" && signs.length > 0) {
-    const message = `must be private for the ${tier} tier, but ${signs.join(" and ")}`;
-    problems.push(report(`${key}.id`, message, id, "use a private subnet, or have the VPC's owner change this one"));
+  const publicReasons = listReasonsSubnetIsPublic(described, subnet);
+  if (tier !== "public" && publicReasons.length > 0) {
+    const message = `must be private for the ${tier} tier, but ${publicReasons.join(" and ")}`;
+    problems.push(
+      createNetworkProblem(`${key}.id`, message, id, "use a private subnet, or have the VPC's owner change this one"),
+    );
   }
   // A default route to a VPC endpoint also counts, because a firewall's endpoint may be between the subnet and the
   // internet gateway.
   const leadsOut = ({ DestinationCidrBlock, GatewayId = "" }: Route) =>
     DestinationCidrBlock === ANY_CIDR && /^(?:igw|vpce)-/.test(GatewayId);
-  const table = findRouteTable(described, id);
-  if (tier === "public" && table !== undefined && !listRoutes(described, id).some(leadsOut)) {
+  const table = findSubnetRouteTable(described, id);
+  if (tier === "public" && table !== undefined && !listActiveSubnetRoutes(described, id).some(leadsOut)) {
     const message = `must be public, but its route table ${table.RouteTableId} has no default route to an internet gateway`;
-    problems.push(report(`${key}.id`, message, id, "use a public subnet, or have the VPC's owner add the route"));
+    problems.push(
+      createNetworkProblem(`${key}.id`, message, id, "use a public subnet, or have the VPC's owner add the route"),
+    );
   }
   return problems;
 }
@@ -174,7 +199,7 @@ export function listDedicatedSubnets({ network }: Pick<StackConfig, "network">):
  * Checks the network interfaces in the dedicated subnets. An interface of another workload is a warning, and also a
  * problem if it has a control plane node's address. In a shared VPC, the interfaces of other accounts are not visible.
  */
-export function checkInterfaces(
+export function checkForeignInterfaces(
   config: StackConfig,
   plan: Plan,
   interfaces: readonly NetworkInterface[],
@@ -186,26 +211,32 @@ export function checkInterfaces(
     Groups.some(({ GroupName }) => plan.securityGroups.some(({ name }) => name === GroupName));
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  for (const pinned of listDedicatedSubnets(config)) {
-    const key = `subnets[${config.network.subnets?.indexOf(pinned)}].id`;
-    const foreign = interfaces.filter((one) => one.SubnetId === pinned.id && !isOwn(one));
+  for (const configuredSubnet of listDedicatedSubnets(config)) {
+    const key = `subnets[${config.network.subnets?.indexOf(configuredSubnet)}].id`;
+    const foreign = interfaces.filter(
+      (networkInterface) => networkInterface.SubnetId === configuredSubnet.id && !isOwn(networkInterface),
+    );
     for (const { identity, address } of plan.controlPlane.nodes) {
-      const holder = foreign.find((one) =>
-        [one, ...(one.PrivateIpAddresses ?? [])].some(({ PrivateIpAddress }) => PrivateIpAddress === address),
+      const holder = foreign.find((networkInterface) =>
+        [networkInterface, ...(networkInterface.PrivateIpAddresses ?? [])].some(
+          ({ PrivateIpAddress }) => PrivateIpAddress === address,
+        ),
       );
       if (holder === undefined) continue;
       const message = `has ${address} in use by ${holder.NetworkInterfaceId}, but control plane node ${identity} needs that address`;
-      problems.push(report(key, message, pinned.id, "use an empty subnet, or move that network interface"));
+      problems.push(
+        createNetworkProblem(key, message, configuredSubnet.id, "use an empty subnet, or move that network interface"),
+      );
     }
     if (foreign.length === 0) continue;
     const ids = foreign.map(({ NetworkInterfaceId }) => NetworkInterfaceId);
     const named = `${ids.slice(0, 3).join(", ")}${ids.length > 3 ? ` and ${ids.length - 3} more` : ""}`;
-    const message = `has network interfaces that are not this environment's (${named}), and the host firewall takes their addresses for the ${pinned.tier} tier's`;
-    warnings.push(report(key, message, pinned.id, "use a subnet for this tier alone"));
+    const message = `has network interfaces that are not this environment's (${named}), and the host firewall takes their addresses for the ${configuredSubnet.tier} tier's`;
+    warnings.push(createNetworkProblem(key, message, configuredSubnet.id, "use a subnet for this tier alone"));
   }
   return { problems, warnings };
 }
 
-function report(key: string, message: string, got: string, fix: string): Problem {
+function createNetworkProblem(key: string, message: string, got: string, fix: string): Problem {
   return { path: `palisade:network.${key}`, message, got: JSON.stringify(got), fix };
 }

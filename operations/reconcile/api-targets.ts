@@ -10,21 +10,21 @@ import {
   RegisterTargetsCommand,
 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { asked, nameOf } from "../aws-call";
+import { callAwsInStep, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
-import type { TargetGroup, Targets } from "./cloud";
-import type { Dependencies } from "./session";
+import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
+import type { ReconcileDependencies } from "./session";
 
 /**
  * Finds the control plane nodes that serve the Kubernetes API but are missing from a target group. If `register` is
  * set, they are registered, and otherwise the returned status lists them as `unregistered`. The load balancer's health
  * check is only TCP, so a node that was registered any earlier would get requests before it can answer them.
  */
-export async function checkTargets(
+export async function reconcileApiTargets(
   status: ClusterStatus,
   { controlPlanes }: ClusterTarget,
-  { cloud: { targets }, log }: Pick<Dependencies, "cloud" | "log">,
+  { cloud: { targets }, log }: Pick<ReconcileDependencies, "cloud" | "log">,
   { register }: { readonly register: boolean },
 ): Promise<ClusterStatus> {
   const ready = controlPlanes.filter(({ identity }) =>
@@ -52,7 +52,7 @@ export async function checkTargets(
 }
 
 /** Lists, registers and deregisters the targets of named target groups through the Elastic Load Balancing API. */
-export class AwsTargets implements Targets {
+export class AwsTargetGroups implements TargetGroupsClient {
   readonly #names: readonly string[];
   readonly #port: number | undefined;
   readonly #client: ElasticLoadBalancingV2Client;
@@ -64,19 +64,23 @@ export class AwsTargets implements Targets {
     this.#client = createClient(ElasticLoadBalancingV2Client, { region });
   }
 
-  async list(): Promise<readonly TargetGroup[]> {
+  async list(): Promise<readonly TargetGroupHealth[]> {
     const arns = await Promise.all(this.#names.map((name) => this.#find(name)));
     return await Promise.all(arns.flat().map((arn) => this.#describe(arn)));
   }
 
   async register(arn: string, Id: string): Promise<void> {
     const command = new RegisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await asked("register", undefined, "elasticloadbalancing:RegisterTargets", () => this.#client.send(command));
+    await callAwsInStep("register", undefined, "elasticloadbalancing:RegisterTargets", () =>
+      this.#client.send(command),
+    );
   }
 
   async deregister(arn: string, Id: string): Promise<void> {
     const command = new DeregisterTargetsCommand({ TargetGroupArn: arn, Targets: [{ Id, Port: this.#port }] });
-    await asked("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () => this.#client.send(command));
+    await callAwsInStep("deregister", undefined, "elasticloadbalancing:DeregisterTargets", () =>
+      this.#client.send(command),
+    );
   }
 
   /**
@@ -84,19 +88,19 @@ export class AwsTargets implements Targets {
    * waiting for the load balancers, so a target group may not exist yet.
    */
   #find(name: string): Promise<readonly string[]> {
-    return asked("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
+    return callAwsInStep("find-targets", undefined, "elasticloadbalancing:DescribeTargetGroups", async () => {
       try {
         const { TargetGroups = [] } = await this.#client.send(new DescribeTargetGroupsCommand({ Names: [name] }));
         return TargetGroups.flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []);
       } catch (error) {
-        if (nameOf(error).startsWith("TargetGroupNotFound")) return [];
+        if (getErrorName(error).startsWith("TargetGroupNotFound")) return [];
         throw error;
       }
     });
   }
 
-  async #describe(arn: string): Promise<TargetGroup> {
-    const { TargetHealthDescriptions: all = [] } = await asked(
+  async #describe(arn: string): Promise<TargetGroupHealth> {
+    const { TargetHealthDescriptions: all = [] } = await callAwsInStep(
       "find-targets",
       undefined,
       "elasticloadbalancing:DescribeTargetHealth",

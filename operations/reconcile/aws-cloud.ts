@@ -9,16 +9,20 @@ import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
-import { defined } from "../../model/defined";
-import { spellCommand } from "../../policy/spelling";
-import { asked, nameOf, tagOf } from "../aws-call";
+import {
+  CONFIGURATION_DIGEST_TAG,
+  getLaunchLifecycleHookName,
+  ISOLATED_NODE_TAG,
+} from "../../model/control-plane/cluster-target";
+import { omitUndefined } from "../../model/optional-properties";
+import { formatCliCommand } from "../../policy/spelling";
+import { callAwsInStep, getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
-import { retryUntilVisible } from "../aws-error";
-import { isRebuilding, isWiping } from "../incidents/rebuild-progress";
-import { type Step, StepError } from "../step-error";
-import { AwsTargets } from "./api-targets";
-import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
+import { retryUntilConsistent } from "../aws-error";
+import { hasUnfinishedRebuild, isDiskWipeInProgress } from "../incidents/rebuild-progress";
+import { type OperationStep, StepError } from "../step-error";
+import { AwsTargetGroups } from "./api-targets";
+import type { CloudOperations, ControlPlaneInstance, PvcVolume, WorkerInstance } from "./cloud";
 
 /**
  * How long to wait for the backup Lambda function. This leaves a third of the reconcile Lambda function's run time for
@@ -34,14 +38,14 @@ const THROTTLED_SECONDS = 60;
  * The EC2 states in which an instance counts as existing. Terminated instances keep their tags for an hour, so they
  * must be filtered out.
  */
-const PRESENT = ["pending", "running", "stopping", "stopped"];
+const EXISTING_INSTANCE_STATES = ["pending", "running", "stopping", "stopped"];
 
 /**
  * Implements the reconcile Lambda function's access to EC2, Auto Scaling, S3, Secrets Manager and Lambda with the AWS
  * SDK.
  */
-export class AwsCloud implements Cloud {
-  readonly targets: AwsTargets;
+export class AwsCloud implements CloudOperations {
+  readonly targets: AwsTargetGroups;
   readonly #target: ClusterTarget;
   readonly #ec2: EC2Client;
   readonly #groups: AutoScalingClient;
@@ -50,57 +54,60 @@ export class AwsCloud implements Cloud {
 
   constructor(target: ClusterTarget) {
     this.#target = target;
-    this.targets = new AwsTargets(target.region, target.targetGroups ?? [], Number(new URL(target.endpoint).port));
+    this.targets = new AwsTargetGroups(target.region, target.targetGroups ?? [], Number(new URL(target.endpoint).port));
     this.#ec2 = createClient(EC2Client, target);
     this.#groups = createClient(AutoScalingClient, target);
     this.#secrets = createClient(SecretsManagerClient, target);
     this.#s3 = createClient(S3Client, target);
   }
 
-  async instances(): Promise<readonly Instance[]> {
+  async instances(): Promise<readonly ControlPlaneInstance[]> {
     const { environment } = this.#target;
     const command = new DescribeInstancesCommand({
       Filters: [
         { Name: "tag:palisade:environment", Values: [environment] },
         { Name: "tag:palisade:role", Values: ["control-plane"] },
-        { Name: "instance-state-name", Values: PRESENT },
+        { Name: "instance-state-name", Values: EXISTING_INSTANCE_STATES },
       ],
     });
-    const { Reservations = [] } = await asked("find-instances", undefined, "ec2:DescribeInstances", () =>
+    const { Reservations = [] } = await callAwsInStep("find-instances", undefined, "ec2:DescribeInstances", () =>
       this.#ec2.send(command),
     );
     return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap((instance) => {
-      const identity = tagOf(instance, "palisade:identity");
+      const identity = getEc2Tag(instance, "palisade:identity");
       if (identity === undefined || instance.InstanceId === undefined) return [];
       return {
         id: instance.InstanceId,
         identity,
         isRunning: instance.State?.Name === "running",
         launched: instance.LaunchTime ?? new Date(0),
-        isIsolated: tagOf(instance, ISOLATED_TAG) !== undefined,
-        isRebuilding: isRebuilding(instance),
-        isWiping: isWiping(instance),
-        ...defined({ configuration: tagOf(instance, CONFIGURATION_TAG), address: instance.PrivateIpAddress }),
+        isIsolated: getEc2Tag(instance, ISOLATED_NODE_TAG) !== undefined,
+        isRebuilding: hasUnfinishedRebuild(instance),
+        isWiping: isDiskWipeInProgress(instance),
+        ...omitUndefined({
+          configuration: getEc2Tag(instance, CONFIGURATION_DIGEST_TAG),
+          address: instance.PrivateIpAddress,
+        }),
       };
     });
   }
 
   async backUp(FunctionName: string): Promise<void> {
     const lambda = createClient(LambdaClient, this.#target, { attempts: 1, idleSeconds: BACKUP_SECONDS });
-    const { FunctionError, Payload } = await asked("backup", undefined, "lambda:InvokeFunction", () =>
-      retryUntilVisible(
+    const { FunctionError, Payload } = await callAwsInStep("backup", undefined, "lambda:InvokeFunction", () =>
+      retryUntilConsistent(
         () => lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
-        (error) => nameOf(error) === "TooManyRequestsException",
+        (error) => getErrorName(error) === "TooManyRequestsException",
         THROTTLED_SECONDS,
       ),
     );
     if (FunctionError === undefined) return;
     const { errorMessage } = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };
-    const next = `try again when ${spellCommand("backups", this.#target.environment, "--now")} succeeds`;
+    const next = `try again when ${formatCliCommand("backups", this.#target.environment, "--now")} succeeds`;
     throw new StepError("backup", undefined, `${FunctionName} failed (${errorMessage ?? FunctionError})`, next);
   }
 
-  async workers(instanceId?: string): Promise<readonly Worker[]> {
+  async workers(instanceId?: string): Promise<readonly WorkerInstance[]> {
     const command = new DescribeInstancesCommand({
       // A single worker is requested by its ID, because during a zone's outage EC2 responds only to requests for IDs in
       // other zones (EC2 API reference).
@@ -110,67 +117,72 @@ export class AwsCloud implements Cloud {
         { Name: "tag:palisade:role", Values: ["worker"] },
       ],
     });
-    const { Reservations = [] } = await asked("find-instances", undefined, "ec2:DescribeInstances", () =>
+    const { Reservations = [] } = await callAwsInStep("find-instances", undefined, "ec2:DescribeInstances", () =>
       this.#ec2.send(command).catch((error: unknown) => {
-        if (nameOf(error) === "InvalidInstanceID.NotFound") return { Reservations: [] };
+        if (getErrorName(error) === "InvalidInstanceID.NotFound") return { Reservations: [] };
         throw error;
       }),
     );
     return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap((instance) => {
       const { InstanceId: id = "", PrivateIpAddress: address, LaunchTime: launched = new Date(0) } = instance;
-      const group = tagOf(instance, "aws:autoscaling:groupName");
+      const group = getEc2Tag(instance, "aws:autoscaling:groupName");
       if (instance.State?.Name === "terminated" || address === undefined || group === undefined) return [];
       return { id, address, group, launched };
     });
   }
 
-  async admit(worker: Worker): Promise<void> {
-    await this.#continue("admit", worker, arrivalHookOf(worker.group));
+  async admit(worker: WorkerInstance): Promise<void> {
+    await this.#completeLifecycleAction("admit", worker, getLaunchLifecycleHookName(worker.group));
   }
 
-  async finishTermination(worker: Pick<Worker, "id" | "group">): Promise<void> {
-    await this.#continue("finish-termination", worker, worker.group);
+  async finishTermination(worker: Pick<WorkerInstance, "id" | "group">): Promise<void> {
+    await this.#completeLifecycleAction("finish-termination", worker, worker.group);
   }
 
   /** Completes an instance's lifecycle action with CONTINUE. Does nothing if the instance isn't waiting in the hook. */
-  async #continue(step: Step, { id, group }: Pick<Worker, "id" | "group">, hook: string): Promise<void> {
+  async #completeLifecycleAction(
+    step: OperationStep,
+    { id, group }: Pick<WorkerInstance, "id" | "group">,
+    hook: string,
+  ): Promise<void> {
     const command = new CompleteLifecycleActionCommand({
       AutoScalingGroupName: group,
       InstanceId: id,
       LifecycleHookName: hook,
       LifecycleActionResult: "CONTINUE",
     });
-    await asked(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
+    await callAwsInStep(step, undefined, "autoscaling:CompleteLifecycleAction", async () => {
       try {
         await this.#groups.send(command);
       } catch (error) {
         // A ValidationError ("No active Lifecycle Action found") is harmless. It occurs when AWS reclaims a Spot
         // Instance, or when the lifecycle hook has timed out.
-        if (nameOf(error) !== "ValidationError") throw error;
+        if (getErrorName(error) !== "ValidationError") throw error;
       }
     });
   }
 
-  async claimedVolumes(): Promise<readonly ClaimedVolume[]> {
+  async claimedVolumes(): Promise<readonly PvcVolume[]> {
     const command = new DescribeVolumesCommand({
       Filters: [
         { Name: `tag:kubernetes.io/cluster/${this.#target.clusterName}`, Values: ["owned"] },
         { Name: "tag-key", Values: ["ebs.csi.aws.com/cluster"] },
       ],
     });
-    const { Volumes = [] } = await asked("find-volumes", undefined, "ec2:DescribeVolumes", () =>
+    const { Volumes = [] } = await callAwsInStep("find-volumes", undefined, "ec2:DescribeVolumes", () =>
       this.#ec2.send(command),
     );
     return Volumes.map(({ VolumeId = "", Tags = [] }) => {
-      const part = (name: string) => Tags.find(({ Key }) => Key === `kubernetes.io/created-for/pvc/${name}`)?.Value;
-      return { id: VolumeId, claim: `${part("namespace") ?? "?"}/${part("name") ?? "?"}` };
+      const readPvcTag = (name: string) =>
+        Tags.find(({ Key }) => Key === `kubernetes.io/created-for/pvc/${name}`)?.Value;
+      return { id: VolumeId, claim: `${readPvcTag("namespace") ?? "?"}/${readPvcTag("name") ?? "?"}` };
     });
   }
 
-  async console({ id, identity }: Instance): Promise<string> {
+  async console({ id, identity }: ControlPlaneInstance): Promise<string> {
     // `Latest` is set because EC2 otherwise returns the console output as of a few minutes after the instance's start.
     const command = new GetConsoleOutputCommand({ InstanceId: id, Latest: true });
-    const { Output = "" } = await asked("read-console", identity, "ec2:GetConsoleOutput", () =>
+    const { Output = "" } = await callAwsInStep("read-console", identity, "ec2:GetConsoleOutput", () =>
       this.#ec2.send(command),
     );
     return Buffer.from(Output, "base64").toString("latin1");
@@ -178,7 +190,7 @@ export class AwsCloud implements Cloud {
 
   async secret(arn: string, node: string): Promise<string> {
     const command = new GetSecretValueCommand({ SecretId: arn });
-    const { SecretString } = await asked("read-configuration", node, "secretsmanager:GetSecretValue", () =>
+    const { SecretString } = await callAwsInStep("read-configuration", node, "secretsmanager:GetSecretValue", () =>
       this.#secrets.send(command),
     );
     if (SecretString !== undefined) return SecretString;
@@ -186,18 +198,18 @@ export class AwsCloud implements Cloud {
       "read-configuration",
       node,
       `the secret ${arn} contains no text`,
-      `run ${spellCommand("up")} to write it`,
+      `run ${formatCliCommand("up")} to write it`,
     );
   }
 
   async record(key: string): Promise<string | undefined> {
     const command = new GetObjectCommand({ Bucket: this.#target.markerBucket, Key: key });
-    return await asked("read-record", undefined, "s3:GetObject", async () => {
+    return await callAwsInStep("read-record", undefined, "s3:GetObject", async () => {
       try {
         const { Body } = await this.#s3.send(command);
         return (await Body?.transformToString()) ?? "";
       } catch (error) {
-        if (nameOf(error) === "NoSuchKey") return undefined;
+        if (getErrorName(error) === "NoSuchKey") return undefined;
         throw error;
       }
     });
@@ -211,13 +223,13 @@ export class AwsCloud implements Cloud {
       ContentType: "application/json",
       IfNoneMatch: "*",
     });
-    return await asked("record-start", undefined, "s3:PutObject", async () => {
+    return await callAwsInStep("record-start", undefined, "s3:PutObject", async () => {
       try {
         await this.#s3.send(command);
         return true;
       } catch (error) {
         // ConditionalRequestConflict means that another invocation is creating the same S3 object right now.
-        if (["PreconditionFailed", "ConditionalRequestConflict"].includes(nameOf(error))) return false;
+        if (["PreconditionFailed", "ConditionalRequestConflict"].includes(getErrorName(error))) return false;
         throw error;
       }
     });

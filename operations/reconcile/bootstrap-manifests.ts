@@ -2,11 +2,15 @@
  * Updates CoreDNS and Talos' other bootstrap manifests, as the last step of `talosctl upgrade-k8s` does. Talos itself
  * only creates the objects that are missing.
  */
-import { digestObject, type ManifestObject, updateTalosObject } from "../kubernetes/talos-objects";
-import { messageOf, StepError } from "../step-error";
-import { reasonOf } from "../talos/client";
-import { isVoting, type Observation } from "./observation";
-import type { Session } from "./session";
+import {
+  type BootstrapManifestObject,
+  computeManifestDigest,
+  updateTalosBootstrapObject,
+} from "../kubernetes/talos-objects";
+import { formatErrorMessage, StepError } from "../step-error";
+import { describeTalosError } from "../talos/client";
+import { type ControlPlaneObservation, isVotingMember } from "./observation";
+import type { ClusterSession } from "./session";
 
 /**
  * Updates the Kubernetes objects of Talos' bootstrap manifests, and returns the first problem. An object changes only
@@ -14,29 +18,29 @@ import type { Session } from "./session";
  * update. The update is idempotent, and may run in two invocations at once.
  */
 export async function updateBootstrapManifests(
-  session: Session,
-  { nodes, members = [] }: Observation,
+  session: ClusterSession,
+  { nodes, members = [] }: ControlPlaneObservation,
 ): Promise<StepError | undefined> {
   const [first] = nodes;
-  if (first === undefined || !nodes.every((node) => isVoting(node, members) && node.apiRelease !== undefined))
+  if (first === undefined || !nodes.every((node) => isVotingMember(node, members) && node.apiRelease !== undefined))
     return undefined;
   const rendered = await Promise.all(nodes.map(({ target }) => readObjects(session, target.address))).catch(
     (error: unknown) =>
-      new StepError("bootstrap-manifests", undefined, `cannot read them: ${reasonOf(error)}`, "call again"),
+      new StepError("bootstrap-manifests", undefined, `cannot read them: ${describeTalosError(error)}`, "call again"),
   );
   if (rendered instanceof StepError) return rendered;
   const api = await session.kubernetes(first.target.address);
   let problem: StepError | undefined;
-  for (const object of selectAgreed(rendered)) {
+  for (const object of selectObjectsAllNodesRender(rendered)) {
     const name = describeObject(object);
     try {
-      const kept = await updateTalosObject(api, object);
+      const kept = await updateTalosBootstrapObject(api, object);
       if (kept !== undefined) session.log({ step: "bootstrap-manifests", what: "applied", object: name, kept });
     } catch (error) {
       problem ??= new StepError(
         "bootstrap-manifests",
         undefined,
-        `cannot update ${name}: ${messageOf(error)}`,
+        `cannot update ${name}: ${formatErrorMessage(error)}`,
         "check your admission webhooks, and the Talos patch that has this object if there is one",
       );
     }
@@ -49,8 +53,11 @@ export async function updateBootstrapManifests(
  * has each node's objects in the order of their manifests. If several objects have the same kind and name, the first
  * one counts, as in Talos.
  */
-export function selectAgreed([first = [], ...others]: readonly (readonly ManifestObject[])[]): ManifestObject[] {
-  const digests = others.map((objects) => new Set(objects.map(digestObject)));
+export function selectObjectsAllNodesRender([
+  first = [],
+  ...others
+]: readonly (readonly BootstrapManifestObject[])[]): BootstrapManifestObject[] {
+  const digests = others.map((objects) => new Set(objects.map(computeManifestDigest)));
   const names = first.map(describeObject);
   return first.filter(
     (object, index) =>
@@ -58,18 +65,18 @@ export function selectAgreed([first = [], ...others]: readonly (readonly Manifes
       // Bootstrap tokens are skipped, because identities.ts manages them, and must be able to revoke a token that a
       // node still renders.
       object.type !== "bootstrap.kubernetes.io/token" &&
-      digests.every((set) => set.has(digestObject(object))),
+      digests.every((set) => set.has(computeManifestDigest(object))),
   );
 }
 
-async function readObjects(session: Session, address: string): Promise<readonly ManifestObject[]> {
+async function readObjects(session: ClusterSession, address: string): Promise<readonly BootstrapManifestObject[]> {
   const manifests = await session.withTalos(address, (talos) =>
     talos.listResources("controlplane", "Manifests.kubernetes.talos.dev"),
   );
-  return (manifests as readonly (readonly ManifestObject[] | null)[]).flatMap((objects) => objects ?? []);
+  return (manifests as readonly (readonly BootstrapManifestObject[] | null)[]).flatMap((objects) => objects ?? []);
 }
 
 /** Returns an object's kind and name, such as "Deployment kube-system/coredns". */
-function describeObject({ kind, metadata: { namespace, name } }: ManifestObject): string {
+function describeObject({ kind, metadata: { namespace, name } }: BootstrapManifestObject): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }

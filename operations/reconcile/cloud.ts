@@ -1,7 +1,7 @@
 /** Defines the interface through which the reconcile Lambda function uses AWS, and the data that it returns. */
 
 /** The EC2 instance of a control plane node. */
-export interface Instance {
+export interface ControlPlaneInstance {
   readonly id: string;
   /** The node's identity ("a", "b", ...), from the instance's `palisade:identity` tag. */
   readonly identity: string;
@@ -18,7 +18,7 @@ export interface Instance {
 }
 
 /** An EC2 instance in one of the workers' Auto Scaling groups. */
-export interface Worker {
+export interface WorkerInstance {
   readonly id: string;
   readonly address: string;
   /** The name of the instance's Auto Scaling group. */
@@ -27,14 +27,14 @@ export interface Worker {
 }
 
 /** An EBS volume that Kubernetes created for a PVC. */
-export interface ClaimedVolume {
+export interface PvcVolume {
   readonly id: string;
   /** The PVC that the volume was created for, as "<namespace>/<name>". */
   readonly claim: string;
 }
 
 /** A load balancer's target group, with the health of its targets. */
-export interface TargetGroup {
+export interface TargetGroupHealth {
   readonly arn: string;
   /** The health state of each target by its ID, such as "initial", "healthy" or "draining". */
   readonly states: Readonly<Record<string, string>>;
@@ -44,36 +44,36 @@ export interface TargetGroup {
  * Reads and changes the targets of a set of target groups. The target ID of a control plane node is its IP address, and
  * that of a worker is its instance ID.
  */
-export interface Targets {
-  list(): Promise<readonly TargetGroup[]>;
+export interface TargetGroupsClient {
+  list(): Promise<readonly TargetGroupHealth[]>;
   register(arn: string, id: string): Promise<void>;
   deregister(arn: string, id: string): Promise<void>;
 }
 
 /** The AWS operations that the reconcile Lambda function needs. A failing method rejects with a `StepError`. */
-export interface Cloud {
+export interface CloudOperations {
   /** The target groups of the Kubernetes API's load balancers. */
-  readonly targets: Targets;
+  readonly targets: TargetGroupsClient;
   /** Invokes the backup Lambda function, and resolves when the backup is complete. */
   backUp(functionName: string): Promise<void>;
   /** Lists the environment's control plane instances that are pending, running, stopping or stopped. */
-  instances(): Promise<readonly Instance[]>;
+  instances(): Promise<readonly ControlPlaneInstance[]>;
   /** Lists the environment's worker instances, or only the one with the given ID. */
-  workers(instanceId?: string): Promise<readonly Worker[]>;
+  workers(instanceId?: string): Promise<readonly WorkerInstance[]>;
   /**
    * Completes a worker's launch lifecycle hook, so that Auto Scaling puts the instance in service. Does nothing if the
    * instance isn't waiting in that hook.
    */
-  admit(worker: Worker): Promise<void>;
+  admit(worker: WorkerInstance): Promise<void>;
   /**
    * Completes a worker's terminating lifecycle hook, so that Auto Scaling terminates the instance. Does nothing if the
    * instance isn't waiting in that hook.
    */
-  finishTermination(worker: Pick<Worker, "id" | "group">): Promise<void>;
+  finishTermination(worker: Pick<WorkerInstance, "id" | "group">): Promise<void>;
   /** Lists the EBS volumes that Kubernetes created for this cluster's PVCs. */
-  claimedVolumes(): Promise<readonly ClaimedVolume[]>;
+  claimedVolumes(): Promise<readonly PvcVolume[]>;
   /** Returns the latest console output of an instance. */
-  console(instance: Instance): Promise<string>;
+  console(instance: ControlPlaneInstance): Promise<string>;
   /** Returns the text of a Secrets Manager secret. `node` is the control plane node that an error should name. */
   secret(arn: string, node: string): Promise<string>;
   /** Returns the text of one of the cluster's records in S3, or undefined if the object doesn't exist. */

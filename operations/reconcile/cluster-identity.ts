@@ -5,15 +5,15 @@
 
 import { createHash } from "node:crypto";
 import { parseAllDocuments } from "yaml";
-import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
-import { KEYS_ANNOTATION } from "../../model/control-plane/key-rotation";
-import { defined } from "../../model/defined";
+import type { ClusterTarget, ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import { ROTATION_STAGE_ANNOTATION } from "../../model/control-plane/key-rotation";
+import { omitUndefined } from "../../model/optional-properties";
 import type { CertificateAndKey } from "../../pki/bundle";
-import { clientCertificate } from "../../pki/client-certificate";
-import { splitCertificates } from "../../pki/issuer";
-import { readAcceptedTokens, readWorkerToken } from "../../pki/join-tokens";
-import { digestKeys, type KeyDigests } from "../../pki/key-digests";
-import { spellCommand } from "../../policy/spelling";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import { splitPemCertificates } from "../../pki/issuer";
+import { readAcceptedJoinTokens, readWorkerJoinToken } from "../../pki/join-tokens";
+import { computeSecretDigests, type SecretDigestsByPath } from "../../pki/key-digests";
+import { formatCliCommand } from "../../policy/spelling";
 import { findEncryptionKeys } from "../etcd/encryption-keys";
 import type { BootstrapTokens } from "../kubernetes/credentials";
 import { StepError } from "../step-error";
@@ -22,13 +22,13 @@ import { StepError } from "../step-error";
 export interface ClusterIdentity {
   /** The digest of the cluster's ID, which identifies the cluster without revealing the ID. */
   readonly key: string;
-  readonly talosAuthority: CertificateAndKey;
+  readonly talosCa: CertificateAndKey;
   /**
    * The certificates of the other CAs that Talos accepts. While the Talos CA is being replaced, a node may have a
    * certificate from the old or the new CA.
    */
-  readonly acceptedAuthorities: readonly string[];
-  readonly kubernetesAuthority: CertificateAndKey;
+  readonly acceptedCas: readonly string[];
+  readonly kubernetesCa: CertificateAndKey;
   /**
    * The Kubernetes and aggregator CA certificates that the API servers trust. Each value has the certificate of one CA,
    * or of two during a key rotation.
@@ -47,114 +47,128 @@ export interface ClusterIdentity {
   readonly serviceAccountKey: string;
   /** The certificates of the four CAs (Talos, Kubernetes, etcd and aggregator), by name. */
   readonly authorities: Readonly<Record<string, string>>;
-  readonly keyDigests: KeyDigests;
+  readonly keyDigests: SecretDigestsByPath;
   /** The separate bootstrap tokens of control plane nodes and workers, or undefined if all nodes share one token. */
   readonly bootstrapTokens: BootstrapTokens | undefined;
 }
 
 /** The client certificates and keys with which the reconcile Lambda function calls the Talos and Kubernetes APIs. */
-export interface ClusterAccess {
+export interface ClusterClientCertificates {
   readonly talos: CertificateAndKey;
   readonly kubernetes: CertificateAndKey;
 }
 
-type Part = Readonly<Record<string, unknown>>;
+type YamlMapping = Readonly<Record<string, unknown>>;
 
 /**
  * Parses a control plane node's machine configuration into the identity of its cluster. Throws a `StepError` if the
  * configuration is invalid, or belongs to another kind of node or another cluster. No message quotes the configuration.
  */
-export function clusterIdentity(text: string, target: ClusterTarget, node: ControlPlaneTarget): ClusterIdentity {
-  const refuse = (message: string): StepError =>
+export function parseClusterIdentity(
+  text: string,
+  target: ClusterTarget,
+  node: ControlPlaneNodeTarget,
+): ClusterIdentity {
+  const invalidConfiguration = (message: string): StepError =>
     new StepError(
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} ${message}`,
-      `run ${spellCommand("up", target.environment)} to write it again`,
+      `run ${formatCliCommand("up", target.environment)} to write it again`,
     );
-  const documents = documentsOf(text);
-  if (documents === undefined) throw refuse("is not YAML");
+  const documents = parseDocuments(text);
+  if (documents === undefined) throw invalidConfiguration("is not YAML");
   const main = documents.find((document) => "machine" in document) ?? {};
-  const machine = partOf(main, "machine");
-  const cluster = partOf(main, "cluster");
-  const byKind = (kind: string): Part => documents.find((document) => document["kind"] === kind) ?? {};
+  const machine = getMapping(main, "machine");
+  const cluster = getMapping(main, "cluster");
+  const byKind = (kind: string): YamlMapping => documents.find((document) => document["kind"] === kind) ?? {};
 
   // Each setting is looked up in two places, because Talos 1.14 has separate documents for what Talos 1.13 keeps in its
   // main document.
-  const named = byKind("KubeClusterConfig");
-  const issuing = partOf(byKind("KubeAPIServerCAConfig"), "issuingCA");
-  const name = named["clusterName"] ?? cluster["clusterName"];
-  const endpoint = named["endpoint"] ?? partOf(cluster, "controlPlane")["endpoint"];
+  const clusterDocument = byKind("KubeClusterConfig");
+  const issuing = getMapping(byKind("KubeAPIServerCAConfig"), "issuingCA");
+  const name = clusterDocument["clusterName"] ?? cluster["clusterName"];
+  const endpoint = clusterDocument["endpoint"] ?? getMapping(cluster, "controlPlane")["endpoint"];
   const id = byKind("DiscoveryIdentityConfig")["clusterID"] ?? cluster["id"];
-  const talosAuthority = decodedPair(partOf(machine, "ca"));
-  const kubernetesAuthority = pairOf(issuing["cert"], issuing["key"]) ?? decodedPair(partOf(cluster, "ca"));
+  const talosCa = decodeCertificateAndKey(getMapping(machine, "ca"));
+  const kubernetesCa =
+    toCertificateAndKey(issuing["cert"], issuing["key"]) ?? decodeCertificateAndKey(getMapping(cluster, "ca"));
 
-  if (machine["type"] !== "controlplane") throw refuse("is not for a control plane node");
+  if (machine["type"] !== "controlplane") throw invalidConfiguration("is not for a control plane node");
   if (name !== target.clusterName || endpoint !== target.endpoint) {
-    throw refuse(`belongs to the cluster ${String(name)} at ${String(endpoint)}, not to ${target.clusterName}`);
+    throw invalidConfiguration(
+      `belongs to the cluster ${String(name)} at ${String(endpoint)}, not to ${target.clusterName}`,
+    );
   }
-  if (typeof id !== "string" || talosAuthority === undefined || kubernetesAuthority === undefined) {
-    throw refuse("lacks the cluster's ID, or a CA or its key");
+  if (typeof id !== "string" || talosCa === undefined || kubernetesCa === undefined) {
+    throw invalidConfiguration("lacks the cluster's ID, or a CA or its key");
   }
-  const worker = readWorkerToken(text);
-  const etcdAuthority = decodedPair(partOf(partOf(cluster, "etcd"), "ca"));
-  const etcd = splitCertificates(etcdAuthority?.crt ?? "")[0];
-  const { cert, key } = partOf(byKind("KubeAggregatorCAConfig"), "issuingCA");
-  const aggregatorAuthority = pairOf(cert, key) ?? decodedPair(partOf(cluster, "aggregatorCA"));
-  const aggregator = aggregatorAuthority?.crt;
+  const worker = readWorkerJoinToken(text);
+  const etcdCa = decodeCertificateAndKey(getMapping(getMapping(cluster, "etcd"), "ca"));
+  const etcd = splitPemCertificates(etcdCa?.crt ?? "")[0];
+  const { cert, key } = getMapping(byKind("KubeAggregatorCAConfig"), "issuingCA");
+  const aggregatorCa = toCertificateAndKey(cert, key) ?? decodeCertificateAndKey(getMapping(cluster, "aggregatorCA"));
+  const aggregator = aggregatorCa?.crt;
   // The certificates are sorted, so that the key rotation stages "accept" and "issue" give the same text.
   const joinTrusted = (kind: string, crt = ""): string =>
     [crt, byKind(kind)["acceptedCAs"] ?? []].flat().sort().join("");
-  const annotations = { ...partOf(machine, "nodeAnnotations"), ...partOf(byKind("KubeNodeConfig"), "annotations") };
+  const annotations = {
+    ...getMapping(machine, "nodeAnnotations"),
+    ...getMapping(byKind("KubeNodeConfig"), "annotations"),
+  };
   const serviceAccountKey =
-    partOf(byKind("KubeServiceAccountConfig"), "issuer")["privateKey"] ??
-    decode(partOf(cluster, "serviceAccount")["key"]);
+    getMapping(byKind("KubeServiceAccountConfig"), "issuer")["privateKey"] ??
+    decodeBase64(getMapping(cluster, "serviceAccount")["key"]);
   const secretboxKeys = findEncryptionKeys(text);
   return {
-    key: clusterKey(id),
+    key: digestClusterId(id),
     bootstrapTokens:
       worker === undefined
         ? undefined
-        : { worker, controlPlane: String(cluster["token"]), ...defined({ accepted: readAcceptedTokens(text) }) },
+        : {
+            worker,
+            controlPlane: String(cluster["token"]),
+            ...omitUndefined({ accepted: readAcceptedJoinTokens(text) }),
+          },
     trusted: {
-      kubernetes: joinTrusted("KubeAPIServerCAConfig", kubernetesAuthority.crt),
+      kubernetes: joinTrusted("KubeAPIServerCAConfig", kubernetesCa.crt),
       aggregator: joinTrusted("KubeAggregatorCAConfig", aggregator),
     },
-    rotation: annotations[KEYS_ANNOTATION]?.toString(),
+    rotation: annotations[ROTATION_STAGE_ANNOTATION]?.toString(),
     secretboxKeys,
     serviceAccountKey: String(serviceAccountKey),
-    talosAuthority,
-    acceptedAuthorities: certificatesIn(machine["acceptedCAs"]),
-    kubernetesAuthority,
+    talosCa,
+    acceptedCas: decodeCertificates(machine["acceptedCAs"]),
+    kubernetesCa,
     authorities: {
-      Talos: talosAuthority.crt,
-      Kubernetes: kubernetesAuthority.crt,
+      Talos: talosCa.crt,
+      Kubernetes: kubernetesCa.crt,
       ...(etcd === undefined ? {} : { etcd }),
       ...(typeof aggregator === "string" ? { aggregator } : {}),
     },
-    keyDigests: digestKeys({
+    keyDigests: computeSecretDigests({
       "cluster.id": id,
       "secrets.secretboxencryptionsecret": secretboxKeys[0],
       "certs.etcd": etcd,
-      "certs.k8s": kubernetesAuthority.crt,
+      "certs.k8s": kubernetesCa.crt,
       "trustdinfo.token": machine["token"],
       "certs.k8saggregator": aggregator,
       "certs.k8sserviceaccount": serviceAccountKey,
-      "certs.etcd.key": etcdAuthority?.key,
-      "certs.k8s.key": kubernetesAuthority.key,
-      "certs.k8saggregator.key": aggregatorAuthority?.key,
-      "certs.os.key": talosAuthority.key,
+      "certs.etcd.key": etcdCa?.key,
+      "certs.k8s.key": kubernetesCa.key,
+      "certs.k8saggregator.key": aggregatorCa?.key,
+      "certs.os.key": talosCa.key,
     }),
   };
 }
 
 /** Returns a digest of a cluster's ID, which names the cluster's records in S3 without revealing the ID. */
-export function clusterKey(clusterId: string): string {
+export function digestClusterId(clusterId: string): string {
   return createHash("sha256").update(clusterId).digest("hex").slice(0, 32);
 }
 
-function certificatesIn(list: unknown): readonly string[] {
-  const entries = Array.isArray(list) ? list.filter(isPart) : [];
+function decodeCertificates(list: unknown): readonly string[] {
+  const entries = Array.isArray(list) ? list.filter(isMapping) : [];
   return entries.map(({ crt }) => Buffer.from(String(crt), "base64").toString());
 }
 
@@ -162,44 +176,47 @@ function certificatesIn(list: unknown): readonly string[] {
  * Signs administrator client certificates for the Talos and Kubernetes APIs. They are valid for 15 minutes, which
  * covers the longest invocation of the reconcile Lambda function.
  */
-export async function clusterAccess(identity: ClusterIdentity, now: Date): Promise<ClusterAccess> {
+export async function createAdminCertificates(
+  identity: ClusterIdentity,
+  now: Date,
+): Promise<ClusterClientCertificates> {
   const request = { commonName: "palisade-reconcile", now, hours: 0.25 };
   const [talos, kubernetes] = await Promise.all([
     // The Talos role is os:admin, because only an administrator may bootstrap etcd and remove its members.
-    clientCertificate({ ...request, authority: identity.talosAuthority, organizations: ["os:admin"] }),
+    issueClientCertificateAndKey({ ...request, authority: identity.talosCa, organizations: ["os:admin"] }),
     // The Kubernetes group is system:masters, because no narrower group that exists in every cluster may delete Nodes.
-    clientCertificate({ ...request, authority: identity.kubernetesAuthority, organizations: ["system:masters"] }),
+    issueClientCertificateAndKey({ ...request, authority: identity.kubernetesCa, organizations: ["system:masters"] }),
   ]);
   return { talos, kubernetes };
 }
 
-function documentsOf(text: string): readonly Part[] | undefined {
+function parseDocuments(text: string): readonly YamlMapping[] | undefined {
   const documents = parseAllDocuments(text);
   if (!Array.isArray(documents) || documents.some(({ errors }) => errors.length > 0)) return undefined;
-  return documents.map((document) => document.toJS() as unknown).filter(isPart);
+  return documents.map((document) => document.toJS() as unknown).filter(isMapping);
 }
 
-function isPart(value: unknown): value is Part {
+function isMapping(value: unknown): value is YamlMapping {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function partOf(part: Part, name: string): Part {
-  const value = part[name];
-  return isPart(value) ? value : {};
+function getMapping(mapping: YamlMapping, name: string): YamlMapping {
+  const value = mapping[name];
+  return isMapping(value) ? value : {};
 }
 
 /**
  * Decodes a certificate and its key from base64-encoded PEM, the form in which Talos' v1alpha1 document stores them.
  */
-function decodedPair({ crt, key }: Part): CertificateAndKey | undefined {
-  return pairOf(decode(crt), decode(key));
+function decodeCertificateAndKey({ crt, key }: YamlMapping): CertificateAndKey | undefined {
+  return toCertificateAndKey(decodeBase64(crt), decodeBase64(key));
 }
 
-function decode(value: unknown): string | undefined {
+function decodeBase64(value: unknown): string | undefined {
   return typeof value === "string" ? Buffer.from(value, "base64").toString() : undefined;
 }
 
-function pairOf(crt: unknown, key: unknown): CertificateAndKey | undefined {
+function toCertificateAndKey(crt: unknown, key: unknown): CertificateAndKey | undefined {
   const isPem = (value: unknown): value is string => typeof value === "string" && value.startsWith("-----BEGIN ");
   return isPem(crt) && isPem(key) ? { crt, key } : undefined;
 }

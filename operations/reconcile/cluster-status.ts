@@ -1,45 +1,49 @@
 /** Converts an observation of the cluster to the `ClusterStatus` with which the reconcile Lambda function responds. */
 
-import type { ClusterState, ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
-import { byRelease } from "../../model/control-plane/cluster-target";
-import { defined } from "../../model/defined";
+import type { ClusterState, ClusterStatus, ControlPlaneNodeState } from "../../model/control-plane/cluster-target";
+import { compareReleaseVersions } from "../../model/control-plane/cluster-target";
+import { omitUndefined } from "../../model/optional-properties";
 import type { StepError } from "../step-error";
 import { hasEtcdAlarm } from "../talos/etcd-alarms";
 import {
+  type ControlPlaneObservation,
+  findEtcdMember,
   hasVotingMajority,
-  isChanging,
-  isVoting,
-  memberOf,
+  isMembershipChanging,
+  isVotingMember,
   type NodeObservation,
-  type Observation,
 } from "./observation";
 
 /** Builds the cluster's status from an observation, and includes the problem if one is given. */
-export function clusterStatusOf(observation: Observation, problem?: StepError): ClusterStatus {
+export function toClusterStatus(observation: ControlPlaneObservation, problem?: StepError): ClusterStatus {
   const { nodes, extra, authority, members = [] } = observation;
   // Only etcd members count for the oldest version, because etcd moves to the new version when the last old member
   // leaves, even if that node still responds.
-  const counted = nodes.filter((node) => members.length === 0 || memberOf(node, members) !== undefined);
+  const counted = nodes.filter((node) => members.length === 0 || findEtcdMember(node, members) !== undefined);
   const oldest = (key: "apiRelease" | "talosRelease") =>
-    counted.flatMap((node) => node[key] ?? []).toSorted(byRelease)[0];
+    counted.flatMap((node) => node[key] ?? []).toSorted(compareReleaseVersions)[0];
   const kubernetes = oldest("apiRelease");
   return {
     version: 1,
-    cluster: clusterState(observation),
+    cluster: getClusterState(observation),
     settled: isSettled(observation),
     apiReady: kubernetes !== undefined,
     authority,
-    ...defined({ kubernetes, talos: oldest("talosRelease") }),
+    ...omitUndefined({ kubernetes, talos: oldest("talosRelease") }),
     controlPlanes: nodes.map((node) => ({
       identity: node.target.identity,
-      state: nodeState(node, observation),
-      ...defined({ instance: node.instance?.id, configuration: node.instance?.configuration, unready: node.unready }),
-      ...(isVoting(node, members) && node.apiRelease === undefined ? { apiDown: true } : {}),
+      state: getNodeState(node, observation),
+      ...omitUndefined({
+        instance: node.instance?.id,
+        configuration: node.instance?.configuration,
+        unready: node.unready,
+      }),
+      ...(isVotingMember(node, members) && node.apiRelease === undefined ? { apiDown: true } : {}),
       ...(node.instance?.isIsolated === true ? { isolated: true } : {}),
-      ...(!isVoting(node, members) && hasVotingMajority(observation, members) ? { dispensable: true } : {}),
+      ...(!isVotingMember(node, members) && hasVotingMajority(observation, members) ? { dispensable: true } : {}),
     })),
     extraMembers: extra.map(({ member, address }) => member.hostname || address),
-    ...problemOf(problem),
+    ...toProblemField(problem),
   };
 }
 
@@ -47,7 +51,7 @@ export function clusterStatusOf(observation: Observation, problem?: StepError): 
  * Returns the status to report when the cluster couldn't be observed. The state is `degraded`, so that no caller
  * assumes that the cluster never existed.
  */
-export function unseen(problem: StepError): ClusterStatus {
+export function toUnobservedStatus(problem: StepError): ClusterStatus {
   return {
     version: 1,
     cluster: "degraded",
@@ -55,25 +59,25 @@ export function unseen(problem: StepError): ClusterStatus {
     apiReady: false,
     controlPlanes: [],
     extraMembers: [],
-    ...problemOf(problem),
+    ...toProblemField(problem),
   };
 }
 
 /** Returns whether etcd is healthy with exactly the planned members, and an API server is ready. */
-export function isAsPlanned({ cluster, apiReady }: ClusterStatus): boolean {
+export function isClusterAsPlanned({ cluster, apiReady }: ClusterStatus): boolean {
   return cluster === "whole" && apiReady;
 }
 
-function problemOf(problem: StepError | undefined): Pick<ClusterStatus, "problem"> {
+function toProblemField(problem: StepError | undefined): Pick<ClusterStatus, "problem"> {
   if (problem === undefined) return {};
   const { node, step, message, next } = problem;
-  return { problem: { ...defined({ node }), step, message, next } };
+  return { problem: { ...omitUndefined({ node }), step, message, next } };
 }
 
-function clusterState({ nodes, extra, members, hadMembers, start }: Observation): ClusterState {
+function getClusterState({ nodes, extra, members, hadMembers, start }: ControlPlaneObservation): ClusterState {
   if (members === undefined && !hadMembers) return start === undefined ? "none" : "forming";
   if (hasEtcdAlarm(nodes)) return "degraded";
-  const allNodesVote = members !== undefined && nodes.every((node) => isVoting(node, members));
+  const allNodesVote = members !== undefined && nodes.every((node) => isVotingMember(node, members));
   return allNodesVote && extra.length === 0 ? "whole" : "degraded";
 }
 
@@ -81,19 +85,20 @@ function clusterState({ nodes, extra, members, hadMembers, start }: Observation)
  * Returns whether etcd's membership is at rest: every member votes, no node is about to join, and there is no alarm. A
  * cluster whose etcd was never started also counts as settled.
  */
-function isSettled(observation: Observation): boolean {
+function isSettled(observation: ControlPlaneObservation): boolean {
   const { nodes, extra, members } = observation;
-  if (members === undefined) return clusterState(observation) === "none";
+  if (members === undefined) return getClusterState(observation) === "none";
   // An etcd alarm blocks all writes, so a new node couldn't register with Kubernetes.
   if (hasEtcdAlarm(nodes)) return false;
-  const voters = nodes.filter((node) => isVoting(node, members)).length + extra.filter(({ votes }) => votes).length;
-  return voters === members.length && !isChanging(observation, members);
+  const voters =
+    nodes.filter((node) => isVotingMember(node, members)).length + extra.filter(({ votes }) => votes).length;
+  return voters === members.length && !isMembershipChanging(observation, members);
 }
 
-function nodeState(node: NodeObservation, { members = [] }: Observation): ControlPlaneState {
+function getNodeState(node: NodeObservation, { members = [] }: ControlPlaneObservation): ControlPlaneNodeState {
   if (node.instance === undefined) return "absent";
   if (node.talos === "silent") return "booting";
   if (node.talos === "waiting") return "waiting";
-  if (isVoting(node, members)) return "voting";
-  return memberOf(node, members)?.isLearner === true || node.etcd !== undefined ? "learning" : "configured";
+  if (isVotingMember(node, members)) return "voting";
+  return findEtcdMember(node, members)?.isLearner === true || node.etcd !== undefined ? "learning" : "configured";
 }

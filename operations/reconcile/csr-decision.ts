@@ -4,17 +4,17 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { ARRIVAL_SECONDS } from "../../model/control-plane/reconcile";
+import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
 import { getNodeDomain } from "../../model/names";
-import { loadX509 } from "../../pki/x509-library";
-import { AUTO_APPROVED_GROUP, type BootstrapTokens } from "../kubernetes/credentials";
-import type { Worker } from "./cloud";
+import { loadX509Library } from "../../pki/x509-library";
+import { type BootstrapTokens, CSR_AUTO_APPROVED_GROUP } from "../kubernetes/credentials";
+import type { WorkerInstance } from "./cloud";
 
-export const CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet";
-export const SERVING_SIGNER = "kubernetes.io/kubelet-serving";
+export const KUBELET_CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet";
+export const KUBELET_SERVING_SIGNER = "kubernetes.io/kubelet-serving";
 
 /** The fields of a Kubernetes CertificateSigningRequest that the decision needs. */
-export interface Csr {
+export interface CertificateSigningRequest {
   readonly metadata: { readonly name: string; readonly creationTimestamp: string };
   /** The request and its requester. The API server, not the requester, sets `username` and `groups`. */
   readonly spec: {
@@ -33,11 +33,11 @@ export interface RegisteredNode {
 }
 
 /** The state of the cluster against which a kubelet's CSR is checked. */
-export interface CsrFacts {
+export interface CsrDecisionContext {
   readonly tokens: BootstrapTokens;
   readonly region: string;
   readonly controlPlanes: readonly { readonly address: string }[];
-  readonly workers: readonly Pick<Worker, "address" | "launched">[];
+  readonly workers: readonly Pick<WorkerInstance, "address" | "launched">[];
   readonly nodes: readonly RegisteredNode[];
   readonly now: Date;
 }
@@ -46,26 +46,29 @@ export interface CsrFacts {
  * Decides whether a kubelet's CSR is approved or denied. Returns undefined to leave the CSR pending, because EC2 may
  * not list a new instance yet, and an administrator can still approve the CSR.
  */
-export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" | "Denied" | undefined {
-  const isFrom = (role: "controlPlane" | "worker"): boolean => isBootstrapUser(spec.username, role, facts.tokens);
-  const getName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${getNodeDomain(facts.region)}`;
-  if (spec.signerName === SERVING_SIGNER) {
-    const names = facts.controlPlanes.map(({ address }) => getName(address));
+export function decideCsrApproval(
+  { metadata, spec }: CertificateSigningRequest,
+  context: CsrDecisionContext,
+): "Approved" | "Denied" | undefined {
+  const isFrom = (role: "controlPlane" | "worker"): boolean => isBootstrapUser(spec.username, role, context.tokens);
+  const getName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${getNodeDomain(context.region)}`;
+  if (spec.signerName === KUBELET_SERVING_SIGNER) {
+    const names = context.controlPlanes.map(({ address }) => getName(address));
     return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
   }
-  if (spec.signerName !== CLIENT_SIGNER || isFrom("controlPlane")) return undefined;
+  if (spec.signerName !== KUBELET_CLIENT_SIGNER || isFrom("controlPlane")) return undefined;
   // A CSR keeps the groups that its token had when the CSR was created. One with the auto-approved group is denied,
   // because kube-controller-manager would still approve it.
-  if (spec.groups?.includes(AUTO_APPROVED_GROUP)) return "Denied";
+  if (spec.groups?.includes(CSR_AUTO_APPROVED_GROUP)) return "Denied";
   if (!isFrom("worker")) return undefined;
 
   const name = readNodeName(spec.request) ?? "";
-  const launched = facts.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
-  if (launched === undefined || !isArriving(launched, facts)) return undefined;
+  const launched = context.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
+  if (launched === undefined || !isWithinJoinWindow(launched, context)) return undefined;
   const isSinceLaunch = (time = ""): boolean => Date.parse(time) >= launched;
   // The Node's times are compared with the launch, because an earlier instance with the same address may have left its
   // Node behind, which the new kubelet takes over.
-  const node = facts.nodes.find((one) => one.metadata.name === name);
+  const node = context.nodes.find((candidate) => candidate.metadata.name === name);
   const hasJoined =
     isSinceLaunch(node?.metadata.creationTimestamp) ||
     node?.status?.conditions?.some(({ lastHeartbeatTime }) => isSinceLaunch(lastHeartbeatTime));
@@ -84,9 +87,9 @@ function isBootstrapUser(username: string, role: "controlPlane" | "worker", toke
  * for the control plane. Those workers can be launched before their group's lifecycle hook exists, and then nothing
  * replaces them.
  */
-function isArriving(launched: number, { nodes, now }: CsrFacts): boolean {
+function isWithinJoinWindow(launched: number, { nodes, now }: CsrDecisionContext): boolean {
   const [oldest = 0] = nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)).toSorted((a, b) => a - b);
-  return now.getTime() - Math.max(launched, oldest) <= ARRIVAL_SECONDS * 1000;
+  return now.getTime() - Math.max(launched, oldest) <= WORKER_READY_TIMEOUT_SECONDS * 1000;
 }
 
 /**
@@ -100,7 +103,7 @@ function readNodeName(request: string): string | undefined {
       pem,
     )?.[1];
   if (body === undefined) return undefined;
-  const { Pkcs10CertificateRequest } = loadX509();
+  const { Pkcs10CertificateRequest } = loadX509Library();
   try {
     const { subjectName } = new Pkcs10CertificateRequest(Buffer.from(body, "base64"));
     const name = subjectName.getField("CN")[0]?.slice("system:node:".length);

@@ -4,16 +4,16 @@
  */
 import type { EtcdMember } from "../talos/machine-service";
 import {
-  type ExtraMember,
-  isChanging,
-  isVoting,
-  memberOf,
+  type ControlPlaneObservation,
+  findEtcdMember,
+  isMembershipChanging,
+  isVotingMember,
   type NodeObservation,
-  type Observation,
+  type UnplannedEtcdMember,
 } from "./observation";
 
 /** One change that the reconcile Lambda function can apply to the control plane or to etcd's membership. */
-export type Action =
+export type ReconcileAction =
   /**
    * Sends the machine configuration to a control plane node in maintenance mode. The node then joins etcd by itself.
    */
@@ -30,30 +30,30 @@ export type Action =
    */
   | { readonly do: "remove-member"; readonly member: EtcdMember; readonly waiting?: NodeObservation }
   /** Takes a node out of etcd that is still running but is no longer in the plan. */
-  | { readonly do: "leave"; readonly extra: ExtraMember };
+  | { readonly do: "leave"; readonly extra: UnplannedEtcdMember };
 
 /**
  * How long Talos may take to show an etcd member after a Bootstrap call. The call is never repeated within this time,
  * because another call stops etcd, and leaves it stopped if etcd has data by then.
  */
-export const BOOTSTRAP_SECONDS = 30;
+export const BOOTSTRAP_RETRY_SECONDS = 30;
 /**
  * The longest wait between two Bootstrap calls. Each call cancels the pull of etcd's image, so the wait doubles with
  * each attempt. Talos gives up a pull after 20 minutes.
  */
-const LONGEST_BOOTSTRAP_SECONDS = 16 * 60;
+const MAX_BOOTSTRAP_RETRY_SECONDS = 16 * 60;
 
 /**
  * Returns the next actions, which can run at the same time. The list is empty if the cluster matches the plan, or if
  * there is nothing to do but wait. Only `up` sets `scaleDown`, because the Lambda function's plan may come from a run
  * that the user has interrupted.
  */
-export function decide(observation: Observation, scaleDown = false): readonly Action[] {
+export function decideNextActions(observation: ControlPlaneObservation, scaleDown = false): readonly ReconcileAction[] {
   const { members, hadMembers } = observation;
   // A cluster that had members and has lost its quorum gets no actions, because etcd's membership can't change and a
   // new node would only wait.
-  if (members === undefined) return hadMembers ? [] : formation(observation);
-  const actions = changes(observation, members, scaleDown);
+  if (members === undefined) return hadMembers ? [] : decideBootstrapActions(observation);
+  const actions = decideMembershipActions(observation, members, scaleDown);
   return hadMembers ? actions : [{ do: "record-cluster" }, ...actions];
 }
 
@@ -61,19 +61,19 @@ export function decide(observation: Observation, scaleDown = false): readonly Ac
  * Returns the actions for a cluster that never had an etcd member. Every node in maintenance mode gets its machine
  * configuration, one node bootstraps etcd, and the others then join it.
  */
-function formation({ nodes, start, now }: Observation): readonly Action[] {
-  const configure = nodes.filter(isWaiting).map(configuration);
+function decideBootstrapActions({ nodes, start, now }: ControlPlaneObservation): readonly ReconcileAction[] {
+  const configure = nodes.filter(isInMaintenanceMode).map(toConfigureAction);
   const ready = nodes.filter((node) => node.isReadyForEtcd);
   // Only the instance that got the earlier Bootstrap call may get another, because only that instance can detect
   // whether etcd already has data.
   const node = start === undefined ? ready[0] : ready.find(({ instance }) => instance?.id === start.instance);
-  const isOver = start === undefined || now.getTime() - start.at.getTime() > getWaitSeconds(start.attempt) * 1000;
-  if (node === undefined || !isOver) return configure;
+  const isWaitOver = start === undefined || now.getTime() - start.at.getTime() > getWaitSeconds(start.attempt) * 1000;
+  if (node === undefined || !isWaitOver) return configure;
   return [...configure, { do: "bootstrap", node, attempt: (start?.attempt ?? 0) + 1 }];
 }
 
 function getWaitSeconds(attempt: number): number {
-  return Math.min(BOOTSTRAP_SECONDS * 2 ** (attempt - 1), LONGEST_BOOTSTRAP_SECONDS);
+  return Math.min(BOOTSTRAP_RETRY_SECONDS * 2 ** (attempt - 1), MAX_BOOTSTRAP_RETRY_SECONDS);
 }
 
 /**
@@ -81,33 +81,37 @@ function getWaitSeconds(attempt: number): number {
  * member is joining. Machine configurations can be sent at any time, because etcd itself admits new members one at a
  * time.
  */
-function changes({ nodes, extra }: Observation, members: readonly EtcdMember[], scaleDown: boolean): readonly Action[] {
-  const isBusy = isChanging({ nodes }, members);
+function decideMembershipActions(
+  { nodes, extra }: ControlPlaneObservation,
+  members: readonly EtcdMember[],
+  scaleDown: boolean,
+): readonly ReconcileAction[] {
+  const isBusy = isMembershipChanging({ nodes }, members);
   // A dead member outside the plan is removed first, because it counts toward the quorum without voting. Its removal
   // can't wait until all other nodes vote, because they may be about to be replaced.
   const gone = isBusy ? undefined : extra.find(({ isGone }) => isGone);
   if (gone !== undefined) return [{ do: "remove-member", member: gone.member }];
 
-  const waiting = nodes.filter(isWaiting);
-  const joining = waiting.filter((node) => memberOf(node, members) === undefined);
-  if (joining.length > 0) return joining.map(configuration);
+  const unconfigured = nodes.filter(isInMaintenanceMode);
+  const joining = unconfigured.filter((node) => findEtcdMember(node, members) === undefined);
+  if (joining.length > 0) return joining.map(toConfigureAction);
   if (isBusy) return [];
   // At this point, every node in maintenance mode still has an etcd member from its previous instance.
-  for (const node of waiting) {
-    const member = memberOf(node, members);
+  for (const node of unconfigured) {
+    const member = findEtcdMember(node, members);
     if (member !== undefined) return [{ do: "remove-member", member, waiting: node }];
   }
   // A running node is removed for good only in a scale-down, and only while all remaining nodes vote.
-  if (!scaleDown || !nodes.every((node) => isVoting(node, members))) return [];
+  if (!scaleDown || !nodes.every((node) => isVotingMember(node, members))) return [];
   // Members that don't vote leave before any voting member does.
   const first = extra.find(({ votes }) => !votes) ?? extra[0];
   return first === undefined ? [] : [{ do: "leave", extra: first }];
 }
 
-function isWaiting({ talos }: NodeObservation): boolean {
+function isInMaintenanceMode({ talos }: NodeObservation): boolean {
   return talos === "waiting";
 }
 
-function configuration(node: NodeObservation): Action {
+function toConfigureAction(node: NodeObservation): ReconcileAction {
   return { do: "configure", node };
 }

@@ -1,7 +1,7 @@
 /** Reads the storage quota of a running etcd member, and sets the quota in a machine configuration. */
 import { type Document, parseAllDocuments } from "yaml";
 import { ETCD_QUOTA_ARGUMENT } from "../../model/monitoring/health";
-import type { Session } from "./session";
+import type { ClusterSession } from "./session";
 
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 
@@ -13,7 +13,7 @@ interface EtcdSpec {
  * Returns the quota in bytes with which a node's etcd member runs. The node itself is asked, because a node that
  * `pulumi up` has kept doesn't have the planned quota.
  */
-export async function readQuota(session: Session, address: string): Promise<number> {
+export async function readEtcdQuotaBytes(session: ClusterSession, address: string): Promise<number> {
   const { extraArgs } = (await session.withTalos(address, (talos) =>
     talos.resource("etcd", "EtcdSpecs.etcd.talos.dev", "etcd"),
   )) as EtcdSpec;
@@ -21,8 +21,10 @@ export async function readQuota(session: Session, address: string): Promise<numb
 }
 
 /** Returns a copy of a machine configuration in which etcd's quota is `bytes`. */
-export function setQuota(configuration: string, bytes: number): string {
+export function setEtcdQuotaInConfiguration(configuration: string, bytes: number): string {
   const documents = parseAllDocuments(configuration) as Document[];
-  documents.find((one) => one.has("machine"))?.setIn(["cluster", "etcd", "extraArgs", ETCD_QUOTA_ARGUMENT], `${bytes}`);
+  documents
+    .find((candidate) => candidate.has("machine"))
+    ?.setIn(["cluster", "etcd", "extraArgs", ETCD_QUOTA_ARGUMENT], `${bytes}`);
   return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join("---\n");
 }

@@ -2,25 +2,28 @@
  * Decides the next automatic repair of the control plane (docs/guides/monitoring.md#automatic-healing). The functions
  * are pure.
  */
-import { ETCD_ALARM_PERCENT } from "../../model/monitoring/health";
-import { hasLeader, isFull } from "../talos/machine-service";
-import { findPause } from "./healing-pause";
+import { ETCD_QUOTA_ALARM_PERCENT } from "../../model/monitoring/health";
+import { hasNoSpaceAlarm, isVoterWithLeader } from "../talos/machine-service";
+import { findActivePause } from "./healing-pause";
 import type { HealingRecord } from "./healing-record";
-import { askWitness, type Renewals } from "./healing-witness";
-import { isVoting, memberOf, type NodeObservation, type Observation } from "./observation";
+import { confirmNodeLiveness, type LeaseRenewalTimes } from "./healing-witness";
+import { type ControlPlaneObservation, findEtcdMember, isVotingMember, type NodeObservation } from "./observation";
 
 /** A repair of a control plane node, or an observation about it that is to be added to the healing journal. */
-export interface Repair {
+export interface HealingAction {
   /** The action. "start", "reboot", "defragment" and "disarm" are repairs. The others only record what was observed. */
   readonly do: "start" | "reboot" | "defragment" | "disarm" | "down" | "recovered" | "full" | "still-full" | "freed";
   readonly node: NodeObservation;
 }
 
 /** The kinds of record in the healing journal. */
-export type HealingEvent = Repair["do"] | "pause";
+export type HealingEvent = HealingAction["do"] | "pause";
 
 /** What automatic healing does next: a repair, nothing, or waiting for the given reason. */
-export type HealingDecision = Repair | { readonly do: "nothing" } | { readonly do: "wait"; readonly reason: string };
+export type HealingDecision =
+  | HealingAction
+  | { readonly do: "nothing" }
+  | { readonly do: "wait"; readonly reason: string };
 
 /** The healing records of yesterday and today, oldest first. */
 type History = readonly HealingRecord[];
@@ -52,64 +55,71 @@ const RATE_LIMITS: readonly { events: readonly HealingEvent[]; count: number; ho
  * etcd quota of all members, or undefined unless every member's quota is known.
  */
 export function decideHealing(
-  seen: Observation,
+  observation: ControlPlaneObservation,
   history: History,
   quotaBytes?: number,
-  renewals: Renewals = new Map(),
+  renewals: LeaseRenewalTimes = new Map(),
 ): HealingDecision {
   const isBack = (node: NodeObservation): boolean =>
-    isHealthy(node, seen) || askWitness(node, seen, renewals) === "alive";
-  const recovered = seen.nodes.find((node) => findOutage(node, history) !== undefined && isBack(node));
+    isEtcdMemberHealthy(node, observation) || confirmNodeLiveness(node, observation, renewals) === "alive";
+  const recovered = observation.nodes.find((node) => findOutage(node, history) !== undefined && isBack(node));
   if (recovered !== undefined) return { do: "recovered", node: recovered };
-  const obstacle = findObstacle(seen, history);
+  const obstacle = findObstacle(observation, history);
   if (obstacle !== undefined) return wait(obstacle);
 
   // The node whose last outage record is oldest comes first, so that two nodes that are down take turns.
   const getTurn = (node: NodeObservation): number => findOutage(node, history)?.at.getTime() ?? 0;
-  const unhealthy = seen.nodes.filter((node) => !isHealthy(node, seen)).toSorted((a, b) => getTurn(a) - getTurn(b));
+  const unhealthy = observation.nodes
+    .filter((node) => !isEtcdMemberHealthy(node, observation))
+    .toSorted((a, b) => getTurn(a) - getTurn(b));
   const candidates =
     unhealthy.length === 0
-      ? [decideSpace(seen, history, quotaBytes)]
-      : unhealthy.map((node) => decideNode(node, seen, history, renewals));
-  const decisions = candidates.map((decision) => applyLimits(decision, seen, history));
+      ? [decideSpaceRepair(observation, history, quotaBytes)]
+      : unhealthy.map((node) => decideNodeRepair(node, observation, history, renewals));
+  const decisions = candidates.map((decision) => applyRateLimits(decision, observation, history));
   return decisions.find((decision) => decision.do !== "wait") ?? decisions[0] ?? { do: "nothing" };
 }
 
 /** Returns the reason why no repair may start now, or undefined if there is none. */
-function findObstacle(seen: Observation, history: History): string | undefined {
-  const { nodes, members = [], extra } = seen;
-  const pause = findPause(history, seen.now);
+function findObstacle(observation: ControlPlaneObservation, history: History): string | undefined {
+  const { nodes, members = [], extra } = observation;
+  const pause = findActivePause(history, observation.now);
   if (pause !== undefined) return `paused until ${pause.until.toISOString()}: ${pause.reason}`;
-  const healthyCount = nodes.filter((node) => isHealthy(node, seen)).length;
+  const healthyCount = nodes.filter((node) => isEtcdMemberHealthy(node, observation)).length;
   if (healthyCount <= members.length / 2) return "etcd has no healthy quorum";
   if (nodes.some(({ instance }) => instance?.isRebuilding)) return "a rebuild is not finished";
   if (extra.length > 0 || nodes.some(({ talos }) => talos === "waiting")) return "a node is joining or leaving";
-  if (nodes.some(({ instance }) => instance && isWithin(seen, instance.launched, REPAIR_MINUTES)))
+  if (nodes.some(({ instance }) => instance && isWithin(observation, instance.launched, REPAIR_MINUTES)))
     return "an instance has just started";
   const isUnderWay = nodes.some((node) => {
     const last = listRecords(node, history, ["start", "reboot", "defragment", "recovered"]).at(-1);
-    return last !== undefined && last.do !== "recovered" && isWithin(seen, last.at, REPAIR_MINUTES);
+    return last !== undefined && last.do !== "recovered" && isWithin(observation, last.at, REPAIR_MINUTES);
   });
   return isUnderWay ? "a repair is under way" : undefined;
 }
 
 /** Decides whether an unhealthy node is recorded as down, started, rebooted or left alone for now. */
-function decideNode(node: NodeObservation, seen: Observation, history: History, renewals: Renewals): HealingDecision {
+function decideNodeRepair(
+  node: NodeObservation,
+  observation: ControlPlaneObservation,
+  history: History,
+  renewals: LeaseRenewalTimes,
+): HealingDecision {
   const { instance, target } = node;
   const { identity } = target;
   if (target.isUnavailable === true) return wait(`${identity} is in account.unavailableZone`);
   if (instance === undefined) return wait(`${identity} has no instance, which only palisade up creates`);
   if (instance.isIsolated === true) return wait(`${identity} is isolated`);
-  if (memberOf(node, seen.members ?? [])?.isLearner)
+  if (findEtcdMember(node, observation.members ?? [])?.isLearner)
     return wait(`${identity} is a learner, which Talos does not promote after a restart`);
-  const witness = askWitness(node, seen, renewals);
+  const witness = confirmNodeLiveness(node, observation, renewals);
   if (witness === "alive")
     return wait(`the API server of ${identity} renews its Lease; check the function's path to ${target.address}:50000`);
   if (witness === "unknown")
     return wait(`nothing confirms that ${identity} is down: no API server has a current Lease`);
   const last = findOutage(node, history);
   if (last === undefined) return { do: "down", node };
-  if (isWithin(seen, last.at, DOWN_MINUTES)) return wait(`${identity} may return by itself`);
+  if (isWithin(observation, last.at, DOWN_MINUTES)) return wait(`${identity} may return by itself`);
   return { do: instance.isRunning ? "reboot" : "start", node };
 }
 
@@ -117,8 +127,8 @@ function decideNode(node: NodeObservation, seen: Observation, history: History, 
  * Decides whether to defragment an etcd member or to disarm the NOSPACE alarm, in a cluster whose nodes are all
  * healthy.
  */
-function decideSpace(seen: Observation, history: History, quota?: number): HealingDecision {
-  const { nodes } = seen;
+function decideSpaceRepair(observation: ControlPlaneObservation, history: History, quota?: number): HealingDecision {
+  const { nodes } = observation;
   const available = nodes.filter(({ target }) => target.isUnavailable !== true);
   const [first] = available;
   if (first === undefined) return { do: "nothing" };
@@ -127,39 +137,44 @@ function decideSpace(seen: Observation, history: History, quota?: number): Heali
     return wait("etcd reports an error other than NOSPACE");
   if (quota === undefined) return wait("the quota of a member is not known");
 
-  const hasAlarm = nodes.some(({ etcd }) => isFull(etcd));
+  const hasAlarm = nodes.some(({ etcd }) => hasNoSpaceAlarm(etcd));
   const alarm = history.findLast((record) => ["full", "still-full", "disarm", "freed"].includes(record.do));
   const wasFull = alarm?.do === "full" || alarm?.do === "still-full";
   if (hasAlarm !== wasFull) return { do: hasAlarm ? "full" : "freed", node: first };
   // A lasting alarm is recorded again every 12 hours. Otherwise its record would drop out of the two days of history,
   // and the alarm would look new.
-  if (wasFull && !isWithin(seen, alarm.at, DAY_MINUTES / 2)) return { do: "still-full", node: first };
+  if (wasFull && !isWithin(observation, alarm.at, DAY_MINUTES / 2)) return { do: "still-full", node: first };
 
   const getPercent = ({ etcd }: NodeObservation): number => (100 * Number(etcd?.dbSize)) / quota;
   const due = available.filter((node) => {
     const last = listRecords(node, history, ["defragment"]).at(-1);
     // Under a new alarm, each nearly full member is defragmented once regardless of its unused space. etcd counts freed
     // pages only after further writes, so only an attempt shows how much there is to gain.
-    if (alarm?.do === "full" && getPercent(node) >= ETCD_ALARM_PERCENT) return last === undefined || last.at < alarm.at;
-    const isSparse = 100 * Number(node.etcd?.dbSizeInUse) < ETCD_ALARM_PERCENT * Number(node.etcd?.dbSize);
-    const isLarge = getPercent(node) >= ETCD_ALARM_PERCENT / 2;
-    const wasDefragmentedRecently = last !== undefined && isWithin(seen, last.at, DAY_MINUTES);
+    if (alarm?.do === "full" && getPercent(node) >= ETCD_QUOTA_ALARM_PERCENT)
+      return last === undefined || last.at < alarm.at;
+    const isSparse = 100 * Number(node.etcd?.dbSizeInUse) < ETCD_QUOTA_ALARM_PERCENT * Number(node.etcd?.dbSize);
+    const isLarge = getPercent(node) >= ETCD_QUOTA_ALARM_PERCENT / 2;
+    const wasDefragmentedRecently = last !== undefined && isWithin(observation, last.at, DAY_MINUTES);
     return isSparse && isLarge && !wasDefragmentedRecently;
   });
   const follower = due.find(({ etcd }) => etcd?.leader !== etcd?.memberId);
   const next = follower ?? due[0];
   if (next !== undefined) return { do: "defragment", node: next };
   if (!hasAlarm) return { do: "nothing" };
-  const hasRoom = nodes.every((node) => getPercent(node) < ETCD_ALARM_PERCENT);
+  const hasRoom = nodes.every((node) => getPercent(node) < ETCD_QUOTA_ALARM_PERCENT);
   return hasRoom ? { do: "disarm", node: first } : wait("etcd is full, and defragmenting does not free enough");
 }
 
 /** Replaces a decision by "wait" if the node's instance has reached the rate limit for that kind of event. */
-function applyLimits(decision: HealingDecision, seen: Observation, history: History): HealingDecision {
+function applyRateLimits(
+  decision: HealingDecision,
+  observation: ControlPlaneObservation,
+  history: History,
+): HealingDecision {
   const limit = RATE_LIMITS.find(({ events }) => events.some((event) => event === decision.do));
   if (limit === undefined || !("node" in decision)) return decision;
   const { events, count, hours } = limit;
-  const used = listRecords(decision.node, history, events).filter(({ at }) => isWithin(seen, at, hours * 60));
+  const used = listRecords(decision.node, history, events).filter(({ at }) => isWithin(observation, at, hours * 60));
   if (used.length < count) return decision;
   return wait(`${decision.do} of ${decision.node.target.identity} is limited to ${count} in ${hours} hours`);
 }
@@ -168,8 +183,8 @@ function applyLimits(decision: HealingDecision, seen: Observation, history: Hist
  * Returns whether a node's etcd member votes and knows a leader. A member that is cut off from the others still
  * responds, but knows no leader.
  */
-export function isHealthy(node: NodeObservation, { members = [] }: Observation): boolean {
-  return isVoting(node, members) && hasLeader(node.etcd);
+export function isEtcdMemberHealthy(node: NodeObservation, { members = [] }: ControlPlaneObservation): boolean {
+  return isVotingMember(node, members) && isVoterWithLeader(node.etcd);
 }
 
 /** Returns the latest healing record of a node's current outage, or undefined if no outage is on record. */
@@ -182,7 +197,7 @@ function listRecords({ instance }: NodeObservation, history: History, events: re
   return history.filter((record) => record.instance === instance?.id && events.some((event) => event === record.do));
 }
 
-function isWithin({ now }: Observation, time: Date, minutes: number): boolean {
+function isWithin({ now }: ControlPlaneObservation, time: Date, minutes: number): boolean {
   return now.getTime() - time.getTime() < minutes * 60_000;
 }
 

@@ -9,11 +9,11 @@ import type { HealingEvent } from "./healing-decision";
 import { DEFAULT_PAUSE_MINUTES } from "./healing-pause";
 import type { HealingRecord } from "./healing-record";
 import type { NodeObservation } from "./observation";
-import type { Dependencies, Session } from "./session";
+import type { ClusterSession, ReconcileDependencies } from "./session";
 
-type Store = Pick<Session, "target"> & Pick<Dependencies, "cloud">;
+type JournalStore = Pick<ClusterSession, "target"> & Pick<ReconcileDependencies, "cloud">;
 
-const schema = z.object({
+const healingRecordSchema = z.object({
   at: z.coerce.date(),
   do: z.string(),
   instance: z.string().optional(),
@@ -22,7 +22,7 @@ const schema = z.object({
 });
 
 /** The healing journal as it was read at one moment. */
-export interface Journal {
+export interface HealingJournal {
   /** The healing records of yesterday and today, oldest first. */
   readonly records: readonly HealingRecord[];
   /**
@@ -32,14 +32,14 @@ export interface Journal {
 }
 
 /** Reads yesterday's and today's healing records from S3. */
-export async function readJournal({ target, cloud }: Store): Promise<Journal> {
+export async function readHealingJournal({ target, cloud }: JournalStore): Promise<HealingJournal> {
   const now = Date.now();
-  const keyOf = (time: number, index: number): string =>
+  const toRecordKey = (time: number, index: number): string =>
     `${target.markerPrefix}healing/${new Date(time).toISOString().slice(0, 10)}/${index + 1}.json`;
   const readDay = async (time: number): Promise<readonly HealingRecord[]> => {
     const records: HealingRecord[] = [];
     for (;;) {
-      const key = keyOf(time, records.length);
+      const key = toRecordKey(time, records.length);
       const text = await cloud.record(key);
       if (text === undefined) return records;
       records.push(parseRecord(key, text));
@@ -51,7 +51,7 @@ export async function readJournal({ target, cloud }: Store): Promise<Journal> {
     append: (event, node, reason, minutes) => {
       const subject = { node: node?.target.identity, instance: node?.instance?.id };
       const record = { version: 1, at: new Date(), do: event, ...subject, reason, minutes };
-      return cloud.createRecord(keyOf(now, today.length), JSON.stringify(record));
+      return cloud.createRecord(toRecordKey(now, today.length), JSON.stringify(record));
     },
   };
 }
@@ -60,9 +60,12 @@ export async function readJournal({ target, cloud }: Store): Promise<Journal> {
  * Adds a healing record that doesn't depend on the earlier records. If another invocation adds a record first, the
  * journal is read again, for up to three attempts.
  */
-export async function addRecord(store: Store, ...record: Parameters<Journal["append"]>): Promise<void> {
+export async function addHealingRecord(
+  store: JournalStore,
+  ...record: Parameters<HealingJournal["append"]>
+): Promise<void> {
   for (let attempt = 0; attempt < 3; attempt++) {
-    const journal = await readJournal(store);
+    const journal = await readHealingJournal(store);
     if (await journal.append(...record)) return;
   }
   throw new StepError("heal", undefined, "others keep adding healing records", "try again");
@@ -72,13 +75,17 @@ export async function addRecord(store: Store, ...record: Parameters<Journal["app
  * Pauses automatic healing, so that no repair starts for `minutes`. The pause expires by itself, because the caller may
  * be killed before it can end the pause.
  */
-export async function pauseHealing(store: Store, reason: string, minutes = DEFAULT_PAUSE_MINUTES): Promise<void> {
-  if (store.target.autoHeal === true) await addRecord(store, "pause", undefined, reason, minutes);
+export async function pauseHealing(
+  store: JournalStore,
+  reason: string,
+  minutes = DEFAULT_PAUSE_MINUTES,
+): Promise<void> {
+  if (store.target.autoHeal === true) await addHealingRecord(store, "pause", undefined, reason, minutes);
 }
 
 function parseRecord(key: string, text: string): HealingRecord {
   try {
-    return schema.parse(JSON.parse(text));
+    return healingRecordSchema.parse(JSON.parse(text));
   } catch {
     throw new StepError("heal", undefined, `${key} is not a healing record`, "delete it from the backups bucket");
   }

@@ -11,7 +11,7 @@ export const DEFAULT_PAUSE_MINUTES = 20;
  */
 export const MAX_PAUSE_MINUTES = 24 * 60;
 
-export interface Pause {
+export interface HealingPause {
   readonly until: Date;
   readonly reason: string;
 }
@@ -20,7 +20,7 @@ export interface Pause {
  * Returns the active healing pause that ends last, or undefined if healing isn't paused. A short pause never ends a
  * longer one, but a pause of zero minutes ends all earlier pauses.
  */
-export function findPause(history: readonly HealingRecord[], now: Date): Pause | undefined {
+export function findActivePause(history: readonly HealingRecord[], now: Date): HealingPause | undefined {
   const pauses = history.filter((record) => record.do === "pause");
   const lastResumeIndex = pauses.findLastIndex(({ minutes }) => minutes === 0);
   return pauses

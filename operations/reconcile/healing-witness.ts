@@ -7,24 +7,24 @@
  * node, so a renewal proves that this member commits writes. A kubelet's Lease wouldn't prove that, because it is
  * renewed through any API server.
  */
-import { list } from "../kubernetes/api";
-import { memberOf, type NodeObservation, type Observation } from "./observation";
-import type { Session } from "./session";
+import { listKubernetesObjects } from "../kubernetes/api";
+import { type ControlPlaneObservation, findEtcdMember, type NodeObservation } from "./observation";
+import type { ClusterSession } from "./session";
 
 /**
  * The time at which each API server last renewed its Lease, by hostname. The hostname is also the name of the node's
  * etcd member.
  */
-export type Renewals = ReadonlyMap<string, Date>;
+export type LeaseRenewalTimes = ReadonlyMap<string, Date>;
 
-const LEASES =
+const API_SERVER_LEASES_PATH =
   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases?labelSelector=apiserver.kubernetes.io/identity%3Dkube-apiserver";
-const STALE_SECONDS = 60;
+const STALE_LEASE_SECONDS = 60;
 /**
  * The age below which another API server's Lease counts as current. It is shorter than the age of a stale Lease, so
  * that Leases that all stop at once are never compared with each other.
  */
-const CURRENT_SECONDS = 30;
+const CURRENT_LEASE_SECONDS = 30;
 
 interface Lease {
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> };
@@ -32,9 +32,14 @@ interface Lease {
 }
 
 /** Reads when each API server last renewed its Lease. The result is empty if no API server is ready. */
-export async function readRenewals(session: Session, { nodes }: Observation): Promise<Renewals> {
+export async function readLeaseRenewalTimes(
+  session: ClusterSession,
+  { nodes }: ControlPlaneObservation,
+): Promise<LeaseRenewalTimes> {
   const server = nodes.find(({ apiRelease }) => apiRelease !== undefined);
-  const leases = server ? await list<Lease>(await session.kubernetes(server.target.address), LEASES) : [];
+  const leases = server
+    ? await listKubernetesObjects<Lease>(await session.kubernetes(server.target.address), API_SERVER_LEASES_PATH)
+    : [];
   return new Map(
     leases.map(({ metadata, spec }) => [
       omitDomain(metadata.labels?.["kubernetes.io/hostname"]),
@@ -47,21 +52,25 @@ export async function readRenewals(session: Session, { nodes }: Observation): Pr
  * Returns whether EC2, etcd's member list or the API servers' Leases confirm that a node is down or alive. The result
  * is "unknown" if they confirm neither.
  */
-export function askWitness(node: NodeObservation, seen: Observation, renewals: Renewals): "down" | "alive" | "unknown" {
-  const { members, nodes, now } = seen;
+export function confirmNodeLiveness(
+  node: NodeObservation,
+  observation: ControlPlaneObservation,
+  renewals: LeaseRenewalTimes,
+): "down" | "alive" | "unknown" {
+  const { members, nodes, now } = observation;
   if (node.instance?.isRunning !== true) return "down";
   if (members === undefined) return "unknown";
   // A node that is missing from the member list, or is only a learner, counts as down, because the list comes from
   // another etcd member.
-  if (memberOf(node, members)?.isLearner !== false) return "down";
-  const hasRenewed = (one: NodeObservation, seconds: number): boolean => {
-    const renewed = renewals.get(omitDomain(memberOf(one, members)?.hostname));
+  if (findEtcdMember(node, members)?.isLearner !== false) return "down";
+  const hasRenewed = (candidate: NodeObservation, seconds: number): boolean => {
+    const renewed = renewals.get(omitDomain(findEtcdMember(candidate, members)?.hostname));
     return renewed !== undefined && now.getTime() - renewed.getTime() < seconds * 1000;
   };
-  if (hasRenewed(node, STALE_SECONDS)) return "alive";
+  if (hasRenewed(node, STALE_LEASE_SECONDS)) return "alive";
   // An old or missing Lease proves nothing unless other Leases are being renewed, because etcd may be rejecting all
   // writes.
-  return nodes.some((other) => hasRenewed(other, CURRENT_SECONDS)) ? "down" : "unknown";
+  return nodes.some((other) => hasRenewed(other, CURRENT_LEASE_SECONDS)) ? "down" : "unknown";
 }
 
 /**

@@ -1,45 +1,50 @@
 /** Runs automatic healing, which starts at most one repair of the control plane after each scheduled health check. */
 import { EC2Client, RebootInstancesCommand, StartInstancesCommand } from "@aws-sdk/client-ec2";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { asked } from "../aws-call";
+import { callAwsInStep } from "../aws-call";
 import { createClient } from "../aws-client";
-import { messageOf } from "../step-error";
-import { readQuota } from "./etcd-quota";
-import { decideHealing, isHealthy } from "./healing-decision";
-import { addRecord, readJournal } from "./healing-journal";
-import { readRenewals } from "./healing-witness";
-import type { Observation } from "./observation";
-import { observe } from "./observe";
-import { type Dependencies, Session } from "./session";
+import { formatErrorMessage } from "../step-error";
+import { readEtcdQuotaBytes } from "./etcd-quota";
+import { decideHealing, isEtcdMemberHealthy } from "./healing-decision";
+import { addHealingRecord, readHealingJournal } from "./healing-journal";
+import { readLeaseRenewalTimes } from "./healing-witness";
+import type { ControlPlaneObservation } from "./observation";
+import { observeControlPlane } from "./observe";
+import { ClusterSession, type ReconcileDependencies } from "./session";
 
 /** The functions that start and reboot an EC2 instance, given its ID. */
-export type InstanceRepairs = Readonly<Record<"start" | "reboot", (id: string) => Promise<unknown>>>;
+export type InstanceRepairActions = Readonly<Record<"start" | "reboot", (id: string) => Promise<unknown>>>;
 
 /**
  * Runs the next automatic repair, if healing is turned on and a repair is due. A failure is only logged, because Lambda
  * would retry the event after a rejection, and the health alarms fire for whatever isn't repaired.
  */
-export async function heal(target: ClusterTarget, dependencies: Dependencies, repairs: InstanceRepairs): Promise<void> {
+export async function runAutomaticHealing(
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  repairs: InstanceRepairActions,
+): Promise<void> {
   if (target.autoHeal !== true) return;
   try {
-    await runNextRepair(await Session.open(target, dependencies), repairs);
+    await runNextRepair(await ClusterSession.open(target, dependencies), repairs);
   } catch (error) {
-    dependencies.log({ step: "heal", what: "failed", reason: messageOf(error) });
+    dependencies.log({ step: "heal", what: "failed", reason: formatErrorMessage(error) });
   }
 }
 
-async function runNextRepair(session: Session, repairs: InstanceRepairs): Promise<void> {
+async function runNextRepair(session: ClusterSession, repairs: InstanceRepairActions): Promise<void> {
   // The journal is read before the cluster is observed. A repair or pause that starts during the observation then takes
   // the next record's number, so that this invocation can't add its own record.
-  const journal = await readJournal(session);
-  const seen = await observe(session);
-  const quota = await readSmallestQuota(session, seen);
-  const renewals = seen.nodes.every((node) => isHealthy(node, seen))
+  const journal = await readHealingJournal(session);
+  const observation = await observeControlPlane(session);
+  const quota = await readSmallestQuota(session, observation);
+  const renewals = observation.nodes.every((node) => isEtcdMemberHealthy(node, observation))
     ? undefined
-    : await readRenewals(session, seen).catch(
-        (error: unknown) => void session.log({ step: "heal", what: "cannot read Leases", reason: messageOf(error) }),
+    : await readLeaseRenewalTimes(session, observation).catch(
+        (error: unknown) =>
+          void session.log({ step: "heal", what: "cannot read Leases", reason: formatErrorMessage(error) }),
       );
-  const decision = decideHealing(seen, journal.records, quota, renewals);
+  const decision = decideHealing(observation, journal.records, quota, renewals);
   if (decision.do === "nothing") return;
   if (decision.do === "wait") return session.log({ step: "heal", what: "waits", reason: decision.reason });
   const { target, instance } = decision.node;
@@ -51,32 +56,37 @@ async function runNextRepair(session: Session, repairs: InstanceRepairs): Promis
     await session.withTalos(target.address, async (talos) => {
       // The member gives up its leadership first, because defragmenting a leader would hold up every write. Talos
       // ignores the call on a follower, and rejects it if etcd has only one member.
-      if (seen.nodes.length > 1) await talos.forfeitEtcdLeadership();
+      if (observation.nodes.length > 1) await talos.forfeitEtcdLeadership();
       await talos.defragmentEtcd();
     });
     // "recovered" is recorded only after a successful call, because after an error etcd may still be defragmenting.
-    await addRecord(session, "recovered", decision.node);
+    await addHealingRecord(session, "recovered", decision.node);
   }
 }
 
 /** Returns the smallest etcd quota of the planned nodes in bytes, or undefined unless every quota can be read. */
-async function readSmallestQuota(session: Session, { nodes }: Observation): Promise<number | undefined> {
+async function readSmallestQuota(
+  session: ClusterSession,
+  { nodes }: ControlPlaneObservation,
+): Promise<number | undefined> {
   if (nodes.some(({ etcd }) => etcd === undefined)) return undefined;
-  return await Promise.all(nodes.map(({ target }) => readQuota(session, target.address))).then(
+  return await Promise.all(nodes.map(({ target }) => readEtcdQuotaBytes(session, target.address))).then(
     (quotas) => Math.min(...quotas),
     () => undefined,
   );
 }
 
 /** Returns the functions that start and reboot control plane instances through EC2. */
-export function createEc2Repairs({ region }: ClusterTarget): InstanceRepairs {
+export function createEc2RepairActions({ region }: ClusterTarget): InstanceRepairActions {
   // The EC2 client has a long timeout, because retrying a slow call would reboot the instance twice.
   const ec2 = createClient(EC2Client, { region }, { idleSeconds: 60 });
   return {
     start: (id) =>
-      asked("heal", undefined, "ec2:StartInstances", () => ec2.send(new StartInstancesCommand({ InstanceIds: [id] }))),
+      callAwsInStep("heal", undefined, "ec2:StartInstances", () =>
+        ec2.send(new StartInstancesCommand({ InstanceIds: [id] })),
+      ),
     reboot: (id) =>
-      asked("heal", undefined, "ec2:RebootInstances", () =>
+      callAwsInStep("heal", undefined, "ec2:RebootInstances", () =>
         ec2.send(new RebootInstancesCommand({ InstanceIds: [id] })),
       ),
   };

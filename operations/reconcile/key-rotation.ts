@@ -4,22 +4,34 @@
  */
 
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { FIRST_KEYS, KEYS_ANNOTATION, parseRotation, UNKNOWN_KEYS } from "../../model/control-plane/key-rotation";
-import { defined } from "../../model/defined";
-import { grouped } from "../../model/grouped";
-import { deriveSigner } from "../../pki/backup-signature";
-import { describeKey } from "../../pki/json-web-keys";
-import { addressOfNode, allNodes, ask, type KubernetesApi, list, listPages } from "../kubernetes/api";
-import { listPods, mountsToken } from "../kubernetes/pods";
-import { planTrust } from "../kubernetes/trust";
-import { abridge } from "../readings";
-import { type Dependencies, Session } from "./session";
+import {
+  ORIGINAL_ROTATION_STAGE,
+  parseKeyRotation,
+  ROTATION_STAGE_ANNOTATION,
+  UNKNOWN_ROTATION_STAGE,
+} from "../../model/control-plane/key-rotation";
+import { groupByKey } from "../../model/grouping";
+import { omitUndefined } from "../../model/optional-properties";
+import { deriveBackupSigner } from "../../pki/backup-signature";
+import { toPublicJsonWebKey } from "../../pki/json-web-keys";
+import { abbreviateList } from "../health-readings";
+import {
+  getNodeInternalIp,
+  type KubernetesApiConnection,
+  listKubernetesNodes,
+  listKubernetesObjectPages,
+  listKubernetesObjects,
+  sendKubernetesRequest,
+} from "../kubernetes/api";
+import { listUnfinishedPods, mountsServiceAccountToken } from "../kubernetes/pods";
+import { planCaTrustChanges } from "../kubernetes/trust";
+import { ClusterSession, type ReconcileDependencies } from "./session";
 
 /** The addresses of the nodes, grouped by the name of the set of keys that they run with. */
 type NodesByKeys = Readonly<Record<string, readonly string[]>>;
 
 /** The progress of a key rotation, as the reconcile Lambda function reports it to the `rotate` command. */
-export interface KeyReport {
+export interface KeyRotationReport {
   /** The name of the set of keys in the stored machine configuration. */
   readonly stored: string;
   readonly nodes: NodesByKeys;
@@ -38,7 +50,7 @@ export interface KeyReport {
 }
 
 /** The result of one request to store Secrets again with the current encryption key. */
-export interface Rewritten {
+export interface SecretRewriteResult {
   readonly count: number;
   readonly failed: readonly string[];
   /** The continue token for the next request. It is empty after the last Secret. */
@@ -55,49 +67,55 @@ const SECRETS_AT_ONCE = "10";
 const REWRITE_MILLISECONDS = 20_000;
 
 /** Returns the fields of the cluster's status that contain the digests of its keys and the state of a key rotation. */
-export function describeKeys(
-  { keyDigests: keys, keys: { rotation: stored } }: Session,
+export function buildKeyStatus(
+  { keyDigests: keys, keys: { rotation: stored } }: ClusterSession,
   nodes?: NodesByKeys,
 ): Pick<ClusterStatus, "keys" | "rotation"> {
-  return { keys, ...(stored !== undefined && { rotation: { stored, ...defined({ nodes }) } }) };
+  return { keys, ...(stored !== undefined && { rotation: { stored, ...omitUndefined({ nodes }) } }) };
 }
 
 /**
  * Returns the key digests and the rotation state for the cluster's status. If the keys were ever rotated and the
  * Kubernetes API responds, the result also shows which keys each node runs with.
  */
-export async function observeKeys(session: Session): Promise<Pick<ClusterStatus, "keys" | "rotation">> {
+export async function readKeyStatus(session: ClusterSession): Promise<Pick<ClusterStatus, "keys" | "rotation">> {
   const api = session.keys.rotation === undefined ? undefined : await session.readyKubernetes();
-  return describeKeys(session, api && (await surveyKeys(session, api).catch(() => undefined)));
+  return buildKeyStatus(session, api && (await groupNodesByKeys(session, api).catch(() => undefined)));
 }
 
 /**
  * Groups the nodes' addresses by the keys that they run with. The addresses come from the plan and EC2 instead of the
  * Node objects, because a terminated instance may have left its Node behind, and a new one may not have a Node yet.
  */
-async function surveyKeys({ cloud, target }: Session, api: KubernetesApi): Promise<NodesByKeys> {
-  const [nodes, workers] = await Promise.all([allNodes(api), cloud.workers()]);
+async function groupNodesByKeys({ cloud, target }: ClusterSession, api: KubernetesApiConnection): Promise<NodesByKeys> {
+  const [nodes, workers] = await Promise.all([listKubernetesNodes(api), cloud.workers()]);
   const annotated = new Map(
-    nodes.map((node) => [addressOfNode(node), node.metadata.annotations?.[KEYS_ANNOTATION] ?? FIRST_KEYS]),
+    nodes.map((node) => [
+      getNodeInternalIp(node),
+      node.metadata.annotations?.[ROTATION_STAGE_ANNOTATION] ?? ORIGINAL_ROTATION_STAGE,
+    ]),
   );
-  const byKeys = grouped(
+  const byKeys = groupByKey(
     [...target.controlPlanes, ...workers].map(({ address }) => address),
-    (address) => annotated.get(address) ?? UNKNOWN_KEYS,
+    (address) => annotated.get(address) ?? UNKNOWN_ROTATION_STAGE,
   );
   return Object.fromEntries(byKeys);
 }
 
 /** Reports the progress of a key rotation, and what blocks its next stage. It changes nothing. */
-export async function inspectKeys(target: ClusterTarget, dependencies: Dependencies): Promise<KeyReport> {
-  const session = await Session.open(target, dependencies);
+export async function inspectKeyRotation(
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+): Promise<KeyRotationReport> {
+  const session = await ClusterSession.open(target, dependencies);
   const api = await requireApi(session);
-  const { rotation: stored = FIRST_KEYS, secretboxKeys } = session.keys;
-  const { stage } = parseRotation(stored);
-  const nodes = await surveyKeys(session, api);
+  const { rotation: stored = ORIGINAL_ROTATION_STAGE, secretboxKeys } = session.keys;
+  const { stage } = parseKeyRotation(stored);
+  const nodes = await groupNodesByKeys(session, api);
   return {
     stored,
     nodes,
-    signers: secretboxKeys.map((secretboxEncryptionSecret) => deriveSigner({ secretboxEncryptionSecret })),
+    signers: secretboxKeys.map((secretboxEncryptionSecret) => deriveBackupSigner({ secretboxEncryptionSecret })),
     obstacles: await listObstacles(stage, session, api, nodes),
     rolled: Math.max(0, ...(await session.cloud.instances()).map(({ launched }) => launched.getTime())),
   };
@@ -105,9 +123,9 @@ export async function inspectKeys(target: ClusterTarget, dependencies: Dependenc
 
 /** Returns what would break if the key rotation moved on from `stage` to the next stage. */
 async function listObstacles(
-  stage: ReturnType<typeof parseRotation>["stage"],
-  session: Session,
-  api: KubernetesApi,
+  stage: ReturnType<typeof parseKeyRotation>["stage"],
+  session: ClusterSession,
+  api: KubernetesApiConnection,
   nodes: NodesByKeys,
 ): Promise<readonly string[]> {
   if (stage === "drop") return [];
@@ -120,40 +138,44 @@ async function listObstacles(
  * block the rotation, because most programs read their CAs only when they start.
  */
 async function listUntrustingPods(
-  { keys }: Session,
-  api: KubernetesApi,
+  { keys }: ClusterSession,
+  api: KubernetesApiConnection,
   nodes: NodesByKeys,
 ): Promise<readonly string[]> {
-  const { changes, published } = await planTrust(api, keys.trusted, true);
+  const { changes, published } = await planCaTrustChanges(api, keys.trusted, true);
   if (changes.length > 0 || published === undefined)
     return ["not every namespace has the new CA yet; wait a minute, or read the log of the reconcile function"];
   const pods: string[] = [];
   const hosts = new Set(Object.values(nodes).flat());
-  for await (const { metadata, spec, status } of listPods(api)) {
-    if (!mountsToken(spec) || !hosts.has(status?.hostIP ?? "")) continue;
+  for await (const { metadata, spec, status } of listUnfinishedPods(api)) {
+    if (!mountsServiceAccountToken(spec) || !hosts.has(status?.hostIP ?? "")) continue;
     // The start times of containers are checked instead of the pod's, because a pod outlives the replacement of a
     // control plane node, which keeps its name.
     const starts = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? []);
     if (starts.some((start) => Date.parse(start) < Date.parse(published)))
       pods.push(`${metadata.namespace}/${metadata.name}`);
   }
-  return pods.length === 0 ? [] : [`pods started before they could read the new CA: ${abridge(pods)}; restart them`];
+  return pods.length === 0
+    ? []
+    : [`pods started before they could read the new CA: ${abbreviateList(pods)}; restart them`];
 }
 
 /**
  * Returns a message if Secrets contain service account tokens that were signed with an old key. Kubernetes never renews
  * the token in a Secret.
  */
-async function listOldTokens({ keys }: Session, api: KubernetesApi): Promise<readonly string[]> {
-  const { kid = "" } = describeKey(keys.serviceAccountKey);
+async function listOldTokens({ keys }: ClusterSession, api: KubernetesApiConnection): Promise<readonly string[]> {
+  const { kid = "" } = toPublicJsonWebKey(keys.serviceAccountKey);
   const readHeader = (token: string): string => String(Buffer.from(atob(token).split(".")[0] ?? "", "base64url"));
-  const names = (await list<Secret>(api, "/api/v1/secrets?fieldSelector=type%3Dkubernetes.io/service-account-token"))
+  const names = (
+    await listKubernetesObjects<Secret>(api, "/api/v1/secrets?fieldSelector=type%3Dkubernetes.io/service-account-token")
+  )
     .filter(({ data }) => data?.token && !readHeader(data.token).includes(kid))
     .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
   return names.length === 0
     ? []
     : [
-        `Secrets have a service account token of the old key: ${abridge(names)}; create them again, and update their users`,
+        `Secrets have a service account token of the old key: ${abbreviateList(names)}; create them again, and update their users`,
       ];
 }
 
@@ -162,21 +184,29 @@ async function listOldTokens({ keys }: Session, api: KubernetesApi): Promise<rea
  * Each Secret gets an empty patch, which changes nothing, but causes the API server to store the Secret again if
  * another key has encrypted it.
  */
-export async function rewriteSecrets(
+export async function reencryptSecrets(
   from: string,
   target: ClusterTarget,
-  dependencies: Dependencies,
-): Promise<Rewritten> {
-  const api = await requireApi(await Session.open(target, dependencies));
+  dependencies: ReconcileDependencies,
+): Promise<SecretRewriteResult> {
+  const api = await requireApi(await ClusterSession.open(target, dependencies));
   const end = Date.now() + REWRITE_MILLISECONDS;
   const failed: string[] = [];
   const rewrite = async ({ metadata: { namespace, name } }: Secret): Promise<void> => {
     const patch = { type: "application/merge-patch+json", content: {} };
-    const { status } = await ask(api, "PATCH", `/api/v1/namespaces/${namespace}/secrets/${name}`, patch);
+    const { status } = await sendKubernetesRequest(
+      api,
+      "PATCH",
+      `/api/v1/namespaces/${namespace}/secrets/${name}`,
+      patch,
+    );
     if (status !== 200 && status !== 404) failed.push(`${namespace}/${name} (status ${status})`);
   };
   let count = 0;
-  for await (const { items, next } of listPages<Secret>(api, "secrets", { limit: SECRETS_AT_ONCE, continue: from })) {
+  for await (const { items, next } of listKubernetesObjectPages<Secret>(api, "secrets", {
+    limit: SECRETS_AT_ONCE,
+    continue: from,
+  })) {
     await Promise.all(items.map(rewrite));
     count += items.length;
     if (Date.now() > end) return { count, failed, next };
@@ -184,7 +214,7 @@ export async function rewriteSecrets(
   return { count, failed, next: "" };
 }
 
-async function requireApi(session: Session): Promise<KubernetesApi> {
+async function requireApi(session: ClusterSession): Promise<KubernetesApiConnection> {
   const api = await session.readyKubernetes();
   if (api === undefined) throw new Error("no API server is ready");
   return api;

@@ -2,9 +2,9 @@
  * Defines the observed state of the control plane as plain data, on which the reconcile Lambda function bases its
  * decisions.
  */
-import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
-import { type EtcdMember, type EtcdMemberStatus, hasLeader } from "../talos/machine-service";
-import type { Instance } from "./cloud";
+import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import { type EtcdMember, type EtcdMemberStatus, isVoterWithLeader } from "../talos/machine-service";
+import type { ControlPlaneInstance } from "./cloud";
 
 /**
  * The state of the Talos API at a node's address.
@@ -14,14 +14,14 @@ import type { Instance } from "./cloud";
  *   mode.
  * - `configured`: the node has a certificate from the cluster's CA.
  */
-export type TalosState = "silent" | "waiting" | "configured";
+export type TalosApiState = "silent" | "waiting" | "configured";
 
 /** The observed state of one planned control plane node. */
 export interface NodeObservation {
-  readonly target: ControlPlaneTarget;
+  readonly target: ControlPlaneNodeTarget;
   /** The newest EC2 instance that has this node's identity. */
-  readonly instance?: Instance;
-  readonly talos: TalosState;
+  readonly instance?: ControlPlaneInstance;
+  readonly talos: TalosApiState;
   /** Whether Talos would start etcd immediately after a Bootstrap call. */
   readonly isReadyForEtcd: boolean;
   /** The Talos version that the node reports. */
@@ -37,7 +37,7 @@ export interface NodeObservation {
 }
 
 /** A record in S3 that allows one instance to bootstrap etcd. */
-export interface StartRecord {
+export interface EtcdStartRecord {
   readonly node: string;
   readonly instance: string;
   readonly at: Date;
@@ -46,26 +46,26 @@ export interface StartRecord {
 }
 
 /** The observed state of the control plane nodes and of etcd at one moment. */
-export interface Observation {
+export interface ControlPlaneObservation {
   readonly now: Date;
   /** The planned control plane nodes, in the order of the plan. */
   readonly nodes: readonly NodeObservation[];
   /** The members of etcd. The list is absent if no voting member that knows a leader responds. */
   readonly members?: readonly EtcdMember[];
   /** The etcd members whose address isn't that of a planned node. */
-  readonly extra: readonly ExtraMember[];
+  readonly extra: readonly UnplannedEtcdMember[];
   /** The control plane instances whose identity is no longer in the plan. */
-  readonly unplanned?: readonly Instance[];
+  readonly unplanned?: readonly ControlPlaneInstance[];
   /** Whether an etcd member was ever seen, which means that the cluster has or had data. */
   readonly hadMembers: boolean;
   /** The latest record that allows an instance to bootstrap etcd. It is read only while no member was ever seen. */
-  readonly start?: StartRecord;
+  readonly start?: EtcdStartRecord;
   /** The SHA-256 fingerprint of the Talos CA. */
   readonly authority: string;
 }
 
 /** An etcd member whose address isn't that of a planned control plane node. */
-export interface ExtraMember {
+export interface UnplannedEtcdMember {
   readonly member: EtcdMember;
   readonly address: string;
   readonly votes: boolean;
@@ -74,24 +74,29 @@ export interface ExtraMember {
 }
 
 /** Returns the address at which the other etcd members reach a member. Palisade's members have only one peer URL. */
-export function addressOf({ peerUrls: [url = ""] }: EtcdMember): string {
+export function getEtcdMemberAddress({ peerUrls: [url = ""] }: EtcdMember): string {
   return URL.parse(url)?.hostname ?? "";
 }
 
 /** Returns the etcd member that has the node's planned address, or undefined if there is none. */
-export function memberOf({ target }: NodeObservation, members: readonly EtcdMember[]): EtcdMember | undefined {
-  return members.find((member) => addressOf(member) === target.address);
+export function findEtcdMember({ target }: NodeObservation, members: readonly EtcdMember[]): EtcdMember | undefined {
+  return members.find((member) => getEtcdMemberAddress(member) === target.address);
 }
 
 /** Returns whether a node is a voting etcd member, according to both its own status and the cluster's member list. */
-export function isVoting(node: NodeObservation, members: readonly EtcdMember[]): boolean {
-  return node.etcd?.isLearner === false && memberOf(node, members)?.isLearner === false;
+export function isVotingMember(node: NodeObservation, members: readonly EtcdMember[]): boolean {
+  return node.etcd?.isLearner === false && findEtcdMember(node, members)?.isLearner === false;
 }
 
 /** Returns the addresses of the etcd members that vote and know a leader, whether they are planned or not. */
-export function listVoters({ nodes, extra }: Observation, members: readonly EtcdMember[]): readonly string[] {
+export function listVoterAddresses(
+  { nodes, extra }: ControlPlaneObservation,
+  members: readonly EtcdMember[],
+): readonly string[] {
   return [
-    ...nodes.filter((one) => isVoting(one, members) && hasLeader(one.etcd)).map(({ target }) => target.address),
+    ...nodes
+      .filter((node) => isVotingMember(node, members) && isVoterWithLeader(node.etcd))
+      .map(({ target }) => target.address),
     ...extra.filter(({ votes }) => votes).map(({ address }) => address),
   ];
 }
@@ -100,16 +105,19 @@ export function listVoters({ nodes, extra }: Observation, members: readonly Etcd
  * Returns whether a majority of etcd's voting members responds and knows a leader. The responses are counted, because a
  * member still reports its leader for a moment after the quorum is lost.
  */
-export function hasVotingMajority(observation: Observation, members: readonly EtcdMember[]): boolean {
-  return listVoters(observation, members).length > members.filter(({ isLearner }) => !isLearner).length / 2;
+export function hasVotingMajority(observation: ControlPlaneObservation, members: readonly EtcdMember[]): boolean {
+  return listVoterAddresses(observation, members).length > members.filter(({ isLearner }) => !isLearner).length / 2;
 }
 
 /**
  * Returns whether etcd's membership is changing, because a member is a learner or a configured node is about to join.
  */
-export function isChanging({ nodes }: Pick<Observation, "nodes">, members: readonly EtcdMember[]): boolean {
+export function isMembershipChanging(
+  { nodes }: Pick<ControlPlaneObservation, "nodes">,
+  members: readonly EtcdMember[],
+): boolean {
   return (
     members.some(({ isLearner }) => isLearner) ||
-    nodes.some((node) => node.talos === "configured" && memberOf(node, members) === undefined)
+    nodes.some((node) => node.talos === "configured" && findEtcdMember(node, members) === undefined)
   );
 }

@@ -3,24 +3,31 @@
  * nothing.
  */
 
-import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
-import { defined } from "../../model/defined";
-import { readyRelease } from "../kubernetes/api";
+import type { ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import { omitUndefined } from "../../model/optional-properties";
+import { readVersionIfReady } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import type { EtcdMember } from "../talos/machine-service";
-import { hasLeader, isEtcdStopped } from "../talos/machine-service";
-import type { Instance } from "./cloud";
-import { addressOf, type ExtraMember, type NodeObservation, type Observation } from "./observation";
-import type { Session } from "./session";
+import { isEtcdStopped, isVoterWithLeader } from "../talos/machine-service";
+import type { ControlPlaneInstance } from "./cloud";
+import {
+  type ControlPlaneObservation,
+  getEtcdMemberAddress,
+  type NodeObservation,
+  type UnplannedEtcdMember,
+} from "./observation";
+import type { ClusterSession } from "./session";
 
 /** Collects the state of every planned control plane node and of etcd. A node that doesn't respond causes no error. */
-export async function observe(session: Session): Promise<Observation> {
+export async function observeControlPlane(session: ClusterSession): Promise<ControlPlaneObservation> {
   const { controlPlanes } = session.target;
   const [instances, hadMembers] = await Promise.all([session.cloud.instances(), session.records.hadMembers()]);
-  const nodes = await Promise.all(controlPlanes.map((node) => observeNode(session, node, newest(instances, node))));
-  const members = await membersOf(session, nodes);
+  const nodes = await Promise.all(
+    controlPlanes.map((node) => observeNode(session, node, findNewestInstance(instances, node))),
+  );
+  const members = await readEtcdMembers(session, nodes);
   const [extra, start] = await Promise.all([
-    extraMembers(session, members ?? []),
+    observeUnplannedMembers(session, members ?? []),
     hadMembers || members !== undefined ? undefined : session.records.newest(),
   ]);
   return {
@@ -30,21 +37,24 @@ export async function observe(session: Session): Promise<Observation> {
     unplanned: instances.filter(({ identity }) => !controlPlanes.some((node) => node.identity === identity)),
     hadMembers,
     authority: session.authority,
-    ...defined({ members, start }),
+    ...omitUndefined({ members, start }),
   };
 }
 
 /** Returns the most recently launched instance of a node. A node may have two instances while it is being replaced. */
-function newest(instances: readonly Instance[], { identity }: ControlPlaneTarget): Instance | undefined {
+function findNewestInstance(
+  instances: readonly ControlPlaneInstance[],
+  { identity }: ControlPlaneNodeTarget,
+): ControlPlaneInstance | undefined {
   return instances
     .filter((instance) => instance.identity === identity)
     .toSorted((a, b) => b.launched.getTime() - a.launched.getTime())[0];
 }
 
 async function observeNode(
-  session: Session,
-  target: ControlPlaneTarget,
-  instance: Instance | undefined,
+  session: ClusterSession,
+  target: ControlPlaneNodeTarget,
+  instance: ControlPlaneInstance | undefined,
 ): Promise<NodeObservation> {
   const silent = { target, talos: "silent", isReadyForEtcd: false } as const;
   if (instance === undefined) return silent;
@@ -53,11 +63,11 @@ async function observeNode(
   if (peer === undefined) return { ...silent, instance };
   if (!peer.isOfCluster) return { ...silent, instance, talos: "waiting" };
   const [state, talosRelease] = await Promise.all([
-    answered(session.withTalos(target.address, etcdState)),
-    answered(session.withTalos(target.address, (talos) => talos.version())),
+    ignoreFailure(session.withTalos(target.address, readEtcdState)),
+    ignoreFailure(session.withTalos(target.address, (talos) => talos.version())),
   ]);
-  const apiRelease = hasLeader(state?.etcd)
-    ? await answered(session.kubernetes(target.address).then(readyRelease))
+  const apiRelease = isVoterWithLeader(state?.etcd)
+    ? await ignoreFailure(session.kubernetes(target.address).then(readVersionIfReady))
     : undefined;
   return {
     target,
@@ -65,42 +75,45 @@ async function observeNode(
     talos: "configured",
     isReadyForEtcd: false,
     ...state,
-    ...defined({ talosRelease, apiRelease }),
+    ...omitUndefined({ talosRelease, apiRelease }),
   };
 }
 
-async function etcdState(talos: TalosClient): Promise<Pick<NodeObservation, "isReadyForEtcd" | "etcd">> {
+async function readEtcdState(talos: TalosClient): Promise<Pick<NodeObservation, "isReadyForEtcd" | "etcd">> {
   const services = await talos.services();
   const service = services.find(({ id }) => id === "etcd");
   // Talos puts the etcd service in "Preparing" once everything that etcd waits for is ready. The state lasts until the
   // node has joined a cluster or gets a Bootstrap call.
   if (service?.state !== "Running")
     return { isReadyForEtcd: service?.state === "Preparing" || isEtcdStopped(services) };
-  const etcd = await answered(talos.etcdStatus());
-  return { isReadyForEtcd: false, ...defined({ etcd }) };
+  const etcd = await ignoreFailure(talos.etcdStatus());
+  return { isReadyForEtcd: false, ...omitUndefined({ etcd }) };
 }
 
 /** Returns etcd's member list from the first responding node whose member votes and knows a leader. */
-async function membersOf(
-  session: Session,
+async function readEtcdMembers(
+  session: ClusterSession,
   nodes: readonly NodeObservation[],
 ): Promise<readonly EtcdMember[] | undefined> {
-  for (const { target } of nodes.filter(({ etcd }) => hasLeader(etcd))) {
-    const members = await answered(session.withTalos(target.address, (talos) => talos.etcdMembers()));
+  for (const { target } of nodes.filter(({ etcd }) => isVoterWithLeader(etcd))) {
+    const members = await ignoreFailure(session.withTalos(target.address, (talos) => talos.etcdMembers()));
     if (members !== undefined) return members;
   }
   return undefined;
 }
 
-async function extraMembers(session: Session, members: readonly EtcdMember[]): Promise<readonly ExtraMember[]> {
+async function observeUnplannedMembers(
+  session: ClusterSession,
+  members: readonly EtcdMember[],
+): Promise<readonly UnplannedEtcdMember[]> {
   const planned = session.target.controlPlanes.map(({ address }) => address);
-  const extra = members.map((member) => ({ member, address: addressOf(member) }));
+  const extra = members.map((member) => ({ member, address: getEtcdMemberAddress(member) }));
   return await Promise.all(
     extra
       .filter(({ address }) => !planned.includes(address))
       .map(async ({ member, address }) => {
-        const status = await answered(session.withTalos(address, (talos) => talos.etcdStatus()));
-        const votes = status?.memberId === member.id && hasLeader(status);
+        const status = await ignoreFailure(session.withTalos(address, (talos) => talos.etcdStatus()));
+        const votes = status?.memberId === member.id && isVoterWithLeader(status);
         return { member, address, votes, isGone: !votes && (await session.talosPeer(address)) === undefined };
       }),
   );
@@ -110,9 +123,9 @@ async function extraMembers(session: Session, members: readonly EtcdMember[]): P
  * Returns the result of a call to a node, or undefined if the call fails. Whatever doesn't respond counts as absent,
  * and the reason can be found on the node itself.
  */
-async function answered<T>(question: Promise<T>): Promise<T | undefined> {
+async function ignoreFailure<T>(call: Promise<T>): Promise<T | undefined> {
   try {
-    return await question;
+    return await call;
   } catch {
     return undefined;
   }

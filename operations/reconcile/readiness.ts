@@ -2,16 +2,23 @@
  * Checks the control plane pods and the Node object of each control plane node. Each node is checked on its own,
  * because the leaders on other nodes would hide a pod that can't start.
  */
-import { minorOf } from "../../model/control-plane/cluster-target";
-import { UNREADABLE } from "../../model/control-plane/roll";
-import { find, isReady, type KubernetesApi, type KubernetesNode, list, nodePath } from "../kubernetes/api";
-import { memberOf, type Observation } from "./observation";
-import { observe } from "./observe";
-import type { Session } from "./session";
+import { getMinorVersion } from "../../model/control-plane/cluster-target";
+import { NODE_STATUS_UNREADABLE } from "../../model/control-plane/rolling-update";
+import {
+  findKubernetesObject,
+  getNodeApiPath,
+  hasReadyCondition,
+  type KubernetesApiConnection,
+  type KubernetesNode,
+  listKubernetesObjects,
+} from "../kubernetes/api";
+import { type ControlPlaneObservation, findEtcdMember } from "./observation";
+import { observeControlPlane } from "./observe";
+import type { ClusterSession } from "./session";
 
 const COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 /** The API path that lists the mirror pods of Talos' static control plane pods. */
-const PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=tier%3Dcontrol-plane";
+const CONTROL_PLANE_PODS_PATH = "/api/v1/namespaces/kube-system/pods?labelSelector=tier%3Dcontrol-plane";
 /**
  * How long a restarted container must have been running to count as stable, because a container in a crash loop can be
  * ready between two crashes.
@@ -35,46 +42,50 @@ interface Pod {
  * Observes the control plane nodes and etcd, and also fills in `unready` for each node that serves the Kubernetes API.
  * Pods that can't be read count as not Ready.
  */
-export async function observeReadiness(session: Session): Promise<Observation> {
-  const seen = await observe(session);
+export async function observeControlPlaneReadiness(session: ClusterSession): Promise<ControlPlaneObservation> {
+  const observation = await observeControlPlane(session);
   // While the API servers run different minor versions, a pod only has to be started, not ready. A new scheduler may be
   // connected to an older API server, and wait for APIs that only the rest of the rolling update brings.
-  const minors = new Set(seen.nodes.flatMap(({ apiRelease }) => (apiRelease === undefined ? [] : minorOf(apiRelease))));
+  const minors = new Set(
+    observation.nodes.flatMap(({ apiRelease }) => (apiRelease === undefined ? [] : getMinorVersion(apiRelease))),
+  );
   const probe = minors.size > 1 ? "started" : "ready";
-  const read = await Promise.all(
-    seen.nodes.map(async (node) => {
-      const member = memberOf(node, seen.members ?? []);
+  const readiness = await Promise.all(
+    observation.nodes.map(async (node) => {
+      const member = findEtcdMember(node, observation.members ?? []);
       if (node.apiRelease === undefined || node.instance === undefined || member === undefined) return undefined;
       const { launched } = node.instance;
       const api = await session.kubernetes(node.target.address);
       return await readNode(api, member.hostname, (pod) => isStable(pod, launched, probe)).catch(() => ({
-        unreadyPods: [UNREADABLE],
+        unreadyPods: [NODE_STATUS_UNREADABLE],
         isNodeReady: undefined,
       }));
     }),
   );
   // A NotReady Node counts only if another Node is Ready. Without a working CNI no Node is Ready, and only the add-ons,
   // which are deployed after the rolling update, can change that.
-  const hasCni = read.some((one) => one?.isNodeReady);
-  const nodes = seen.nodes.map((node, index) => {
-    const { unreadyPods = [], isNodeReady = true } = read[index] ?? {};
+  const hasCni = readiness.some((result) => result?.isNodeReady);
+  const nodes = observation.nodes.map((node, index) => {
+    const { unreadyPods = [], isNodeReady = true } = readiness[index] ?? {};
     const unready = [...unreadyPods, ...(hasCni && !isNodeReady ? ["Node"] : [])];
     return unready.length === 0 ? node : { ...node, unready };
   });
-  return { ...seen, nodes };
+  return { ...observation, nodes };
 }
 
 /** Returns the control plane pods of a node that aren't stable, and whether its Node object is Ready. */
-async function readNode(api: KubernetesApi, hostname: string, isUp: (pod: Pod) => boolean) {
-  const up = (await list<Pod>(api, PODS)).filter(isUp);
+async function readNode(api: KubernetesApiConnection, hostname: string, isUp: (pod: Pod) => boolean) {
+  const up = (await listKubernetesObjects<Pod>(api, CONTROL_PLANE_PODS_PATH)).filter(isUp);
   // The Node's name is taken from a running pod, because the name may include the domain. After a restore in another
   // region, an old Node differs only in that domain.
-  const name = up.map(({ spec }) => spec?.nodeName).find((one) => one?.split(".")[0] === hostname.split(".")[0]);
-  const node = name === undefined ? undefined : await find<KubernetesNode>(api, nodePath(name));
+  const name = up
+    .map(({ spec }) => spec?.nodeName)
+    .find((nodeName) => nodeName?.split(".")[0] === hostname.split(".")[0]);
+  const node = name === undefined ? undefined : await findKubernetesObject<KubernetesNode>(api, getNodeApiPath(name));
   const stable = up.map(({ metadata }) => metadata.name);
   return {
     unreadyPods: COMPONENTS.filter((component) => !stable.includes(`${component}-${name}`)),
-    isNodeReady: node !== undefined && isReady(node),
+    isNodeReady: node !== undefined && hasReadyCondition(node),
   };
 }
 

@@ -2,16 +2,20 @@
  * Runs the steps of a cluster rebuild that touch nodes in maintenance mode, which only the reconcile Lambda function
  * can reach. None of these steps bootstraps etcd.
  */
-import { byRelease, type ClusterStatus, type ClusterTarget } from "../../model/control-plane/cluster-target";
-import { readContract } from "../../model/machine/contract";
+import {
+  type ClusterStatus,
+  type ClusterTarget,
+  compareReleaseVersions,
+} from "../../model/control-plane/cluster-target";
+import { detectTalosVersionContract } from "../../model/machine/contract";
 import { StepError } from "../step-error";
+import { ReconcileActionRunner } from "./action-runner";
 import { AwsCloud } from "./aws-cloud";
-import { clusterStatusOf } from "./cluster-status";
-import type { NodeObservation, Observation } from "./observation";
-import { observe } from "./observe";
+import { toClusterStatus } from "./cluster-status";
+import type { ControlPlaneObservation, NodeObservation } from "./observation";
+import { observeControlPlane } from "./observe";
 import { reconcile } from "./reconcile";
-import { type Dependencies, Session } from "./session";
-import { Steps } from "./steps";
+import { ClusterSession, type ReconcileDependencies } from "./session";
 
 /**
  * A step that the `rebuild` command requests from the reconcile Lambda function.
@@ -27,31 +31,32 @@ export type RebuildStep = "look" | "configure" | "join";
  * because the marker's bucket may be what was lost. Assuming the marker is safe, because its only effect is to keep an
  * empty etcd from being started.
  */
-export class CloudAssumingMarker extends AwsCloud {
+export class CloudAssumingEtcdBootstrapped extends AwsCloud {
   override async record(key: string): Promise<string | undefined> {
     return key.endsWith(".lives.json") ? "" : await super.record(key);
   }
 }
 
 /** Runs one step of a cluster rebuild, and returns the cluster's status. */
-export async function takeRebuildStep(
+export async function runRebuildStep(
   step: RebuildStep,
   target: ClusterTarget,
-  given: Dependencies,
+  callerDependencies: ReconcileDependencies,
 ): Promise<ClusterStatus> {
-  const dependencies = { ...given, cloud: new CloudAssumingMarker(target) };
+  const dependencies = { ...callerDependencies, cloud: new CloudAssumingEtcdBootstrapped(target) };
   if (step === "join") return await reconcile(target, dependencies, 10);
-  const session = await Session.open(target, dependencies);
-  const seen = await observe(session);
-  if (step !== "configure" || seen.nodes.some(({ talos }) => talos === "configured")) return clusterStatusOf(seen);
-  const node = await selectFirstMember(session, seen);
+  const session = await ClusterSession.open(target, dependencies);
+  const observation = await observeControlPlane(session);
+  if (step !== "configure" || observation.nodes.some(({ talos }) => talos === "configured"))
+    return toClusterStatus(observation);
+  const node = await selectFirstEtcdMember(session, observation);
   try {
-    if (node !== undefined) await new Steps(session, seen).take({ do: "configure", node });
+    if (node !== undefined) await new ReconcileActionRunner(session, observation).take({ do: "configure", node });
   } catch (error) {
-    if (error instanceof StepError && error.when === "early") return clusterStatusOf(seen, error);
+    if (error instanceof StepError && error.when === "early") return toClusterStatus(observation, error);
     throw error;
   }
-  return clusterStatusOf(seen);
+  return toClusterStatus(observation);
 }
 
 /**
@@ -59,13 +64,15 @@ export async function takeRebuildStep(
  * oldest version, which all other nodes can join. Among the nodes with that version, the last one is selected, because
  * a rolling update begins with the first node, which may have a configuration that doesn't work.
  */
-export async function selectFirstMember(
-  session: Pick<Session, "configuration">,
-  { nodes }: Observation,
+export async function selectFirstEtcdMember(
+  session: Pick<ClusterSession, "configuration">,
+  { nodes }: ControlPlaneObservation,
 ): Promise<NodeObservation | undefined> {
   const usable = nodes.filter(({ instance }) => instance?.isRunning === true && instance.isIsolated !== true);
   if (!usable.some(({ talos }) => talos === "waiting")) return undefined;
-  const contracts = await Promise.all(usable.map(({ target }) => session.configuration(target).then(readContract)));
-  const [oldest] = contracts.toSorted(byRelease);
+  const contracts = await Promise.all(
+    usable.map(({ target }) => session.configuration(target).then(detectTalosVersionContract)),
+  );
+  const [oldest] = contracts.toSorted(compareReleaseVersions);
   return usable.findLast(({ talos }, index) => talos === "waiting" && contracts[index] === oldest);
 }

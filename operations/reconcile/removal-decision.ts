@@ -1,9 +1,15 @@
 /** Decides whether etcd can safely do without a control plane node and its disk right now. The functions are pure. */
 
-import { spellCommand, spellDocs } from "../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { findEtcdRunbook, listCorruptMembers, listEtcdAlarms } from "../talos/etcd-alarms";
 import type { EtcdMember } from "../talos/machine-service";
-import { addressOf, hasVotingMajority, isChanging, listVoters, type Observation } from "./observation";
+import {
+  type ControlPlaneObservation,
+  getEtcdMemberAddress,
+  hasVotingMajority,
+  isMembershipChanging,
+  listVoterAddresses,
+} from "./observation";
 
 /** Whether and how a control plane node is removed from etcd. */
 export type RemovalDecision =
@@ -16,60 +22,67 @@ export type RemovalDecision =
    */
   | { readonly do: "leave" | "evict"; readonly member: EtcdMember; readonly via: string };
 
-const WAIT = `check the cluster with ${spellCommand("status")}, and try again when every member votes`;
+const WAIT_ADVICE = `check the cluster with ${formatCliCommand("status")}, and try again when every member votes`;
 
 /** Decides whether the node at `address` may be removed from etcd now, and how. */
-export function decideRemoval(observation: Observation, address: string): RemovalDecision {
+export function decideMemberRemoval(observation: ControlPlaneObservation, address: string): RemovalDecision {
   const { nodes, members, hadMembers, start } = observation;
   const node = nodes.find(({ target }) => target.address === address);
-  const instance = node?.instance ?? observation.unplanned?.find((one) => one.address === address);
+  const instance = node?.instance ?? observation.unplanned?.find((candidate) => candidate.address === address);
   if (instance?.isIsolated === true)
-    return refuse("it is isolated, and its disk is evidence", `first run ${spellCommand("isolate --end")}`);
+    return rejectRemoval("it is isolated, and its disk is evidence", `first run ${formatCliCommand("isolate --end")}`);
   if (members === undefined) {
     if (!hadMembers && start === undefined && nodes.every(({ etcd }) => etcd === undefined)) return { do: "nothing" };
-    return refuse(
+    return rejectRemoval(
       "etcd has no quorum, so its disk may have the newest data",
-      `follow ${spellDocs("docs/runbooks/lost-quorum.md")}`,
+      `follow ${formatDocsPath("docs/runbooks/lost-quorum.md")}`,
     );
   }
-  const member = members.find((one) => addressOf(one) === address);
+  const member = members.find((candidate) => getEtcdMemberAddress(candidate) === address);
   if (member !== undefined && members.length === 1)
-    return refuse("it is the only member of etcd", "set controlPlane.count to 3, and try again when three vote");
+    return rejectRemoval("it is the only member of etcd", "set controlPlane.count to 3, and try again when three vote");
 
-  const voters = listVoters(observation, members);
-  const others = voters.filter((one) => one !== address);
+  const voters = listVoterAddresses(observation, members);
+  const others = voters.filter((candidate) => candidate !== address);
   const [via] = others;
   if (via === undefined || !hasVotingMajority(observation, members))
-    return refuse(`only ${voters.length} of ${members.length} etcd members vote`, WAIT);
+    return rejectRemoval(`only ${voters.length} of ${members.length} etcd members vote`, WAIT_ADVICE);
   if (member === undefined) return { do: "nothing" };
   // An etcd alarm blocks the removal of every member except a corrupt one. NOSPACE doesn't block the removal of a
   // member that is down, because the other members have its data.
   const alarms = listEtcdAlarms(nodes).filter(({ type }) => type !== "NOSPACE" || voters.includes(address));
   if (alarms.length > 0 && !listCorruptMembers(nodes).includes(member.id)) {
     const types = [...new Set(alarms.map(({ type }) => type))].join(" and ");
-    return refuse(`etcd has the alarm ${types}, which this removal would not fix`, `follow ${findEtcdRunbook(alarms)}`);
+    return rejectRemoval(
+      `etcd has the alarm ${types}, which this removal would not fix`,
+      `follow ${findEtcdRunbook(alarms)}`,
+    );
   }
   if (!voters.includes(address)) return { do: "evict", member, via };
 
-  if (voters.length < members.length) return refuse("another etcd member does not vote", WAIT);
-  if (isChanging(observation, members)) return refuse("another node has yet to join etcd", WAIT);
+  if (voters.length < members.length) return rejectRemoval("another etcd member does not vote", WAIT_ADVICE);
+  if (isMembershipChanging(observation, members))
+    return rejectRemoval("another node has yet to join etcd", WAIT_ADVICE);
   // Voters are counted instead of matched to the planned nodes, because a node that moves to another address still
   // votes at the old one.
-  if (voters.length < nodes.length) return refuse("another planned node is missing from etcd", WAIT);
-  if (node?.apiRelease !== undefined && nodes.every((one) => one === node || one.apiRelease === undefined))
-    return refuse("it has the only API server that is ready", WAIT);
+  if (voters.length < nodes.length) return rejectRemoval("another planned node is missing from etcd", WAIT_ADVICE);
+  if (
+    node?.apiRelease !== undefined &&
+    nodes.every((candidate) => candidate === node || candidate.apiRelease === undefined)
+  )
+    return rejectRemoval("it has the only API server that is ready", WAIT_ADVICE);
   // A node with a ready API server stays while another voter's API server isn't ready, because the `up` run may have
   // taken this node for down from a single probe. A node that moves is left out of the search, because it has no member
   // at its new address.
   const unready = nodes.find(({ target, apiRelease }) => others.includes(target.address) && apiRelease === undefined);
   if (node?.apiRelease !== undefined && unready !== undefined)
-    return refuse(
+    return rejectRemoval(
       `the API server of ${unready.target.identity} is not ready`,
-      `check the cluster with ${spellCommand("status")}, and try again`,
+      `check the cluster with ${formatCliCommand("status")}, and try again`,
     );
   return { do: "leave", member, via };
 }
 
-function refuse(reason: string, next: string): RemovalDecision {
+function rejectRemoval(reason: string, next: string): RemovalDecision {
   return { do: "refuse", reason, next };
 }

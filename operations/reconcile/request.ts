@@ -1,12 +1,12 @@
 /** Defines and parses the requests and events that the reconcile Lambda function accepts. */
 import { z } from "zod";
-import { defined } from "../../model/defined";
+import { omitUndefined } from "../../model/optional-properties";
 import { StepError } from "../step-error";
 import { MAX_PAUSE_MINUTES } from "./healing-pause";
 import type { RebuildStep } from "./rebuild-step";
 
 /** A parsed request or event of the reconcile Lambda function. */
-export type Request =
+export type ReconcileLambdaRequest =
   /** Runs a step of the `rebuild` command. The step never bootstraps etcd, and needs no S3 bucket. */
   | { readonly request: "rebuild"; readonly step: RebuildStep }
   | { readonly request: "look" }
@@ -43,7 +43,7 @@ export type Request =
   | { readonly request: "departure"; readonly instance: string };
 
 /** The longest time that a reconcile request may ask for, so that callers get a response within a minute. */
-const MOST_SECONDS = 50;
+const MAX_RECONCILE_SECONDS = 50;
 /**
  * The age after which a scheduled event is skipped. Lambda queues throttled events for six hours, and then runs them
  * together. Lambda's own maximum event age would also apply to lifecycle actions and Spot warnings, and EventBridge's
@@ -51,7 +51,7 @@ const MOST_SECONDS = 50;
  */
 const MAX_SCHEDULE_AGE_SECONDS = 120;
 
-const asked = z.discriminatedUnion("request", [
+const directRequestSchema = z.discriminatedUnion("request", [
   z.strictObject({
     request: z.literal("single-node"),
     step: z.enum(["inspect", "backup", "apply"]),
@@ -74,7 +74,7 @@ const asked = z.discriminatedUnion("request", [
   z.strictObject({ request: z.literal("health"), environment: z.string().exactOptional() }),
   z.strictObject({
     request: z.literal("reconcile"),
-    seconds: z.number().min(0).max(MOST_SECONDS),
+    seconds: z.number().min(0).max(MAX_RECONCILE_SECONDS),
     scaleDown: z.literal(true).exactOptional(),
     environment: z.string().exactOptional(),
   }),
@@ -90,7 +90,7 @@ const asked = z.discriminatedUnion("request", [
  * The schema of an EventBridge event. An event reports that an instance has changed its state, or that its Auto Scaling
  * group has launched it or is about to terminate it. A scheduled event has no instance.
  */
-const event = z.object({
+const eventSchema = z.object({
   source: z.string(),
   time: z.string().default(""),
   resources: z.array(z.string()).default([]),
@@ -102,28 +102,28 @@ const event = z.object({
   }),
 });
 
-const memberRequest = z.object({ identity: z.string().min(1), tf: z.object({ action: z.string() }) });
+const memberRequestSchema = z.object({ identity: z.string().min(1), tf: z.object({ action: z.string() }) });
 
 /**
  * Parses a request from the member guard (components/nodes/member-guard.ts). Returns undefined for any other payload,
  * and throws if a member request is malformed.
  */
-export function parseMemberRequest(payload: unknown): z.infer<typeof memberRequest> | undefined {
+export function parseMemberGuardRequest(payload: unknown): z.infer<typeof memberRequestSchema> | undefined {
   const { success } = z.object({ request: z.literal("member") }).safeParse(payload);
-  return success ? memberRequest.parse(payload) : undefined;
+  return success ? memberRequestSchema.parse(payload) : undefined;
 }
 
 /**
  * Parses the payload of an invocation, which is a direct request or an EventBridge event. Throws a `StepError` for
  * anything else, and for a request that names an environment other than the Lambda function's own.
  */
-export function parseRequest(payload: unknown, environment: string): Request {
-  const isAsked = typeof payload === "object" && payload !== null && "request" in payload;
-  if (!isAsked) return parseEvent(payload);
-  const parsed = asked.safeParse(payload);
+export function parseReconcileRequest(payload: unknown, environment: string): ReconcileLambdaRequest {
+  const isDirectRequest = typeof payload === "object" && payload !== null && "request" in payload;
+  if (!isDirectRequest) return parseEvent(payload);
+  const parsed = directRequestSchema.safeParse(payload);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    throw refusal(`cannot be read: ${issue?.path.join(".") || "request"}: ${issue?.message}`);
+    throw createRejection(`cannot be read: ${issue?.path.join(".") || "request"}: ${issue?.message}`);
   }
   const { environment: other = environment, ...request } = parsed.data;
   if (other === environment)
@@ -137,9 +137,9 @@ export function parseRequest(payload: unknown, environment: string): Request {
 }
 
 /** Converts an EventBridge event to the request that it stands for. Throws a `StepError` for any other payload. */
-function parseEvent(payload: unknown): Request {
-  const parsed = event.safeParse(payload);
-  if (!parsed.success) throw refusal("is neither a request nor an EventBridge event");
+function parseEvent(payload: unknown): ReconcileLambdaRequest {
+  const parsed = eventSchema.safeParse(payload);
+  if (!parsed.success) throw createRejection("is neither a request nor an EventBridge event");
   const { detail, source, resources, time } = parsed.data;
   const isScheduled = source === "aws.events";
   if (isScheduled && Date.now() - Date.parse(time) > MAX_SCHEDULE_AGE_SECONDS * 1000)
@@ -154,14 +154,14 @@ function parseEvent(payload: unknown): Request {
   // Only the interruption warning of a Spot Instance has the field `instance-action`.
   const isSpotInterruption = "instance-action" in detail;
   if (instance !== undefined && isSpotInterruption) return { request: "departure", instance };
-  return { request: "event", ...defined({ instance }) };
+  return { request: "event", ...omitUndefined({ instance }) };
 }
 
-function refusal(message: string): StepError {
+function createRejection(message: string): StepError {
   return new StepError(
     "request",
     undefined,
     `the request ${message}`,
-    `send {"request":"look"} or {"request":"reconcile","seconds":N} with N from 0 to ${MOST_SECONDS}`,
+    `send {"request":"look"} or {"request":"reconcile","seconds":N} with N from 0 to ${MAX_RECONCILE_SECONDS}`,
   );
 }

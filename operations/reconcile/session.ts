@@ -4,84 +4,94 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
-import { spellCommand } from "../../policy/spelling";
-import type { KubernetesApi } from "../kubernetes/api";
-import { readyRelease } from "../kubernetes/api";
-import type { Log } from "../log";
-import type { HostAndPort, Reach } from "../reach";
+import type { ClusterTarget, ControlPlaneNodeTarget } from "../../model/control-plane/cluster-target";
+import { formatCliCommand } from "../../policy/spelling";
+import type { KubernetesApiConnection } from "../kubernetes/api";
+import { readVersionIfReady } from "../kubernetes/api";
+import type { OperationLogger } from "../log";
+import type { EndpointResolver, HostAndPort } from "../reach";
 import { StepError } from "../step-error";
 import { TALOS_PORT, TalosClient } from "../talos/client";
-import { peerCertificate } from "../talos/peer";
-import type { Cloud } from "./cloud";
-import { type ClusterAccess, type ClusterIdentity, clusterAccess, clusterIdentity } from "./cluster-identity";
-import { StartRecords } from "./start-records";
+import { fetchServerCertificate } from "../talos/peer";
+import type { CloudOperations } from "./cloud";
+import {
+  type ClusterClientCertificates,
+  type ClusterIdentity,
+  createAdminCertificates,
+  parseClusterIdentity,
+} from "./cluster-identity";
+import { EtcdStartRecordStore } from "./start-records";
 
 /** The AWS access, network access and log that the reconcile code gets from its caller. */
-export interface Dependencies {
-  readonly cloud: Cloud;
-  readonly reach: Reach;
-  readonly log: Log;
+export interface ReconcileDependencies {
+  readonly cloud: CloudOperations;
+  readonly reach: EndpointResolver;
+  readonly log: OperationLogger;
   /** The pause in milliseconds between two observations of the cluster in the reconcile loop. */
   readonly pause?: number;
 }
 
 export const KUBERNETES_PORT = 6443;
-const PEER_MILLISECONDS = 2_000;
+const TLS_PROBE_MILLISECONDS = 2_000;
 
 /** Access to one cluster's Talos and Kubernetes APIs, with administrator certificates that are valid for 15 minutes. */
-export class Session {
+export class ClusterSession {
   readonly target: ClusterTarget;
-  readonly cloud: Cloud;
-  readonly log: Log;
-  readonly records: StartRecords;
-  readonly #reach: Reach;
+  readonly cloud: CloudOperations;
+  readonly log: OperationLogger;
+  readonly records: EtcdStartRecordStore;
+  readonly #reach: EndpointResolver;
   readonly #identity: ClusterIdentity;
-  readonly #access: ClusterAccess;
+  readonly #clientCertificates: ClusterClientCertificates;
 
   private constructor(
     target: ClusterTarget,
-    { cloud, reach, log }: Dependencies,
+    { cloud, reach, log }: ReconcileDependencies,
     identity: ClusterIdentity,
-    access: ClusterAccess,
+    access: ClusterClientCertificates,
   ) {
     this.target = target;
     this.cloud = cloud;
     this.log = log;
     this.#reach = reach;
     this.#identity = identity;
-    this.#access = access;
-    this.records = new StartRecords(cloud, `${target.markerPrefix}${identity.key}`);
+    this.#clientCertificates = access;
+    this.records = new EtcdStartRecordStore(cloud, `${target.markerPrefix}${identity.key}`);
   }
 
   /** Opens a session with the CAs from the stored machine configuration of the first control plane node. */
-  static async open(target: ClusterTarget, dependencies: Dependencies): Promise<Session> {
+  static async open(target: ClusterTarget, dependencies: ReconcileDependencies): Promise<ClusterSession> {
     const [first] = target.controlPlanes;
     if (first === undefined) throw new Error("the target has no control plane node");
     const secret = await dependencies.cloud.secret(first.configSecret, first.identity);
-    const identity = clusterIdentity(secret, target, first);
-    return new Session(target, dependencies, identity, await accessOf(identity, first));
+    const identity = parseClusterIdentity(secret, target, first);
+    return new ClusterSession(target, dependencies, identity, await signClientCertificates(identity, first));
   }
 
   /** Returns a session with the same certificates, whose target has only the control plane node at this address. */
-  narrowTo(address: string): Session {
+  narrowTo(address: string): ClusterSession {
     const controlPlanes = this.target.controlPlanes.filter((node) => node.address === address);
     const dependencies = { cloud: this.cloud, reach: this.#reach, log: this.log };
-    return new Session({ ...this.target, controlPlanes }, dependencies, this.#identity, this.#access);
+    return new ClusterSession(
+      { ...this.target, controlPlanes },
+      dependencies,
+      this.#identity,
+      this.#clientCertificates,
+    );
   }
 
   /**
    * Returns a node's stored machine configuration. Throws a `StepError` if the configuration has a different cluster ID
    * than that of the first control plane node.
    */
-  async configuration(node: ControlPlaneTarget): Promise<string> {
+  async configuration(node: ControlPlaneNodeTarget): Promise<string> {
     const text = await this.cloud.secret(node.configSecret, node.identity);
-    if (clusterIdentity(text, this.target, node).key === this.#identity.key) return text;
+    if (parseClusterIdentity(text, this.target, node).key === this.#identity.key) return text;
     throw new StepError(
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} has another cluster ID than that of control plane node ${this.target.controlPlanes[0]?.identity}`,
-      `run ${spellCommand("up", this.target.environment)} to write both again`,
+      `run ${formatCliCommand("up", this.target.environment)} to write both again`,
     );
   }
 
@@ -90,22 +100,22 @@ export class Session {
    * happens when an `up` that began before `revoke` has stored the revoked CA. If the first node's own configuration
    * has the revoked CA, the Lambda function finds no cluster to join.
    */
-  async requireTrustedAuthority(configuration: string, node: ControlPlaneTarget): Promise<void> {
-    const { publicKey } = new X509Certificate(clusterIdentity(configuration, this.target, node).talosAuthority.crt);
+  async requireTrustedAuthority(configuration: string, node: ControlPlaneNodeTarget): Promise<void> {
+    const { publicKey } = new X509Certificate(parseClusterIdentity(configuration, this.target, node).talosCa.crt);
     const stored = await this.#readStored();
-    const trusted = [stored.talosAuthority.crt, ...stored.acceptedAuthorities];
+    const trusted = [stored.talosCa.crt, ...stored.acceptedCas];
     if (trusted.some((crt) => new X509Certificate(crt).publicKey.equals(publicKey))) return;
     throw new StepError(
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} has a Talos CA that the cluster does not trust: nothing was sent`,
-      `after the command revoke, set palisade:talosAuthority, and run ${spellCommand("up", this.target.environment)}`,
+      `after the command revoke, set palisade:talosAuthority, and run ${formatCliCommand("up", this.target.environment)}`,
     );
   }
 
   /** The SHA-256 fingerprint of the Talos CA. */
   get authority(): string {
-    return new X509Certificate(this.#identity.talosAuthority.crt).fingerprint256;
+    return new X509Certificate(this.#identity.talosCa.crt).fingerprint256;
   }
 
   get bootstrapTokens(): ClusterIdentity["bootstrapTokens"] {
@@ -135,7 +145,9 @@ export class Session {
 
   async #readStored(): Promise<ClusterIdentity> {
     const [first] = this.target.controlPlanes;
-    return first === undefined ? this.#identity : clusterIdentity(await this.configuration(first), this.target, first);
+    return first === undefined
+      ? this.#identity
+      : parseClusterIdentity(await this.configuration(first), this.target, first);
   }
 
   /** The digest of the cluster's ID. */
@@ -143,8 +155,8 @@ export class Session {
     return this.#identity.key;
   }
 
-  get #authorities(): readonly string[] {
-    return [this.#identity.talosAuthority.crt, ...this.#identity.acceptedAuthorities];
+  get #trustedTalosCas(): readonly string[] {
+    return [this.#identity.talosCa.crt, ...this.#identity.acceptedCas];
   }
 
   /**
@@ -154,11 +166,11 @@ export class Session {
   async talosPeer(
     address: string,
   ): Promise<{ readonly certificate: X509Certificate; readonly isOfCluster: boolean } | undefined> {
-    const certificate = await peerCertificate(await this.#server(address, TALOS_PORT), PEER_MILLISECONDS);
+    const certificate = await fetchServerCertificate(await this.#server(address, TALOS_PORT), TLS_PROBE_MILLISECONDS);
     if (certificate === undefined) return undefined;
     return {
       certificate,
-      isOfCluster: this.#authorities.some((crt) => certificate.verify(new X509Certificate(crt).publicKey)),
+      isOfCluster: this.#trustedTalosCas.some((crt) => certificate.verify(new X509Certificate(crt).publicKey)),
     };
   }
 
@@ -168,30 +180,33 @@ export class Session {
     certificate: X509Certificate,
     use: (talos: TalosClient) => Promise<T>,
   ): Promise<T> {
-    return await used(TalosClient.waiting(await this.#server(address, TALOS_PORT), certificate), use);
+    return await withTalosClient(TalosClient.waiting(await this.#server(address, TALOS_PORT), certificate), use);
   }
 
   /** Runs `use` with a Talos client for a configured node of the cluster, and closes the client afterwards. */
   async withTalos<T>(address: string, use: (talos: TalosClient) => Promise<T>): Promise<T> {
     const server = await this.#server(address, TALOS_PORT);
-    return await used(TalosClient.configured(server, address, this.#authorities.join(""), this.#access.talos), use);
+    return await withTalosClient(
+      TalosClient.configured(server, address, this.#trustedTalosCas.join(""), this.#clientCertificates.talos),
+      use,
+    );
   }
 
   /** Returns the connection settings for the Kubernetes API server on the node at this address. */
-  async kubernetes(address: string): Promise<KubernetesApi> {
+  async kubernetes(address: string): Promise<KubernetesApiConnection> {
     return {
       server: await this.#server(address, KUBERNETES_PORT),
       name: new URL(this.target.endpoint).hostname,
       authority: this.#identity.trusted.kubernetes,
-      client: this.#access.kubernetes,
+      client: this.#clientCertificates.kubernetes,
     };
   }
 
   /** Returns the connection settings for the first API server that is ready, or undefined if none is. */
-  async readyKubernetes(): Promise<KubernetesApi | undefined> {
+  async readyKubernetes(): Promise<KubernetesApiConnection | undefined> {
     for (const { address } of this.target.controlPlanes) {
       const api = await this.kubernetes(address);
-      if ((await readyRelease(api).catch(() => undefined)) !== undefined) return api;
+      if ((await readVersionIfReady(api).catch(() => undefined)) !== undefined) return api;
     }
     return undefined;
   }
@@ -201,24 +216,24 @@ export class Session {
   }
 }
 
-async function accessOf(
+async function signClientCertificates(
   identity: ClusterIdentity,
-  { identity: node, configSecret }: ControlPlaneTarget,
-): Promise<ClusterAccess> {
+  { identity: node, configSecret }: ControlPlaneNodeTarget,
+): Promise<ClusterClientCertificates> {
   try {
-    return await clusterAccess(identity, new Date());
+    return await createAdminCertificates(identity, new Date());
   } catch {
     throw new StepError(
       "read-configuration",
       node,
       `a CA in ${configSecret} cannot sign a certificate`,
-      `check that its key belongs to it, and run ${spellCommand("up")} to write it again`,
+      `check that its key belongs to it, and run ${formatCliCommand("up")} to write it again`,
     );
   }
 }
 
 /** Runs `use` with a Talos client, and closes the client afterwards. */
-export async function used<T>(talos: TalosClient, use: (talos: TalosClient) => Promise<T>): Promise<T> {
+export async function withTalosClient<T>(talos: TalosClient, use: (talos: TalosClient) => Promise<T>): Promise<T> {
   try {
     return await use(talos);
   } finally {

@@ -6,46 +6,52 @@ import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
-import { spellCommand, spellDocs } from "../../policy/spelling";
+import { readImmutableNodeSettings, type SingleNodeReport } from "../../model/control-plane/single-node";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { StepError } from "../step-error";
-import { codeOf, reasonOf, type TalosClient } from "../talos/client";
-import { createEc2Repairs } from "./healing";
-import { observe } from "./observe";
-import { type Dependencies, Session } from "./session";
+import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
+import { createEc2RepairActions } from "./healing";
+import { observeControlPlane } from "./observe";
+import { ClusterSession, type ReconcileDependencies } from "./session";
 
 /**
  * Runs one step of changing the only control plane node in place, and returns the node's state from before the step.
  * Throws a `StepError`.
  */
-export async function changeSingleNode(
+export async function runSingleNodeStep(
   step: "inspect" | "backup" | "apply",
   target: ClusterTarget,
-  dependencies: Dependencies,
-): Promise<NodeReport> {
-  const session = await Session.open(target, dependencies);
-  const { nodes, extra } = await observe(session);
+  dependencies: ReconcileDependencies,
+): Promise<SingleNodeReport> {
+  const session = await ClusterSession.open(target, dependencies);
+  const { nodes, extra } = await observeControlPlane(session);
   const [node] = nodes;
   if (node?.instance === undefined || nodes.length + extra.length > 1) {
     throw new StepError(
       "request",
       undefined,
       "the control plane does not have exactly one node",
-      `run ${spellCommand("up", target.environment)}`,
+      `run ${formatCliCommand("up", target.environment)}`,
     );
   }
   const { address, identity } = node.target;
   const stored = await session.configuration(node.target);
-  const found = node.talos === "configured" ? await session.withTalos(address, readConfigurations).catch(() => []) : [];
-  const isCurrent = found.every((text) => isDeepStrictEqual(parseValues(text), parseValues(stored)));
-  const [active] = found;
+  const configurations =
+    node.talos === "configured" ? await session.withTalos(address, readConfigurations).catch(() => []) : [];
+  const isCurrent = configurations.every((text) => isDeepStrictEqual(parseValues(text), parseValues(stored)));
+  const [active] = configurations;
   if (step === "backup") {
     if (target.backupFunction === undefined)
       throw new StepError("backup", identity, "backups are off", "set palisade:backups");
     await session.cloud.backUp(target.backupFunction);
   }
   if (step === "apply" && active === undefined) {
-    throw new StepError("connect", identity, "Talos does not answer", `see ${spellDocs("docs/runbooks/lost-node.md")}`);
+    throw new StepError(
+      "connect",
+      identity,
+      "Talos does not answer",
+      `see ${formatDocsPath("docs/runbooks/lost-node.md")}`,
+    );
   }
   if (step === "apply" && !isCurrent) {
     // The configuration is staged and the node rebooted. Talos accepts most changes live, but etcd reads its arguments
@@ -55,16 +61,21 @@ export async function changeSingleNode(
     await session
       .withTalos(address, (talos) => talos.stageConfiguration(stored))
       .catch((error: unknown) => {
-        throw new StepError("configure", identity, `Talos failed: ${reasonOf(error)}`, "correct or revert the change");
+        throw new StepError(
+          "configure",
+          identity,
+          `Talos failed: ${describeTalosError(error)}`,
+          "correct or revert the change",
+        );
       });
-    await createEc2Repairs(target).reboot(node.instance.id);
+    await createEc2RepairActions(target).reboot(node.instance.id);
     session.log({ step: "configure", node: identity, what: "done" });
   }
   const comparison = isCurrent ? "current" : "outdated";
   return {
     configuration: active === undefined ? "unknown" : comparison,
     apiReady: node.apiRelease !== undefined,
-    fixed: readFixedSettings(active ?? ""),
+    fixed: readImmutableNodeSettings(active ?? ""),
   };
 }
 
@@ -74,7 +85,7 @@ async function readConfigurations(talos: TalosClient): Promise<readonly string[]
   try {
     return [active, String(await talos.resource("config", "MachineConfigs.config.talos.dev", "persistent"))];
   } catch (error) {
-    if (codeOf(error) === status.NOT_FOUND) return [active];
+    if (getGrpcStatusCode(error) === status.NOT_FOUND) return [active];
     throw error;
   }
 }

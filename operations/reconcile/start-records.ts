@@ -8,19 +8,19 @@
  */
 import { z } from "zod";
 import { StepError } from "../step-error";
-import type { Cloud, Instance } from "./cloud";
-import type { StartRecord } from "./observation";
+import type { CloudOperations, ControlPlaneInstance } from "./cloud";
+import type { EtcdStartRecord } from "./observation";
 
-const record = z.object({ node: z.string(), instance: z.string(), at: z.iso.datetime() });
+const startRecordSchema = z.object({ node: z.string(), instance: z.string(), at: z.iso.datetime() });
 
 /** The S3 records of one cluster that control whether etcd may be bootstrapped. */
-export class StartRecords {
-  readonly #cloud: Cloud;
+export class EtcdStartRecordStore {
+  readonly #cloud: CloudOperations;
   readonly #prefix: string;
   /** Whether the cluster is known to have had an etcd member. Once true, the value never becomes false again. */
   #hadMembers = false;
 
-  constructor(cloud: Cloud, prefix: string) {
+  constructor(cloud: CloudOperations, prefix: string) {
     this.#cloud = cloud;
     this.#prefix = prefix;
   }
@@ -31,17 +31,17 @@ export class StartRecords {
   }
 
   async recordFirstMember(members: readonly string[]): Promise<void> {
-    await this.#cloud.createRecord(this.#livesKey, textOf({ members }));
+    await this.#cloud.createRecord(this.#livesKey, toRecordJson({ members }));
     this.#hadMembers = true;
   }
 
   /** Returns the latest record that allows an instance to bootstrap etcd, or undefined if there is none. */
-  async newest(): Promise<StartRecord | undefined> {
-    let newest: StartRecord | undefined;
+  async newest(): Promise<EtcdStartRecord | undefined> {
+    let newest: EtcdStartRecord | undefined;
     for (let attempt = 1; ; attempt += 1) {
       const text = await this.#cloud.record(this.startKey(attempt));
       if (text === undefined) return newest;
-      newest = { ...this.#parsed(text, attempt), attempt };
+      newest = { ...this.#parseRecord(text, attempt), attempt };
     }
   }
 
@@ -49,8 +49,8 @@ export class StartRecords {
    * Tries to create the record of a bootstrap attempt. Returns true if this invocation created it, in which case this
    * invocation and no other may now bootstrap etcd on the instance.
    */
-  async permit(attempt: number, { id, identity }: Instance): Promise<boolean> {
-    return await this.#cloud.createRecord(this.startKey(attempt), textOf({ node: identity, instance: id }));
+  async permit(attempt: number, { id, identity }: ControlPlaneInstance): Promise<boolean> {
+    return await this.#cloud.createRecord(this.startKey(attempt), toRecordJson({ node: identity, instance: id }));
   }
 
   startKey(attempt: number): string {
@@ -61,9 +61,9 @@ export class StartRecords {
     return `${this.#prefix}.lives.json`;
   }
 
-  #parsed(text: string, attempt: number): Omit<StartRecord, "attempt"> {
+  #parseRecord(text: string, attempt: number): Omit<EtcdStartRecord, "attempt"> {
     try {
-      const { node, instance, at } = record.parse(JSON.parse(text));
+      const { node, instance, at } = startRecordSchema.parse(JSON.parse(text));
       return { node, instance, at: new Date(at) };
     } catch {
       throw new StepError(
@@ -76,6 +76,6 @@ export class StartRecords {
   }
 }
 
-function textOf(value: object): string {
+function toRecordJson(value: object): string {
   return JSON.stringify({ version: 1, at: new Date().toISOString(), ...value });
 }

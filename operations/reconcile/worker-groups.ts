@@ -9,11 +9,11 @@ import {
   paginateDescribeAutoScalingGroups,
   RecordLifecycleActionHeartbeatCommand,
 } from "@aws-sdk/client-auto-scaling";
-import { type ClusterTarget, listGatewayTargetGroups } from "../../model/control-plane/cluster-target";
-import { asked, nameOf } from "../aws-call";
+import { type ClusterTarget, listGatewayTargetGroupNames } from "../../model/control-plane/cluster-target";
+import { callAwsInStep, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
-import { AwsTargets } from "./api-targets";
-import type { TargetGroup, Targets } from "./cloud";
+import { AwsTargetGroups } from "./api-targets";
+import type { TargetGroupHealth, TargetGroupsClient } from "./cloud";
 
 /** An Auto Scaling group of workers, with the instances that wait in its lifecycle hooks. */
 export interface WorkerGroup {
@@ -28,8 +28,8 @@ export interface WorkerGroup {
 }
 
 /** The operations on the workers' Auto Scaling groups and on the gateways' target groups. */
-export interface WorkerGroups {
-  readonly gateways: Targets;
+export interface WorkerGroupsClient {
+  readonly gateways: TargetGroupsClient;
   list(): Promise<readonly WorkerGroup[]>;
   /** Restarts the timeout of the terminating lifecycle hook, if the instance is still waiting in it. */
   extendHook(group: string, instance: string): Promise<void>;
@@ -38,12 +38,12 @@ export interface WorkerGroups {
 }
 
 /** Creates the client for the Auto Scaling groups of an environment's workers. */
-export function connectWorkerGroups({ region, environment, clusterName }: ClusterTarget): WorkerGroups {
+export function createWorkerGroupsClient({ region, environment, clusterName }: ClusterTarget): WorkerGroupsClient {
   const client = createClient(AutoScalingClient, { region });
   const change = async (action: string, harmless: string, call: Promise<unknown>): Promise<void> => {
-    await asked("drain", undefined, `autoscaling:${action}`, () =>
+    await callAwsInStep("drain", undefined, `autoscaling:${action}`, () =>
       call.catch((error: unknown) => {
-        if (!nameOf(error).startsWith(harmless)) throw error;
+        if (!getErrorName(error).startsWith(harmless)) throw error;
       }),
     );
   };
@@ -52,9 +52,9 @@ export function connectWorkerGroups({ region, environment, clusterName }: Cluste
     { Name: "tag:palisade:role", Values: ["worker"] },
   ];
   return {
-    gateways: new AwsTargets(region, listGatewayTargetGroups(clusterName)),
+    gateways: new AwsTargetGroups(region, listGatewayTargetGroupNames(clusterName)),
     list: () =>
-      asked("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
+      callAwsInStep("drain", undefined, "autoscaling:DescribeAutoScalingGroups", async () => {
         const groups: WorkerGroup[] = [];
         for await (const { AutoScalingGroups = [] } of paginateDescribeAutoScalingGroups({ client }, { Filters })) {
           groups.push(...AutoScalingGroups.map(toWorkerGroup));
@@ -90,11 +90,11 @@ function toWorkerGroup(group: AutoScalingGroup): WorkerGroup {
 }
 
 /** Returns those gateway target groups of a worker group in which an instance other than `instance` is healthy. */
-export async function listServedByOthers(
-  gateways: Targets,
+export async function listGroupsWithOtherHealthyTargets(
+  gateways: TargetGroupsClient,
   group: WorkerGroup | undefined,
   instance: string,
-): Promise<readonly TargetGroup[]> {
+): Promise<readonly TargetGroupHealth[]> {
   if (group === undefined || group.targetGroupArns.length === 0) return [];
   return (await gateways.list()).filter(
     ({ arn, states }) =>

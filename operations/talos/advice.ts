@@ -3,7 +3,7 @@
  * until its image is pulled, so a wrong mirror, CA or egress rule shows only in the kernel log. The commands use the
  * node as its own endpoint, because the other nodes may be in maintenance mode.
  */
-export function adviseOnEtcd(address: string): string {
+export function buildEtcdDebugAdvice(address: string): string {
   const talosctl = `talosctl -e ${address} -n ${address}`;
   return `read ${talosctl} dmesg for a failed image pull, and ${talosctl} logs etcd`;
 }

@@ -1,4 +1,4 @@
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 
 const BATCH_BYTES = 256 * 1024;
 const STALL_SECONDS = 60;
@@ -8,16 +8,19 @@ const STALL_SECONDS = 60;
  * has a cost for each chunk. If a batch takes a minute, `cancel` is called, which must cause the source to fail. That
  * limit leaves a Lambda function enough time to try another node.
  */
-export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint8Array }>, cancel: () => void): Bytes {
+export async function* batchStreamMessages(
+  source: AsyncIterable<{ readonly bytes: Uint8Array }>,
+  cancel: () => void,
+): ByteStream {
   let isStalled = false;
-  const watch = (): NodeJS.Timeout =>
+  const startStallTimer = (): NodeJS.Timeout =>
     setTimeout(() => {
       isStalled = true;
       cancel();
     }, STALL_SECONDS * 1000);
   const batch: Uint8Array[] = [];
   let size = 0;
-  let timer = watch();
+  let timer = startStallTimer();
   try {
     for await (const { bytes } of source) {
       batch.push(bytes);
@@ -26,7 +29,7 @@ export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint
       clearTimeout(timer);
       yield Buffer.concat(batch.splice(0));
       size = 0;
-      timer = watch();
+      timer = startStallTimer();
     }
   } catch (error) {
     // The bytes that have arrived are passed on before the error, because an archive can be complete although its gRPC

@@ -10,17 +10,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { checkServerIdentity, createSecureContext, type SecureContextOptions } from "node:tls";
 import { Client, compressionAlgorithms, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { parse } from "yaml";
-import type { Bytes } from "../../pki/age-stream";
+import type { ByteStream } from "../../pki/age-stream";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { HostAndPort } from "../reach";
-import { joinMessages } from "./batches";
+import { batchStreamMessages } from "./batches";
 import {
   type EtcdMember,
   type EtcdMemberStatus,
-  type MachineCalls,
-  type Mount,
-  machineMethod,
-  type ServiceInfo,
+  type FileSystemMount,
+  getTalosGrpcMethod,
+  type TalosMethodTypes,
+  type TalosServiceInfo,
 } from "./machine-service";
 
 export const TALOS_PORT = 50000;
@@ -49,7 +49,7 @@ const DEFRAGMENT_SECONDS = 300;
  */
 const SNAPSHOT_SECONDS = 800;
 /** The deadline for uploads and downloads that may go through the bastion, whose tunnel carries about 1 MB a second. */
-const UPLOAD_SECONDS = 3 * 3600;
+const TUNNEL_TRANSFER_SECONDS = 3 * 3600;
 
 type Verification = Parameters<typeof credentials.createFromSecureContext>[1];
 
@@ -99,12 +99,12 @@ export class TalosClient {
   static configured(
     server: HostAndPort,
     address: string,
-    authority: string,
+    caCertificate: string,
     { crt, key }: CertificateAndKey,
   ): TalosClient {
     return new TalosClient(
       server,
-      { ca: authority, cert: crt, key },
+      { ca: caCertificate, cert: crt, key },
       { checkServerIdentity: (_, certificate) => checkServerIdentity(address, certificate) },
     );
   }
@@ -130,31 +130,31 @@ export class TalosClient {
   }
 
   /** Streams a snapshot of etcd, with a deadline that fits into the run time of a Lambda function. */
-  etcdSnapshot(): Bytes {
+  etcdSnapshot(): ByteStream {
     return this.#download("EtcdSnapshot", {}, SNAPSHOT_SECONDS);
   }
 
   /** Streams a snapshot of etcd like `etcdSnapshot`, but with a deadline that is long enough for a tunnel. */
-  downloadSnapshot(): Bytes {
-    return this.#download("EtcdSnapshot", {}, UPLOAD_SECONDS);
+  downloadSnapshot(): ByteStream {
+    return this.#download("EtcdSnapshot", {}, TUNNEL_TRANSFER_SECONDS);
   }
 
   /** Streams a file from the node. After a read error, Talos ends the stream early without reporting the error. */
-  readFile(path: string): Bytes {
-    return this.#download("Read", { path }, UPLOAD_SECONDS);
+  readFile(path: string): ByteStream {
+    return this.#download("Read", { path }, TUNNEL_TRANSFER_SECONDS);
   }
 
   /** Streams a folder of the node as a .tar.gz archive. */
-  copy(rootPath: string): Bytes {
-    return this.#download("Copy", { rootPath }, UPLOAD_SECONDS);
+  copy(rootPath: string): ByteStream {
+    return this.#download("Copy", { rootPath }, TUNNEL_TRANSFER_SECONDS);
   }
 
-  async *#download(name: "Copy" | "EtcdSnapshot" | "Read", request: object, seconds: number): Bytes {
-    const { path, serialize, deserialize } = machineMethod(name);
+  async *#download(name: "Copy" | "EtcdSnapshot" | "Read", request: object, seconds: number): ByteStream {
+    const { path, serialize, deserialize } = getTalosGrpcMethod(name);
     const deadline = Date.now() + seconds * 1000;
     const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request, { deadline });
     try {
-      yield* joinMessages(call, () => call.cancel());
+      yield* batchStreamMessages(call, () => call.cancel());
     } finally {
       // Canceling the call emits an error event, which is ignored because nothing reads the stream any more.
       call.on("error", () => {}).cancel();
@@ -162,10 +162,10 @@ export class TalosClient {
   }
 
   /** Uploads an etcd snapshot for a later `bootstrap` call. Talos keeps the snapshot only if all of it arrives. */
-  async uploadSnapshot(snapshot: Bytes, { gzip } = { gzip: false }): Promise<void> {
+  async uploadSnapshot(snapshot: ByteStream, { gzip } = { gzip: false }): Promise<void> {
     const client = this.#connect(gzip ? compressionAlgorithms.gzip : compressionAlgorithms.identity);
-    const { path, serialize, deserialize } = machineMethod("EtcdRecover");
-    const deadline = Date.now() + UPLOAD_SECONDS * 1000;
+    const { path, serialize, deserialize } = getTalosGrpcMethod("EtcdRecover");
+    const deadline = Date.now() + TUNNEL_TRANSFER_SECONDS * 1000;
     await new Promise<void>((resolve, reject) => {
       const message = (bytes: Uint8Array) => serialize({ bytes });
       const call = client.makeClientStreamRequest(path, message, deserialize, { deadline }, (error) => {
@@ -193,10 +193,10 @@ export class TalosClient {
 
   /** Returns the `spec` of every Talos resource of a type, in the order of the resources' IDs. */
   async listResources(namespace: string, type: string): Promise<readonly unknown[]> {
-    const { path, serialize, deserialize } = machineMethod("List");
+    const { path, serialize, deserialize } = getTalosGrpcMethod("List");
     const deadline = Date.now() + QUERY_SECONDS * 1000;
     const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, { namespace, type }, { deadline });
-    const messages: readonly MachineCalls["List"][1][] = await call.toArray();
+    const messages: readonly TalosMethodTypes["List"][1][] = await call.toArray();
     return messages.map(({ resource }) => parse(resource.spec.yamlSpec));
   }
 
@@ -217,7 +217,7 @@ export class TalosClient {
     await this.#call("Restart", { namespace: "system", id: "apid" }, CHANGE_SECONDS);
   }
 
-  async services(): Promise<readonly ServiceInfo[]> {
+  async services(): Promise<readonly TalosServiceInfo[]> {
     const { messages } = await this.#call("ServiceList", {}, QUERY_SECONDS);
     return messages.flatMap(({ services }) => services);
   }
@@ -234,7 +234,7 @@ export class TalosClient {
       .flatMap(({ podId, uid }) => (uid === "" ? [] : { name: podId, uid }));
   }
 
-  async mounts(): Promise<readonly Mount[]> {
+  async mounts(): Promise<readonly FileSystemMount[]> {
     const { messages } = await this.#call("Mounts", {}, QUERY_SECONDS);
     return messages.flatMap(({ stats }) => stats);
   }
@@ -259,7 +259,7 @@ export class TalosClient {
     try {
       await this.#call("EtcdRemoveMemberByID", { memberId }, CHANGE_SECONDS);
     } catch (error) {
-      if (codeOf(error) !== status.NOT_FOUND) throw error;
+      if (getGrpcStatusCode(error) !== status.NOT_FOUND) throw error;
     }
   }
 
@@ -287,12 +287,12 @@ export class TalosClient {
     this.#client.close();
   }
 
-  async #call<Name extends keyof MachineCalls>(
+  async #call<Name extends keyof TalosMethodTypes>(
     name: Name,
-    request: MachineCalls[Name][0],
+    request: TalosMethodTypes[Name][0],
     seconds: number,
-  ): Promise<MachineCalls[Name][1]> {
-    const { path, serialize, deserialize } = machineMethod(name);
+  ): Promise<TalosMethodTypes[Name][1]> {
+    const { path, serialize, deserialize } = getTalosGrpcMethod(name);
     const deadline = Date.now() + seconds * 1000;
     return await new Promise((resolve, reject) => {
       this.#client.makeUnaryRequest(
@@ -313,7 +313,7 @@ export class TalosClient {
 }
 
 /** Returns the gRPC status code of a failed Talos call, or undefined if the error has no code. */
-export function codeOf(error: unknown): status | undefined {
+export function getGrpcStatusCode(error: unknown): status | undefined {
   return error instanceof Error && "code" in error ? (error as ServiceError).code : undefined;
 }
 
@@ -321,7 +321,7 @@ export function codeOf(error: unknown): status | undefined {
  * Returns one line that explains why a Talos call failed, with Talos' message or the connection error. Talos may quote
  * a machine configuration, so anything that looks like a key or a token is redacted.
  */
-export function reasonOf(error: unknown): string {
+export function describeTalosError(error: unknown): string {
   const text = error instanceof Error && "details" in error ? (error as ServiceError).details : String(error);
   return text
     .replaceAll(/[A-Za-z0-9+/_=-]{24,}|[0-9a-z]{6}\.[0-9a-z]{16}/g, "...")

@@ -15,7 +15,7 @@ export interface EtcdAlarm {
   readonly memberId?: string;
 }
 
-interface Reporter {
+interface NodeWithEtcdStatus {
   readonly etcd?: EtcdMemberStatus | undefined;
 }
 
@@ -23,7 +23,7 @@ interface Reporter {
  * Returns the distinct alarms that the nodes' etcd members report. etcd lists alarms among the errors of its status, in
  * the text format of Protocol Buffers, whose spacing varies.
  */
-export function listEtcdAlarms(nodes: readonly Reporter[]): readonly EtcdAlarm[] {
+export function listEtcdAlarms(nodes: readonly NodeWithEtcdStatus[]): readonly EtcdAlarm[] {
   const alarms = new Map<string, EtcdAlarm>();
   for (const error of nodes.flatMap(({ etcd }) => etcd?.errors ?? [])) {
     const type = /alarm:\s*(\w+)/.exec(error)?.[1];
@@ -33,12 +33,12 @@ export function listEtcdAlarms(nodes: readonly Reporter[]): readonly EtcdAlarm[]
   return [...alarms.values()];
 }
 
-export function hasEtcdAlarm(nodes: readonly Reporter[]): boolean {
+export function hasEtcdAlarm(nodes: readonly NodeWithEtcdStatus[]): boolean {
   return listEtcdAlarms(nodes).length > 0;
 }
 
 /** Returns the IDs of the etcd members that have a CORRUPT alarm, because their data differs from the majority's. */
-export function listCorruptMembers(nodes: readonly Reporter[]): readonly string[] {
+export function listCorruptMembers(nodes: readonly NodeWithEtcdStatus[]): readonly string[] {
   return listEtcdAlarms(nodes).flatMap(({ type, memberId }) => (type === "CORRUPT" ? (memberId ?? []) : []));
 }
 

@@ -1,4 +1,4 @@
-import type { Mount } from "./machine-service";
+import type { FileSystemMount } from "./machine-service";
 
 /**
  * The mount points that can contain etcd's data, most specific first. Talos mounts its EPHEMERAL volume at /var, and
@@ -7,7 +7,7 @@ import type { Mount } from "./machine-service";
 const MOUNT_POINTS = ["/var/lib/etcd", "/var"];
 
 /** Returns the used percentage of the file system that contains etcd's data, or undefined if it isn't mounted yet. */
-export function measureEtcdVolume(mounts: readonly Mount[]): number | undefined {
+export function computeEtcdDiskUsedPercent(mounts: readonly FileSystemMount[]): number | undefined {
   // The last mount of each path is used, because a later mount hides an earlier one at the same path.
   const [mount] = MOUNT_POINTS.flatMap((path) => mounts.findLast(({ mountedOn }) => mountedOn === path) ?? []);
   const size = Number(mount?.size ?? 0);

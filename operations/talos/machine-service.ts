@@ -202,17 +202,17 @@ export interface EtcdMemberStatus {
  * Returns whether etcd has the NOSPACE alarm, which means that a member has reached its quota. etcd then rejects writes
  * until the alarm is disarmed.
  */
-export function isFull(etcd: EtcdMemberStatus | undefined): boolean {
+export function hasNoSpaceAlarm(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd?.errors.some((error) => error.includes("NOSPACE")) === true;
 }
 
 /** Returns whether an etcd member votes and knows a leader, which means that its data is the cluster's data. */
-export function hasLeader(etcd: EtcdMemberStatus | undefined): boolean {
+export function isVoterWithLeader(etcd: EtcdMemberStatus | undefined): boolean {
   return etcd !== undefined && !etcd.isLearner && etcd.leader !== "0";
 }
 
 /** A mounted file system of a Talos node. */
-export interface Mount {
+export interface FileSystemMount {
   readonly mountedOn: string;
   /** The size of the file system in bytes, as a decimal string. */
   readonly size: string;
@@ -220,7 +220,7 @@ export interface Mount {
 }
 
 /** The state of a Talos system service, such as etcd. */
-export interface ServiceInfo {
+export interface TalosServiceInfo {
   readonly id: string;
   /** The service's state, such as "Waiting", "Preparing", "Running" or "Finished". */
   readonly state: string;
@@ -232,13 +232,13 @@ export interface ServiceInfo {
  * a call that ended early, and "Failed" after Talos gave up pulling its image. The `cri` service must be running,
  * because a shutdown stops etcd too, but also stops `cri` before the volumes are unmounted.
  */
-export function isEtcdStopped(services: readonly ServiceInfo[]): boolean {
+export function isEtcdStopped(services: readonly TalosServiceInfo[]): boolean {
   const getState = (name: string): string => services.find(({ id }) => id === name)?.state ?? "";
   return ["Finished", "Failed"].includes(getState("etcd")) && getState("cri") === "Running";
 }
 
 /** The request and response types of each Talos gRPC method, by method name. */
-export interface MachineCalls {
+export interface TalosMethodTypes {
   readonly ApplyConfiguration: [{ readonly data: Uint8Array; readonly mode: number }, object];
   readonly Bootstrap: [{ readonly recoverEtcd: boolean }, object];
   readonly Containers: [
@@ -256,8 +256,8 @@ export interface MachineCalls {
     { readonly namespace: string; readonly type: string; readonly id: string },
     { readonly resource: { readonly spec: { readonly yamlSpec: string } } },
   ];
-  readonly Mounts: [object, { readonly messages: readonly { readonly stats: readonly Mount[] }[] }];
-  readonly List: [{ readonly namespace: string; readonly type: string }, MachineCalls["Get"][1]];
+  readonly Mounts: [object, { readonly messages: readonly { readonly stats: readonly FileSystemMount[] }[] }];
+  readonly List: [{ readonly namespace: string; readonly type: string }, TalosMethodTypes["Get"][1]];
   readonly Read: [{ readonly path: string }, { readonly bytes: Uint8Array }];
   readonly Restart: [{ readonly namespace: string; readonly id: string }, object];
   readonly ServiceRestart: [{ readonly id: string }, object];
@@ -272,11 +272,11 @@ export interface MachineCalls {
   ];
   readonly EtcdRemoveMemberByID: [{ readonly memberId: string }, object];
   readonly EtcdStatus: [object, { readonly messages: readonly { readonly memberStatus: EtcdMemberStatus | null }[] }];
-  readonly ServiceList: [object, { readonly messages: readonly { readonly services: readonly ServiceInfo[] }[] }];
+  readonly ServiceList: [object, { readonly messages: readonly { readonly services: readonly TalosServiceInfo[] }[] }];
 }
 
 /** The path of a Talos gRPC method, with the functions that encode its request and decode its response. */
-export interface MachineMethod<Request, Response> {
+export interface TalosGrpcMethod<Request, Response> {
   readonly path: string;
   readonly serialize: (request: Request) => Buffer;
   readonly deserialize: (bytes: Buffer) => Response;
@@ -286,21 +286,24 @@ const machine = parse(PROTO).root.lookup("machine") as Namespace;
 const { methods } = machine.lookupService("MachineService");
 
 /** Returns the protobuf types of the request and the response of a Talos gRPC method. */
-export function messageTypes(name: keyof MachineCalls): { readonly request: Type; readonly response: Type } {
+export function getProtobufMessageTypes(name: keyof TalosMethodTypes): {
+  readonly request: Type;
+  readonly response: Type;
+} {
   const { requestType, responseType } = methods[name] as Method;
   return { request: machine.lookupType(requestType), response: machine.lookupType(responseType) };
 }
 
 /** Returns the path, encoder and decoder that a gRPC client needs to call a Talos method. */
-export function machineMethod<Name extends keyof MachineCalls>(
+export function getTalosGrpcMethod<Name extends keyof TalosMethodTypes>(
   name: Name,
-): MachineMethod<MachineCalls[Name][0], MachineCalls[Name][1]> {
-  const { request, response } = messageTypes(name);
+): TalosGrpcMethod<TalosMethodTypes[Name][0], TalosMethodTypes[Name][1]> {
+  const { request, response } = getProtobufMessageTypes(name);
   const service = name === "Get" || name === "List" ? "cosi.resource.State" : "machine.MachineService";
   return {
     path: `/${service}/${name}`,
     serialize: (value) => Buffer.from(request.encode(request.fromObject(value)).finish()),
     deserialize: (bytes) =>
-      response.toObject(response.decode(bytes), { longs: String, defaults: true }) as MachineCalls[Name][1],
+      response.toObject(response.decode(bytes), { longs: String, defaults: true }) as TalosMethodTypes[Name][1],
   };
 }

@@ -11,7 +11,7 @@ import type { HostAndPort } from "../reach";
  * sends no data and doesn't verify the server. The caller inspects the certificate to decide whether and how to
  * connect.
  */
-export async function peerCertificate(
+export async function fetchServerCertificate(
   { host, port }: HostAndPort,
   milliseconds: number,
 ): Promise<X509Certificate | undefined> {
@@ -33,7 +33,7 @@ export async function peerCertificate(
  * Returns a certificate's fingerprint as Talos prints it, which is the SHA-256 digest of the public key and its
  * algorithm (SPKI), in base64.
  */
-export function fingerprintOf(certificate: X509Certificate): string {
+export function computeTalosFingerprint(certificate: X509Certificate): string {
   return createHash("sha256")
     .update(certificate.publicKey.export({ type: "spki", format: "der" }))
     .digest("base64");
@@ -44,7 +44,7 @@ export function fingerprintOf(certificate: X509Certificate): string {
  * a new certificate when its addresses change. Talos writes `"fingerprint": "..."` for each certificate, and repeats
  * the first one in `--cert-fingerprint '...'`.
  */
-export function lastFingerprint(console: string): string | undefined {
+export function findLastConsoleFingerprint(console: string): string | undefined {
   return [...console.matchAll(/"fingerprint":\s*"([A-Za-z0-9+/]{43}=)"|--cert-fingerprint '([A-Za-z0-9+/]{43}=)'/g)]
     .map(([, issued, shown]) => issued ?? shown)
     .at(-1);

@@ -1,34 +1,34 @@
 /** Runs the checks of the `verify` command on a live cluster, in a temporary namespace. */
 import { randomBytes } from "node:crypto";
-import { KUBE_BENCH } from "../../model/add-ons/kube-bench";
+import { KUBE_BENCH_ADD_ON } from "../../model/add-ons/kube-bench";
 import { planGateways } from "../../model/applications";
-import { VERIFY_PREFIX } from "../../model/kubernetes/namespace";
+import { VERIFY_NAMESPACE_PREFIX } from "../../model/kubernetes/namespace";
 import { chooseImageName } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
-import { clientCertificate } from "../../pki/client-certificate";
-import { authoritiesOf } from "../../pki/issuer";
-import { spellCommand } from "../../policy/spelling";
-import { AwsLookups } from "../access/aws-lookups";
-import { type Finding, inspect } from "../certificates/inspect";
-import type { Deployed } from "../deployed";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import { extractCaPublicData } from "../../pki/issuer";
+import { formatCliCommand } from "../../policy/spelling";
+import { ClusterAccessLookups } from "../access/aws-lookups";
+import { type InspectionFinding, inspectClusterCertificates } from "../certificates/inspect";
 import { ExpectedError } from "../expected-error";
-import { type KubernetesApi, remove } from "../kubernetes/api";
-import { messageOf } from "../step-error";
+import { deleteKubernetesObject, type KubernetesApiConnection } from "../kubernetes/api";
+import type { RunningEnvironment } from "../running-environment";
+import { formatErrorMessage } from "../step-error";
 import {
-  anonymous,
-  auditLines,
-  create,
-  defaultDeny,
-  encryptedSecrets,
-  type Outcome,
-  oldTls,
-  privilegedPods,
-  type Subject,
+  postKubernetesObject,
+  type VerifyCheckOutcome,
+  type VerifyContext,
+  verifyAnonymousRequestsRejected,
+  verifyAuditLogDelivery,
+  verifyDefaultDenyPolicy,
   verifyGateways,
+  verifyPrivilegedPodsRejected,
+  verifySecretsEncrypted,
+  verifyTls12Rejected,
 } from "./checks";
 
 /** The result of one `verify` check, as a row of the command's table. */
-export interface Row {
+export interface VerifyResultRow {
   /** The ID of the checklist item that the check belongs to, such as "K8S-01". */
   readonly id: string;
   readonly check: string;
@@ -36,7 +36,7 @@ export interface Row {
   readonly seen: string;
 }
 
-export interface VerifyArgs {
+export interface VerifyClusterOptions {
   readonly image?: string;
   readonly seconds: number;
   tell(text: string): void;
@@ -44,8 +44,8 @@ export interface VerifyArgs {
 }
 
 /** The access to a cluster that `verify` needs. `api` is undefined if no API server is ready. */
-export type VerifyAccess = Pick<Subject, "config" | "controlPlanes" | "talos"> & {
-  readonly api: KubernetesApi | undefined;
+export type VerifyClusterAccess = Pick<VerifyContext, "config" | "controlPlanes" | "talos"> & {
+  readonly api: KubernetesApiConnection | undefined;
 };
 
 /**
@@ -53,23 +53,23 @@ export type VerifyAccess = Pick<Subject, "config" | "controlPlanes" | "talos"> &
  * signal.
  */
 export async function verifyCluster(
-  { config, controlPlanes, talos, api }: VerifyAccess,
-  { image = chooseImageName(config, KUBE_BENCH.image), seconds, tell, cleanUpOnSignal }: VerifyArgs,
-): Promise<readonly Row[]> {
+  { config, controlPlanes, talos, api }: VerifyClusterAccess,
+  { image = chooseImageName(config, KUBE_BENCH_ADD_ON.image), seconds, tell, cleanUpOnSignal }: VerifyClusterOptions,
+): Promise<readonly VerifyResultRow[]> {
   if (api === undefined)
     throw new ExpectedError(
-      `the Kubernetes API does not answer; check it with ${spellCommand("status", config.environment)}`,
+      `the Kubernetes API does not answer; check it with ${formatCliCommand("status", config.environment)}`,
     );
-  const namespace = `${VERIFY_PREFIX}${randomBytes(4).toString("hex")}`;
+  const namespace = `${VERIFY_NAMESPACE_PREFIX}${randomBytes(4).toString("hex")}`;
   const cleanUp = () =>
-    remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>
+    deleteKubernetesObject(api, `/api/v1/namespaces/${namespace}`).catch(() =>
       tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),
     );
   cleanUpOnSignal(cleanUp);
   try {
     // The namespace gets no labels, so that the checks test the cluster's own defaults.
-    await create(api, "/api/v1/namespaces", { metadata: { name: namespace } });
-    const findings = inspect({
+    await postKubernetesObject(api, "/api/v1/namespaces", { metadata: { name: namespace } });
+    const findings = inspectClusterCertificates({
       ...talos,
       environment: config.environment,
       region: config.account.region,
@@ -77,51 +77,57 @@ export async function verifyCluster(
       controlPlaneCount: controlPlanes.length,
       isBalanced: true,
     });
-    return await rowsOf({ config, controlPlanes, talos, api, namespace, image, seconds }, findings);
+    return await runVerifyChecks({ config, controlPlanes, talos, api, namespace, image, seconds }, findings);
   } finally {
     await cleanUp();
   }
 }
 
-function rowsOf(subject: Subject, findings: Promise<readonly Finding[]>): Promise<readonly Row[]> {
-  const found = async (kind: Finding["about"], summary: (all: readonly Finding[]) => string): Promise<Outcome> => {
+function runVerifyChecks(
+  context: VerifyContext,
+  findings: Promise<readonly InspectionFinding[]>,
+): Promise<readonly VerifyResultRow[]> {
+  const summarizeInspection = async (
+    kind: InspectionFinding["about"],
+    summary: (all: readonly InspectionFinding[]) => string,
+  ): Promise<VerifyCheckOutcome> => {
     const all = (await findings).filter(({ about }) => about === kind);
     if (all.length === 0) throw new Error("no node could be asked");
     const problems = all.filter(({ isFine }) => !isFine).map(({ text }) => text);
     return [problems.length === 0, [...new Set(problems)].join("; ") || summary(all)];
   };
   return Promise.all([
-    row("K8S-01", "anonymous requests refused", anonymous(subject)),
-    row("K8S-04", "TLS 1.2 refused", oldTls(subject)),
-    row("K8S-06", "secrets encrypted in etcd", encryptedSecrets(subject)),
-    row("K8S-08", "privileged pods refused", privilegedPods(subject)),
-    row("INF-20", "default deny holds", defaultDeny(subject)),
-    row("MON-05", "audit lines arrive", auditLines(subject)),
-    ...(planGateways(subject.config).length === 0
+    toResultRow("K8S-01", "anonymous requests refused", verifyAnonymousRequestsRejected(context)),
+    toResultRow("K8S-04", "TLS 1.2 refused", verifyTls12Rejected(context)),
+    toResultRow("K8S-06", "secrets encrypted in etcd", verifySecretsEncrypted(context)),
+    toResultRow("K8S-08", "privileged pods refused", verifyPrivilegedPodsRejected(context)),
+    toResultRow("INF-20", "default deny holds", verifyDefaultDenyPolicy(context)),
+    toResultRow("MON-05", "audit lines arrive", verifyAuditLogDelivery(context)),
+    ...(planGateways(context.config).length === 0
       ? []
-      : [row("K8S-22", "gateways answer and log", verifyGateways(subject))]),
-    row(
+      : [toResultRow("K8S-22", "gateways answer and log", verifyGateways(context))]),
+    toResultRow(
       "CRT-07",
       `${WARNING_DAYS} days left, CAs a year`,
-      found("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
+      summarizeInspection("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
     ),
-    row(
+    toResultRow(
       "CRT-08",
       "issuers as pinned",
-      found("issuer", () => "of each node, and of the API"),
+      summarizeInspection("issuer", () => "of each node, and of the API"),
     ),
-    row(
+    toResultRow(
       "MON-06",
       "clocks and etcd healthy",
-      found("health", () => "clocks in sync, members vote"),
+      summarizeInspection("health", () => "clocks in sync, members vote"),
     ),
   ]);
 }
 
-function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row> {
+function toResultRow(id: string, check: string, outcome: Promise<VerifyCheckOutcome>): Promise<VerifyResultRow> {
   return outcome.then(
-    ([holds, seen]): Row => ({ id, check, result: holds ? "pass" : "FAIL", seen }),
-    (error: unknown): Row => ({ id, check, result: "unknown", seen: messageOf(error) }),
+    ([hasPassed, seen]): VerifyResultRow => ({ id, check, result: hasPassed ? "pass" : "FAIL", seen }),
+    (error: unknown): VerifyResultRow => ({ id, check, result: "unknown", seen: formatErrorMessage(error) }),
   );
 }
 
@@ -129,15 +135,15 @@ function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row>
  * Returns the access for `verify`, with a Talos client certificate that is signed locally with the secrets bundle. The
  * deploy role uses this, because it may read the bundle and so needs no Lambda function to sign.
  */
-export async function signWithBundle({
+export async function createVerifyAccessFromBundle({
   config,
   target,
   session,
   dependencies: { reach },
-}: Deployed): Promise<VerifyAccess> {
+}: RunningEnvironment): Promise<VerifyClusterAccess> {
   const api = await (await session()).readyKubernetes();
-  const bundle = await new AwsLookups(config).bundle();
-  const client = await clientCertificate({
+  const bundle = await new ClusterAccessLookups(config).bundle();
+  const client = await issueClientCertificateAndKey({
     authority: bundle.certs.os,
     commonName: "palisade-verify",
     organizations: ["os:operator"],
@@ -148,6 +154,6 @@ export async function signWithBundle({
     config,
     controlPlanes: target.controlPlanes,
     api,
-    talos: { reach, client, authorities: authoritiesOf(bundle) },
+    talos: { reach, client, authorities: extractCaPublicData(bundle) },
   };
 }

@@ -1,15 +1,15 @@
 /** Creates a PVC that gets its data from a kept EBS volume or from an EBS snapshot. */
 import { createHash, randomUUID } from "node:crypto";
-import { countGiB, EBS_DRIVER } from "../../model/kubernetes/volume-classes";
+import { EBS_CSI_DRIVER_NAME, toVolumeSizeGiB } from "../../model/kubernetes/volume-classes";
 import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
-import type { Cluster } from "../kubernetes/objects";
-import { type ClaimRestore, RESTORED } from "./choice";
-import { type Claim, locateClaims, type PersistentVolume } from "./claims";
+import type { KubernetesObjectClient } from "../kubernetes/objects";
+import { type PvcWithSource, RESTORED_NAME_PREFIX } from "./choice";
+import { getPvcsApiPath, type PersistentVolume, type PvcManifest } from "./pvcs";
 import type { VolumeSource } from "./sources";
 
-export const VOLUMES = "/api/v1/persistentvolumes";
+export const PERSISTENT_VOLUMES_API_PATH = "/api/v1/persistentvolumes";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
 
 /**
@@ -19,31 +19,33 @@ const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
  * annotations of another environment.
  * @param copy The ID of the source's copy, if the environment may not use the source itself.
  */
-export async function createClaim(
-  cluster: Cluster,
+export async function createPvcFromSource(
+  cluster: KubernetesObjectClient,
   environment: string,
-  { claim, source }: ClaimRestore,
+  { claim, source }: PvcWithSource,
   copy?: string,
 ): Promise<void> {
   const origin = `${environment}/${source.id}`;
   const id = copy ?? source.id;
   const isKeptVolume = id.startsWith("vol-");
-  const manifest = sizeClaim(claim.manifest, source, isKeptVolume);
+  const manifest = fitPvcSizeToSource(claim.manifest, source, isKeptVolume);
   const digest = createHash("sha256").update([environment, claim.title, id].join()).digest("hex");
-  const name = `${RESTORED}${digest.slice(0, 16)}`;
+  const name = `${RESTORED_NAME_PREFIX}${digest.slice(0, 16)}`;
   if (!isKeptVolume) {
-    await createSnapshot(cluster, name, id, manifest);
+    await createVolumeSnapshot(cluster, name, id, manifest);
     const dataSource = { apiGroup: SNAPSHOT_GROUP, kind: "VolumeSnapshot", name };
     return await cluster.restore(withSpec(manifest, { dataSource }), origin);
   }
-  const kept = (await cluster.list<PersistentVolume>(VOLUMES)).find(({ spec }) => spec.csi?.volumeHandle === id);
+  const kept = (await cluster.list<PersistentVolume>(PERSISTENT_VOLUMES_API_PATH)).find(
+    ({ spec }) => spec.csi?.volumeHandle === id,
+  );
   const volume =
     kept === undefined
-      ? await createVolume(cluster, name, { claim, source })
+      ? await createPersistentVolume(cluster, name, { claim, source })
       : await reserveVolume(cluster, kept, manifest);
   const { storageClassName = "" } = volume.spec;
   await cluster.restore(withSpec(manifest, { volumeName: volume.metadata.name, storageClassName }), origin);
-  const path = `${locateClaims(manifest.metadata.namespace)}/${manifest.metadata.name}`;
+  const path = `${getPvcsApiPath(manifest.metadata.namespace)}/${manifest.metadata.name}`;
   await waitFor(
     `${claim.title} to be bound`,
     2,
@@ -56,9 +58,13 @@ export async function createClaim(
  * Pulumi could not apply their manifest to a PVC with a different request. EBS rounds a request such as 500Mi up to
  * whole GiB. A volume that is created from a snapshot can be larger than its source, but a kept volume can't.
  */
-export function sizeClaim(manifest: Claim, { sizeGiB }: VolumeSource, isKeptVolume: boolean): Claim {
+export function fitPvcSizeToSource(
+  manifest: PvcManifest,
+  { sizeGiB }: VolumeSource,
+  isKeptVolume: boolean,
+): PvcManifest {
   const { resources } = manifest.spec;
-  const requested = countGiB(resources?.requests?.storage);
+  const requested = toVolumeSizeGiB(resources?.requests?.storage);
   if (requested === sizeGiB || (requested > sizeGiB && !isKeptVolume)) return manifest;
   return withSpec(manifest, { resources: { ...resources, requests: { storage: `${sizeGiB}Gi` } } });
 }
@@ -75,7 +81,7 @@ export function requireSnapshotAddOns({
   );
 }
 
-function withSpec(manifest: Claim, spec: Claim["spec"]): Claim {
+function withSpec(manifest: PvcManifest, spec: PvcManifest["spec"]): PvcManifest {
   return { ...manifest, spec: { ...manifest.spec, ...spec } };
 }
 
@@ -83,9 +89,13 @@ function withSpec(manifest: Claim, spec: Claim["spec"]): Claim {
  * Reserves an existing PersistentVolume for the PVC. The patch includes the resource version, so that it fails if the
  * volume has been bound in the meantime.
  */
-function reserveVolume(cluster: Cluster, { metadata }: PersistentVolume, claim: Claim): Promise<PersistentVolume> {
+function reserveVolume(
+  cluster: KubernetesObjectClient,
+  { metadata }: PersistentVolume,
+  claim: PvcManifest,
+): Promise<PersistentVolume> {
   const { namespace, name } = claim.metadata;
-  return cluster.send("PATCH", `${VOLUMES}/${metadata.name}`, {
+  return cluster.send("PATCH", `${PERSISTENT_VOLUMES_API_PATH}/${metadata.name}`, {
     metadata: { resourceVersion: metadata.resourceVersion },
     spec: { claimRef: { namespace, name, uid: null, resourceVersion: null } },
   });
@@ -94,10 +104,10 @@ function reserveVolume(cluster: Cluster, { metadata }: PersistentVolume, claim: 
 /**
  * Creates a PersistentVolume for an EBS volume that has none, such as a volume that is newer than a restored backup.
  */
-async function createVolume(
-  cluster: Cluster,
+async function createPersistentVolume(
+  cluster: KubernetesObjectClient,
   name: string,
-  { claim, source }: ClaimRestore,
+  { claim, source }: PvcWithSource,
 ): Promise<PersistentVolume> {
   const { metadata, spec } = claim.manifest;
   const { accessModes, storageClassName, volumeAttributesClassName, volumeMode } = spec;
@@ -106,7 +116,7 @@ async function createVolume(
   );
   const fsType = claim.fsType ?? storageClass?.parameters?.["csi.storage.k8s.io/fstype"] ?? "ext4";
   const matchExpressions = [{ key: "topology.kubernetes.io/zone", operator: "In", values: [source.zone] }];
-  return await cluster.send("POST", VOLUMES, {
+  return await cluster.send("POST", PERSISTENT_VOLUMES_API_PATH, {
     metadata: { name },
     spec: {
       accessModes,
@@ -116,7 +126,7 @@ async function createVolume(
       claimRef: { namespace: metadata.namespace, name: metadata.name },
       capacity: { storage: `${source.sizeGiB}Gi` },
       persistentVolumeReclaimPolicy: "Retain",
-      csi: { driver: EBS_DRIVER, volumeHandle: source.id, fsType },
+      csi: { driver: EBS_CSI_DRIVER_NAME, volumeHandle: source.id, fsType },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
     },
   });
@@ -125,21 +135,26 @@ async function createVolume(
 /**
  * Creates the VolumeSnapshot and VolumeSnapshotContent through which the EBS driver reads an EBS snapshot for the PVC.
  */
-async function createSnapshot(cluster: Cluster, name: string, snapshotHandle: string, claim: Claim): Promise<void> {
+async function createVolumeSnapshot(
+  cluster: KubernetesObjectClient,
+  name: string,
+  snapshotHandle: string,
+  claim: PvcManifest,
+): Promise<void> {
   const { namespace } = claim.metadata;
   const apiVersion = `${SNAPSHOT_GROUP}/v1`;
   const snapshots = `/apis/${apiVersion}/namespaces/${namespace}/volumesnapshots`;
   const contents = `/apis/${apiVersion}/volumesnapshotcontents`;
-  type Found = { readonly spec: { readonly source: { readonly volumeSnapshotContentName: string } } };
+  type VolumeSnapshotObject = { readonly spec: { readonly source: { readonly volumeSnapshotContentName: string } } };
   // Each VolumeSnapshot names a new VolumeSnapshotContent, because a content outlives its VolumeSnapshot and never
   // binds to another.
   const { spec } =
-    (await cluster.find<Found>(`${snapshots}/${name}`)) ??
-    (await cluster.send<Found>("POST", snapshots, {
+    (await cluster.find<VolumeSnapshotObject>(`${snapshots}/${name}`)) ??
+    (await cluster.send<VolumeSnapshotObject>("POST", snapshots, {
       apiVersion,
       kind: "VolumeSnapshot",
       metadata: { name },
-      spec: { source: { volumeSnapshotContentName: `${RESTORED}${randomUUID()}` } },
+      spec: { source: { volumeSnapshotContentName: `${RESTORED_NAME_PREFIX}${randomUUID()}` } },
     }));
   // `restoreSize` is set to the PVC's request, because the provisioner rejects a smaller request. The snapshot
   // controller fills it in only if it is missing, and would use EBS' whole GiB (updateSnapshotStatus in
@@ -153,7 +168,7 @@ async function createSnapshot(cluster: Cluster, name: string, snapshotHandle: st
     kind: "VolumeSnapshotContent",
     metadata: { name: content },
     spec: {
-      driver: EBS_DRIVER,
+      driver: EBS_CSI_DRIVER_NAME,
       deletionPolicy: "Retain",
       source: { snapshotHandle },
       volumeSnapshotRef: { namespace, name },

@@ -1,46 +1,46 @@
 /** Chooses the volume or snapshot from which a PVC is restored. */
-import { spellCommand } from "../../policy/spelling";
-import { ageOf } from "../backup/source";
+import { formatCliCommand } from "../../policy/spelling";
+import { formatBackupAge } from "../backup/source";
 import { ExpectedError } from "../expected-error";
-import type { SavedClaim } from "./claims";
+import type { SavedPvc } from "./pvcs";
 import type { VolumeSource } from "./sources";
 
 /** A PVC, and the volume or snapshot from which it is restored. */
-export interface ClaimRestore {
-  readonly claim: SavedClaim;
+export interface PvcWithSource {
+  readonly claim: SavedPvc;
   readonly source: VolumeSource;
 }
 
 /** A function that returns why an EBS volume can't be used for a restore, or undefined if it can. */
-export type CheckVolume = (volume: VolumeSource) => string | undefined;
+export type VolumeUsabilityCheck = (volume: VolumeSource) => string | undefined;
 
 /** Reports that a PVC has neither a usable volume nor a completed snapshot. */
-export class NoSourceError extends ExpectedError {}
+export class NoPvcSourceError extends ExpectedError {}
 
 /**
  * Reports that a PVC's volume is still attached. The volume has newer data than any snapshot, but can't be moved yet.
  */
-export class AttachedError extends ExpectedError {}
+export class VolumeStillAttachedError extends ExpectedError {}
 
 /** The name prefix of the PersistentVolumes and VolumeSnapshots that a restore creates. */
-export const RESTORED = "restored-";
+export const RESTORED_NAME_PREFIX = "restored-";
 
 /**
  * Chooses the source of a PVC: the one whose ID is `wanted`, or else the PVC's volume, or else its newest snapshot. If
  * the PVC's volume is known, only that volume's data is considered, and not the data of an earlier or later PVC with
  * the same name.
  */
-export function chooseSource(
+export function choosePvcSource(
   sources: readonly VolumeSource[],
-  claim: Pick<SavedClaim, "title" | "persistentVolume" | "volumeId">,
+  claim: Pick<SavedPvc, "title" | "persistentVolume" | "volumeId">,
   wanted: string | undefined,
-  checkVolume: CheckVolume = () => undefined,
+  checkVolume: VolumeUsabilityCheck = () => undefined,
 ): VolumeSource {
   const check = (source: VolumeSource): string | undefined => {
     if (!["available", "completed"].includes(source.state)) return `has the state ${source.state}`;
     return source.kind === "volume" ? checkVolume(source) : undefined;
   };
-  const listing = `${spellCommand("volumes")} lists them`;
+  const listing = `${formatCliCommand("volumes")} lists them`;
   if (wanted !== undefined) {
     const source = sources.find(({ id }) => id === wanted);
     const problem = source === undefined ? "was not found" : check(source);
@@ -50,18 +50,18 @@ export function chooseSource(
     throw new ExpectedError(`--source: ${wanted} ${problem}; ${fix} a snapshot (${listing})${elsewhere}`);
   }
   const { title } = claim;
-  const own = selectOwn(sources, claim);
+  const pvcSources = selectSourcesOfPvc(sources, claim);
   // An attached volume is an error, because falling back to a snapshot would silently lose what was written since.
-  const attached = own.find((one) => one.state === "in-use" && checkVolume(one) === undefined);
+  const attached = pvcSources.find((candidate) => candidate.state === "in-use" && checkVolume(candidate) === undefined);
   if (attached !== undefined) {
-    throw new AttachedError(
+    throw new VolumeStillAttachedError(
       `${title}: its volume ${attached.id} is still attached; stop the pod that uses it, or name a snapshot with --source`,
     );
   }
-  const usable = own.filter((source) => check(source) === undefined);
+  const usable = pvcSources.filter((source) => check(source) === undefined);
   const chosen = usable.find(({ kind }) => kind === "volume") ?? usable[0];
   if (chosen === undefined) {
-    throw new NoSourceError(
+    throw new NoPvcSourceError(
       `${title}: has no kept volume and no completed snapshot; check --from and --region (${listing})`,
     );
   }
@@ -76,21 +76,21 @@ export function chooseSource(
 }
 
 /** The sources that were chosen for several PVCs, and the errors of the PVCs that got none. */
-export interface Choices {
-  readonly restores: readonly ClaimRestore[];
+export interface PvcSourceChoices {
+  readonly restores: readonly PvcWithSource[];
   /** The messages from `describeChosenSource`, which tell the user what each PVC gets. */
   readonly situation: readonly string[];
-  readonly failures: readonly { readonly claim: SavedClaim; readonly error: ExpectedError }[];
+  readonly failures: readonly { readonly claim: SavedPvc; readonly error: ExpectedError }[];
 }
 
 /** Calls `choose` for each PVC, and collects the errors, so that the user learns about all of them at once. */
-export function chooseEach(
+export function chooseSourceForEachPvc(
   sources: readonly VolumeSource[],
-  claims: readonly SavedClaim[],
-  choose: (claim: SavedClaim) => VolumeSource,
-): Choices {
-  const restores: ClaimRestore[] = [];
-  const failures: Choices["failures"][number][] = [];
+  claims: readonly SavedPvc[],
+  choose: (claim: SavedPvc) => VolumeSource,
+): PvcSourceChoices {
+  const restores: PvcWithSource[] = [];
+  const failures: PvcSourceChoices["failures"][number][] = [];
   for (const claim of claims) {
     try {
       restores.push({ claim, source: choose(claim) });
@@ -99,19 +99,20 @@ export function chooseEach(
       failures.push({ claim, error });
     }
   }
-  const situation = restores.flatMap(({ claim, source }) => describeChoice(sources, claim.title, source));
+  const situation = restores.flatMap(({ claim, source }) => describeChosenSource(sources, claim.title, source));
   return { restores, situation, failures };
 }
 
 /** Returns the volumes and snapshots that belong to a PVC. */
-function selectOwn(
+function selectSourcesOfPvc(
   sources: readonly VolumeSource[],
-  { title, persistentVolume, volumeId }: Parameters<typeof chooseSource>[1],
+  { title, persistentVolume, volumeId }: Parameters<typeof choosePvcSource>[1],
 ): readonly VolumeSource[] {
   const volume = sources.find(({ id }) => id === volumeId);
   // The volume's tags take precedence. They name the PersistentVolume that the driver created, even if a restore has
   // since given the volume another PersistentVolume.
-  const tagged = volume?.persistentVolume ?? (persistentVolume?.startsWith(RESTORED) ? undefined : persistentVolume);
+  const tagged =
+    volume?.persistentVolume ?? (persistentVolume?.startsWith(RESTORED_NAME_PREFIX) ? undefined : persistentVolume);
   const hasMatchingTags = (source: VolumeSource): boolean =>
     source.pvc === title && (tagged === undefined || source.persistentVolume === tagged);
   return sources.filter((source) => source === volume || hasMatchingTags(source));
@@ -122,17 +123,19 @@ function selectOwn(
  * newer data. For a snapshot in a backup region, the age is that of the copy, which starts after the original is
  * complete.
  */
-export function describeChoice(
+export function describeChosenSource(
   sources: readonly VolumeSource[],
   title: string,
   chosen: VolumeSource,
 ): readonly string[] {
   const { id, kind, sizeGiB, created } = chosen;
-  const others = sources.filter((one) => one.kind === "volume" && one.pvc === title && one !== chosen);
+  const others = sources.filter(
+    (candidate) => candidate.kind === "volume" && candidate.pvc === title && candidate !== chosen,
+  );
   return [
     kind === "volume"
       ? `${title}: ${id} (${sizeGiB} GiB), with all its data`
-      : `${title}: ${id} (${sizeGiB} GiB), created ${ageOf({ taken: created })} ago`,
-    ...others.map((one) => `${title}: NOT its volume ${one.id}, which may have newer data, and is kept`),
+      : `${title}: ${id} (${sizeGiB} GiB), created ${formatBackupAge({ taken: created })} ago`,
+    ...others.map((candidate) => `${title}: NOT its volume ${candidate.id}, which may have newer data, and is kept`),
   ];
 }

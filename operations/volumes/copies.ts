@@ -6,18 +6,18 @@ import { EBS } from "@aws-sdk/client-ebs";
 import type { EC2, Snapshot, TagSpecification } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import type { StackConfig } from "../../config/schema/schema";
-import { keyAlias } from "../../model/arns";
-import { baseTags, clusterTags } from "../../model/names";
-import { nameOf, tagOf } from "../aws-call";
+import { getKmsKeyAlias } from "../../model/arns";
+import { getBaseTags, getClusterTags } from "../../model/names";
+import { getEc2Tag, getErrorName } from "../aws-call";
 import { createClient } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
-import { connectEc2, filterByTags, type VolumePlace, type VolumeSource } from "./sources";
+import { createVolumeEc2Client, toEc2TagFilters, type VolumeSource, type VolumeSourceLocation } from "./sources";
 
 type Report = (text: string) => void;
 
 /** A batch of EBS snapshots to create: either snapshots of volumes, or copies of snapshots. */
-interface Job {
+interface SnapshotJob {
   /** The plural noun for the snapshots in messages. */
   readonly noun: string;
   /** The key of the tag in which each snapshot records the ID of its origin. */
@@ -29,47 +29,47 @@ interface Job {
   start(origin: string): Promise<{ readonly SnapshotId?: string | undefined }>;
 }
 
-const COPY_OF = "palisade:copy-of";
-const COPY_KEY = "palisade:copy-key";
-const SNAPSHOT_OF = "palisade:snapshot-of";
-const MINUTES = 12 * 60;
-const REPORT_MILLISECONDS = 30_000;
+const COPY_OF_TAG = "palisade:copy-of";
+const COPY_KEY_TAG = "palisade:copy-key";
+const SNAPSHOT_OF_TAG = "palisade:snapshot-of";
+const TIMEOUT_MINUTES = 12 * 60;
+const REPORT_INTERVAL_MILLISECONDS = 30_000;
 /**
  * Matches the errors after which a request is retried later. EC2 copies 20 snapshots at a time into a region, and
  * limits the rate of requests and of snapshots of one volume.
  */
-const BUSY = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|SnapshotCreationPerVolumeRate)Exceeded$/;
+const BUSY_ERROR_NAMES = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|SnapshotCreationPerVolumeRate)Exceeded$/;
 
 /**
  * Copies all sources in parallel, and returns a map from each source's ID to the ID of its copy. Copies from an earlier
  * run are reused. If the source is a volume, a new snapshot must first prove that nothing was written since that copy.
  */
-export async function copySources(
+export async function copyVolumeSources(
   config: StackConfig,
   sources: readonly VolumeSource[],
-  place: VolumePlace,
+  location: VolumeSourceLocation,
   report: Report,
 ): Promise<ReadonlyMap<string, string>> {
   if (sources.length === 0) return new Map();
-  const { region = config.account.region, profile } = place;
+  const { region = config.account.region, profile } = location;
   const volumes = sources.filter(({ kind }) => kind === "volume").map(({ id }) => id);
-  const snapshotJob = describeSnapshotJob(config, region, profile);
+  const snapshotJob = createSnapshotJob(config, region, profile);
   const earlier = volumes.length === 0 ? [] : await snapshotJob.list();
-  const snapshots = new Map(await complete(volumes, snapshotJob, report));
+  const snapshots = new Map(await runJob(volumes, snapshotJob, report));
   const getSnapshot = (id: string): string => snapshots.get(id) ?? id;
-  const job = describeCopyJob(config, region, profile, await findKey(config, profile));
+  const job = createCopyJob(config, region, profile, await findVolumeKeyId(config, profile));
   for (const copy of await job.list()) {
-    if (copy.State !== "error") job.started.set(tagOf(copy, COPY_OF) ?? "", copy.SnapshotId ?? "");
+    if (copy.State !== "error") job.started.set(getEc2Tag(copy, COPY_OF_TAG) ?? "", copy.SnapshotId ?? "");
   }
   const ebs = createClient(EBS, { region, profile });
-  for (const one of earlier) {
-    const volume = tagOf(one, SNAPSHOT_OF) ?? "";
-    const id = one.SnapshotId ?? "";
+  for (const earlierSnapshot of earlier) {
+    const volume = getEc2Tag(earlierSnapshot, SNAPSHOT_OF_TAG) ?? "";
+    const id = earlierSnapshot.SnapshotId ?? "";
     const newest = snapshots.get(volume);
     if (newest === undefined || job.started.has(newest) || !job.started.has(id)) continue;
     if (await haveSameBlocks(ebs, id, newest)) snapshots.set(volume, id);
   }
-  const copies = await complete([...new Set(sources.map(({ id }) => getSnapshot(id)))], job, report);
+  const copies = await runJob([...new Set(sources.map(({ id }) => getSnapshot(id)))], job, report);
   return new Map(sources.map(({ id }) => [id, copies.get(getSnapshot(id)) ?? ""]));
 }
 
@@ -86,22 +86,23 @@ function haveSameBlocks(ebs: EBS, FirstSnapshotId: string, SecondSnapshotId: str
 }
 
 /** Returns the job that takes snapshots of volumes in their own region. */
-function describeSnapshotJob(config: StackConfig, region: string, profile: string | undefined): Job {
-  const client = connectEc2(region, profile);
+function createSnapshotJob(config: StackConfig, region: string, profile: string | undefined): SnapshotJob {
+  const client = createVolumeEc2Client(region, profile);
   return {
     noun: "snapshots",
-    tag: SNAPSHOT_OF,
+    tag: SNAPSHOT_OF_TAG,
     started: new Map(),
     advice: "try again",
-    list: () => listTagged(client, { "palisade:environment": config.environment, [SNAPSHOT_OF]: "vol-*" }),
-    start: (VolumeId) => client.createSnapshot({ VolumeId, ...specifyTags(config, { [SNAPSHOT_OF]: VolumeId }) }),
+    list: () => listTagged(client, { "palisade:environment": config.environment, [SNAPSHOT_OF_TAG]: "vol-*" }),
+    start: (VolumeId) =>
+      client.createSnapshot({ VolumeId, ...buildTagSpecifications(config, { [SNAPSHOT_OF_TAG]: VolumeId }) }),
   };
 }
 
 /** Returns the ID of the environment's KMS key for volumes. */
-async function findKey(config: StackConfig, profile: string | undefined): Promise<string> {
+async function findVolumeKeyId(config: StackConfig, profile: string | undefined): Promise<string> {
   const kms = createClient(KMS, { region: config.account.region, profile });
-  return (await kms.describeKey({ KeyId: keyAlias(config, "volumes") })).KeyMetadata?.KeyId ?? "";
+  return (await kms.describeKey({ KeyId: getKmsKeyAlias(config, "volumes") })).KeyMetadata?.KeyId ?? "";
 }
 
 /**
@@ -109,12 +110,17 @@ async function findKey(config: StackConfig, profile: string | undefined): Promis
  * no PVC, because its old data would otherwise look like the PVC's newest snapshot. They do name the key's ID, because
  * a copy outlives a destroyed environment, whose successor has the same key alias.
  */
-function describeCopyJob(config: StackConfig, SourceRegion: string, profile: string | undefined, key: string): Job {
-  const tags = { ...clusterTags(config), [COPY_KEY]: key };
-  const client = connectEc2(config.account.region, profile);
+function createCopyJob(
+  config: StackConfig,
+  SourceRegion: string,
+  profile: string | undefined,
+  key: string,
+): SnapshotJob {
+  const tags = { ...getClusterTags(config), [COPY_KEY_TAG]: key };
+  const client = createVolumeEc2Client(config.account.region, profile);
   return {
     noun: "copies",
-    tag: COPY_OF,
+    tag: COPY_OF_TAG,
     started: new Map(),
     advice: "check that your AWS identity may use the KMS keys of both environments",
     list: () => listTagged(client, tags),
@@ -123,8 +129,8 @@ function describeCopyJob(config: StackConfig, SourceRegion: string, profile: str
         SourceRegion,
         SourceSnapshotId,
         Encrypted: true,
-        KmsKeyId: keyAlias(config, "volumes"),
-        ...specifyTags(config, { ...tags, [COPY_OF]: SourceSnapshotId }),
+        KmsKeyId: getKmsKeyAlias(config, "volumes"),
+        ...buildTagSpecifications(config, { ...tags, [COPY_OF_TAG]: SourceSnapshotId }),
       }),
   };
 }
@@ -133,28 +139,32 @@ function describeCopyJob(config: StackConfig, SourceRegion: string, profile: str
  * Creates a snapshot of each origin, as many at a time as EC2 accepts, and waits for all. Returns a map from each
  * origin's ID to the ID of its snapshot.
  */
-async function complete(origins: readonly string[], job: Job, report: Report): Promise<ReadonlyMap<string, string>> {
+async function runJob(
+  origins: readonly string[],
+  job: SnapshotJob,
+  report: Report,
+): Promise<ReadonlyMap<string, string>> {
   if (origins.length === 0) return new Map();
   const { noun, started } = job;
   let last = { done: -1, time: 0 };
-  await waitFor(`the ${noun}`, MINUTES, async () => {
-    for (const origin of origins.filter((one) => !started.has(one))) {
+  await waitFor(`the ${noun}`, TIMEOUT_MINUTES, async () => {
+    for (const origin of origins.filter((item) => !started.has(item))) {
       const { SnapshotId } = await job.start(origin).catch(ignoreBusy);
       if (SnapshotId === undefined) break;
       started.set(origin, SnapshotId);
     }
     const byId = new Map((await job.list()).map((snapshot) => [snapshot.SnapshotId, snapshot]));
     const found = origins.map((origin) => byId.get(started.get(origin)));
-    const failures = found.flatMap((one) =>
-      one?.State === "error"
-        ? `${one.SnapshotId} of ${tagOf(one, job.tag)} (${one.StateMessage ?? "no reason given"})`
+    const failures = found.flatMap((item) =>
+      item?.State === "error"
+        ? `${item.SnapshotId} of ${getEc2Tag(item, job.tag)} (${item.StateMessage ?? "no reason given"})`
         : [],
     );
     if (failures.length > 0) throw new ExpectedError(`these ${noun} failed: ${failures.join(", ")}; ${job.advice}`);
-    const pending = found.filter((one) => one?.State !== "completed");
+    const pending = found.filter((item) => item?.State !== "completed");
     const done = origins.length - pending.length;
-    if (done !== last.done || Date.now() - last.time >= REPORT_MILLISECONDS) {
-      const slowest = Math.min(...pending.map((one) => Number.parseInt(one?.Progress || "0", 10)));
+    if (done !== last.done || Date.now() - last.time >= REPORT_INTERVAL_MILLISECONDS) {
+      const slowest = Math.min(...pending.map((item) => Number.parseInt(item?.Progress || "0", 10)));
       const detail = pending.length === 0 ? "" : `, and the slowest is at ${slowest}%`;
       report(`${done} of ${origins.length} ${noun} are complete${detail}`);
       last = { done, time: Date.now() };
@@ -166,18 +176,18 @@ async function complete(origins: readonly string[], job: Job, report: Report): P
 
 /** Turns an EC2 rate or concurrency limit into a result without a snapshot ID, and rethrows other errors. */
 function ignoreBusy(error: unknown): { readonly SnapshotId?: undefined } {
-  if (BUSY.test(nameOf((error as { readonly original?: unknown }).original))) return {};
+  if (BUSY_ERROR_NAMES.test(getErrorName((error as { readonly original?: unknown }).original))) return {};
   throw error;
 }
 
 async function listTagged(client: EC2, tags: Readonly<Record<string, string>>): Promise<readonly Snapshot[]> {
-  return (await client.describeSnapshots({ OwnerIds: ["self"], ...filterByTags(tags) })).Snapshots ?? [];
+  return (await client.describeSnapshots({ OwnerIds: ["self"], ...toEc2TagFilters(tags) })).Snapshots ?? [];
 }
 
-function specifyTags(
+function buildTagSpecifications(
   config: StackConfig,
   more: Readonly<Record<string, string>>,
 ): { TagSpecifications: TagSpecification[] } {
-  const Tags = Object.entries({ ...baseTags(config), ...more }).map(([Key, Value]) => ({ Key, Value }));
+  const Tags = Object.entries({ ...getBaseTags(config), ...more }).map(([Key, Value]) => ({ Key, Value }));
   return { TagSpecifications: [{ ResourceType: "snapshot", Tags }] };
 }

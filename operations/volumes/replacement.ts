@@ -3,16 +3,16 @@
  * controllers need not be stopped.
  */
 import { createHash } from "node:crypto";
-import { spellCommand } from "../../policy/spelling";
+import { formatCliCommand } from "../../policy/spelling";
 import { type ProcedureStep, waitFor } from "../incidents/procedure";
-import type { Cluster } from "../kubernetes/objects";
-import { VOLUMES } from "./binding";
-import { createGuard, deleteGuard, findGuardRecord } from "./claim-guard";
-import { locateClaims, type SavedClaim } from "./claims";
+import type { KubernetesObjectClient } from "../kubernetes/objects";
+import { PERSISTENT_VOLUMES_API_PATH } from "./binding";
+import { createEmptyPvcGuard, deleteEmptyPvcGuard, findPvcGuardResumeRecord } from "./pvc-guard";
+import { getPvcsApiPath, type SavedPvc } from "./pvcs";
 
 /** The record of a PVC's replacement. It outlives the PVC, so that an interrupted run can continue. */
-export interface Replacement {
-  readonly claim: SavedClaim;
+export interface PvcReplacement {
+  readonly claim: SavedPvc;
   /** The UID of the PVC that is replaced. */
   readonly uid: string;
   /** The ID of the volume or snapshot from which the new PVC is restored. */
@@ -28,22 +28,25 @@ interface Pod {
 }
 
 /** Returns the record of an interrupted replacement of this PVC, or undefined if there is none. */
-export function findReplacement(cluster: Cluster, title: string): Promise<Replacement | undefined> {
-  return findGuardRecord(cluster, nameGuard(title));
+export function findUnfinishedPvcReplacement(
+  cluster: KubernetesObjectClient,
+  title: string,
+): Promise<PvcReplacement | undefined> {
+  return findPvcGuardResumeRecord(cluster, toGuardName(title));
 }
 
 /** Returns the steps before and after the creation of the new PVC, and what the user should know about its pods. */
-export async function planReplacement(
-  cluster: Cluster,
-  replacement: Replacement,
+export async function planPvcReplacement(
+  cluster: KubernetesObjectClient,
+  replacement: PvcReplacement,
 ): Promise<{
   readonly situation: readonly string[];
   readonly before: readonly ProcedureStep[];
   readonly after: ProcedureStep;
 }> {
   const { title } = replacement.claim;
-  const name = nameGuard(title);
-  const message = `${title} is being restored; if that was interrupted, run ${spellCommand("restore-volume")} --replace again`;
+  const name = toGuardName(title);
+  const message = `${title} is being restored; if that was interrupted, run ${formatCliCommand("restore-volume")} --replace again`;
   const pods = await listPods(cluster, replacement.claim);
   return {
     situation: pods.map(({ metadata }) =>
@@ -54,37 +57,41 @@ export async function planReplacement(
     before: [
       {
         text: "Keep controllers from creating an empty PVC with this name",
-        run: () => createGuard(cluster, { name, claims: { only: [title] }, message, record: replacement }),
+        run: () => createEmptyPvcGuard(cluster, { name, claims: { only: [title] }, message, record: replacement }),
       },
-      { text: `Delete ${title} and its pods, and keep its volume`, run: () => deleteClaim(cluster, replacement) },
+      { text: `Delete ${title} and its pods, and keep its volume`, run: () => deletePvcAndPods(cluster, replacement) },
     ],
-    after: { text: "Remove the guard of the name", run: () => deleteGuard(cluster, name) },
+    after: { text: "Remove the guard of the name", run: () => deleteEmptyPvcGuard(cluster, name) },
   };
 }
 
-function nameGuard(title: string): string {
+function toGuardName(title: string): string {
   return `palisade-replace-${createHash("sha256").update(title).digest("hex").slice(0, 16)}`;
 }
 
 /** Lists the scheduled pods that use the PVC. Only a pod that has a node keeps a PVC from being deleted. */
-async function listPods(cluster: Cluster, { manifest: { metadata } }: SavedClaim): Promise<readonly Pod[]> {
+async function listPods(
+  cluster: KubernetesObjectClient,
+  { manifest: { metadata } }: SavedPvc,
+): Promise<readonly Pod[]> {
   const pods = await cluster.list<Pod>(`/api/v1/namespaces/${metadata.namespace}/pods`);
   return pods.filter(
-    ({ spec }) => spec.nodeName && spec.volumes?.some((one) => one.persistentVolumeClaim?.claimName === metadata.name),
+    ({ spec }) =>
+      spec.nodeName && spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name),
   );
 }
 
 /** Deletes the old PVC and its pods, after setting the reclaim policy of its PersistentVolume to Retain. */
-async function deleteClaim(cluster: Cluster, { claim, uid }: Replacement): Promise<void> {
+async function deletePvcAndPods(cluster: KubernetesObjectClient, { claim, uid }: PvcReplacement): Promise<void> {
   const { namespace, name } = claim.manifest.metadata;
-  const path = `${locateClaims(namespace)}/${name}`;
+  const path = `${getPvcsApiPath(namespace)}/${name}`;
   const findOld = async (): Promise<{ readonly spec: { readonly volumeName?: string } } | undefined> => {
     const live = await cluster.find<{ readonly metadata: { readonly uid: string }; readonly spec: object }>(path);
     return live?.metadata.uid === uid ? live : undefined;
   };
   const old = await findOld();
   if (old === undefined) return;
-  const volume = `${VOLUMES}/${old.spec.volumeName}`;
+  const volume = `${PERSISTENT_VOLUMES_API_PATH}/${old.spec.volumeName}`;
   if (old.spec.volumeName && (await cluster.find(volume)))
     await cluster.send("PATCH", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
   // The PVC is deleted before its pods, because the scheduler assigns no node to a new pod whose PVC is being deleted.

@@ -2,20 +2,20 @@
  * Plans the `restore-volume` command, which creates a PVC from a kept EBS volume or a snapshot. It deletes no volume.
  */
 import type { StackConfig } from "../../config/schema/schema";
-import { VOLUME_CLASS } from "../../model/kubernetes/volume-classes";
-import { spellCommand, spellDocs } from "../../policy/spelling";
-import type { Deployed } from "../deployed";
+import { STORAGE_CLASS_NAME } from "../../model/kubernetes/volume-classes";
+import { formatCliCommand, formatDocsPath } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
-import type { Procedure, ProcedureStep } from "../incidents/procedure";
-import { Cluster, RESTORED_FROM } from "../kubernetes/objects";
-import { createClaim, requireSnapshotAddOns, sizeClaim, VOLUMES } from "./binding";
-import { type CheckVolume, chooseSource, describeChoice } from "./choice";
-import { CLAIM_KIND, type Claim, describeClaim, locateClaims, type PersistentVolume, type SavedClaim } from "./claims";
-import { copySources } from "./copies";
-import { findReplacement, planReplacement } from "./replacement";
-import { findVolumeSource, listVolumeSources, type VolumePlace, type VolumeSource } from "./sources";
+import type { IncidentProcedure, ProcedureStep } from "../incidents/procedure";
+import { KubernetesObjectClient, RESTORED_FROM_ANNOTATION } from "../kubernetes/objects";
+import type { RunningEnvironment } from "../running-environment";
+import { createPvcFromSource, fitPvcSizeToSource, PERSISTENT_VOLUMES_API_PATH, requireSnapshotAddOns } from "./binding";
+import { choosePvcSource, describeChosenSource, type VolumeUsabilityCheck } from "./choice";
+import { copyVolumeSources } from "./copies";
+import { getPvcsApiPath, type PersistentVolume, PVC_KIND, type PvcManifest, type SavedPvc, toSavedPvc } from "./pvcs";
+import { findUnfinishedPvcReplacement, planPvcReplacement } from "./replacement";
+import { findVolumeSource, listVolumeSources, type VolumeSource, type VolumeSourceLocation } from "./sources";
 
-export interface RestoreVolumeOptions extends VolumePlace {
+export interface RestoreVolumeOptions extends VolumeSourceLocation {
   readonly source?: string;
   /** The name of the new PVC, if it differs from the original's. */
   readonly as?: string;
@@ -24,12 +24,12 @@ export interface RestoreVolumeOptions extends VolumePlace {
   readonly block?: true;
 }
 
-interface LiveClaim extends Claim {
-  readonly metadata: Claim["metadata"] & { readonly uid: string; readonly deletionTimestamp?: string };
+interface LivePvc extends PvcManifest {
+  readonly metadata: PvcManifest["metadata"] & { readonly uid: string; readonly deletionTimestamp?: string };
   readonly status: { readonly phase: string };
 }
 
-const RUNBOOK = spellDocs("docs/guides/backups.md#restore-a-pvc");
+const RUNBOOK = formatDocsPath("docs/guides/backups.md#restore-a-pvc");
 
 /**
  * Plans the steps that restore one PVC.
@@ -38,26 +38,26 @@ const RUNBOOK = spellDocs("docs/guides/backups.md#restore-a-pvc");
  * @param saved The same PVC as an etcd backup has it.
  */
 export async function planVolumeRestore(
-  deployed: Deployed,
+  deployed: RunningEnvironment,
   pvc: string,
   options: RestoreVolumeOptions,
-  saved?: SavedClaim,
-): Promise<Procedure> {
+  saved?: SavedPvc,
+): Promise<IncidentProcedure> {
   const { config } = deployed;
   const { environment } = config;
-  const cluster = new Cluster(deployed);
+  const cluster = new KubernetesObjectClient(deployed);
   const [namespace = "", oldName = ""] = pvc.split("/");
   const name = options.as ?? oldName;
   const title = `${namespace}/${name}`;
 
-  const existing = await cluster.find<LiveClaim>(`${locateClaims(namespace)}/${name}`);
-  const unfinished = await findReplacement(cluster, title);
+  const existing = await cluster.find<LivePvc>(`${getPvcsApiPath(namespace)}/${name}`);
+  const unfinished = await findUnfinishedPvcReplacement(cluster, title);
   if (unfinished !== undefined && !options.replace) {
     throw new ExpectedError(`${title}: an earlier run has begun to replace it; add --replace to continue`);
   }
   if (existing !== undefined && !options.replace) return acceptRestored(environment, title, existing, options.source);
   if (unfinished !== undefined && existing !== undefined && existing.metadata.uid !== unfinished.uid) {
-    const { after } = await planReplacement(cluster, unfinished);
+    const { after } = await planPvcReplacement(cluster, unfinished);
     return {
       situation: [`An earlier run has restored ${title} from ${unfinished.source}.`],
       steps: [after],
@@ -65,10 +65,10 @@ export async function planVolumeRestore(
     };
   }
 
-  const volumes = await cluster.list<PersistentVolume>(VOLUMES);
+  const volumes = await cluster.list<PersistentVolume>(PERSISTENT_VOLUMES_API_PATH);
   const live =
     existing &&
-    describeClaim(
+    toSavedPvc(
       existing,
       volumes.find(({ metadata }) => metadata.name === existing.spec.volumeName),
     );
@@ -77,10 +77,10 @@ export async function planVolumeRestore(
 
   const { from = environment, region = config.account.region } = options;
   const listed = await listVolumeSources(config, options);
-  const unlisted = await findUnlisted(config, listed, wanted, options);
+  const unlisted = await findUntaggedSource(config, listed, wanted, options);
   const isForeign = from !== environment || region !== config.account.region || unlisted !== undefined;
-  const check = isForeign ? undefined : checkOwnVolume(volumes, title, existing !== undefined);
-  const source = chooseSource(unlisted ? [unlisted] : listed, { ...original, title: pvc }, wanted, check);
+  const check = isForeign ? undefined : createVolumeReuseCheck(volumes, title, existing !== undefined);
+  const source = choosePvcSource(unlisted ? [unlisted] : listed, { ...original, title: pvc }, wanted, check);
   if (isForeign && options.profile === undefined) {
     throw new ExpectedError(
       `--profile: is needed, because the deploy role may not copy ${source.id}; name an administrator's AWS profile`,
@@ -90,12 +90,17 @@ export async function planVolumeRestore(
   const isReused = source.kind === "volume" && !isForeign;
   if (!isReused) requireSnapshotAddOns(deployed.plan);
   const kept = isReused ? volumes.find(({ spec }) => spec.csi?.volumeHandle === source.id) : undefined;
-  const claim = completeClaim({ namespace, name }, original, kept, options);
+  const claim = buildPvcToCreate({ namespace, name }, original, kept, options);
   const uid = unfinished?.uid ?? existing?.metadata.uid;
-  const replacement = uid === undefined ? undefined : await planReplacement(cluster, { claim, uid, source: source.id });
+  const replacement =
+    uid === undefined ? undefined : await planPvcReplacement(cluster, { claim, uid, source: source.id });
   if (replacement === undefined) {
     // A dry run lets quotas and admission policies reject the PVC before anything is copied.
-    await cluster.send("POST", `${locateClaims(namespace)}?dryRun=All`, sizeClaim(claim.manifest, source, isReused));
+    await cluster.send(
+      "POST",
+      `${getPvcsApiPath(namespace)}?dryRun=All`,
+      fitPvcSizeToSource(claim.manifest, source, isReused),
+    );
   }
 
   let copy: string | undefined;
@@ -103,15 +108,15 @@ export async function planVolumeRestore(
     text: `Copy it with the key of ${environment} (can take hours)`,
     run: async () => {
       const report = (what: string): void => deployed.dependencies.log({ step: "look", what });
-      copy = (await copySources(config, [source], options, report)).get(source.id);
+      copy = (await copyVolumeSources(config, [source], options, report)).get(source.id);
     },
   };
   const createStep: ProcedureStep = {
     text: `Create the PVC ${title}`,
-    run: () => createClaim(cluster, environment, { claim, source }, copy),
+    run: () => createPvcFromSource(cluster, environment, { claim, source }, copy),
   };
-  const undo = `  ${spellCommand("restore-volume", environment, title, "--replace --source")} ${original?.volumeId}`;
-  const situation = describeChoice(listed, pvc, source).map((sentence) => `${sentence}.`);
+  const undo = `  ${formatCliCommand("restore-volume", environment, title, "--replace --source")} ${original?.volumeId}`;
+  const situation = describeChosenSource(listed, pvc, source).map((sentence) => `${sentence}.`);
   if (isForeign) situation.push(`It belongs to ${unlisted ? "another cluster" : from}, in ${region}.`);
   if (isForeign && source.pvc !== pvc) {
     situation.push(
@@ -140,15 +145,20 @@ export async function planVolumeRestore(
 }
 
 /** Returns a function that explains why one of the environment's own volumes can't be bound to the PVC `title`. */
-export function checkOwnVolume(volumes: readonly PersistentVolume[], title: string, claimExists = false): CheckVolume {
+export function createVolumeReuseCheck(
+  volumes: readonly PersistentVolume[],
+  title: string,
+  claimExists = false,
+): VolumeUsabilityCheck {
   return (volume) => {
     // A volume can't move to another PVC, because its tags, and those of its later snapshots, would name the wrong PVC.
     if (volume.pvc !== title) return `can only be restored as ${volume.pvc}`;
-    const { metadata, spec, status } = volumes.find((one) => one.spec.csi?.volumeHandle === volume.id) ?? {};
+    const { metadata, spec, status } =
+      volumes.find((candidate) => candidate.spec.csi?.volumeHandle === volume.id) ?? {};
     // A volume that is still bound to the deleted PVC of this name is usable, because Kubernetes releases it a moment
     // after the deletion.
-    const hasClaim = claimExists || `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` !== title;
-    if (status?.phase === "Bound" && hasClaim) return "is bound to a PVC";
+    const hasPvc = claimExists || `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` !== title;
+    if (status?.phase === "Bound" && hasPvc) return "is bound to a PVC";
     return metadata?.deletionTimestamp && "has a PersistentVolume that is being deleted";
   };
 }
@@ -157,10 +167,10 @@ export function checkOwnVolume(volumes: readonly PersistentVolume[], title: stri
 function acceptRestored(
   environment: string,
   title: string,
-  existing: LiveClaim,
+  existing: LivePvc,
   wanted: string | undefined,
-): Procedure {
-  const [restoredIn, id] = existing.metadata.annotations?.[RESTORED_FROM]?.split("/") ?? [];
+): IncidentProcedure {
+  const [restoredIn, id] = existing.metadata.annotations?.[RESTORED_FROM_ANNOTATION]?.split("/") ?? [];
   const hasOtherSource = wanted !== undefined && id !== wanted;
   if (restoredIn !== environment || hasOtherSource || existing.metadata.deletionTimestamp) {
     throw new ExpectedError(
@@ -175,21 +185,21 @@ function acceptRestored(
  * Returns the PVC to create. Its settings come from the options, the original PVC, or the kept PersistentVolume. A PVC
  * with another name gets none of the original's labels, because they would cause an operator to adopt it.
  */
-function completeClaim(
-  name: Claim["metadata"],
-  original: SavedClaim | undefined,
+function buildPvcToCreate(
+  name: PvcManifest["metadata"],
+  original: SavedPvc | undefined,
   kept: PersistentVolume | undefined,
   { as, storageClass, block }: RestoreVolumeOptions,
-): SavedClaim {
+): SavedPvc {
   const known = original?.manifest.spec ?? kept?.spec;
   const spec = {
     ...original?.manifest.spec,
     accessModes: known?.accessModes ?? ["ReadWriteOnce"],
-    storageClassName: storageClass ?? (known?.storageClassName || VOLUME_CLASS),
+    storageClassName: storageClass ?? (known?.storageClassName || STORAGE_CLASS_NAME),
     volumeMode: kept?.spec.volumeMode ?? (block ? "Block" : (known?.volumeMode ?? "Filesystem")),
   };
   const metadata = (as === undefined && original?.manifest.metadata) || name;
-  const manifest = { apiVersion: "v1", kind: CLAIM_KIND, metadata, spec };
+  const manifest = { apiVersion: "v1", kind: PVC_KIND, metadata, spec };
   return { ...original, storage: "ebs", title: `${name.namespace}/${name.name}`, manifest };
 }
 
@@ -197,12 +207,13 @@ function completeClaim(
  * Looks up a requested volume or snapshot that lacks the environment's tags. The lookup requires `--profile`, because
  * the deploy role could not copy such a source.
  */
-async function findUnlisted(
+async function findUntaggedSource(
   config: StackConfig,
   listed: readonly VolumeSource[],
   wanted: string | undefined,
-  place: VolumePlace,
+  location: VolumeSourceLocation,
 ): Promise<VolumeSource | undefined> {
-  if (wanted === undefined || place.profile === undefined || listed.some(({ id }) => id === wanted)) return undefined;
-  return await findVolumeSource(config, wanted, place);
+  if (wanted === undefined || location.profile === undefined || listed.some(({ id }) => id === wanted))
+    return undefined;
+  return await findVolumeSource(config, wanted, location);
 }

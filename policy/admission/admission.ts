@@ -3,19 +3,25 @@
  * ValidatingAdmissionPolicies and ResourceQuotas. Every object counts as new, as it would be after a disaster.
  * test/e2e/lab/admission.lab.ts compares the results with those of real API servers.
  */
-import { isKind, type KubernetesObject, part, podOf } from "../kubernetes/kubernetes-objects";
-import { baseline, restricted } from "../kubernetes/restricted-workloads";
-import { push } from "../stack/stack";
-import { isHidden } from "../stack/value";
-import { type Answers, describeServiceAccount, doubt, type Objection, type User } from "./answer";
-import { addDefaults, checkLimits } from "./limit-ranges";
-import { readLabels } from "./matching";
-import { type Consumer, checkQuotas } from "./quotas";
-import { isLasting, listDependents } from "./requests";
-import { Surroundings } from "./surroundings";
+import { findPodSpec, getObjectField, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { checkBaselinePodSecurity, checkRestrictedPodSecurity } from "../kubernetes/restricted-workloads";
+import { appendToMapList } from "../stack/stack";
+import { isUnknownOrSecret } from "../stack/value";
+import { AdmissionContext } from "./admission-context";
+import { applyLimitRangeDefaults, checkLimitRanges } from "./limit-ranges";
+import { createLabelLookup } from "./matching";
+import {
+  type AdmissionObjection,
+  type AdmissionUser,
+  markUndecided,
+  type ObjectionsByObject,
+  toServiceAccountUser,
+} from "./objection";
+import { checkResourceQuotas, type QuotaConsumer } from "./quotas";
+import { isLongLived, listDependentObjects } from "./requests";
 import type { AdmissionRequest } from "./validating-policies";
 
-const CONTROLLER = describeServiceAccount("kube-system", "replicaset-controller");
+const REPLICA_SET_CONTROLLER = toServiceAccountUser("kube-system", "replicaset-controller");
 
 /**
  * Returns the denials, warnings and undecided results that admission control would give for each new object, including
@@ -26,76 +32,81 @@ const CONTROLLER = describeServiceAccount("kube-system", "replicaset-controller"
  */
 export function evaluateAdmission(
   cluster: readonly KubernetesObject[],
-  subjects: readonly KubernetesObject[],
-  user: User,
-): Answers {
-  const surroundings = new Surroundings(cluster);
-  const answers = new Map(subjects.map((one): [KubernetesObject, Objection[]] => [one, []]));
-  const add = (origin: KubernetesObject, objection: Objection): void => {
+  newObjects: readonly KubernetesObject[],
+  user: AdmissionUser,
+): ObjectionsByObject {
+  const context = new AdmissionContext(cluster);
+  const objectionsByObject = new Map(newObjects.map((one): [KubernetesObject, AdmissionObjection[]] => [one, []]));
+  const addObjection = (origin: KubernetesObject, objection: AdmissionObjection): void => {
     // A workload and its pod often get the same objection. Messages are compared by their start, because the pod's
     // message may end with a reason why it is undecided.
-    const repeats = ({ source, message }: Objection): boolean =>
+    const isRepeated = ({ source, message }: AdmissionObjection): boolean =>
       source === objection.source && objection.message.startsWith(message);
-    const known = answers.get(origin);
-    if (known !== undefined && !known.some(repeats)) known.push(objection);
+    const recorded = objectionsByObject.get(origin);
+    if (recorded !== undefined && !recorded.some(isRepeated)) recorded.push(objection);
   };
 
-  const consumers = new Map<KubernetesObject["namespace"], Consumer[]>();
+  const consumers = new Map<KubernetesObject["namespace"], QuotaConsumer[]>();
   for (const origin of cluster) {
     if (origin.partial) {
       // Admission policies evaluate an object after the patch is applied, and most of that object is known only to the
       // cluster. So an objection to a patch is reported as undecided.
-      const objections = answers.has(origin) ? surroundings.policies.evaluate({ object: origin, origin, user }) : [];
+      const objections = objectionsByObject.has(origin)
+        ? context.policies.evaluate({ object: origin, origin, user })
+        : [];
       for (const one of objections.filter(({ action }) => action !== "undecided"))
-        add(origin, doubt(one, "it patches an existing object"));
+        addObjection(origin, markUndecided(one, "it patches an existing object"));
       continue;
     }
-    const dependents = listDependents(origin, surroundings.list("HorizontalPodAutoscaler", origin));
+    const dependents = listDependentObjects(origin, context.list("HorizontalPodAutoscaler", origin));
     const requests = [
-      { object: origin, count: Number(isLasting(origin)), isCertain: true, user },
-      ...dependents.map((one) => ({ ...one, user: CONTROLLER })),
+      { object: origin, count: Number(isLongLived(origin)), isCertain: true, user },
+      ...dependents.map((one) => ({ ...one, user: REPLICA_SET_CONTROLLER })),
     ];
     for (const request of requests) {
-      const object = addDefaults(request.object, surroundings.list("LimitRange", origin));
-      if (request.isCertain) push(consumers, origin.namespace, { object, count: request.count, origin });
-      if (!answers.has(origin)) continue;
-      const reason = request.isCertain ? surroundings.doubtObject(object, origin) : "its operator may change the pod";
-      for (const one of evaluateRequest(surroundings, { object, origin, user: request.user }))
-        add(origin, doubt(one, reason));
+      const object = applyLimitRangeDefaults(request.object, context.list("LimitRange", origin));
+      if (request.isCertain) appendToMapList(consumers, origin.namespace, { object, count: request.count, origin });
+      if (!objectionsByObject.has(origin)) continue;
+      const reason = request.isCertain ? context.doubtObject(object, origin) : "its operator may change the pod";
+      for (const one of evaluateRequest(context, { object, origin, user: request.user }))
+        addObjection(origin, markUndecided(one, reason));
     }
-    for (const one of findUnknownUsage(surroundings, origin)) add(origin, one);
+    for (const one of findUnknownUsage(context, origin)) addObjection(origin, one);
   }
   for (const inNamespace of consumers.values()) {
-    const quotas = inNamespace.slice(0, 1).flatMap(({ origin }) => surroundings.list("ResourceQuota", origin));
-    for (const [{ object, origin }, objection] of checkQuotas(inNamespace, quotas))
-      add(origin, doubt(objection, surroundings.doubtSettings("ResourceQuota", object)));
+    const quotas = inNamespace.slice(0, 1).flatMap(({ origin }) => context.list("ResourceQuota", origin));
+    for (const [{ object, origin }, objection] of checkResourceQuotas(inNamespace, quotas))
+      addObjection(origin, markUndecided(objection, context.doubtSettings("ResourceQuota", object)));
   }
-  return answers;
+  return objectionsByObject;
 }
 
 /** Evaluates one request against LimitRanges, Pod Security and ValidatingAdmissionPolicies. */
-function evaluateRequest(surroundings: Surroundings, request: AdmissionRequest): readonly Objection[] {
+function evaluateRequest(context: AdmissionContext, request: AdmissionRequest): readonly AdmissionObjection[] {
   const { object } = request;
-  const limits = checkLimits(object, surroundings.list("LimitRange", object));
-  const security = checkPodSecurity(object, surroundings.findNamespace(object));
+  const limits = checkLimitRanges(object, context.list("LimitRange", object));
+  const security = checkPodSecurity(object, context.findNamespace(object));
   return [
-    ...limits.map((one) => doubt(one, surroundings.doubtSettings("LimitRange", object))),
-    ...security.map((one) => doubt(one, surroundings.doubtSettings("Namespace", object))),
-    ...surroundings.policies.evaluate(request),
+    ...limits.map((objection) => markUndecided(objection, context.doubtSettings("LimitRange", object))),
+    ...security.map((objection) => markUndecided(objection, context.doubtSettings("Namespace", object))),
+    ...context.policies.evaluate(request),
   ];
 }
 
 /** Returns the objections of Pod Security admission to a Pod, at the level that its namespace enforces. */
-function checkPodSecurity(object: KubernetesObject, namespace: KubernetesObject | undefined): readonly Objection[] {
-  const pod = isKind(object, "/Pod") ? podOf(object) : undefined;
-  const level = namespace && readLabels(namespace)("pod-security.kubernetes.io/enforce");
+function checkPodSecurity(
+  object: KubernetesObject,
+  namespace: KubernetesObject | undefined,
+): readonly AdmissionObjection[] {
+  const pod = isKind(object, "/Pod") ? findPodSpec(object) : undefined;
+  const level = namespace && createLabelLookup(namespace)("pod-security.kubernetes.io/enforce");
   // Palisade's API servers exempt kube-system from Pod Security, and enforce "baseline" in a namespace without a label.
   if (pod === undefined || object.namespace === "kube-system" || level === "privileged") return [];
   const reason = typeof level === "string" ? undefined : "unless the namespace is privileged in the cluster";
-  return (level === "restricted" ? restricted(pod) : baseline(pod))
+  return (level === "restricted" ? checkRestrictedPodSecurity(pod) : checkBaselinePodSecurity(pod))
     .filter(({ outcome }) => outcome !== "pass")
     .map(({ outcome, message }) =>
-      doubt({ action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message }, reason),
+      markUndecided({ action: outcome === "fail" ? "deny" : "undecided", source: "PodSecurity", message }, reason),
     );
 }
 
@@ -103,10 +114,10 @@ function checkPodSecurity(object: KubernetesObject, namespace: KubernetesObject 
  * Returns an undecided objection if the namespace has a ResourceQuota, and a Service's type or a workload's number of
  * replicas is not known. Unknown amounts of CPU, memory and storage are not reported here.
  */
-function findUnknownUsage(surroundings: Surroundings, object: KubernetesObject): readonly Objection[] {
-  const { field, value } = part(object, "spec", isKind(object, "/Service") ? "type" : "replicas");
-  const matters = isKind(object, "/Service") || podOf(object) !== undefined;
-  return matters && isHidden(value) && surroundings.list("ResourceQuota", object).length > 0
+function findUnknownUsage(context: AdmissionContext, object: KubernetesObject): readonly AdmissionObjection[] {
+  const { field, value } = getObjectField(object, "spec", isKind(object, "/Service") ? "type" : "replicas");
+  const matters = isKind(object, "/Service") || findPodSpec(object) !== undefined;
+  return matters && isUnknownOrSecret(value) && context.list("ResourceQuota", object).length > 0
     ? [{ action: "undecided", source: "ResourceQuota", message: `${field} is not known` }]
     : [];
 }

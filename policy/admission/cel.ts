@@ -3,14 +3,14 @@
  * and `exists` ignore an error that can't change their result, so an expression is undecided only if the value matters.
  */
 import type { Environment, ParseResult } from "@marcbachmann/cel-js";
-import { cached } from "../stack/stack";
-import { isHidden, isObject, type Value } from "../stack/value";
+import { getOrCompute } from "../stack/stack";
+import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
 
 /** The variables that a CEL expression can read, such as `object` and `request`. */
-export type Scope = Readonly<Record<string, unknown>>;
+export type CelScope = Readonly<Record<string, unknown>>;
 
 /** The value of a CEL expression, or a clause for a message that explains why the expression has no value. */
-export type Evaluation = { readonly value: unknown } | { readonly obstacle: string };
+export type CelResult = { readonly value: unknown } | { readonly obstacle: string };
 
 class UnknownValueError extends Error {}
 
@@ -22,15 +22,15 @@ const ONLY_IN_RE2 = /\[:\w+:\]|\\[pP][{A-Z]|\\[zAQ]/;
  * for an unknown value into a longer string (helm-render.ts), and the offline preview gives some outputs a mock value
  * (cli/offline/declared-outputs.ts).
  */
-const INVENTED = /04da6b54-80e4-46f7-96ec-b56ff0331ba9|mock-\w+\.[\w.-]+\.invalid/;
+const PLACEHOLDER_VALUE = /04da6b54-80e4-46f7-96ec-b56ff0331ba9|mock-\w+\.[\w.-]+\.invalid/;
 
-const programs = new Map<string, ParseResult>();
+const parsedExpressions = new Map<string, ParseResult>();
 let environment: Environment | undefined;
 
 /** Evaluates a CEL expression. It doesn't throw: an error is returned as the `obstacle` of the result. */
-export function evaluateExpression(expression: string, scope: Scope): Evaluation {
+export function evaluateCelExpression(expression: string, scope: CelScope): CelResult {
   try {
-    return { value: run(expression, scope) };
+    return { value: runExpression(expression, scope) };
   } catch (error) {
     // The CEL library's error messages are not passed on, because they can quote a value, which may be a secret.
     const isCausedByValue = error instanceof UnknownValueError;
@@ -38,8 +38,8 @@ export function evaluateExpression(expression: string, scope: Scope): Evaluation
   }
 }
 
-function run(expression: string, scope: Scope): unknown {
-  return cached(programs, expression, () => {
+function runExpression(expression: string, scope: CelScope): unknown {
+  return getOrCompute(parsedExpressions, expression, () => {
     if (ONLY_IN_RE2.test(expression)) throw new Error("the regular expression needs RE2");
     environment ??= createEnvironment();
     return environment.parse(expression);
@@ -69,17 +69,17 @@ function createEnvironment(): Environment {
  * Adds an admission policy's `variables` to a CEL scope. As in the API server, each variable is evaluated when it is
  * first read.
  */
-export function addVariables(
-  scope: Scope,
+export function addCelVariables(
+  scope: CelScope,
   definitions: readonly (readonly [name: string, expression: string])[],
-): Scope {
+): CelScope {
   // cel-js reads a map's first entry to infer the map's type, so a dummy entry comes first, whose value needs no
   // evaluation.
   const variables = { "": null };
   const extended = { ...scope, variables };
   const values = new Map<string, unknown>();
   for (const [name, expression] of definitions) {
-    const get = (): unknown => cached(values, name, () => run(expression, extended));
+    const get = (): unknown => getOrCompute(values, name, () => runExpression(expression, extended));
     Object.defineProperty(variables, name, { enumerable: true, get });
   }
   return extended;
@@ -93,29 +93,29 @@ export function addVariables(
  * @param defaultedFields Fields that the cluster may give a default, and that therefore count as unknown where they are
  * absent.
  */
-export function convertToCel(value: Value, field: string, undecided: readonly string[] = []): unknown {
+export function convertToCel(value: ResourceValue, field: string, defaultedFields: readonly string[] = []): unknown {
   if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
   if (typeof value !== "object" || value === null) return value;
   const result: object = Array.isArray(value) ? [] : {};
-  const entries = Object.entries<Value>(value).filter(([, child]) => child !== null || !isObject(value));
+  const entries = Object.entries<ResourceValue>(value).filter(([, child]) => child !== null || !isObjectValue(value));
   // Known entries come first, because cel-js reads a map's first entry to infer the map's type.
   const knownFirst = entries.toSorted(([, one], [, other]) => Number(isUnknown(one)) - Number(isUnknown(other)));
   for (const [key, child] of knownFirst) {
     const path = `${field}.${key}`;
     const hasArbitraryKeys = /^(?:labels|annotations|data)$/.test(key);
-    const description = isUnknown(child)
+    const descriptor = isUnknown(child)
       ? { get: () => throwUnknown(`${path} is not known`) }
-      : { value: convertToCel(child, path, hasArbitraryKeys ? [] : undecided) };
-    Object.defineProperty(result, key, { enumerable: true, ...description });
+      : { value: convertToCel(child, path, hasArbitraryKeys ? [] : defaultedFields) };
+    Object.defineProperty(result, key, { enumerable: true, ...descriptor });
   }
-  const absentFields = isObject(value) ? undecided.filter((name) => !Object.hasOwn(result, name)) : [];
+  const absentFields = isObjectValue(value) ? defaultedFields.filter((name) => !Object.hasOwn(result, name)) : [];
   for (const key of absentFields)
     Object.defineProperty(result, key, { get: () => throwUnknown(`the cluster may give ${field}.${key} a default`) });
   return result;
 }
 
-function isUnknown(value: Value): boolean {
-  return isHidden(value) || (typeof value === "string" && INVENTED.test(value));
+function isUnknown(value: ResourceValue): boolean {
+  return isUnknownOrSecret(value) || (typeof value === "string" && PLACEHOLDER_VALUE.test(value));
 }
 
 function throwUnknown(reason: string): never {

@@ -3,118 +3,134 @@
  * namespace may have further objects in the cluster, so the sums are lower bounds. A denial is therefore certain, but
  * objects that fit here may still exceed the quota.
  */
-import { groupOf, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
-import { at, listItems } from "../stack/value";
-import type { Objection } from "./answer";
+import { getApiGroup, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { getAtPath, toArrayOrEmpty } from "../stack/value";
 import {
-  type Amounts,
-  exceeds,
-  findUnknownAmounts,
-  listContainers,
-  readAmounts,
-  readResources,
-  sumPod,
+  exceedsLimit,
+  explainUnknownAmounts,
+  listPodContainers,
+  type ResourceAmounts,
+  readRequestsAndLimits,
+  readResourceAmounts,
+  sumPodResources,
 } from "./limit-ranges";
+import type { AdmissionObjection } from "./objection";
 import { formatQuantity } from "./quantity";
-import { type Dependent, nameResource } from "./requests";
+import { type DependentObject, toPluralResourceName } from "./requests";
 
 const SOURCE = "ResourceQuota";
 /** Matches the resources whose number a ResourceQuota can also limit without the prefix "count/". */
-const COUNTED = /^(?:configmaps|persistentvolumeclaims|pods|replicationcontrollers|resourcequotas|secrets|services)$/;
+const COUNTED_WITHOUT_PREFIX =
+  /^(?:configmaps|persistentvolumeclaims|pods|replicationcontrollers|resourcequotas|secrets|services)$/;
 /**
  * Matches the names of CPU and memory quotas. Such a quota rejects every container that doesn't set that request or
  * limit.
  */
-const MUST_BE_STATED = /^(?:(requests|limits)\.)?(cpu|memory)$/;
+const COMPUTE_QUOTA_NAME = /^(?:(requests|limits)\.)?(cpu|memory)$/;
 
 /**
  * An object that counts against a ResourceQuota. The user wrote `origin`, and `object` is either that object or one
  * that a controller creates for it.
  */
-export interface Consumer extends Pick<Dependent, "object" | "count"> {
+export interface QuotaConsumer extends Pick<DependentObject, "object" | "count"> {
   readonly origin: KubernetesObject;
 }
 
-interface MeasuredConsumer extends Consumer {
+interface MeasuredConsumer extends QuotaConsumer {
   /** The amounts that one copy of the object counts against quotas. */
-  readonly usage: Amounts;
+  readonly usage: ResourceAmounts;
 }
 
-type Result = readonly [consumer: Consumer, objection: Objection];
+type QuotaDenial = readonly [consumer: QuotaConsumer, objection: AdmissionObjection];
 
 /** Returns a denial for each object of a namespace that its ResourceQuotas would reject. */
-export function checkQuotas(consumers: readonly Consumer[], quotas: readonly KubernetesObject[]): readonly Result[] {
+export function checkResourceQuotas(
+  consumers: readonly QuotaConsumer[],
+  quotas: readonly KubernetesObject[],
+): readonly QuotaDenial[] {
   // A ResourceQuota with scopes is skipped, because it counts only some pods.
   const bounds = quotas
-    .filter(({ body }) => listItems(at(body, "spec", "scopes")).length === 0 && !at(body, "spec", "scopeSelector"))
-    .flatMap(({ body }) => Object.entries(readAmounts(at(body, "spec", "hard"))));
+    .filter(
+      ({ body }) =>
+        toArrayOrEmpty(getAtPath(body, "spec", "scopes")).length === 0 && !getAtPath(body, "spec", "scopeSelector"),
+    )
+    .flatMap(({ body }) => Object.entries(readResourceAmounts(getAtPath(body, "spec", "hard"))));
   if (bounds.length === 0) return [];
-  const measured = consumers.map((consumer) => ({ ...consumer, usage: measure(consumer.object) }));
+  const measured = consumers.map((consumer) => ({ ...consumer, usage: measureUsage(consumer.object) }));
   return bounds.flatMap(([name, hard]) => checkHardLimit(measured, name, hard));
 }
 
 /** Returns the denials that one entry of a ResourceQuota's `spec.hard` causes. */
-function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, hard: number): readonly Result[] {
-  const deny = (consumer: Consumer, message: string): Result => [consumer, { action: "deny", source: SOURCE, message }];
-  const unstated = consumers.flatMap((one) =>
-    listUnstated(one.object, name).map((field) => deny(one, `${field} must be set, because the quota limits it`)),
+function checkHardLimit(consumers: readonly MeasuredConsumer[], name: string, hard: number): readonly QuotaDenial[] {
+  const deny = (consumer: QuotaConsumer, message: string): QuotaDenial => [
+    consumer,
+    { action: "deny", source: SOURCE, message },
+  ];
+  const unstated = consumers.flatMap((consumer) =>
+    listUnsetFields(consumer.object, name).map((field) =>
+      deny(consumer, `${field} must be set, because the quota limits it`),
+    ),
   );
-  const demands = consumers.flatMap((one) => {
-    const amount = one.usage[name] ?? 0;
-    return amount > 0 ? { ...one, lasting: amount * one.count, peak: amount * Math.max(one.count, 1) } : [];
+  const demands = consumers.flatMap((consumer) => {
+    const amount = consumer.usage[name] ?? 0;
+    return amount > 0
+      ? { ...consumer, lasting: amount * consumer.count, peak: amount * Math.max(consumer.count, 1) }
+      : [];
   });
   const describe = (amount: number): string =>
     `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}`;
-  const tooLarge = demands.filter(({ peak }) => exceeds(peak, hard));
-  const fittingAlone = demands.filter((one) => one.lasting > 0 && !exceeds(one.peak, hard));
+  const tooLarge = demands.filter(({ peak }) => exceedsLimit(peak, hard));
+  const fittingAlone = demands.filter((consumer) => consumer.lasting > 0 && !exceedsLimit(consumer.peak, hard));
   const total = fittingAlone.reduce((sum, { lasting }) => sum + lasting, 0);
   // If objects exceed the quota only together, the order of creation decides which is rejected, so each gets the
   // denial.
-  const tooLargeTogether = exceeds(total, hard) ? fittingAlone : [];
+  const tooLargeTogether = exceedsLimit(total, hard) ? fittingAlone : [];
   return [
     ...unstated,
-    ...tooLarge.map((one) => deny(one, `it needs ${describe(one.peak)}`)),
-    ...tooLargeTogether.map((one) => deny(one, `the namespace's objects together need ${describe(total)}`)),
+    ...tooLarge.map((consumer) => deny(consumer, `it needs ${describe(consumer.peak)}`)),
+    ...tooLargeTogether.map((consumer) => deny(consumer, `the namespace's objects together need ${describe(total)}`)),
   ];
 }
 
 /** Returns the paths of the container requests or limits that a quota requires and that a Pod doesn't set. */
-function listUnstated(object: KubernetesObject, quotaName: string): readonly string[] {
-  const [, kind = "requests", name] = MUST_BE_STATED.exec(quotaName) ?? [];
-  if (name === undefined || !isKind(object, "/Pod") || findUnknownAmounts(object) !== undefined) return [];
-  return listContainers(object)
-    .filter(({ value }) => at(value, "resources", kind, name) === undefined)
+function listUnsetFields(object: KubernetesObject, quotaName: string): readonly string[] {
+  const [, kind = "requests", name] = COMPUTE_QUOTA_NAME.exec(quotaName) ?? [];
+  if (name === undefined || !isKind(object, "/Pod") || explainUnknownAmounts(object) !== undefined) return [];
+  return listPodContainers(object)
+    .filter(({ value }) => getAtPath(value, "resources", kind, name) === undefined)
     .map(({ field }) => `${field}.resources.${kind}.${name}`);
 }
 
 /** Returns how much one object counts against quotas, keyed by the names in a ResourceQuota's `spec.hard`. */
-function measure(object: KubernetesObject): Amounts {
-  const group = groupOf(object);
-  const resource = nameResource(object);
+function measureUsage(object: KubernetesObject): ResourceAmounts {
+  const group = getApiGroup(object);
+  const resource = toPluralResourceName(object);
   const counts = {
     [`count/${resource}${group && `.${group}`}`]: 1,
-    ...(group === "" && COUNTED.test(resource) && { [resource]: 1 }),
+    ...(group === "" && COUNTED_WITHOUT_PREFIX.test(resource) && { [resource]: 1 }),
   };
   if (isKind(object, "/Service")) return { ...counts, ...measureService(object) };
-  if (isKind(object, "/PersistentVolumeClaim")) return { ...counts, ...measureClaim(object) };
-  if (!isKind(object, "/Pod") || findUnknownAmounts(object) !== undefined) return counts;
-  const { requests, limits } = sumPod(object);
-  const addPrefix = (prefix: string, amounts: Amounts): Amounts =>
+  if (isKind(object, "/PersistentVolumeClaim")) return { ...counts, ...measurePvc(object) };
+  if (!isKind(object, "/Pod") || explainUnknownAmounts(object) !== undefined) return counts;
+  const { requests, limits } = sumPodResources(object);
+  const addPrefix = (prefix: string, amounts: ResourceAmounts): ResourceAmounts =>
     Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [`${prefix}.${name}`, amount]));
   return { ...counts, ...requests, ...addPrefix("requests", requests), ...addPrefix("limits", limits) };
 }
 
-function measureService({ body }: KubernetesObject): Amounts {
-  const type = at(body, "spec", "type");
+function measureService({ body }: KubernetesObject): ResourceAmounts {
+  const type = getAtPath(body, "spec", "type");
   if (type !== "NodePort" && type !== "LoadBalancer") return {};
-  const isAllocated = at(body, "spec", "allocateLoadBalancerNodePorts") !== false;
-  const ports = listItems(at(body, "spec", "ports")).filter((port) => isAllocated || at(port, "nodePort"));
+  const isAllocated = getAtPath(body, "spec", "allocateLoadBalancerNodePorts") !== false;
+  const ports = toArrayOrEmpty(getAtPath(body, "spec", "ports")).filter(
+    (port) => isAllocated || getAtPath(port, "nodePort"),
+  );
   return { "services.nodeports": ports.length, "services.loadbalancers": Number(type === "LoadBalancer") };
 }
 
-function measureClaim({ body }: KubernetesObject): Amounts {
-  const storage = readResources(body["spec"]).requests["storage"] ?? 0;
-  const storageClass = at(body, "spec", "storageClassName");
+function measurePvc({ body }: KubernetesObject): ResourceAmounts {
+  const storage = readRequestsAndLimits(body["spec"]).requests["storage"] ?? 0;
+  const storageClass = getAtPath(body, "spec", "storageClassName");
   const prefix = `${String(storageClass)}.storageclass.storage.k8s.io/`;
   return {
     "requests.storage": storage,

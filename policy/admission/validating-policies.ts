@@ -1,20 +1,29 @@
 /** Evaluates ValidatingAdmissionPolicies as the API server does (k8s.io/apiserver, admission/plugin/policy/validating). */
-import { groupOf, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
-import { cached } from "../stack/stack";
-import { allOf, at, isObject, listItems, type Properties, UNKNOWN, type Value } from "../stack/value";
-import { doubt, type Objection, type User } from "./answer";
-import { addVariables, convertToCel, evaluateExpression, type Scope } from "./cel";
-import { type Labels, matchesObject, matchesSelector, readLabels } from "./matching";
-import { describeCreation, nameResource, spellName } from "./requests";
+import { getApiGroup, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { getOrCompute } from "../stack/stack";
+import {
+  areAllTrue,
+  getAtPath,
+  isObjectValue,
+  type ResourceProperties,
+  type ResourceValue,
+  toArrayOrEmpty,
+  UNKNOWN,
+} from "../stack/value";
+import { addCelVariables, type CelScope, convertToCel, evaluateCelExpression } from "./cel";
+import { createLabelLookup, type LabelLookup, matchesLabelSelector, matchesObjectCreation } from "./matching";
+import { type AdmissionObjection, type AdmissionUser, markUndecided } from "./objection";
+import { buildCreateRequestBody, toNameInCluster, toPluralResourceName } from "./requests";
 
-export const POLICY = "admissionregistration.k8s.io/ValidatingAdmissionPolicy";
+export const ADMISSION_POLICY_KIND = "admissionregistration.k8s.io/ValidatingAdmissionPolicy";
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
 /**
  * The fields that the API server or an admission plugin sets if they are absent. Palisade's admission policies don't
  * depend on them. A team's own policy may read an absent one, and its result is then undecided.
  */
-const DEFAULTED = `allocateLoadBalancerNodePorts backoffLimit clusterIP completionMode completions concurrencyPolicy
+const DEFAULTED_FIELDS =
+  `allocateLoadBalancerNodePorts backoffLimit clusterIP completionMode completions concurrencyPolicy
   defaultMode dnsPolicy enableServiceLinks externalTrafficPolicy failureThreshold group imagePullPolicy ingressClassName
   internalTrafficPolicy ipFamilyPolicy kind matches maxSurge maxUnavailable minReplicas nodePort parallelism periodSeconds
   podManagementPolicy policyTypes priority progressDeadlineSeconds protocol replicas restartPolicy revisionHistoryLimit
@@ -24,8 +33,8 @@ const DEFAULTED = `allocateLoadBalancerNodePorts backoffLimit clusterIP completi
 /** A ValidatingAdmissionPolicy together with one of its bindings. */
 interface BoundPolicy {
   readonly name: string;
-  readonly spec: Value | undefined;
-  readonly binding: Value | undefined;
+  readonly spec: ResourceValue | undefined;
+  readonly binding: ResourceValue | undefined;
   readonly action: "deny" | "warn";
   readonly isPalisades: boolean;
   /** The cluster's objects of the policy's `paramKind`, among which the binding selects the parameters. */
@@ -34,13 +43,13 @@ interface BoundPolicy {
 
 export interface AdmissionRequest {
   readonly object: KubernetesObject;
-  readonly user: User;
+  readonly user: AdmissionUser;
   /** The object that the user wrote. In messages, its string values are replaced by the paths of their fields. */
   readonly origin: KubernetesObject;
 }
 
 /** Evaluates requests against the ValidatingAdmissionPolicies of a cluster that have a binding with Deny or Warn. */
-export class ValidatingPolicies {
+export class ValidatingPolicyEvaluator {
   private readonly policies: readonly BoundPolicy[];
   private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
   private readonly converted = new Map<KubernetesObject, unknown>();
@@ -50,44 +59,47 @@ export class ValidatingPolicies {
    * cluster.
    */
   constructor(cluster: readonly KubernetesObject[]) {
-    const whole = cluster.filter(({ partial }) => !partial);
-    this.namespaces = new Map(whole.filter(isNamespace).map((one) => [one.name, one]));
+    const fullObjects = cluster.filter(({ partial }) => !partial);
+    this.namespaces = new Map(fullObjects.filter(isNamespace).map((one) => [one.name, one]));
     const definitions = new Map<unknown, KubernetesObject>(
-      whole.filter((one) => isKind(one, POLICY)).map((one) => [one.name, one]),
+      fullObjects.filter((one) => isKind(one, ADMISSION_POLICY_KIND)).map((one) => [one.name, one]),
     );
-    this.policies = whole
-      .filter((one) => isKind(one, `${POLICY}Binding`))
+    this.policies = fullObjects
+      .filter((one) => isKind(one, `${ADMISSION_POLICY_KIND}Binding`))
       .flatMap(({ body }): readonly BoundPolicy[] => {
-        const policy = definitions.get(at(body, "spec", "policyName"));
-        const actions = listItems(at(body, "spec", "validationActions"));
+        const policy = definitions.get(getAtPath(body, "spec", "policyName"));
+        const actions = toArrayOrEmpty(getAtPath(body, "spec", "validationActions"));
         if (policy === undefined || !(actions.includes("Deny") || actions.includes("Warn"))) return [];
-        const paramKind = at(policy.body, "spec", "paramKind", "kind");
+        const paramKind = getAtPath(policy.body, "spec", "paramKind", "kind");
         return [
           {
-            name: String(spellName(policy.name)),
-            spec: at(policy.body, "spec"),
-            binding: at(body, "spec"),
+            name: String(toNameInCluster(policy.name)),
+            spec: getAtPath(policy.body, "spec"),
+            binding: getAtPath(body, "spec"),
             action: actions.includes("Deny") ? "deny" : "warn",
-            isPalisades: isPalisades(policy),
-            candidates: paramKind === undefined ? [] : whole.filter(({ kind }) => kind === paramKind),
+            isPalisades: isManagedByPalisade(policy),
+            candidates: paramKind === undefined ? [] : fullObjects.filter(({ kind }) => kind === paramKind),
           },
         ];
       });
   }
 
-  evaluate(request: AdmissionRequest): readonly Objection[] {
+  evaluate(request: AdmissionRequest): readonly AdmissionObjection[] {
     const { object } = request;
     const labels = this.readNamespaceLabels(isNamespace(object) ? object.name : object.namespace);
-    const scopes = new Map<boolean, Scope>();
+    const scopes = new Map<boolean, CelScope>();
     return this.policies.flatMap((policy) => {
-      const matchesPolicy = matchesObject(at(policy.spec, "matchConstraints"), object, labels);
+      const matchesPolicy = matchesObjectCreation(getAtPath(policy.spec, "matchConstraints"), object, labels);
       if (matchesPolicy === false) return [];
-      const matches = allOf([matchesPolicy, matchesObject(at(policy.binding, "matchResources"), object, labels)]);
+      const matches = areAllTrue([
+        matchesPolicy,
+        matchesObjectCreation(getAtPath(policy.binding, "matchResources"), object, labels),
+      ]);
       if (matches === false) return [];
-      const scope = cached(scopes, policy.isPalisades, () => this.createScope(request, policy.isPalisades));
+      const scope = getOrCompute(scopes, policy.isPalisades, () => this.createScope(request, policy.isPalisades));
       const objections = this.evaluateWithParameters(policy, request, scope);
       return objections.map((one) =>
-        doubt(one, matches === UNKNOWN ? "it is not known whether the policy applies" : undefined),
+        markUndecided(one, matches === UNKNOWN ? "it is not known whether the policy applies" : undefined),
       );
     });
   }
@@ -96,33 +108,33 @@ export class ValidatingPolicies {
    * Returns a lookup for a namespace's labels. If the namespace exists only in the cluster, every label is unknown
    * except `kubernetes.io/metadata.name`.
    */
-  readNamespaceLabels(name: KubernetesObject["namespace"]): Labels | undefined {
+  readNamespaceLabels(name: KubernetesObject["namespace"]): LabelLookup | undefined {
     if (name === undefined) return undefined;
     const namespace = this.namespaces.get(name);
     return (key) => {
-      if (key === NAME_LABEL) return spellName(name);
-      return namespace ? readLabels(namespace)(key) : UNKNOWN;
+      if (key === NAME_LABEL) return toNameInCluster(name);
+      return namespace ? createLabelLookup(namespace)(key) : UNKNOWN;
     };
   }
 
-  private createScope({ object, user }: AdmissionRequest, isPalisadesPolicy: boolean): Scope {
-    const name = spellName(object.namespace ?? "");
-    const group = groupOf(object);
+  private createScope({ object, user }: AdmissionRequest, isPalisadesPolicy: boolean): CelScope {
+    const name = toNameInCluster(object.namespace ?? "");
+    const group = getApiGroup(object);
     const version = object.apiVersion.split("/").at(-1) ?? "";
-    const request: Properties = {
+    const request: ResourceProperties = {
       operation: "CREATE",
       kind: { group, version, kind: object.kind },
-      resource: { group, version, resource: nameResource(object) },
-      name: spellName(object.name),
+      resource: { group, version, resource: toPluralResourceName(object) },
+      name: toNameInCluster(object.name),
       namespace: name,
       // For a team's admission policy, the user who creates a pod or PVC from a template is unknown, because each kind
       // of workload has its own controller. Palisade's policies don't tell the controllers apart.
       userInfo: { ...user, ...(!isPalisadesPolicy && object.name === UNKNOWN && { username: UNKNOWN }) },
     };
     const namespace = this.namespaces.get(object.namespace);
-    const unknownNamespace: Properties = { metadata: { name, labels: UNKNOWN, annotations: UNKNOWN } };
+    const unknownNamespace: ResourceProperties = { metadata: { name, labels: UNKNOWN, annotations: UNKNOWN } };
     return {
-      object: convertToCel(describeCreation(object), "object", isPalisadesPolicy ? [] : DEFAULTED),
+      object: convertToCel(buildCreateRequestBody(object), "object", isPalisadesPolicy ? [] : DEFAULTED_FIELDS),
       oldObject: null,
       request: convertToCel(request, "request"),
       namespaceObject: namespace
@@ -132,39 +144,43 @@ export class ValidatingPolicies {
   }
 
   private convert(object: KubernetesObject): unknown {
-    return cached(this.converted, object, () => convertToCel(describeCreation(object), object.kind));
+    return getOrCompute(this.converted, object, () => convertToCel(buildCreateRequestBody(object), object.kind));
   }
 
-  private evaluateWithParameters(policy: BoundPolicy, request: AdmissionRequest, scope: Scope): readonly Objection[] {
-    const surroundings = this.namespaces.get(request.object.namespace);
-    const evaluate = (parameter?: KubernetesObject): readonly Objection[] =>
-      validate(policy, { ...scope, params: parameter ? this.convert(parameter) : null }, (message) =>
-        hideValues(message, request.origin, JSON.stringify([policy.spec, surroundings?.body, parameter?.body])),
+  private evaluateWithParameters(
+    policy: BoundPolicy,
+    request: AdmissionRequest,
+    scope: CelScope,
+  ): readonly AdmissionObjection[] {
+    const namespaceObject = this.namespaces.get(request.object.namespace);
+    const evaluate = (parameter?: KubernetesObject): readonly AdmissionObjection[] =>
+      evaluateValidations(policy, { ...scope, params: parameter ? this.convert(parameter) : null }, (message) =>
+        redactValues(message, request.origin, JSON.stringify([policy.spec, namespaceObject?.body, parameter?.body])),
       );
-    const reference = at(policy.binding, "paramRef");
-    if (reference === undefined || at(policy.spec, "paramKind") === undefined) return evaluate();
-    const parameters = policy.candidates.filter((one) => isParameter(reference, one, request.object.namespace));
+    const reference = getAtPath(policy.binding, "paramRef");
+    if (reference === undefined || getAtPath(policy.spec, "paramKind") === undefined) return evaluate();
+    const parameters = policy.candidates.filter((one) => isSelectedParameter(reference, one, request.object.namespace));
     if (parameters.length > 0) return parameters.flatMap(evaluate);
-    if (at(reference, "parameterNotFoundAction") === "Allow") return [];
+    if (getAtPath(reference, "parameterNotFoundAction") === "Allow") return [];
     return [{ action: "undecided", source: policy.name, message: "only the cluster has the policy's parameters" }];
   }
 }
 
-export function isPalisades(object: KubernetesObject): boolean {
-  return readLabels(object)("app.kubernetes.io/managed-by") === "palisade";
+export function isManagedByPalisade(object: KubernetesObject): boolean {
+  return createLabelLookup(object)("app.kubernetes.io/managed-by") === "palisade";
 }
 
 /** Returns whether a binding's `paramRef` selects the candidate as the parameter for a request in a namespace. */
-export function isParameter(
-  reference: Value,
+export function isSelectedParameter(
+  reference: ResourceValue,
   candidate: KubernetesObject,
   namespace: KubernetesObject["namespace"],
 ): boolean {
-  if (candidate.namespace !== undefined && candidate.namespace !== (at(reference, "namespace") ?? namespace))
+  if (candidate.namespace !== undefined && candidate.namespace !== (getAtPath(reference, "namespace") ?? namespace))
     return false;
-  const name = at(reference, "name");
+  const name = getAtPath(reference, "name");
   return name === undefined
-    ? matchesSelector(at(reference, "selector"), readLabels(candidate)) === true
+    ? matchesLabelSelector(getAtPath(reference, "selector"), createLabelLookup(candidate)) === true
     : name === candidate.name;
 }
 
@@ -172,39 +188,43 @@ export function isParameter(
  * Evaluates an admission policy's `matchConditions` and `validations`, and returns an objection for each validation
  * that fails or can't be evaluated.
  */
-function validate(policy: BoundPolicy, given: Scope, redact: (message: string) => string): readonly Objection[] {
+function evaluateValidations(
+  policy: BoundPolicy,
+  requestScope: CelScope,
+  redact: (message: string) => string,
+): readonly AdmissionObjection[] {
   const { name: source, spec, action } = policy;
-  const readExpression = (entry: Value): string => String(at(entry, "expression"));
-  const conditions = listItems(at(spec, "matchConditions")).map((one) =>
-    evaluateExpression(readExpression(one), given),
+  const readExpression = (entry: ResourceValue): string => String(getAtPath(entry, "expression"));
+  const conditions = toArrayOrEmpty(getAtPath(spec, "matchConditions")).map((one) =>
+    evaluateCelExpression(readExpression(one), requestScope),
   );
   if (conditions.some((one) => "value" in one && one.value === false)) return [];
   const [obstacle] = conditions.flatMap((one) => ("obstacle" in one ? one.obstacle : []));
-  const variables = listItems(at(spec, "variables")).map(
-    (one) => [String(at(one, "name")), readExpression(one)] as const,
+  const variables = toArrayOrEmpty(getAtPath(spec, "variables")).map(
+    (one) => [String(getAtPath(one, "name")), readExpression(one)] as const,
   );
-  const scope = addVariables(given, variables);
-  return listItems(at(spec, "validations")).flatMap((validation, index): readonly Objection[] => {
-    const result = evaluateExpression(readExpression(validation), scope);
+  const scope = addCelVariables(requestScope, variables);
+  return toArrayOrEmpty(getAtPath(spec, "validations")).flatMap((validation, index): readonly AdmissionObjection[] => {
+    const result = evaluateCelExpression(readExpression(validation), scope);
     if ("obstacle" in result) return [{ action: "undecided", source, message: result.obstacle, validation: index }];
     if (result.value === true) return [];
     // Only Palisade's `messageExpression`s are evaluated, because a team's expression could put all or part of a secret
     // from its parameter into the message.
-    const template = policy.isPalisades ? at(validation, "messageExpression") : undefined;
-    const written = typeof template === "string" ? evaluateExpression(template, scope) : undefined;
+    const template = policy.isPalisades ? getAtPath(validation, "messageExpression") : undefined;
+    const messageResult = typeof template === "string" ? evaluateCelExpression(template, scope) : undefined;
     const message =
-      written !== undefined && "value" in written
-        ? redact(String(written.value))
-        : String(at(validation, "message") ?? `failed expression: ${readExpression(validation)}`);
-    return [doubt({ action, source, message, validation: index }, obstacle)];
+      messageResult !== undefined && "value" in messageResult
+        ? redact(String(messageResult.value))
+        : String(getAtPath(validation, "message") ?? `failed expression: ${readExpression(validation)}`);
+    return [markUndecided({ action, source, message, validation: index }, obstacle)];
   });
 }
 
 /** The minimum length of a string that is redacted from a message, because shorter strings would match by chance. */
-const SHORTEST_HIDDEN = 4;
+const MIN_REDACTED_LENGTH = 4;
 
 /** Replaces the object's string values in a message by the paths of their fields, unless `known` contains them too. */
-function hideValues(message: string, { body }: KubernetesObject, known: string): string {
+function redactValues(message: string, { body }: KubernetesObject, known: string): string {
   // A string is split at its first dot and both parts are looked up, because a namespace's default host name is the
   // namespace's name, a dot and the domain.
   const isKnown = (text: string): boolean => text.split(/\.(.*)/s, 2).every((part) => known.includes(part));
@@ -212,20 +232,20 @@ function hideValues(message: string, { body }: KubernetesObject, known: string):
   // object's name to it.
   const { metadata = null, ...rest } = body;
   const texts = listStringsWithPaths({ ...rest, metadata }, "")
-    .filter(([text]) => text.length >= SHORTEST_HIDDEN && message.includes(text) && !isKnown(text))
+    .filter(([text]) => text.length >= MIN_REDACTED_LENGTH && message.includes(text) && !isKnown(text))
     .toSorted(([one], [other]) => other.length - one.length);
   // Values are first replaced by numbered markers, so that a later value is not found inside an inserted field path.
   return texts
     .reduce((marked, [text], index) => marked.replaceAll(text, `\0${index}\0`), message)
     .split("\0")
-    .map((piece, place) => (place % 2 === 0 ? piece : texts[Number(piece)]?.[1]))
+    .map((piece, position) => (position % 2 === 0 ? piece : texts[Number(piece)]?.[1]))
     .join("");
 }
 
-function listStringsWithPaths(value: Value, path: string): readonly (readonly [text: string, path: string])[] {
+function listStringsWithPaths(value: ResourceValue, path: string): readonly (readonly [text: string, path: string])[] {
   if (typeof value === "string") return [[value, path]];
-  if (!isObject(value) && !Array.isArray(value)) return [];
-  return Object.entries<Value>(value).flatMap(([key, child]) =>
+  if (!isObjectValue(value) && !Array.isArray(value)) return [];
+  return Object.entries<ResourceValue>(value).flatMap(([key, child]) =>
     listStringsWithPaths(child, path ? `${path}.${key}` : key),
   );
 }

@@ -1,32 +1,48 @@
 /** Policies for the storage of backups: they are locked, kept long enough, and copied to another region. */
 
-import { customerKey, keysAt } from "../keys/kms-keys";
-import { bundleSecrets } from "../keys/secrets-bundle";
-import { type Check, fail, inconclusive, judged, judgeEach, must, PASS, stackRule } from "../rule";
-import { regionIn, regionOf } from "../stack/accounts";
-import { clusterOf } from "../stack/cluster";
-import { isProduction } from "../stack/environment";
-import { type ResourceView, type StackView, type ValuePlace, valueAt } from "../stack/stack";
-import { at, elements, isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
 import {
-  backupBuckets,
-  bucketsAt,
-  copiesOf,
-  isForAll,
-  isLockable,
-  lockedDays,
-  mustBePrivate,
-  mustKeepVersions,
-  rulesOf,
-  settingOf,
+  type CheckResult,
+  defineStackPolicy,
+  evaluateEach,
+  fail,
+  PASS,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { checkCustomerManagedKey, resolveKmsKeyReference } from "../keys/kms-keys";
+import { listSecretsBundleSecrets } from "../keys/secrets-bundle";
+import { getResourceRegion, parseArnRegion } from "../stack/accounts";
+import { findClusterResource } from "../stack/cluster";
+import { isInProductionStack } from "../stack/environment";
+import { getValueAtLocation, type PropertyLocation, type ResourceView, type StackView } from "../stack/stack";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  type MaybeUnknown,
+  type ResourceValue,
+  toListOrHidden,
+  UNKNOWN,
+} from "../stack/value";
+import {
+  checkBucketIsPrivate,
+  checkBucketVersioning,
+  coversAllObjects,
+  findBackupBuckets,
+  findBucketConfiguration,
+  getObjectLockRetentionDays,
+  hasObjectLock,
+  listEnabledBucketRulePaths,
+  listReplicationRuleLocations,
+  resolveBucketReference,
 } from "./buckets";
-import { jobsFor } from "./jobs";
+import { listJobsWithPurpose } from "./jobs";
 
 /** The days for which backups must be kept: 30 for the daily generation, and 365 for the twelve monthly backups. */
-const DAILY_DAYS = 30;
-const MONTHLY_DAYS = 365;
+const DAILY_RETENTION_DAYS = 30;
+const MONTHLY_RETENTION_DAYS = 365;
 
-export const backupRetention = stackRule({
+export const backupsLockedAndRetainedPolicy = defineStackPolicy({
   id: "BCK-05",
   name: "backups-must-be-locked-and-kept-by-generation",
   since: "0.2.0",
@@ -35,22 +51,27 @@ export const backupRetention = stackRule({
   references: ["AWS FSBP S3.8", "AWS FSBP S3.10", "AWS FSBP S3.13", "AWS FSBP S3.14", "AWS FSBP S3.15"],
   remediation:
     "Give the bucket a public access block and an object lock with a default retention, and expire the objects of each generation (prefix) with a lifecycle rule of its own.",
-  judge: (stack) => {
-    const { home, all } = backupBuckets(stack);
+  evaluate: (stack) => {
+    const { home, all } = findBackupBuckets(stack);
     return [
-      ...judgeEach(all, (bucket) => [
-        mustBePrivate(stack, bucket),
-        mustKeepVersions(stack, bucket),
-        must(isLockable(stack, bucket), "must have object lock"),
+      ...evaluateEach(all, (bucket) => [
+        checkBucketIsPrivate(stack, bucket),
+        checkBucketVersioning(stack, bucket),
+        requireThat(hasObjectLock(stack, bucket), "must have object lock"),
         ...checkExpiry(stack, bucket),
       ]),
       ...home.flatMap((bucket) => {
-        const days = lockedDays(stack, bucket);
+        const days = getObjectLockRetentionDays(stack, bucket);
         // A missing default retention is reported on the cluster, and one that is too short on the bucket.
         return days === undefined
-          ? judged((clusterOf(stack) ?? bucket).urn, [fail("has backups that are not locked by default")])
-          : judged(bucket.urn, [
-              must(isAtLeast(days, DAILY_DAYS), `its default retention must be ${DAILY_DAYS} days or more`),
+          ? toPolicyResults((findClusterResource(stack) ?? bucket).urn, [
+              fail("has backups that are not locked by default"),
+            ])
+          : toPolicyResults(bucket.urn, [
+              requireThat(
+                isAtLeast(days, DAILY_RETENTION_DAYS),
+                `its default retention must be ${DAILY_RETENTION_DAYS} days or more`,
+              ),
             ]);
       }),
     ];
@@ -58,25 +79,29 @@ export const backupRetention = stackRule({
 });
 
 /** Checks that a bucket's lifecycle rules keep backups and their older versions long enough. */
-function checkExpiry(stack: StackView, bucket: ResourceView): readonly Check[] {
-  const setting = settingOf(stack, bucket, "lifecycle");
-  const rules = rulesOf(setting);
-  if (rules === undefined || setting === UNKNOWN) return [inconclusive("its lifecycle rules are not known")];
+function checkExpiry(stack: StackView, bucket: ResourceView): readonly CheckResult[] {
+  const setting = findBucketConfiguration(stack, bucket, "lifecycle");
+  const rules = listEnabledBucketRulePaths(setting);
+  if (rules === undefined || setting === UNKNOWN) return [undecided("its lifecycle rules are not known")];
   return rules.flatMap((path) => {
-    const rule = at(setting?.props, ...path);
+    const rule = getAtPath(setting?.props, ...path);
     // A rule with an expiration date counts as 0 days, because it deletes all its objects on that date. A `days` of 0
     // counts as unset, because the provider reads unset days as 0, which S3 would reject.
-    const days = at(rule, "expiration", "days") || (at(rule, "expiration", "date") === undefined ? undefined : 0);
-    const older = at(rule, "noncurrentVersionExpiration", "noncurrentDays");
-    const isEvery = isForAll(rule);
+    const days =
+      getAtPath(rule, "expiration", "days") || (getAtPath(rule, "expiration", "date") === undefined ? undefined : 0);
+    const noncurrentDays = getAtPath(rule, "noncurrentVersionExpiration", "noncurrentDays");
+    const coversEveryObject = coversAllObjects(rule);
     return [
-      must(
-        isAtLeast(days, isEvery ? MONTHLY_DAYS : DAILY_DAYS),
-        isEvery
-          ? `lifecycle rules for all objects must keep them for ${MONTHLY_DAYS} days or more`
-          : `each lifecycle rule must keep objects for ${DAILY_DAYS} days or more`,
+      requireThat(
+        isAtLeast(days, coversEveryObject ? MONTHLY_RETENTION_DAYS : DAILY_RETENTION_DAYS),
+        coversEveryObject
+          ? `lifecycle rules for all objects must keep them for ${MONTHLY_RETENTION_DAYS} days or more`
+          : `each lifecycle rule must keep objects for ${DAILY_RETENTION_DAYS} days or more`,
       ),
-      must(isAtLeast(older, DAILY_DAYS), `each lifecycle rule must keep older versions for ${DAILY_DAYS} days or more`),
+      requireThat(
+        isAtLeast(noncurrentDays, DAILY_RETENTION_DAYS),
+        `each lifecycle rule must keep older versions for ${DAILY_RETENTION_DAYS} days or more`,
+      ),
     ];
   });
 }
@@ -85,12 +110,12 @@ function checkExpiry(stack: StackView, bucket: ResourceView): readonly Check[] {
  * Returns whether a retention period is at least `minimumDays`. An unset period passes, because the objects are then
  * never deleted.
  */
-function isAtLeast(days: Value | undefined, least: number): Known<boolean> {
-  if (isHidden(days)) return UNKNOWN;
-  return days === undefined || Number(days) >= least;
+function isAtLeast(days: ResourceValue | undefined, minimumDays: number): MaybeUnknown<boolean> {
+  if (isUnknownOrSecret(days)) return UNKNOWN;
+  return days === undefined || Number(days) >= minimumDays;
 }
 
-export const backupCopies = stackRule({
+export const backupsReplicatedPolicy = defineStackPolicy({
   id: "BCK-04",
   name: "backups-must-be-copied-to-another-region",
   since: "0.2.0",
@@ -98,18 +123,23 @@ export const backupCopies = stackRule({
   severity: "medium",
   references: ["AWS FSBP S3.7"],
   remediation: "Set account.backupRegions, or add an aws.s3.BucketReplicationConfig with a replicaKmsKeyId.",
-  judge: (stack) =>
-    backupBuckets(stack).home.flatMap((bucket) => {
-      const copies = copiesOf(stack, bucket);
-      if (copies === undefined) return judged(bucket.urn, [inconclusive("it is not known whether it is replicated")]);
+  evaluate: (stack) =>
+    findBackupBuckets(stack).home.flatMap((bucket) => {
+      const copies = listReplicationRuleLocations(stack, bucket);
+      if (copies === undefined)
+        return toPolicyResults(bucket.urn, [undecided("it is not known whether it is replicated")]);
       if (copies.length === 0) {
         // Only production needs a copy, because other environments are rebuilt if their region is lost.
-        const { urn } = clusterOf(stack) ?? bucket;
-        return isProduction(bucket.urn) ? judged(urn, [fail("has no copy of its backups in another region")]) : [];
+        const { urn } = findClusterResource(stack) ?? bucket;
+        return isInProductionStack(bucket.urn)
+          ? toPolicyResults(urn, [fail("has no copy of its backups in another region")])
+          : [];
       }
-      return judged(bucket.urn, [
+      return toPolicyResults(bucket.urn, [
         ...copies.flatMap((copy) => checkCopy(stack, bucket, copy)),
-        copies.some((copy) => isForAll(valueAt(copy))) ? PASS : inconclusive("only some of its objects are replicated"),
+        copies.some((copy) => coversAllObjects(getValueAtLocation(copy)))
+          ? PASS
+          : undecided("only some of its objects are replicated"),
       ]);
     }),
 });
@@ -117,31 +147,36 @@ export const backupCopies = stackRule({
 /**
  * Checks that a replication rule copies to another region, with a replica key, and includes objects encrypted with KMS.
  */
-function checkCopy(stack: StackView, bucket: ResourceView, { on, path }: ValuePlace): readonly Check[] {
-  const [destination] = bucketsAt(stack, { on, path: [...path, "destination", "bucket"] }).resources;
+function checkCopy(stack: StackView, bucket: ResourceView, { on, path }: PropertyLocation): readonly CheckResult[] {
+  const [destination] = resolveBucketReference(stack, { on, path: [...path, "destination", "bucket"] }).resources;
   const key = { on, path: [...path, "destination", "encryptionConfiguration", "replicaKmsKeyId"] };
-  if (valueAt(key) === undefined)
+  if (getValueAtLocation(key) === undefined)
     return [fail("its replica must be encrypted with a key of its own region (replicaKmsKeyId)")];
-  const [made] = keysAt(stack, key).resources;
-  const keyRegion = made === undefined ? regionIn(valueAt(key)) : regionOf(stack, made);
-  const region = destination === undefined ? keyRegion : regionOf(stack, destination);
-  const encrypted = at(on.props, ...path, "sourceSelectionCriteria", "sseKmsEncryptedObjects", "status");
+  const [stackKey] = resolveKmsKeyReference(stack, key).resources;
+  const keyRegion =
+    stackKey === undefined ? parseArnRegion(getValueAtLocation(key)) : getResourceRegion(stack, stackKey);
+  const region = destination === undefined ? keyRegion : getResourceRegion(stack, destination);
+  const encrypted = getAtPath(on.props, ...path, "sourceSelectionCriteria", "sseKmsEncryptedObjects", "status");
   return [
-    checkRegion(regionOf(stack, bucket), region, "the region of its replica"),
-    must(
-      isHidden(encrypted) ? UNKNOWN : encrypted !== "Disabled",
+    checkDifferentRegion(getResourceRegion(stack, bucket), region, "the region of its replica"),
+    requireThat(
+      isUnknownOrSecret(encrypted) ? UNKNOWN : encrypted !== "Disabled",
       "its replication must include objects encrypted with KMS (sseKmsEncryptedObjects)",
     ),
   ];
 }
 
-function checkRegion(home: string | undefined, away: string | undefined, label: string): Check {
-  if (home === undefined || away === undefined)
-    return inconclusive(`${label} must be another one, and it is not known`);
-  return must(home !== away, `${label} must be another one`);
+function checkDifferentRegion(
+  sourceRegion: string | undefined,
+  replicaRegion: string | undefined,
+  label: string,
+): CheckResult {
+  if (sourceRegion === undefined || replicaRegion === undefined)
+    return undecided(`${label} must be another one, and it is not known`);
+  return requireThat(sourceRegion !== replicaRegion, `${label} must be another one`);
 }
 
-export const bundleCopies = stackRule({
+export const secretsBundleReplicatedPolicy = defineStackPolicy({
   id: "BCK-04",
   name: "secrets-bundle-must-be-copied-to-another-region",
   since: "0.2.0",
@@ -149,27 +184,27 @@ export const bundleCopies = stackRule({
   severity: "medium",
   remediation:
     "Set palisade:backups, or add replicas to the aws.secretsmanager.Secret, each with a kmsKeyId of its region.",
-  judge: (stack) =>
-    bundleSecrets(stack).flatMap((secret) => {
-      const replicas = elements(at(secret.props, "replicas"));
-      if (isHidden(replicas)) return judged(secret.urn, [inconclusive("replicas is not known")]);
+  evaluate: (stack) =>
+    listSecretsBundleSecrets(stack).flatMap((secret) => {
+      const replicas = toListOrHidden(getAtPath(secret.props, "replicas"));
+      if (isUnknownOrSecret(replicas)) return toPolicyResults(secret.urn, [undecided("replicas is not known")]);
       // A secrets bundle that is saved with the backups needs no replica. It is copied with them, which
       // `backupsReplicatedPolicy` checks.
-      const isSaved = jobsFor(stack, "etcd-backup").some(({ work }) =>
-        work.some(({ variables }) => variables["SECRETS_RECIPIENTS"]),
+      const isSaved = listJobsWithPurpose(stack, "etcd-backup").some(({ targets }) =>
+        targets.some(({ variables }) => variables["SECRETS_RECIPIENTS"]),
       );
-      const { urn } = clusterOf(stack) ?? secret;
+      const { urn } = findClusterResource(stack) ?? secret;
       if (replicas.length === 0)
-        return judged(urn, [must(isSaved, "has no copy of its secrets bundle in another region")]);
-      return judged(
+        return toPolicyResults(urn, [requireThat(isSaved, "has no copy of its secrets bundle in another region")]);
+      return toPolicyResults(
         secret.urn,
         replicas.flatMap((replica, index) => {
-          const region = at(replica, "region");
+          const region = getAtPath(replica, "region");
           const key = ["replicas", index, "kmsKeyId"];
-          const away = typeof region === "string" ? region : undefined;
+          const replicaRegion = typeof region === "string" ? region : undefined;
           return [
-            checkRegion(regionOf(stack, secret), away, `replicas.${index}.region`),
-            customerKey(stack, { on: secret, path: key }, key.join(".")),
+            checkDifferentRegion(getResourceRegion(stack, secret), replicaRegion, `replicas.${index}.region`),
+            checkCustomerManagedKey(stack, { on: secret, path: key }, key.join(".")),
           ];
         }),
       );

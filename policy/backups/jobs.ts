@@ -1,68 +1,93 @@
 /** Finds and checks scheduled jobs: the Lambda functions that EventBridge rules and EventBridge Scheduler start. */
-import { actionsOf, EVENT_RULE, hasListener, isOn, nearest, targetsOf } from "../monitoring/security-alarms";
-import { best, type Check, fail, inconclusive, type Judgement, judged, judgedIf, must } from "../rule";
-import { FUNCTION, ROLE, TOPIC } from "../stack/aws-types";
-import { clusterOf } from "../stack/cluster";
-import { oncePerStack, type Path, type ResourceView, type StackView, tagOf } from "../stack/stack";
-import { at, isHidden, isObject, type Known, type Properties, UNKNOWN, type Value } from "../stack/value";
+
+import {
+  type CheckResult,
+  fail,
+  type PolicyResult,
+  pickBestChecks,
+  requireThat,
+  toPolicyResults,
+  toResultsIfApplicable,
+  undecided,
+} from "../definition";
+import {
+  checkAlarmActions,
+  checkTopicHasSubscriber,
+  EVENTBRIDGE_RULE_TYPE,
+  isRuleOrScheduleEnabled,
+  listEventRuleTargets,
+  pickCheckClosestToPass,
+} from "../monitoring/security-alarms";
+import { IAM_ROLE, LAMBDA_FUNCTION, SNS_TOPIC } from "../stack/aws-types";
+import { findClusterResource } from "../stack/cluster";
+import { getResourceTag, memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
+import {
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  type MaybeUnknown,
+  type ResourceProperties,
+  type ResourceValue,
+  UNKNOWN,
+} from "../stack/value";
 
 /**
  * The name of each kind of job in messages, by the `palisade:purpose` tag of its Lambda function or its EventBridge
  * rule.
  */
-const NAMES = {
+const JOB_NAMES = {
   "etcd-backup": "etcd snapshot",
   "restore-test": "restore test",
   "certificate-monitor": "certificate monitor",
 } as const;
-export type Purpose = keyof typeof NAMES;
+export type ScheduledJobPurpose = keyof typeof JOB_NAMES;
 
 /** The target that a scheduled job runs, with its environment variables and IAM role. */
-export interface Work {
+export interface ScheduledJobTarget {
   /** The Lambda function. It is undefined if the target is not a Lambda function of the stack. */
   readonly resource?: ResourceView;
-  readonly variables: Properties;
+  readonly variables: ResourceProperties;
   /** True if the target may have environment variables that are not known, and so are missing from `variables`. */
-  readonly moreVariables: boolean;
+  readonly mayHaveMoreVariables: boolean;
   readonly role?: ResourceView | undefined;
 }
 
-export interface Job {
+export interface ScheduledJob {
   /** The EventBridge rule or schedule, on which findings about the job are reported. */
   readonly resource: ResourceView;
-  readonly enabled: Known<boolean>;
+  readonly enabled: MaybeUnknown<boolean>;
   /**
    * The longest time between two runs, in hours. It is Infinity if the schedule ends or skips months, and undefined if
    * the schedule cannot be parsed.
    */
-  readonly hours: Known<number | undefined>;
+  readonly hours: MaybeUnknown<number | undefined>;
   /** The targets that the job runs. The list is empty for a rule without a target. */
-  readonly work: readonly Work[];
+  readonly targets: readonly ScheduledJobTarget[];
 }
 
-const jobsOf = oncePerStack((stack): readonly Job[] => [
+const listScheduledJobs = memoizePerStack((stack): readonly ScheduledJob[] => [
   // An EventBridge rule without a schedule only reacts to events, so it is not a job.
   ...stack
-    .ofType(EVENT_RULE)
-    .filter(({ props }) => (at(props, "scheduleExpression") ?? "") !== "")
+    .ofType(EVENTBRIDGE_RULE_TYPE)
+    .filter(({ props }) => (getAtPath(props, "scheduleExpression") ?? "") !== "")
     .map((rule) =>
-      jobOf(
+      toScheduledJob(
         rule,
-        targetsOf(stack, rule).map((target) => functionAt(stack, target, ["arn"])),
+        listEventRuleTargets(stack, rule).map((target) => resolveJobTarget(stack, target, ["arn"])),
       ),
     ),
   ...stack
     .ofType("aws:scheduler/schedule:Schedule")
-    .map((schedule) => jobOf(schedule, [functionAt(stack, schedule, ["target", "arn"])])),
+    .map((schedule) => toScheduledJob(schedule, [resolveJobTarget(stack, schedule, ["target", "arn"])])),
 ]);
 
-function jobOf(resource: ResourceView, work: readonly Work[]): Job {
-  const expression = at(resource.props, "scheduleExpression");
+function toScheduledJob(resource: ResourceView, targets: readonly ScheduledJobTarget[]): ScheduledJob {
+  const expression = getAtPath(resource.props, "scheduleExpression");
   return {
     resource,
-    enabled: isOn(resource),
-    hours: isHidden(expression) ? UNKNOWN : hoursOf(String(expression)),
-    work,
+    enabled: isRuleOrScheduleEnabled(resource),
+    hours: isUnknownOrSecret(expression) ? UNKNOWN : parseScheduleIntervalHours(String(expression)),
+    targets,
   };
 }
 
@@ -72,7 +97,7 @@ const UNIT_HOURS: Readonly<Record<string, number>> = { minute: 1 / 60, hour: 1, 
  * rounded up to a day, a week or a month. Returns Infinity if the schedule ends or skips months, and undefined if it
  * cannot be parsed.
  */
-export function hoursOf(expression: string): number | undefined {
+export function parseScheduleIntervalHours(expression: string): number | undefined {
   const text = expression.trim();
   const [, number, unit = ""] = /^rate\((\d+) (minute|hour|day)s?\)$/.exec(text) ?? [];
   if (number !== undefined) return Number(number) * (UNIT_HOURS[unit] ?? 0);
@@ -90,25 +115,28 @@ export function hoursOf(expression: string): number | undefined {
 }
 
 /** Resolves the target ARN at `path` of a rule's target or a schedule to a Lambda function of the stack. */
-function functionAt(stack: StackView, on: ResourceView, path: Path): Work {
-  const arn = at(on.props, ...path);
+function resolveJobTarget(stack: StackView, on: ResourceView, path: PropertyPath): ScheduledJobTarget {
+  const arn = getAtPath(on.props, ...path);
   // The Lambda function is looked up by the name in the ARN, because the ARN may end with a version or an alias.
   const name = typeof arn === "string" ? /:function:([\w-]+)/.exec(arn)?.[1] : undefined;
-  const resource = (name && stack.identified(name, [FUNCTION])) || stack.refer(on, path, FUNCTION).resources[0];
-  if (resource === undefined) return { variables: {}, moreVariables: true };
-  const variables = at(resource.props, "environment", "variables");
+  const resource =
+    (name && stack.identified(name, [LAMBDA_FUNCTION])) || stack.refer(on, path, LAMBDA_FUNCTION).resources[0];
+  if (resource === undefined) return { variables: {}, mayHaveMoreVariables: true };
+  const variables = getAtPath(resource.props, "environment", "variables");
   return {
     resource,
-    variables: isObject(variables) ? variables : {},
-    moreVariables: isHidden(variables),
-    role: stack.refer(resource, ["role"], ROLE).resources[0],
+    variables: isObjectValue(variables) ? variables : {},
+    mayHaveMoreVariables: isUnknownOrSecret(variables),
+    role: stack.refer(resource, ["role"], IAM_ROLE).resources[0],
   };
 }
 
 /** Returns the scheduled jobs whose rule, schedule or Lambda function has the given `palisade:purpose` tag. */
-export function jobsFor(stack: StackView, purpose: Purpose): readonly Job[] {
-  return jobsOf(stack).filter(({ resource, work }) =>
-    [resource, ...work.map((target) => target.resource)].some((part) => tagOf(part, "palisade:purpose") === purpose),
+export function listJobsWithPurpose(stack: StackView, purpose: ScheduledJobPurpose): readonly ScheduledJob[] {
+  return listScheduledJobs(stack).filter(({ resource, targets }) =>
+    [resource, ...targets.map((target) => target.resource)].some(
+      (part) => getResourceTag(part, "palisade:purpose") === purpose,
+    ),
   );
 }
 
@@ -116,21 +144,28 @@ export function jobsFor(stack: StackView, purpose: Purpose): readonly Job[] {
  * Returns the resources of a type that a job target's environment variables refer to. Resources that don't exist yet
  * are found through the engine's dependencies.
  */
-export function namedBy(stack: StackView, work: Work, type: string): readonly ResourceView[] {
-  const { resource, variables } = work;
+export function listResourcesNamedInVariables(
+  stack: StackView,
+  target: ScheduledJobTarget,
+  type: string,
+): readonly ResourceView[] {
+  const { resource, variables } = target;
   const paths = resource === undefined ? [] : Object.keys(variables).map((name) => ["environment", "variables", name]);
   return [
-    ...valuesOf(work).flatMap((value) => stack.identified(value, [type]) ?? []),
+    ...listJobVariableValues(target).flatMap((value) => stack.identified(value, [type]) ?? []),
     ...paths.flatMap((path) => (resource === undefined ? [] : stack.refer(resource, path, type).resources)),
   ];
 }
 
-export function valuesOf({ variables }: Work): readonly string[] {
+export function listJobVariableValues({ variables }: ScheduledJobTarget): readonly string[] {
   return Object.values(variables).filter((value) => typeof value === "string");
 }
 
 /** Returns the first environment variable of a job target whose name matches the pattern. */
-export function variableOf({ variables }: Work, name: RegExp): readonly [name: string, value: Value] | undefined {
+export function findJobVariable(
+  { variables }: ScheduledJobTarget,
+  name: RegExp,
+): readonly [name: string, value: ResourceValue] | undefined {
   return Object.entries(variables).find(([key]) => name.test(key));
 }
 
@@ -139,52 +174,62 @@ export function variableOf({ variables }: Work, name: RegExp): readonly [name: s
  * good job is enough. Only one policy for each purpose calls this and reports a missing job. The other policies then
  * have nothing to evaluate.
  */
-export function judgeSchedule(
+export function evaluateJobSchedule(
   stack: StackView,
-  purpose: Purpose,
+  purpose: ScheduledJobPurpose,
   hours: number,
-  check: (job: Job) => readonly Check[] = () => [],
-): readonly Judgement[] {
-  if (jobsFor(stack, purpose).length === 0)
-    return judgedIf(clusterOf(stack), [fail(`has no scheduled ${NAMES[purpose]}`)]);
-  return judgeBest(stack, purpose, (job) => [
-    job.enabled === UNKNOWN ? inconclusive("it is not known whether it is on") : must(job.enabled, "is switched off"),
-    must(job.work.length > 0, "has no target, so it runs nothing"),
+  check: (job: ScheduledJob) => readonly CheckResult[] = () => [],
+): readonly PolicyResult[] {
+  if (listJobsWithPurpose(stack, purpose).length === 0)
+    return toResultsIfApplicable(findClusterResource(stack), [fail(`has no scheduled ${JOB_NAMES[purpose]}`)]);
+  return evaluateBestJob(stack, purpose, (job) => [
+    job.enabled === UNKNOWN
+      ? undecided("it is not known whether it is on")
+      : requireThat(job.enabled, "is switched off"),
+    requireThat(job.targets.length > 0, "has no target, so it runs nothing"),
     checkInterval(job, hours),
     ...check(job),
   ]);
 }
 
-function checkInterval(job: Job, maxHours: number): Check {
-  if (job.hours === undefined) return inconclusive("its schedule cannot be read");
-  const isFrequentEnough: Known<boolean> = job.hours === UNKNOWN ? UNKNOWN : job.hours <= maxHours;
-  return must(isFrequentEnough, `must run at least every ${maxHours} hours, without an end date`);
+function checkInterval(job: ScheduledJob, maxHours: number): CheckResult {
+  if (job.hours === undefined) return undecided("its schedule cannot be read");
+  const isFrequentEnough: MaybeUnknown<boolean> = job.hours === UNKNOWN ? UNKNOWN : job.hours <= maxHours;
+  return requireThat(isFrequentEnough, `must run at least every ${maxHours} hours, without an end date`);
 }
 
 /** Checks every job with the given purpose, and returns the results of the best one, because one good job is enough. */
-export function judgeBest(stack: StackView, purpose: Purpose, check: (job: Job) => readonly Check[]) {
-  const jobs = jobsFor(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
-  const enough = best(jobs.map(({ checks }) => checks));
-  return jobs.filter(({ checks }) => checks === enough).flatMap(({ urn, checks }) => judged(urn, checks));
+export function evaluateBestJob(
+  stack: StackView,
+  purpose: ScheduledJobPurpose,
+  check: (job: ScheduledJob) => readonly CheckResult[],
+) {
+  const jobs = listJobsWithPurpose(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
+  const bestChecks = pickBestChecks(jobs.map(({ checks }) => checks));
+  return jobs.filter(({ checks }) => checks === bestChecks).flatMap(({ urn, checks }) => toPolicyResults(urn, checks));
 }
 
 /**
  * Checks that each target of a job can notify somebody, through an SNS topic in its environment variables or an alarm
  * on its Lambda function's metrics.
  */
-export function raisesAlarm(stack: StackView, { work }: Job): readonly Check[] {
-  return work.map((one) => {
-    if (one.resource === undefined)
-      return inconclusive("what it runs is not in the stack, so its alarms are not known");
-    const topics = namedBy(stack, one, TOPIC);
-    const name = at(one.resource.props, "name");
+export function checkJobRaisesAlarm(stack: StackView, { targets }: ScheduledJob): readonly CheckResult[] {
+  return targets.map((target) => {
+    if (target.resource === undefined)
+      return undecided("what it runs is not in the stack, so its alarms are not known");
+    const topics = listResourcesNamedInVariables(stack, target, SNS_TOPIC);
+    const name = getAtPath(target.resource.props, "name");
     const alarms = stack
       .ofType("aws:cloudwatch/metricAlarm:MetricAlarm")
-      .filter(({ props }) => name !== undefined && at(props, "dimensions", "FunctionName") === name);
-    const isElsewhere = one.moreVariables || valuesOf(one).some((value) => /^arn:[^:]+:sns:/.test(value));
-    return nearest(
-      [...topics.map((topic) => hasListener(stack, topic)), ...alarms.map((alarm) => actionsOf(stack, alarm))],
-      isElsewhere ? inconclusive("the receiver of its alarms is not in the stack") : fail("raises no alarm"),
+      .filter(({ props }) => name !== undefined && getAtPath(props, "dimensions", "FunctionName") === name);
+    const isElsewhere =
+      target.mayHaveMoreVariables || listJobVariableValues(target).some((value) => /^arn:[^:]+:sns:/.test(value));
+    return pickCheckClosestToPass(
+      [
+        ...topics.map((topic) => checkTopicHasSubscriber(stack, topic)),
+        ...alarms.map((alarm) => checkAlarmActions(stack, alarm)),
+      ],
+      isElsewhere ? undecided("the receiver of its alarms is not in the stack") : fail("raises no alarm"),
     );
   });
 }

@@ -3,24 +3,24 @@
  * (policy/catalogue.ts) claims only what those can see in a stack. The other items need evidence
  * (policy/checklist/evidence.ts), or are unsupported.
  */
-import type { RuleFacts } from "../rule";
+import type { PolicyMetadata } from "../definition";
 
-export type ItemId = RuleFacts["id"];
-export type GroupId = ItemId extends `${infer Group}-${number}` ? Group : never;
+export type ChecklistItemId = PolicyMetadata["id"];
+export type ChecklistGroupId = ChecklistItemId extends `${infer Group}-${number}` ? Group : never;
 
 export interface ChecklistItem {
-  readonly id: ItemId;
+  readonly id: ChecklistItemId;
   readonly statement: string;
 }
 
 export interface ChecklistGroup {
-  readonly id: GroupId;
+  readonly id: ChecklistGroupId;
   readonly title: string;
   readonly items: readonly ChecklistItem[];
 }
 
 export const CHECKLIST: readonly ChecklistGroup[] = [
-  group("INF", "Infrastructure", [
+  createChecklistGroup("INF", "Infrastructure", [
     "Nodes are in private subnets, and no resource of the stack gives them a public address",
     "Control plane nodes, workers, administration and load balancers have separate subnets and security groups",
     "Only administrators and Palisade's functions can reach the Talos API (50000/tcp)",
@@ -47,7 +47,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "No resource of the stack has encryption at rest turned off, by a setting or by default",
     "Nothing in the account was created or changed outside the stack in a way that the policies would reject",
   ]),
-  group("CRT", "Certificates", [
+  createChecklistGroup("CRT", "Certificates", [
     "No private key is in plain text in an input, an output, user data or a document",
     "Secrets have a customer-managed key, and no recognizable password or access key is in plain text in the stack",
     "No resource names a secret, key or bucket of another account, or one with another environment's name",
@@ -62,7 +62,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "No secret is in version control",
     "Talosconfigs and kubeconfigs that were issued outside the stack are short-lived, and have the fewest permissions",
   ]),
-  group("ACC", "Access control", [
+  createChecklistGroup("ACC", "Access control", [
     "Talos enforces roles",
     "Each talosconfig of the stack has one role, none is an administrator's, and the backup's can only back up",
     "Pods cannot administer the host through the Talos API",
@@ -79,7 +79,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "The account has no IAM users with access keys, and the identity provider requires MFA",
     "The stack file sets a boundary for the roles that the deploy role creates, and adds no permission that escalates",
   ]),
-  group("K8S", "Kubernetes", [
+  createChecklistGroup("K8S", "Kubernetes", [
     "Anonymous requests are denied",
     "Only the Node and RBAC authorizers are used",
     "The admission plugins that protect the cluster are on",
@@ -106,7 +106,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Palisade's admission policies are enforced",
     "The cluster admits the stack's Kubernetes objects, and the pods that they create",
   ]),
-  group("MON", "Monitoring", [
+  createChecklistGroup("MON", "Monitoring", [
     "Flow logs record all traffic of each VPC",
     "A trail for all regions records management and key events, and is validated and encrypted",
     "The audit bucket is private, versioned and locked",
@@ -121,7 +121,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Alarms reach somebody who responds, and the runtime sensor's findings arrive",
     "Each request to etcd is logged with its client",
   ]),
-  group("BCK", "Backup", [
+  createChecklistGroup("BCK", "Backup", [
     "A backup of etcd is scheduled at least once a day",
     "Snapshots have age recipients for encryption before upload, and their bucket has a customer-managed key",
     "The secrets bundle is backed up separately from etcd, with another key",
@@ -133,7 +133,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "The runbooks for a compromised CA, node and talosconfig are practised",
     "Backups succeed within your recovery point objective, and the latest one can be restored",
   ]),
-  group("CMP", "Compliance", [
+  createChecklistGroup("CMP", "Compliance", [
     "The policies are mapped to the controls that your organization must meet",
     "kube-bench reports only the results that are expected on Talos",
     "AWS resources of the stack have the tags that accounting and incident response need",
@@ -151,7 +151,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
 export const CHECKLIST_ITEMS: readonly ChecklistItem[] = CHECKLIST.flatMap(({ items }) => items);
 
 /** The checklist items that no environment can meet, each with the reason. */
-export const UNSUPPORTED: Readonly<Partial<Record<ItemId, string>>> = {
+export const UNSUPPORTED_CHECKLIST_ITEMS: Readonly<Partial<Record<ChecklistItemId, string>>> = {
   "CRT-11":
     "Talos reads the keys of the cluster's CAs from the machine configuration, so they are on control plane nodes, in Secrets Manager and in the state. Only the CA for users' Talos certificates is in KMS",
   "MON-13":
@@ -163,7 +163,7 @@ export const UNSUPPORTED: Readonly<Partial<Record<ItemId, string>>> = {
  * one of them has nothing to evaluate, as with a trail outside the stack or without a backup region, the item's other
  * policies don't make it pass.
  */
-export const ESSENTIAL_POLICIES: ReadonlySet<string> = new Set([
+export const POLICIES_REQUIRED_FOR_ITEM_PASS: ReadonlySet<string> = new Set([
   "backups-must-be-copied-to-another-region",
   "isolated-nodes-must-pull-from-mirrors",
   "production-deploy-role-must-be-bounded",
@@ -171,9 +171,9 @@ export const ESSENTIAL_POLICIES: ReadonlySet<string> = new Set([
 ]);
 
 /** Creates a checklist group, and numbers its items by position. A new item must therefore come last in its group. */
-function group(id: GroupId, title: string, statements: readonly string[]): ChecklistGroup {
-  const items = statements.map((statement, place) => ({
-    id: `${id}-${String(place + 1).padStart(2, "0")}` as ItemId,
+function createChecklistGroup(id: ChecklistGroupId, title: string, statements: readonly string[]): ChecklistGroup {
+  const items = statements.map((statement, index) => ({
+    id: `${id}-${String(index + 1).padStart(2, "0")}` as ChecklistItemId,
     statement,
   }));
   return { id, title, items };

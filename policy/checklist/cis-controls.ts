@@ -6,21 +6,21 @@
  * server. Those benchmarks are for older Kubernetes versions than Talos 1.13 runs, but old guides quote that section's
  * numbers. In that section, 1.5 has the same numbers as 1.6, 1.7 as 1.24, and 1.9 as 1.10.
  */
-export const CIS_BENCHMARKS = ["1.6", "1.20", "1.23", "1.24", "1.8", "1.10", "1.11", "1.12"] as const;
-export type CisBenchmark = (typeof CIS_BENCHMARKS)[number];
-export const LATEST_CIS_BENCHMARK: CisBenchmark = "1.12";
+export const CIS_BENCHMARK_VERSIONS = ["1.6", "1.20", "1.23", "1.24", "1.8", "1.10", "1.11", "1.12"] as const;
+export type CisBenchmarkVersion = (typeof CIS_BENCHMARK_VERSIONS)[number];
+export const LATEST_CIS_BENCHMARK: CisBenchmarkVersion = "1.12";
 
 export interface CisControl {
   readonly title: string;
   /** The control's number in each benchmark version that has the control. */
-  readonly numbers: Readonly<Partial<Record<CisBenchmark, string>>>;
+  readonly numbers: Readonly<Partial<Record<CisBenchmarkVersion, string>>>;
 }
 
 /**
  * The controls, one on each line: the number in each benchmark version, or `-`, and then the title. A line with only
  * four numbers covers the last four versions.
  */
-const TABLE = `
+const CONTROL_TABLE = `
 1.1.1 1.1.1 1.1.1 1.1.1 Ensure that the API server pod specification file permissions are set to 600 or more restrictive
 1.1.2 1.1.2 1.1.2 1.1.2 Ensure that the API server pod specification file ownership is set to root:root
 1.1.3 1.1.3 1.1.3 1.1.3 Ensure that the controller manager pod specification file permissions are set to 600 or more restrictive
@@ -169,16 +169,16 @@ const TABLE = `
 5.7.4 5.7.4 5.6.4 5.6.4 The default namespace should not be used
 `;
 
-export const CIS_CONTROLS: readonly CisControl[] = TABLE.trim()
+export const CIS_CONTROLS: readonly CisControl[] = CONTROL_TABLE.trim()
   .split("\n")
   .map((line) => {
     const [, numbers = "", title = ""] = /^((?:[\d.]+ |- )+)(.+)$/.exec(line) ?? [];
     const found = numbers.trim().split(" ");
-    const benchmarks = CIS_BENCHMARKS.slice(-found.length);
+    const benchmarks = CIS_BENCHMARK_VERSIONS.slice(-found.length);
     return {
       title,
       numbers: Object.fromEntries(
-        benchmarks.map((benchmark, place) => [benchmark, found[place]] as const).filter(([, number]) => number !== "-"),
+        benchmarks.map((benchmark, index) => [benchmark, found[index]] as const).filter(([, number]) => number !== "-"),
       ),
     };
   });
@@ -187,7 +187,7 @@ export const CIS_CONTROLS: readonly CisControl[] = TABLE.trim()
  * The benchmark section of each Kubernetes component whose controls share their titles with controls of other
  * components.
  */
-const COMPONENTS = { "API server": "1.2.", kubelet: "4.2." } as const;
+const SECTION_BY_COMPONENT = { "API server": "1.2.", kubelet: "4.2." } as const;
 
 /** A policy's reference to a CIS control. */
 export interface CisReference {
@@ -200,20 +200,26 @@ export interface CisReference {
  * Parses a policy's reference to a CIS control: "CIS Kubernetes: <title>", or "CIS Kubernetes, kubelet: <title>" if
  * several components have that title. Returns undefined for a reference to another standard.
  */
-export function cisReference(reference: string): CisReference | undefined {
+export function parseCisReference(reference: string): CisReference | undefined {
   const [, component, title] = /^CIS Kubernetes(?:, ([^:]+))?: (.+)$/.exec(reference) ?? [];
   if (title === undefined) return undefined;
   if (component === undefined) return { title, section: "" };
-  return { title, section: Object.entries(COMPONENTS).find(([name]) => name === component)?.[1] ?? component };
+  return {
+    title,
+    section: Object.entries(SECTION_BY_COMPONENT).find(([name]) => name === component)?.[1] ?? component,
+  };
 }
 
 /**
  * Returns the numbers that a referenced control has in one benchmark version, or none if that version lacks the
  * control.
  */
-export function cisNumbers({ title, section }: CisReference, benchmark: CisBenchmark): readonly string[] {
-  const wanted = lettersOf(title);
-  return CIS_CONTROLS.filter((control) => lettersOf(control.title) === wanted)
+export function listCisControlNumbers(
+  { title, section }: CisReference,
+  benchmark: CisBenchmarkVersion,
+): readonly string[] {
+  const wanted = normalizeTitle(title);
+  return CIS_CONTROLS.filter((control) => normalizeTitle(control.title) === wanted)
     .flatMap(({ numbers }) => numbers[benchmark] ?? [])
     .filter((number) => number.startsWith(section));
 }
@@ -222,6 +228,6 @@ export function cisNumbers({ title, section }: CisReference, benchmark: CisBench
  * Reduces a title to lower-case letters and digits, because kube-bench and the benchmark differ in capitals and spaces,
  * as in "NetworkPolicies" and "Network Policies".
  */
-function lettersOf(title: string): string {
+function normalizeTitle(title: string): string {
   return title.toLowerCase().replace(/[^a-z0-9]/g, "");
 }

@@ -3,12 +3,12 @@
  * age.
  */
 
-import { spellDocs } from "../spelling";
-import type { ItemId } from "./checklist";
+import { formatDocsPath } from "../spelling";
+import type { ChecklistItemId } from "./checklist";
 
 /** The evidence that one checklist item requires. */
-export interface Evidence {
-  readonly id: ItemId;
+export interface EvidenceRequirement {
+  readonly id: ChecklistItemId;
   /**
    * The kind of evidence. A "document" is written and dated by a person. A "run" is a Palisade command that fails if
    * the item isn't met.
@@ -22,7 +22,7 @@ export interface Evidence {
   readonly longestDays: number;
 }
 
-export const EVIDENCE: readonly Evidence[] = [
+export const EVIDENCE_REQUIREMENTS: readonly EvidenceRequirement[] = [
   {
     id: "INF-25",
     kind: "document",
@@ -94,7 +94,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CMP-02",
     kind: "document",
-    what: `latest results of the daily kube-bench jobs, compared with ${spellDocs("docs/reference/checklist.md#kube-bench")}`,
+    what: `latest results of the daily kube-bench jobs, compared with ${formatDocsPath("docs/reference/checklist.md#kube-bench")}`,
     longestDays: 30,
   },
   {

@@ -3,18 +3,18 @@
  * purpose is to serve the internet. A database, bucket, snapshot or instance never qualifies, because it stores data
  * itself.
  */
-import { groupRules, SEPARATE_RULE_TYPES } from "../network/security-group-rules";
+import { listSecurityGroupRules, STANDALONE_RULE_TYPES } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES } from "../stack/aws-types";
 import { isFromStackFile } from "../stack/origin";
-import { commonType, type ResourceView, type StackView } from "../stack/stack";
-import { at } from "../stack/value";
-import { type AwsResource, listAwsResources } from "./settings";
+import { type ResourceView, type StackView, toCanonicalType } from "../stack/stack";
+import { getAtPath } from "../stack/value";
+import { type AwsResourceWithSettings, listAwsResources } from "./settings";
 
 const LOAD_BALANCERS = ["aws:elb/loadBalancer:LoadBalancer", "aws:lb/loadBalancer:LoadBalancer"];
-const SECURITY_GROUP_PARTS: readonly string[] = [...SECURITY_GROUP_TYPES, ...SEPARATE_RULE_TYPES];
+const SECURITY_GROUP_PARTS: readonly string[] = [...SECURITY_GROUP_TYPES, ...STANDALONE_RULE_TYPES];
 
 /** The resource types that a suppression may declare public, by the name of the suppressed policy. */
-export const DECLARABLE_TYPES: Readonly<Record<string, readonly string[]>> = {
+export const PUBLIC_ENTRY_POINT_TYPES: Readonly<Record<string, readonly string[]>> = {
   "resources-must-not-be-public": [
     ...LOAD_BALANCERS,
     "aws:amplify/app:App",
@@ -35,14 +35,14 @@ export const DECLARABLE_TYPES: Readonly<Record<string, readonly string[]>> = {
   "security-groups-must-not-admit-the-internet": SECURITY_GROUP_PARTS,
 };
 
-const INSTEAD = "replace public with expires";
+const USE_EXPIRES_ADVICE = "replace public with expires";
 
 /** Returns the errors of a suppression with `public: true` that can be found without the stack. */
-export function findDeclarationProblems(policy: string | undefined, urn: string): readonly string[] {
-  const policies = Object.keys(DECLARABLE_TYPES);
-  const types = policy !== undefined && policies.includes(policy) ? DECLARABLE_TYPES[policy] : undefined;
+export function validatePublicDeclaration(policy: string | undefined, urn: string): readonly string[] {
+  const policies = Object.keys(PUBLIC_ENTRY_POINT_TYPES);
+  const types = policy !== undefined && policies.includes(policy) ? PUBLIC_ENTRY_POINT_TYPES[policy] : undefined;
   const [stack = "", , path = "", ...name] = urn.split("::");
-  const type = commonType(path.split("$").at(-1) ?? "");
+  const type = toCanonicalType(path.split("$").at(-1) ?? "");
   const problems =
     types === undefined ? [`policy: must be ${policies.join(" or ")} with public, got ${policy ?? "none"}`] : [];
   const namesOneResource =
@@ -56,29 +56,31 @@ export function findDeclarationProblems(policy: string | undefined, urn: string)
     return [...problems, `urn: ${name[0]} is Palisade's own, so only the stack file can make it public`];
   if (types === undefined || types.includes(type)) return problems;
   return [
-    `urn: only an entry point, such as a load balancer or a CDN, can be declared public, got ${type}; ${INSTEAD}`,
+    `urn: only an entry point, such as a load balancer or a CDN, can be declared public, got ${type}; ${USE_EXPIRES_ADVICE}`,
   ];
 }
 
 /** Returns the reason why a resource of this stack cannot be declared public, or undefined if it can. */
-export function findDeclarationObstacle(stack: StackView, policy: string, urn: string): string | undefined {
-  const resource = stack.resources.find((one) => one.urn === urn);
+export function explainWhyNotDeclarablePublic(stack: StackView, policy: string, urn: string): string | undefined {
+  const resource = stack.resources.find((candidate) => candidate.urn === urn);
   // The resource's real URN is validated again, because a "*" for the project also matches "::", and so can match the
   // name of another resource.
-  if (resource === undefined || findDeclarationProblems(policy, urn).length > 0) return "it is another resource";
+  if (resource === undefined || validatePublicDeclaration(policy, urn).length > 0) return "it is another resource";
   if (SECURITY_GROUP_PARTS.includes(resource.type))
-    return isForLoadBalancers(stack, resource) ? undefined : "its security group is not used by load balancers alone";
-  if (at(resource.props, "metadata", "namespace") === "kube-system") return "it is in kube-system";
+    return isUsedOnlyByLoadBalancers(stack, resource)
+      ? undefined
+      : "its security group is not used by load balancers alone";
+  if (getAtPath(resource.props, "metadata", "namespace") === "kube-system") return "it is in kube-system";
   const link = findLinkToControlPlane(stack, resource);
   return link === undefined ? undefined : `${link.name} leads to the control plane`;
 }
 
 /** Returns whether a security group, or the group of a rule, is used by load balancers and by nothing else. */
-function isForLoadBalancers(stack: StackView, part: ResourceView): boolean {
-  const group = groupRules(stack).find(({ resource }) => resource === part)?.group;
+function isUsedOnlyByLoadBalancers(stack: StackView, part: ResourceView): boolean {
+  const group = listSecurityGroupRules(stack).find(({ resource }) => resource === part)?.group;
   if (group === undefined) return false;
   const users = listAwsResources(stack).filter(
-    (one) => !SECURITY_GROUP_PARTS.includes(one.resource.type) && refersTo(one, group),
+    (candidate) => !SECURITY_GROUP_PARTS.includes(candidate.resource.type) && refersTo(candidate, group),
   );
   return users.length > 0 && users.every(({ resource }) => LOAD_BALANCERS.includes(resource.type));
 }
@@ -94,10 +96,10 @@ function findLinkToControlPlane(stack: StackView, { type }: ResourceView): Resou
   const targets = stack.resources.filter(({ urn }) => CONTROL_PLANE_PARTS.test(urn));
   return listAwsResources(stack)
     .filter(({ resource }) => resource.type.startsWith(service) && !isFromStackFile(resource.urn))
-    .find((one) => targets.some((target) => refersTo(one, target)))?.resource;
+    .find((candidate) => targets.some((target) => refersTo(candidate, target)))?.resource;
 }
 
-function refersTo({ resource, settings }: AwsResource, { urn, props }: ResourceView): boolean {
+function refersTo({ resource, settings }: AwsResourceWithSettings, { urn, props }: ResourceView): boolean {
   const names = [props["id"], props["arn"], props["dnsName"]].filter((name) => typeof name === "string" && name !== "");
   return (
     Object.values(resource.propertyDependencies).some((urns) => urns.includes(urn)) ||

@@ -2,15 +2,30 @@
  * The policy for encryption at rest in every AWS service. Services that always encrypt, such as S3, DynamoDB and ECR,
  * need no setting. test/policy/exposure/sdk.test.ts compares the tables in this file with every type of @pulumi/aws.
  */
-import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
-import { type Check, isTrue, type Judgement, judged, PASS, property, stackRule } from "../rule";
+
+import {
+  type CheckResult,
+  checkProperty,
+  defineStackPolicy,
+  isTrueValue,
+  PASS,
+  type PolicyResult,
+  toPolicyResults,
+} from "../definition";
+import { collectKubernetesObjects, isKind } from "../kubernetes/kubernetes-objects";
 import { isEbsEncryptedByDefault } from "../stack/account-defaults";
-import { isGiven, type ResourceView, type StackView } from "../stack/stack";
-import { at, type Properties } from "../stack/value";
-import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Unsafe } from "./settings";
+import { isPropertySet, type ResourceView, type StackView } from "../stack/stack";
+import { getAtPath, type ResourceProperties } from "../stack/value";
+import {
+  type AwsResourceWithSettings,
+  checkSettingIsPresent,
+  checkUnsafeSettings,
+  evaluateAwsResources,
+  type UnsafeSettingPattern,
+} from "./settings";
 
 /** The settings that control encryption at rest, each with the values that turn it off. */
-export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
+export const ENCRYPTION_SETTINGS: readonly UnsafeSettingPattern[] = [
   [/(?:^|\.)(?:(?:e|storageE|cacheDataE)ncrypted|(?:atRest|\w+Volume)EncryptionEnabled)$/, /^false$/],
   [/^(?:encryptAtRest|serverSideEncryption)\.enabled$/, /^false$/],
   [/\.encryptionDisabled$/, /^true$/],
@@ -19,7 +34,7 @@ export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
 ];
 
 /** The types that store data unencrypted by default, each with the settings that the program must set. */
-export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
+export const UNENCRYPTED_BY_DEFAULT_TYPES: Readonly<Record<string, readonly string[]>> = {
   "apigateway/methodSettings": ["settings.cacheDataEncrypted"],
   "appsync/apiCache": ["atRestEncryptionEnabled"],
   "dax/cluster": ["serverSideEncryption.enabled"],
@@ -45,13 +60,13 @@ export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The cases in which a type leaves no data unencrypted, although its encryption setting is off or missing. */
-const NEEDS_NO_SETTING: Readonly<Record<string, (props: Properties) => boolean>> = {
-  "apigateway/methodSettings": (props) => !at(props, "settings", "cachingEnabled"),
+const NEEDS_NO_SETTING: Readonly<Record<string, (props: ResourceProperties) => boolean>> = {
+  "apigateway/methodSettings": (props) => !getAtPath(props, "settings", "cachingEnabled"),
   // DynamoDB always encrypts. Its setting only chooses between a KMS key and AWS's own key.
   "dynamodb/table": () => true,
   "elasticache/replicationGroup": (props) => props["engine"] === "valkey" && !("atRestEncryptionEnabled" in props),
   // With a Kinesis source, that source stores the records, and Firehose rejects the encryption setting.
-  "kinesis/firehoseDeliveryStream": (props) => at(props, "kinesisSourceConfiguration") !== undefined,
+  "kinesis/firehoseDeliveryStream": (props) => getAtPath(props, "kinesisSourceConfiguration") !== undefined,
   // S3 has encrypted every new object since January 2023.
   "s3/bucket": () => true,
   "rds/cluster": (props) => props["engineMode"] === "serverless" && !("storageEncrypted" in props),
@@ -62,7 +77,7 @@ const HAS_OWN_POLICY = /^(?:ec2\/(?:instance|launchTemplate)|ebs\/volume)$/;
 /** Matches the types that create EBS volumes or snapshots. */
 const USES_EBS = /^(?:ebs\/|ec2\/(?:amiCopy|spot|launchConfiguration)|ecs\/service|imagebuilder\/)/;
 
-export const encryptionAtRest = stackRule({
+export const dataEncryptedAtRestPolicy = defineStackPolicy({
   id: "INF-24",
   name: "data-must-be-encrypted-at-rest",
   since: "0.2.0",
@@ -70,23 +85,23 @@ export const encryptionAtRest = stackRule({
   severity: "high",
   references: ["AWS FSBP RDS.3", "AWS FSBP EFS.1", "AWS FSBP ElastiCache.4", "AWS FSBP Kinesis.1"],
   remediation: "Turn the setting on. Most services replace an existing resource for that, so migrate its data first.",
-  judge: (stack) => [...judgeStorageClasses(stack), ...judgeSettings(stack, checkResource)],
+  evaluate: (stack) => [...evaluateStorageClasses(stack), ...evaluateAwsResources(stack, checkResource)],
 });
 
 /**
  * Checks that each EBS StorageClass encrypts its volumes. The EBS CSI driver creates unencrypted volumes unless the
  * StorageClass or the account's default turns encryption on.
  */
-function judgeStorageClasses(stack: StackView): readonly Judgement[] {
-  return kubernetesObjects(stack)
+function evaluateStorageClasses(stack: StackView): readonly PolicyResult[] {
+  return collectKubernetesObjects(stack)
     .objects.filter(
-      (one) => isKind(one, "storage.k8s.io/StorageClass") && one.body["provisioner"] === "ebs.csi.aws.com",
+      (object) => isKind(object, "storage.k8s.io/StorageClass") && object.body["provisioner"] === "ebs.csi.aws.com",
     )
     .flatMap(({ resource, body }) =>
-      judged(resource.urn, [
+      toPolicyResults(resource.urn, [
         isEbsEncryptedByDefault(stack, resource)
           ? PASS
-          : property({ props: body }, ["parameters", "encrypted"], isTrue, 'be "true"'),
+          : checkProperty({ props: body }, ["parameters", "encrypted"], isTrueValue, 'be "true"'),
       ]),
     );
 }
@@ -95,22 +110,30 @@ function judgeStorageClasses(stack: StackView): readonly Judgement[] {
  * Checks that an ElastiCache cluster belongs to a replication group or runs Memcached. Only a replication group has the
  * encryption setting, which its members share. Memcached writes nothing to disk.
  */
-function checkCacheCluster(cluster: ResourceView): Check {
-  if (isGiven(cluster, "replicationGroupId") === true) return PASS;
-  const wanted = "be memcached: this type cannot encrypt Redis or Valkey at rest; use an elasticache.ReplicationGroup";
-  return property(cluster, "engine", (engine) => engine === "memcached", wanted);
+function checkCacheCluster(cluster: ResourceView): CheckResult {
+  if (isPropertySet(cluster, "replicationGroupId") === true) return PASS;
+  const requirement =
+    "be memcached: this type cannot encrypt Redis or Valkey at rest; use an elasticache.ReplicationGroup";
+  return checkProperty(cluster, "engine", (engine) => engine === "memcached", requirement);
 }
 
-function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
+function checkResource(
+  stack: StackView,
+  { resource, kind, settings }: AwsResourceWithSettings,
+): readonly CheckResult[] {
   if (HAS_OWN_POLICY.test(kind)) return [];
   if (kind === "ebs/encryptionByDefault")
-    return checkSettings(settings, [[/^enabled$/, /^false$/]], "turns encryption at rest off for the whole region");
+    return checkUnsafeSettings(
+      settings,
+      [[/^enabled$/, /^false$/]],
+      "turns encryption at rest off for the whole region",
+    );
   if (kind === "elasticache/cluster") return [checkCacheCluster(resource)];
   if (NEEDS_NO_SETTING[kind]?.(resource.props) === true) return [PASS];
   const checks = [
-    ...checkSettings(settings, ENCRYPTION_SETTINGS, "turns encryption at rest off"),
-    ...(OFF_BY_DEFAULT[kind] ?? []).map((name) =>
-      requireSetting(settings, name, `is unencrypted by default; set ${name}`),
+    ...checkUnsafeSettings(settings, ENCRYPTION_SETTINGS, "turns encryption at rest off"),
+    ...(UNENCRYPTED_BY_DEFAULT_TYPES[kind] ?? []).map((name) =>
+      checkSettingIsPresent(settings, name, `is unencrypted by default; set ${name}`),
     ),
   ];
   return checks.length > 0 && USES_EBS.test(kind) && isEbsEncryptedByDefault(stack, resource) ? [PASS] : checks;

@@ -2,24 +2,43 @@
  * The policy against settings, defaults and resource policies that make an AWS resource public.
  * test/policy/exposure/sdk.test.ts compares the tables in this file with every type of @pulumi/aws.
  */
-import { admitsEverybody, statementsOf } from "../identity/iam";
-import { isKind, type KubernetesObject, kubernetesObjects } from "../kubernetes/kubernetes-objects";
-import { exposedServices, isPublic } from "../kubernetes/kubernetes-traffic";
-import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
-import { spellDocs } from "../spelling";
-import { isBlockedInAccount } from "../stack/account-defaults";
+
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  type PolicyResult,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { allowsAnyCaller, parseIamStatements } from "../identity/iam";
+import { collectKubernetesObjects, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { isInternetFacingService, noPublicDatabaseServicesPolicy } from "../kubernetes/kubernetes-traffic";
+import { formatDocsPath } from "../spelling";
+import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, isHidden } from "../stack/value";
-import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Unsafe } from "./settings";
+import { getAtPath, isUnknownOrSecret } from "../stack/value";
+import {
+  type AwsResourceWithSettings,
+  checkSettingIsPresent,
+  checkUnsafeSettings,
+  evaluateAwsResources,
+  type UnsafeSettingPattern,
+} from "./settings";
 
-const ON = /^(?:true|enabled)$/i;
+const ENABLED_VALUE = /^(?:true|enabled)$/i;
 
 /** The settings that can make a resource public, each with the values that do so. */
-export const PUBLIC_SETTINGS: readonly Unsafe[] = [
-  [/(?:^|\.)(?:(?:isP|p)ubliclyAccessible|publicConnectivity|endpointPublicAccess|directInternetAccess)$/, ON],
-  [/(?:^|\.)(?:(?:assign|associate|create)PublicIp(?:Address)?|enable(?:Default)?InternetAccess)$/, ON],
-  [/^allowUnauthenticatedIdentities$/, ON],
+export const PUBLIC_ACCESS_SETTINGS: readonly UnsafeSettingPattern[] = [
+  [
+    /(?:^|\.)(?:(?:isP|p)ubliclyAccessible|publicConnectivity|endpointPublicAccess|directInternetAccess)$/,
+    ENABLED_VALUE,
+  ],
+  [/(?:^|\.)(?:(?:assign|associate|create)PublicIp(?:Address)?|enable(?:Default)?InternetAccess)$/, ENABLED_VALUE],
+  [/^allowUnauthenticatedIdentities$/, ENABLED_VALUE],
   [/^internal$/, /^false$/],
   [/\.publicAccess\.type$/, /^(?!DISABLED$)/],
   [/(?:^|\.)(?:acl|cannedAcl\w*)$/, /^(?:public|authenticated)-read/],
@@ -31,7 +50,7 @@ export const PUBLIC_SETTINGS: readonly Unsafe[] = [
 ];
 
 /** The types that are public by default, each with the setting and the value that make it private. */
-export const PUBLIC_BY_DEFAULT: Readonly<Record<string, readonly [setting: string, value: string]>> = {
+export const PUBLIC_BY_DEFAULT_TYPES: Readonly<Record<string, readonly [setting: string, value: string]>> = {
   "apigateway/restApi": ["endpointConfiguration.types", "PRIVATE"],
   "apprunner/service": ["networkConfiguration.ingressConfiguration.isPubliclyAccessible", "false"],
   "appsync/graphQLApi": ["visibility", "PRIVATE"],
@@ -46,7 +65,7 @@ export const PUBLIC_BY_DEFAULT: Readonly<Record<string, readonly [setting: strin
 };
 
 /** The types whose purpose is to provide an endpoint on the internet. */
-export const ALWAYS_PUBLIC: ReadonlySet<string> = new Set([
+export const ALWAYS_PUBLIC_TYPES: ReadonlySet<string> = new Set([
   "amplify/app",
   "apigatewayv2/api",
   "appsync/api",
@@ -65,94 +84,103 @@ export const ALWAYS_PUBLIC: ReadonlySet<string> = new Set([
 const HAS_OWN_POLICY =
   /^(?:ec2\/(?:instance|launchTemplate|vpcEndpoint(?:Policy)?)|iam\/\w+|kms\/(?:key|keyPolicy|replicaKey)|lambda\/permission|s3\/bucketPolicy|secretsmanager\/\w+|sns\/topic(?:Policy)?|sqs\/\w+)$/;
 
-export const publicAccess = stackRule({
+export const noPublicResourcesPolicy = defineStackPolicy({
   id: "INF-23",
   name: "resources-must-not-be-public",
   since: "0.2.0",
   statement: "No setting, default or resource policy makes an AWS resource or a Kubernetes Service public",
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
-  remediation: `Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
-  judge: (stack) => [...judgeServices(stack), ...judgeSettings(stack, checkResource)],
+  remediation: `Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (${formatDocsPath("docs/guides/policies.md#declare-a-resource-public")}).`,
+  evaluate: (stack) => [...evaluateKubernetesLoadBalancers(stack), ...evaluateAwsResources(stack, checkResource)],
 });
 
 /**
  * Reports the Kubernetes Services and Ingresses that create a public load balancer, unless the policy about exposed
  * Services already fails them.
  */
-function judgeServices(stack: StackView): readonly Judgement[] {
+function evaluateKubernetesLoadBalancers(stack: StackView): readonly PolicyResult[] {
   const reported = new Set(
-    exposedServices.judge(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
+    noPublicDatabaseServicesPolicy.evaluate(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
   );
-  return kubernetesObjects(stack)
+  return collectKubernetesObjects(stack)
     .objects.filter(({ resource }) => !reported.has(resource.urn))
     .flatMap((object) => {
       const { urn } = object.resource;
-      if (isKind(object, "/Service") && isHidden(at(object.body, "spec", "type")))
-        return judged(urn, [inconclusive("spec.type is not known")]);
+      if (isKind(object, "/Service") && isUnknownOrSecret(getAtPath(object.body, "spec", "type")))
+        return toPolicyResults(urn, [undecided("spec.type is not known")]);
       return hasPublicLoadBalancer(object)
-        ? judged(urn, [fail("creates a load balancer that is open to the internet")])
+        ? toPolicyResults(urn, [fail("creates a load balancer that is open to the internet")])
         : [];
     });
 }
 
 function hasPublicLoadBalancer(object: KubernetesObject): boolean {
-  if (isKind(object, "/Service")) return isPublic(object);
-  const scheme = at(object.body, "metadata", "annotations", "alb.ingress.kubernetes.io/scheme");
+  if (isKind(object, "/Service")) return isInternetFacingService(object);
+  const scheme = getAtPath(object.body, "metadata", "annotations", "alb.ingress.kubernetes.io/scheme");
   return isKind(object, "networking.k8s.io/Ingress") && scheme === "internet-facing";
 }
 
-function checkResource(stack: StackView, one: AwsResource): readonly Check[] {
-  const { resource, kind, settings } = one;
+function checkResource(stack: StackView, awsResource: AwsResourceWithSettings): readonly CheckResult[] {
+  const { resource, kind, settings } = awsResource;
   if (HAS_OWN_POLICY.test(kind)) return [];
   // Palisade's own load balancers pass, because the stack file decides which of them are public, and checklist item
   // INF-08 checks what they allow.
   if (kind === "lb/loadBalancer" && isFromStackFile(resource.urn)) return [PASS];
   // A Gateway Load Balancer passes because it cannot be internet-facing.
   if (resource.props["loadBalancerType"] === "gateway") return [PASS];
-  if (ALWAYS_PUBLIC.has(kind)) return [fail("has an endpoint on the internet")];
-  const [name, value] = PUBLIC_BY_DEFAULT[kind] ?? [];
-  const isAclIgnored = kind.startsWith("s3/") && isBlockedInAccount(stack, "ignorePublicAcls");
+  if (ALWAYS_PUBLIC_TYPES.has(kind)) return [fail("has an endpoint on the internet")];
+  const [name, value] = PUBLIC_BY_DEFAULT_TYPES[kind] ?? [];
+  const isAclIgnored = kind.startsWith("s3/") && isS3PublicAccessBlockedInAccount(stack, "ignorePublicAcls");
   return [
-    ...(isAclIgnored ? [PASS] : checkSettings(settings, PUBLIC_SETTINGS, "makes it public")),
-    ...(name === undefined ? [] : [requireSetting(settings, name, `is public by default; set ${name} to ${value}`)]),
-    ...checkGrants(one),
+    ...(isAclIgnored ? [PASS] : checkUnsafeSettings(settings, PUBLIC_ACCESS_SETTINGS, "makes it public")),
+    ...(name === undefined
+      ? []
+      : [checkSettingIsPresent(settings, name, `is public by default; set ${name} to ${value}`)]),
+    ...checkGrants(awsResource),
     // Two kinds of resource policy are skipped. Checklist item ACC-12 evaluates those of buckets, and a private domain
     // or API is reachable only from its VPC, whatever its policy allows.
-    ...(kind === "s3/bucket" || name !== undefined ? [] : checkPolicies(resource)),
+    ...(kind === "s3/bucket" || name !== undefined ? [] : checkResourcePolicies(resource)),
   ];
 }
 
 /** Checks that a separate `...Permission` resource doesn't grant access to every AWS account. */
-function checkGrants({ resource: { props }, kind, settings }: AwsResource): readonly Check[] {
-  if (!kind.endsWith("Permission") || at(props, "organizationId") || at(props, "condition")) return [];
-  return checkSettings(settings, [[/^(?:principal|group)$/, /^(?:\*|all)$/]], "grants access to every AWS account");
+function checkGrants({ resource: { props }, kind, settings }: AwsResourceWithSettings): readonly CheckResult[] {
+  if (!kind.endsWith("Permission") || getAtPath(props, "organizationId") || getAtPath(props, "condition")) return [];
+  return checkUnsafeSettings(
+    settings,
+    [[/^(?:principal|group)$/, /^(?:\*|all)$/]],
+    "grants access to every AWS account",
+  );
 }
 
 /** Matches the names of the properties in which the AWS provider takes a resource policy. */
-export const POLICY_NAMES =
+export const RESOURCE_POLICY_PROPERTY_PATTERN =
   /^(?:policy|policyDocument|accessPolic(?:y|ies)|(?:resource|repository|deliveryDestination)Policy)$/;
 /**
  * Matches the types whose policy cannot make anything public, because it names no principal, or because only clients in
  * a VPC can reach the resource.
  */
-const NOT_EXPOSING =
+const NON_EXPOSING_POLICY_TYPES =
   /^aws:(?:ecr\/lifecyclePolicy|efs\/|eks\/|iot\/|organizations\/policy|networkmanager\/|transfer\/|(?:open|elastic)search\/domainPolicy|apigateway\/restApiPolicy)/;
 
-function checkPolicies({ type, props }: ResourceView): readonly Check[] {
-  if (NOT_EXPOSING.test(type)) return [];
-  const documents = [...Object.entries(props), ["policy", at(props, "details", "policy")] as const];
+function checkResourcePolicies({ type, props }: ResourceView): readonly CheckResult[] {
+  if (NON_EXPOSING_POLICY_TYPES.test(type)) return [];
+  const documents = [...Object.entries(props), ["policy", getAtPath(props, "details", "policy")] as const];
   return documents.flatMap(([name, document]) => {
-    if (!POLICY_NAMES.test(name)) return [];
-    if (isHidden(document)) return [inconclusive(`${name} is not known`)];
-    const statements = statementsOf(document);
+    if (!RESOURCE_POLICY_PROPERTY_PATTERN.test(name)) return [];
+    if (isUnknownOrSecret(document)) return [undecided(`${name} is not known`)];
+    const statements = parseIamStatements(document);
     if (statements === undefined) {
       // If a document has a `Statement` that can't be parsed, one of its values is not known yet.
-      const isIncomplete = at(document, "Statement") !== undefined;
-      return isIncomplete ? [inconclusive(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
+      const isIncomplete = getAtPath(document, "Statement") !== undefined;
+      return isIncomplete ? [undecided(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
     }
     return [
-      must(!statements.some(admitsEverybody), `${name} allows every principal (*) without a condition on the caller`),
+      requireThat(
+        !statements.some(allowsAnyCaller),
+        `${name} allows every principal (*) without a condition on the caller`,
+      ),
     ];
   });
 }
@@ -160,6 +188,6 @@ function checkPolicies({ type, props }: ResourceView): readonly Check[] {
 /**
  * Checks that an OpenSearch Serverless network policy, which has a language of its own, doesn't allow public access.
  */
-function checkNetworkPolicy(name: string, text: string): readonly Check[] {
+function checkNetworkPolicy(name: string, text: string): readonly CheckResult[] {
   return /"AllowFromPublic"\s*:\s*true/.test(text) ? [fail(`${name} makes it public`)] : [];
 }

@@ -2,29 +2,43 @@
  * Policies for what the VPC exposes: resources in public subnets, and security groups that allow ingress from the
  * internet.
  */
-import { type Block, isPrivateBlock } from "../network/block";
-import { interfacesOf } from "../network/interfaces";
-import { routesOf } from "../network/routes";
-import { type GroupRule, groupRules, listedBlocks, type Peer } from "../network/security-group-rules";
-import { opens, opensEverything, ports } from "../reachability/traffic";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
-import { spellDocs } from "../spelling";
+
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { type CidrBlock, isPrivateBlock } from "../network/cidr-block";
+import { listNetworkInterfaces } from "../network/interfaces";
+import { indexRouteTables } from "../network/routes";
+import {
+  listSecurityGroupRules,
+  type ParsedRulePeer,
+  type ParsedSecurityGroupRule,
+  readPrefixListBlocks,
+} from "../network/security-group-rules";
+import { allowsAlmostAllPorts, allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
+import { formatDocsPath } from "../spelling";
 import { SUBNET } from "../stack/aws-types";
 import { isFromStackFile } from "../stack/origin";
-import type { Path, ResourceView, StackView } from "../stack/stack";
-import { judgeSettings } from "./settings";
+import type { PropertyPath, ResourceView, StackView } from "../stack/stack";
+import { evaluateAwsResources } from "./settings";
 
 /** Matches the names of the settings that place a resource in subnets. */
-export const SUBNET_SETTINGS = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
+export const SUBNET_SETTING_NAME_PATTERN = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
 
 /**
  * Matches the types whose subnets aren't checked here: parts of the network itself, and types for which checklist item
  * INF-01 or `resources-must-not-be-public` reports the same finding.
  */
-const NOT_PLACED =
+const SUBNET_CHECK_EXEMPT_TYPES =
   /^(?:ec2\/(?:natGateway|\w*[nN]etworkAcl\w*|route\w*|subnet\w*|flowLog|instance|launchTemplate)|autoscaling\/group|e?lb\/loadBalancer|networkfirewall\/firewall)$/;
 
-export const privateSubnets = stackRule({
+export const resourcesInPrivateSubnetsPolicy = defineStackPolicy({
   id: "INF-23",
   name: "resources-must-be-in-private-subnets",
   since: "0.2.0",
@@ -32,17 +46,17 @@ export const privateSubnets = stackRule({
   severity: "high",
   references: ["AWS FSBP RDS.46"],
   remediation: "Use private subnets, such as cluster.network.databaseSubnetIds for a database.",
-  judge: (stack) => {
-    const ofInstances = new Set(
-      interfacesOf(stack).flatMap(({ resources }) => (resources.length > 1 ? resources : [])),
+  evaluate: (stack) => {
+    const attachedInterfaceResources = new Set(
+      listNetworkInterfaces(stack).flatMap(({ resources }) => (resources.length > 1 ? resources : [])),
     );
-    return judgeSettings(stack, (_, { resource, kind, settings }) => {
-      if (NOT_PLACED.test(kind) || ofInstances.has(resource)) return [];
+    return evaluateAwsResources(stack, (_, { resource, kind, settings }) => {
+      if (SUBNET_CHECK_EXEMPT_TYPES.test(kind) || attachedInterfaceResources.has(resource)) return [];
       // Each list of subnets is checked as a whole, because the engine gives the dependencies of a list, not of its
       // elements.
       const lists = new Map(
         settings
-          .filter(({ name, value }) => SUBNET_SETTINGS.test(name) && value !== "")
+          .filter(({ name, value }) => SUBNET_SETTING_NAME_PATTERN.test(name) && value !== "")
           .map(({ path }) => (typeof path.at(-1) === "number" ? path.slice(0, -1) : path))
           .map((path) => [path.join("."), path]),
       );
@@ -51,13 +65,13 @@ export const privateSubnets = stackRule({
   },
 });
 
-function checkSubnets(stack: StackView, resource: ResourceView, path: Path): Check {
+function checkSubnets(stack: StackView, resource: ResourceView, path: PropertyPath): CheckResult {
   const { resources, external, unknown } = stack.refer(resource, path, SUBNET);
-  const routes = resources.map((subnet) => routesOf(stack).leadsToInternet(subnet));
+  const routes = resources.map((subnet) => indexRouteTables(stack).leadsToInternet(subnet));
   const open = resources.filter((_, index) => routes[index] === true).map(({ name }) => name);
   if (open.length > 0) return fail(`${path.join(".")} has public subnets: ${open.sort().join(", ")}`);
   return external || unknown || routes.includes(undefined)
-    ? inconclusive(`the stack does not show the routes of every subnet in ${path.join(".")}`)
+    ? undecided(`the stack does not show the routes of every subnet in ${path.join(".")}`)
     : PASS;
 }
 
@@ -65,55 +79,61 @@ function checkSubnets(stack: StackView, resource: ResourceView, path: Path): Che
  * The shortest prefix, by IP version, with which a public network counts as deliberately chosen, such as an office's,
  * and not as the internet.
  */
-const CHOSEN_PREFIX = { 4: 24, 6: 48 } as const;
+const MIN_SPECIFIC_PREFIX_LENGTH = { 4: 24, 6: 48 } as const;
 
 /** The ports that checklist items INF-03 to INF-07 already report. INF-09 reports rules that open all ports. */
 const REPORTED_ELSEWHERE = [
-  ports("tcp", 2379, 2380),
-  ports("tcp", 6443, 6443),
-  ports("tcp", 10250, 10250),
-  ports("tcp", 50000, 50001),
+  portRangeToTraffic("tcp", 2379, 2380),
+  portRangeToTraffic("tcp", 6443, 6443),
+  portRangeToTraffic("tcp", 10250, 10250),
+  portRangeToTraffic("tcp", 50000, 50001),
 ];
 
-export const closedSecurityGroups = stackRule({
+export const noInternetIngressPolicy = defineStackPolicy({
   id: "INF-23",
   name: "security-groups-must-not-admit-the-internet",
   since: "0.2.0",
   statement: "Only the security groups of the cluster's load balancers allow ingress from the internet",
   severity: "high",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
-  remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
-  judge: (stack) => {
+  remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (${formatDocsPath("docs/guides/policies.md#declare-a-resource-public")}).`,
+  evaluate: (stack) => {
     // The security groups of Palisade's own network interfaces pass here, because checklist item INF-08 compares their
     // rules with the port matrix.
     const inMatrix = new Set(
-      interfacesOf(stack)
+      listNetworkInterfaces(stack)
         .filter(({ resources }) => resources.some(({ urn }) => isFromStackFile(urn)))
         .flatMap(({ groups }) => groups?.resources ?? []),
     );
-    return groupRules(stack)
+    return listSecurityGroupRules(stack)
       .filter(({ direction }) => direction === "ingress")
       .flatMap((rule) => {
         const isCovered = (rule.group !== undefined && inMatrix.has(rule.group)) || isReportedElsewhere(rule);
-        return judged(rule.resource.urn, isCovered ? [PASS] : rule.peers.map((peer) => checkSource(stack, peer)));
+        return toPolicyResults(
+          rule.resource.urn,
+          isCovered ? [PASS] : rule.peers.map((peer) => checkSource(stack, peer)),
+        );
       });
   },
 });
 
-function isReportedElsewhere(rule: GroupRule): boolean {
-  return opensEverything(rule.ports) !== false || REPORTED_ELSEWHERE.some((port) => opens(rule.ports, port) !== false);
+function isReportedElsewhere(rule: ParsedSecurityGroupRule): boolean {
+  return (
+    allowsAlmostAllPorts(rule.ports) !== false ||
+    REPORTED_ELSEWHERE.some((port) => allowsAnyPortOf(rule.ports, port) !== false)
+  );
 }
 
-function checkSource(stack: StackView, peer: Peer): Check {
+function checkSource(stack: StackView, peer: ParsedRulePeer): CheckResult {
   if (peer.kind === "group" || peer.kind === "external-group") return PASS;
-  let blocks: readonly Block[] | undefined;
+  let blocks: readonly CidrBlock[] | undefined;
   if (peer.kind === "block") blocks = [peer.block];
-  else if (peer.kind !== "unknown") blocks = listedBlocks(stack, peer.list);
-  if (blocks === undefined) return inconclusive("allows ingress from networks that the stack does not show");
-  return must(!blocks.some(isInternet), "allows ingress from the internet");
+  else if (peer.kind !== "unknown") blocks = readPrefixListBlocks(stack, peer.list);
+  if (blocks === undefined) return undecided("allows ingress from networks that the stack does not show");
+  return requireThat(!blocks.some(isWidePublicCidr), "allows ingress from the internet");
 }
 
 /** Returns whether a CIDR block counts as the internet: it is public, and wider than /24 (IPv4) or /48 (IPv6). */
-export function isInternet(block: Block): boolean {
-  return !isPrivateBlock(block) && block.prefix < CHOSEN_PREFIX[block.version];
+export function isWidePublicCidr(block: CidrBlock): boolean {
+  return !isPrivateBlock(block) && block.prefix < MIN_SPECIFIC_PREFIX_LENGTH[block.version];
 }

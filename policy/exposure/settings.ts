@@ -1,19 +1,19 @@
 /** Finds the settings of AWS resources by their names, so that one policy can cover every service. */
-import { type Check, fail, inconclusive, judged, PASS } from "../rule";
-import { oncePerStack, type Path, type ResourceView, type StackView } from "../stack/stack";
-import { isHidden, type Value } from "../stack/value";
+import { type CheckResult, fail, PASS, toPolicyResults, undecided } from "../definition";
+import { memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
+import { isUnknownOrSecret, type ResourceValue } from "../stack/value";
 
 /** One scalar value in the properties of an AWS resource. */
-export interface Setting {
+export interface AwsResourceSetting {
   /** The path with list indexes, which messages show as "ebsBlockDevices.0.encrypted". */
-  readonly path: Path;
+  readonly path: PropertyPath;
   /** The path without indexes: "ebsBlockDevices.encrypted". */
   readonly name: string;
-  readonly value: Value;
+  readonly value: ResourceValue;
 }
 
 /** An AWS resource with its properties flattened into settings. */
-export interface AwsResource {
+export interface AwsResourceWithSettings {
   readonly resource: ResourceView;
   /** The provider's module and the type, such as "rds/instance". */
   readonly kind: string;
@@ -21,7 +21,7 @@ export interface AwsResource {
    * The resource's values at any depth, except blocks and lists themselves, and the contents of free-form maps such as
    * tags.
    */
-  readonly settings: readonly Setting[];
+  readonly settings: readonly AwsResourceSetting[];
 }
 
 /** Matches the maps whose keys users choose. These are skipped, because a tag named `encrypted` is not a setting. */
@@ -32,53 +32,61 @@ const FREE_FORM = /^(?:tags|tagsAll|\w*[vV]ariables|\w*[pP]roperties|metadata|di
  */
 const NOT_FREE_FORM = /^workspace/;
 
-export const listAwsResources = oncePerStack((stack): readonly AwsResource[] =>
+export const listAwsResources = memoizePerStack((stack): readonly AwsResourceWithSettings[] =>
   stack.resources.flatMap((resource) => {
     const kind = /^aws:([^:]+):/.exec(resource.type)?.[1];
     return kind === undefined ? [] : [{ resource, kind, settings: listSettings(resource.props, [], "") }];
   }),
 );
 
-function listSettings(value: Value, path: Path, name: string): readonly Setting[] {
+function listSettings(value: ResourceValue, path: PropertyPath, name: string): readonly AwsResourceSetting[] {
   if (value === null) return [];
   if (typeof value !== "object") return [{ path, name, value }];
-  if (Array.isArray(value)) return value.flatMap((item: Value, index) => listSettings(item, [...path, index], name));
+  if (Array.isArray(value))
+    return value.flatMap((item: ResourceValue, index) => listSettings(item, [...path, index], name));
   return Object.entries(value)
     .filter(([key]) => !FREE_FORM.test(key) || NOT_FREE_FORM.test(key))
     .flatMap(([key, child]) => listSettings(child, [...path, key], name === "" ? key : `${name}.${key}`));
 }
 
 /** A pattern for the names of settings, and a pattern for their unsafe values as text. */
-export type Unsafe = readonly [names: RegExp, values: RegExp];
+export type UnsafeSettingPattern = readonly [names: RegExp, values: RegExp];
 
 /**
  * Checks each setting whose name is in the table, and fails it if its value is unsafe. `effect` completes the message
  * "the value of <setting> …".
  */
-export function checkSettings(
-  settings: readonly Setting[],
-  table: readonly Unsafe[],
+export function checkUnsafeSettings(
+  settings: readonly AwsResourceSetting[],
+  table: readonly UnsafeSettingPattern[],
   effect: string,
-): readonly Check[] {
+): readonly CheckResult[] {
   return settings.flatMap(({ path, name, value }) => {
     const unsafe = table.find(([names]) => names.test(name))?.[1];
     if (unsafe === undefined) return [];
-    if (isHidden(value)) return [inconclusive(`${path.join(".")} is not known`)];
+    if (isUnknownOrSecret(value)) return [undecided(`${path.join(".")} is not known`)];
     return [unsafe.test(String(value)) ? fail(`the value of ${path.join(".")} ${effect}`) : PASS];
   });
 }
 
 /** Checks that a setting whose default is unsafe is set at all. `checkUnsafeSettings` evaluates its value. */
-export function requireSetting(settings: readonly Setting[], name: string, message: string): Check {
+export function checkSettingIsPresent(
+  settings: readonly AwsResourceSetting[],
+  name: string,
+  message: string,
+): CheckResult {
   if (settings.some((setting) => setting.name === name)) return PASS;
-  const block = settings.find((setting) => isHidden(setting.value) && name.startsWith(`${setting.name}.`));
-  return block === undefined ? fail(message) : inconclusive(`${block.path.join(".")} is not known`);
+  const block = settings.find((setting) => isUnknownOrSecret(setting.value) && name.startsWith(`${setting.name}.`));
+  return block === undefined ? fail(message) : undecided(`${block.path.join(".")} is not known`);
 }
 
 /** Checks every AWS resource of the stack. A resource for which `check` returns no checks gets no result. */
-export function judgeSettings(stack: StackView, check: (stack: StackView, one: AwsResource) => readonly Check[]) {
-  return listAwsResources(stack).flatMap((one) => {
-    const checks = check(stack, one);
-    return checks.length === 0 ? [] : judged(one.resource.urn, checks);
+export function evaluateAwsResources(
+  stack: StackView,
+  check: (stack: StackView, awsResource: AwsResourceWithSettings) => readonly CheckResult[],
+) {
+  return listAwsResources(stack).flatMap((awsResource) => {
+    const checks = check(stack, awsResource);
+    return checks.length === 0 ? [] : toPolicyResults(awsResource.resource.urn, checks);
   });
 }

@@ -2,27 +2,37 @@
  * Checks that the resource policies of buckets, secrets, KMS keys, topics and queues admit no other AWS account, and
  * that the cluster's buckets and secrets require TLS.
  */
-import { auditBuckets, backupBuckets } from "../backups/buckets";
-import { type Check, fail, inconclusive, type Judgement, judged, judgeEach, must, PASS, stackRule } from "../rule";
-import { isBlockedInAccount } from "../stack/account-defaults";
-import { accountOf, accountsOf } from "../stack/accounts";
-import { BUCKET, KEY_TYPES, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
-import { isAddedByTeam } from "../stack/origin";
-import { type ResourceView, type StackView, tagOf } from "../stack/stack";
+import { findBackupBuckets, listAuditBuckets } from "../backups/buckets";
 import {
-  admitsEverybody,
-  type Condition,
-  deniesEverybody,
-  isAboutSecret,
-  isBool,
+  type CheckResult,
+  defineStackPolicy,
+  evaluateEach,
+  fail,
+  PASS,
+  type PolicyResult,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { isS3PublicAccessBlockedInAccount } from "../stack/account-defaults";
+import { getStackAccountIds, parseAccountId } from "../stack/accounts";
+import { KMS_KEY_TYPES, S3_BUCKET, SECRETS_MANAGER_SECRET, SNS_TOPIC, SQS_QUEUE } from "../stack/aws-types";
+import { isAddedByTeam } from "../stack/origin";
+import { getResourceTag, type ResourceView, type StackView } from "../stack/stack";
+import {
+  allowsAnyCaller,
+  deniesEveryPrincipal,
+  isBoolCondition,
   matchesEveryAction,
   matchesWholeService,
-  policyOn,
-  type Statement,
-  statementsOf,
+  type ParsedIamCondition,
+  type ParsedIamStatement,
+  parseIamStatements,
+  readResourcePolicyStatements,
+  statementAppliesToSecret,
 } from "./iam";
 
-export const dataPolicies = stackRule({
+export const dataRequiresTlsAndOwnAccountPolicy = defineStackPolicy({
   id: "ACC-12",
   name: "data-must-refuse-plain-text-and-other-accounts",
   since: "0.2.0",
@@ -31,10 +41,12 @@ export const dataPolicies = stackRule({
   references: ["AWS FSBP S3.5", "AWS FSBP S3.6"],
   remediation:
     "Remove statements that allow everybody or another account. The cluster's stores also need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.",
-  judge: (stack) => [
-    ...judgeEach(stack.ofType(BUCKET, SECRET), (store) => checkStore(stack, store)),
-    ...judgeEach(stack.ofType(...KEY_TYPES, TOPIC, QUEUE), (one) => [checkNamed(stack, one)]),
-    ...judgeExternalPolicies(stack),
+  evaluate: (stack) => [
+    ...evaluateEach(stack.ofType(S3_BUCKET, SECRETS_MANAGER_SECRET), (store) => checkStore(stack, store)),
+    ...evaluateEach(stack.ofType(...KMS_KEY_TYPES, SNS_TOPIC, SQS_QUEUE), (resource) => [
+      checkNoOtherAccountNamed(stack, resource),
+    ]),
+    ...evaluateExternalResourcePolicies(stack),
   ],
 });
 
@@ -42,29 +54,36 @@ export const dataPolicies = stackRule({
  * The resource types that set the resource policy of a bucket, secret or KMS key. `property` names that target, and
  * `targets` lists the types that it may have.
  */
-const POLICY_RESOURCES = [
-  { type: "aws:s3/bucketPolicy:BucketPolicy", property: "bucket", targets: [BUCKET] },
-  { type: "aws:secretsmanager/secretPolicy:SecretPolicy", property: "secretArn", targets: [SECRET] },
-  { type: "aws:kms/keyPolicy:KeyPolicy", property: "keyId", targets: KEY_TYPES },
+const RESOURCE_POLICY_TYPES = [
+  { type: "aws:s3/bucketPolicy:BucketPolicy", property: "bucket", targets: [S3_BUCKET] },
+  { type: "aws:secretsmanager/secretPolicy:SecretPolicy", property: "secretArn", targets: [SECRETS_MANAGER_SECRET] },
+  { type: "aws:kms/keyPolicy:KeyPolicy", property: "keyId", targets: KMS_KEY_TYPES },
 ] as const;
 
 /**
  * Evaluates the resource policies that a team sets on a bucket, secret or KMS key outside the stack. A resource policy
  * whose target is in the stack is evaluated together with that target instead.
  */
-function judgeExternalPolicies(stack: StackView): readonly Judgement[] {
-  return POLICY_RESOURCES.flatMap(({ type, property, targets }) =>
+function evaluateExternalResourcePolicies(stack: StackView): readonly PolicyResult[] {
+  return RESOURCE_POLICY_TYPES.flatMap(({ type, property, targets }) =>
     stack
       .ofType(type)
-      .filter((one) => isAddedByTeam(stack, one) && stack.refer(one, [property], ...targets).resources.length === 0)
-      .flatMap((one) => {
-        const statements = statementsOf(one.props["policy"]);
-        return judged(one.urn, statements === undefined ? [NOT_KNOWN] : checkTeamStore(stack, one, statements));
+      .filter(
+        (resourcePolicy) =>
+          isAddedByTeam(stack, resourcePolicy) &&
+          stack.refer(resourcePolicy, [property], ...targets).resources.length === 0,
+      )
+      .flatMap((resourcePolicy) => {
+        const statements = parseIamStatements(resourcePolicy.props["policy"]);
+        return toPolicyResults(
+          resourcePolicy.urn,
+          statements === undefined ? [UNKNOWN_RESOURCE_POLICY] : checkTeamStore(stack, resourcePolicy, statements),
+        );
       }),
   );
 }
 
-const NOT_KNOWN = inconclusive(
+const UNKNOWN_RESOURCE_POLICY = undecided(
   "its policy is not known, is no policy document, or is set twice (AWS keeps the last one)",
 );
 
@@ -72,18 +91,18 @@ const NOT_KNOWN = inconclusive(
  * Checks the resource policy of a bucket or secret. Those of the cluster must deny requests without TLS and requests
  * from other accounts. A team's own must only stay closed to the public and to other accounts.
  */
-function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
-  const statements = policyOn(stack, store);
-  if (statements === "unknown") return [NOT_KNOWN];
-  if (isAddedByTeam(stack, store) && !isForCluster(stack, store))
+function checkStore(stack: StackView, store: ResourceView): readonly CheckResult[] {
+  const statements = readResourcePolicyStatements(stack, store);
+  if (statements === "unknown") return [UNKNOWN_RESOURCE_POLICY];
+  if (isAddedByTeam(stack, store) && !isClusterStore(stack, store))
     return statements === "absent" ? [PASS] : checkTeamStore(stack, store, statements);
   if (statements === "absent")
     return [fail("must have a policy that denies requests without TLS and from other accounts")];
   const denials = statements.filter((statement) => deniesEverything(statement, store));
-  const isPlainText = (condition: Condition) => isBool(condition, "aws:securetransport", "false");
+  const isPlainText = (condition: ParsedIamCondition) => isBoolCondition(condition, "aws:securetransport", "false");
   const deniesPlainText = denials.some(({ conditions }) => conditions.length > 0 && conditions.every(isPlainText));
   return [
-    must(deniesPlainText, "its policy must deny everything without TLS (aws:SecureTransport)"),
+    requireThat(deniesPlainText, "its policy must deny everything without TLS (aws:SecureTransport)"),
     checkOtherAccountsDenied(stack, store, statements, denials),
   ];
 }
@@ -95,25 +114,29 @@ function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
 function checkOtherAccountsDenied(
   stack: StackView,
   store: ResourceView,
-  statements: readonly Statement[],
-  denials: readonly Statement[],
-): Check {
-  const exemptCallers = denials.flatMap(({ conditions }) => sparedCallers(conditions) ?? []);
+  statements: readonly ParsedIamStatement[],
+  denials: readonly ParsedIamStatement[],
+): CheckResult {
+  const exemptCallers = denials.flatMap(({ conditions }) => listExemptCallers(conditions) ?? []);
   if (exemptCallers.length > 0) {
     const withoutOrganizationIds = exemptCallers.filter((caller) => !/^o-[a-z0-9]+$/.test(caller));
     return checkAccounts(stack, withoutOrganizationIds);
   }
-  if (isIssuer(stack, store))
-    return must(statements.every(opensFilesOnly), "its policy may open nothing but named objects for reading");
+  if (isOidcIssuerBucket(stack, store))
+    return requireThat(
+      statements.every(allowsOnlyReadingNamedObjects),
+      "its policy may open nothing but named objects for reading",
+    );
   return fail("its policy must deny everything to other accounts (aws:PrincipalAccount)");
 }
 
 /**
  * Returns whether a bucket or secret serves the cluster: it has a `palisade:role` tag, or holds backups or audit logs.
  */
-function isForCluster(stack: StackView, store: ResourceView): boolean {
+function isClusterStore(stack: StackView, store: ResourceView): boolean {
   return (
-    tagOf(store, "palisade:role") !== undefined || [...backupBuckets(stack).all, ...auditBuckets(stack)].includes(store)
+    getResourceTag(store, "palisade:role") !== undefined ||
+    [...findBackupBuckets(stack).all, ...listAuditBuckets(stack)].includes(store)
   );
 }
 
@@ -121,14 +144,22 @@ function isForCluster(stack: StackView, store: ResourceView): boolean {
  * Checks that the resource policy of a team's own bucket or secret admits neither the public nor another account. No
  * Deny statement is required, because by default a bucket or secret admits only its own account.
  */
-function checkTeamStore(stack: StackView, store: ResourceView, statements: readonly Statement[]): readonly Check[] {
+function checkTeamStore(
+  stack: StackView,
+  store: ResourceView,
+  statements: readonly ParsedIamStatement[],
+): readonly CheckResult[] {
   const isBucket = store.type.startsWith("aws:s3/");
-  const isHarmless = (statement: Statement): boolean =>
-    !admitsEverybody(statement) ||
-    (isBucket && (opensDiscoveryOnly(statement) || isBlockedInAccount(stack, "restrictPublicBuckets")));
+  const isHarmless = (statement: ParsedIamStatement): boolean =>
+    !allowsAnyCaller(statement) ||
+    (isBucket &&
+      (allowsOnlyOidcDiscovery(statement) || isS3PublicAccessBlockedInAccount(stack, "restrictPublicBuckets")));
   return [
-    must(statements.every(isHarmless), "its policy allows every principal (*) without a condition on the caller"),
-    checkAccounts(stack, statements.flatMap(callersOf)),
+    requireThat(
+      statements.every(isHarmless),
+      "its policy allows every principal (*) without a condition on the caller",
+    ),
+    checkAccounts(stack, statements.flatMap(listAllowedCallers)),
   ];
 }
 
@@ -136,16 +167,16 @@ function checkTeamStore(stack: StackView, store: ResourceView, statements: reado
  * Returns whether a statement allows at most reading an OIDC issuer's discovery document and signing keys, which are
  * public by design.
  */
-function opensDiscoveryOnly(statement: Statement): boolean {
+function allowsOnlyOidcDiscovery(statement: ParsedIamStatement): boolean {
   const isDiscovery = /\/(?:\.well-known\/openid-configuration|jwks(?:\.json)?|keys\.json)$/;
-  return opensFilesOnly(statement) && statement.resources.every((name) => isDiscovery.test(name));
+  return allowsOnlyReadingNamedObjects(statement) && statement.resources.every((name) => isDiscovery.test(name));
 }
 
 /**
  * Returns whether a bucket hosts an OIDC issuer's discovery document. Such a bucket holds the issuer's public keys,
  * which everybody must be able to read.
  */
-function isIssuer(stack: StackView, store: ResourceView): boolean {
+function isOidcIssuerBucket(stack: StackView, store: ResourceView): boolean {
   const objects = ["aws:s3/bucketObject:BucketObject", "aws:s3/bucketObjectv2:BucketObjectv2"].flatMap(
     (type) => stack.referrers(store, type, "bucket").resources,
   );
@@ -153,7 +184,13 @@ function isIssuer(stack: StackView, store: ResourceView): boolean {
 }
 
 /** Returns whether a statement allows nothing but `s3:GetObject` on objects that it names without wildcards. */
-function opensFilesOnly({ effect, actions, allBut, resources, allResourcesBut }: Statement): boolean {
+function allowsOnlyReadingNamedObjects({
+  effect,
+  actions,
+  allBut,
+  resources,
+  allResourcesBut,
+}: ParsedIamStatement): boolean {
   if (effect === "Deny") return true;
   const isReading = !allBut && actions.every((action) => action.toLowerCase() === "s3:getobject");
   return isReading && !allResourcesBut && resources.every((name) => !/[*?]/.test(name));
@@ -163,11 +200,11 @@ function opensFilesOnly({ effect, actions, allBut, resources, allResourcesBut }:
  * Returns whether a statement denies every action to every principal on the entire secret, or on the bucket and all of
  * its objects. The statement's conditions are ignored.
  */
-function deniesEverything(statement: Statement, store: ResourceView): boolean {
+function deniesEverything(statement: ParsedIamStatement, store: ResourceView): boolean {
   const { actions, allBut, resources, allResourcesBut } = statement;
-  if (allBut || allResourcesBut || !deniesEverybody(statement)) return false;
+  if (allBut || allResourcesBut || !deniesEveryPrincipal(statement)) return false;
   if (!actions.some((action) => matchesEveryAction(action) || matchesWholeService(action))) return false;
-  if (store.type === SECRET) return isAboutSecret(statement, store);
+  if (store.type === SECRETS_MANAGER_SECRET) return statementAppliesToSecret(statement, store);
   // "<bucket>*" covers the bucket and its objects. "<bucket>/*" covers only the objects, so the bucket must be listed
   // too. A longer path covers only some of the objects.
   return resources.some((name) => {
@@ -177,21 +214,21 @@ function deniesEverything(statement: Statement, store: ResourceView): boolean {
 }
 
 /** Matches the negated string and ARN condition operators, such as StringNotEquals, in lower case. */
-const DIFFERS = /^(?:string|arn)not(?:equals|equalsignorecase|like)(?:ifexists)?$/;
+const NEGATED_OPERATOR_PATTERN = /^(?:string|arn)not(?:equals|equalsignorecase|like)(?:ifexists)?$/;
 
 /**
  * Returns the accounts, organizations or principals that the conditions of a Deny statement exempt. Returns undefined
  * unless exactly one condition names callers and any other condition only exempts AWS services.
  */
-function sparedCallers(conditions: readonly Condition[]): readonly string[] | undefined {
+function listExemptCallers(conditions: readonly ParsedIamCondition[]): readonly string[] | undefined {
   const callers = conditions.filter(
-    ({ operator, key }) => /^aws:principal(?:account|arn|orgid)$/.test(key) && DIFFERS.test(operator),
+    ({ operator, key }) => /^aws:principal(?:account|arn|orgid)$/.test(key) && NEGATED_OPERATOR_PATTERN.test(operator),
   );
   // AWS services may be exempt, because they call without an account of their own and still need an Allow statement.
-  const isAboutServices = (one: Condition) =>
-    isBool(one, "aws:principalisawsservice", "false") ||
-    (one.key === "aws:principalservicename" && DIFFERS.test(one.operator));
-  const others = conditions.filter((one) => !callers.includes(one) && !isAboutServices(one));
+  const isAboutServices = (condition: ParsedIamCondition) =>
+    isBoolCondition(condition, "aws:principalisawsservice", "false") ||
+    (condition.key === "aws:principalservicename" && NEGATED_OPERATOR_PATTERN.test(condition.operator));
+  const others = conditions.filter((condition) => !callers.includes(condition) && !isAboutServices(condition));
   return callers.length === 1 && others.length === 0 ? callers[0]?.values : undefined;
 }
 
@@ -200,14 +237,14 @@ function sparedCallers(conditions: readonly Condition[]): readonly string[] | un
  * because KMS accepts only TLS, and none of the three services admits another account unless the resource policy names
  * it.
  */
-function checkNamed(stack: StackView, target: ResourceView): Check {
-  const statements = policyOn(stack, target);
-  if (statements === "unknown") return NOT_KNOWN;
-  return checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(callersOf));
+function checkNoOtherAccountNamed(stack: StackView, target: ResourceView): CheckResult {
+  const statements = readResourcePolicyStatements(stack, target);
+  if (statements === "unknown") return UNKNOWN_RESOURCE_POLICY;
+  return checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(listAllowedCallers));
 }
 
 /** Returns the principals that an Allow statement names, and the values of its conditions on the caller. */
-function callersOf({ effect, principals, conditions }: Statement): readonly string[] {
+function listAllowedCallers({ effect, principals, conditions }: ParsedIamStatement): readonly string[] {
   const named = conditions.filter(({ key }) =>
     /^(?:aws:(?:principal(?:account|arn)|sourceowner)|kms:calleraccount)$/.test(key),
   );
@@ -215,11 +252,11 @@ function callersOf({ effect, principals, conditions }: Statement): readonly stri
 }
 
 /** Checks that each account in a list of ARNs and account IDs is one that the stack is deployed to. */
-function checkAccounts(stack: StackView, names: readonly string[]): Check {
-  const own = accountsOf(stack);
-  const accounts = names.flatMap((name) => accountOf(name) ?? []);
-  if (accounts.every((account) => own.has(account))) return PASS;
-  return own.size === 0
-    ? inconclusive("its policy names accounts, and it is not known whether they are the stack's own")
+function checkAccounts(stack: StackView, names: readonly string[]): CheckResult {
+  const ownAccounts = getStackAccountIds(stack);
+  const accounts = names.flatMap((name) => parseAccountId(name) ?? []);
+  if (accounts.every((account) => ownAccounts.has(account))) return PASS;
+  return ownAccounts.size === 0
+    ? undecided("its policy names accounts, and it is not known whether they are the stack's own")
     : fail("its policy allows another account");
 }

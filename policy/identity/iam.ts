@@ -2,16 +2,23 @@
  * Parses IAM policy documents, inspects their statements, and finds the resource policy of a key, bucket, secret, topic
  * or queue.
  */
-import { accountOf } from "../stack/accounts";
-import { BUCKET, KEY, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
+import { parseAccountId } from "../stack/accounts";
+import { KMS_KEY, S3_BUCKET, SECRETS_MANAGER_SECRET, SNS_TOPIC, SQS_QUEUE } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, hasHidden, isHidden, listOf, parseJson, type Value } from "../stack/value";
-import { matchesWildcard } from "../stack/wildcard";
+import {
+  containsUnknownOrSecret,
+  getAtPath,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toValueList,
+  tryParseJson,
+} from "../stack/value";
+import { matchesIamWildcard } from "../stack/wildcard";
 
 /**
  * One statement of an IAM policy document, normalized so that actions, resources, principals and conditions are lists.
  */
-export interface Statement {
+export interface ParsedIamStatement {
   readonly effect: "Allow" | "Deny";
   readonly actions: readonly string[];
   /** True if the statement has NotAction, and so applies to every action except `actions`. */
@@ -20,21 +27,21 @@ export interface Statement {
   /** True if the statement has NotResource, and so applies to every resource except `resources`. */
   readonly allResourcesBut: boolean;
   /** The principals that a resource policy or trust policy names. The list is empty in an identity-based policy. */
-  readonly principals: readonly Principal[];
+  readonly principals: readonly ParsedIamPrincipal[];
   /** True if the statement has NotPrincipal, and so applies to every principal except `principals`. */
   readonly allPrincipalsBut: boolean;
   /** The statement's conditions, one for each pair of operator and key. All of them must be true for it to apply. */
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly ParsedIamCondition[];
 }
 
-export interface Principal {
+export interface ParsedIamPrincipal {
   /** The type of the principal: "AWS", "Service", "Federated" or "CanonicalUser", or "*" for `"Principal": "*"`. */
   readonly kind: string;
   /** The principal's account ID, ARN or service name, or "*". */
   readonly name: string;
 }
 
-export interface Condition {
+export interface ParsedIamCondition {
   /** The condition operator in lower case, such as "stringequals", "boolifexists" or "foranyvalue:stringlike". */
   readonly operator: string;
   /** The condition key in lower case, such as "aws:securetransport". */
@@ -46,65 +53,67 @@ export interface Condition {
  * Returns the Allow statements of an IAM policy document, or undefined if the value is not known or is not such a
  * document.
  */
-export function allowStatements(document: Value | undefined): readonly Statement[] | undefined {
-  return statementsOf(document)?.filter(({ effect }) => effect === "Allow");
+export function parseAllowStatements(document: ResourceValue | undefined): readonly ParsedIamStatement[] | undefined {
+  return parseIamStatements(document)?.filter(({ effect }) => effect === "Allow");
 }
 
 /**
  * Returns the statements of an IAM policy document, which may be JSON text or an object. Returns undefined if the value
  * is not known or is not such a document.
  */
-export function statementsOf(document: Value | undefined): readonly Statement[] | undefined {
-  if (document === undefined || isHidden(document)) return undefined;
-  const parsed = typeof document === "string" ? parseJson(document) : document;
-  const statements = listOf(member(parsed, "Statement"));
+export function parseIamStatements(document: ResourceValue | undefined): readonly ParsedIamStatement[] | undefined {
+  if (document === undefined || isUnknownOrSecret(document)) return undefined;
+  const parsed = typeof document === "string" ? tryParseJson(document) : document;
+  const statements = toValueList(getPolicyElement(parsed, "Statement"));
   // A statement with an unknown or secret value cannot be evaluated, because that value may be "*".
-  const isWhole = (one: Value) => typeof one === "object" && one !== null && !hasHidden(one);
-  if (statements.length === 0 || !statements.every(isWhole)) return undefined;
+  const isFullyKnown = (statement: ResourceValue) =>
+    typeof statement === "object" && statement !== null && !containsUnknownOrSecret(statement);
+  if (statements.length === 0 || !statements.every(isFullyKnown)) return undefined;
   return statements.map(parseStatement);
 }
 
-function parseStatement(statement: Value): Statement {
-  const getPlainOrNegated = (name: string) => member(statement, name) ?? member(statement, `Not${name}`);
-  const isNegated = (name: string) => member(statement, `Not${name}`) !== undefined;
+function parseStatement(statement: ResourceValue): ParsedIamStatement {
+  const getPlainOrNegated = (name: string) =>
+    getPolicyElement(statement, name) ?? getPolicyElement(statement, `Not${name}`);
+  const isNegated = (name: string) => getPolicyElement(statement, `Not${name}`) !== undefined;
   return {
-    effect: member(statement, "Effect") === "Deny" ? "Deny" : "Allow",
-    actions: texts(getPlainOrNegated("Action")),
+    effect: getPolicyElement(statement, "Effect") === "Deny" ? "Deny" : "Allow",
+    actions: toStringList(getPlainOrNegated("Action")),
     allBut: isNegated("Action"),
-    resources: texts(getPlainOrNegated("Resource")),
+    resources: toStringList(getPlainOrNegated("Resource")),
     allResourcesBut: isNegated("Resource"),
     principals: parsePrincipals(getPlainOrNegated("Principal")),
     allPrincipalsBut: isNegated("Principal"),
-    conditions: parseConditions(member(statement, "Condition")),
+    conditions: parseConditions(getPolicyElement(statement, "Condition")),
   };
 }
 
-function parsePrincipals(element: Value | undefined): readonly Principal[] {
+function parsePrincipals(element: ResourceValue | undefined): readonly ParsedIamPrincipal[] {
   if (typeof element === "string") return [{ kind: "*", name: element }];
-  return entriesOf(element).flatMap(([kind, names]) => texts(names).map((name) => ({ kind, name })));
+  return listEntries(element).flatMap(([kind, names]) => toStringList(names).map((name) => ({ kind, name })));
 }
 
-function parseConditions(element: Value | undefined): readonly Condition[] {
-  return entriesOf(element).flatMap(([operator, keys]) =>
-    entriesOf(keys).map(([key, values]) => ({
+function parseConditions(element: ResourceValue | undefined): readonly ParsedIamCondition[] {
+  return listEntries(element).flatMap(([operator, keys]) =>
+    listEntries(keys).map(([key, values]) => ({
       operator: operator.toLowerCase(),
       key: key.toLowerCase(),
-      values: texts(values),
+      values: toStringList(values),
     })),
   );
 }
 
-function entriesOf(value: Value | undefined): readonly (readonly [string, Value])[] {
+function listEntries(value: ResourceValue | undefined): readonly (readonly [string, ResourceValue])[] {
   return typeof value === "object" && value !== null ? Object.entries(value) : [];
 }
 
 /** Returns an element of an IAM policy, such as "Action". The name is matched without regard to case, as in IAM. */
-function member(value: Value | undefined, name: string): Value | undefined {
-  return entriesOf(value).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
+function getPolicyElement(value: ResourceValue | undefined, name: string): ResourceValue | undefined {
+  return listEntries(value).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
 }
 
-function texts(value: Value | undefined): readonly string[] {
-  return listOf(value).map(String);
+function toStringList(value: ResourceValue | undefined): readonly string[] {
+  return toValueList(value).map(String);
 }
 
 /** Returns whether an IAM action pattern consists of wildcards alone, such as "*" or "*:*". */
@@ -131,35 +140,35 @@ export function matchesEveryResource(resource: string): boolean {
 /**
  * Returns the name of the AWS managed policy that an ARN refers to, without its path, or undefined for any other value.
  */
-export function awsPolicyOf(arn: Value): string | undefined {
+export function parseAwsManagedPolicyName(arn: ResourceValue): string | undefined {
   return typeof arn === "string" ? /^arn:[^:]+:iam::aws:policy\/(?:.*\/)?([^/]+)$/.exec(arn)?.[1] : undefined;
 }
 
 /** Returns whether the Action or NotAction element of a statement includes an IAM action, whatever the effect is. */
-export function covers({ actions, allBut }: Statement, action: string): boolean {
-  return actions.some((pattern) => matchesWildcard(pattern, action)) !== allBut;
+export function statementCoversAction({ actions, allBut }: ParsedIamStatement, action: string): boolean {
+  return actions.some((pattern) => matchesIamWildcard(pattern, action)) !== allBut;
 }
 
 /**
  * Returns whether a statement denies an IAM action on every resource and without conditions. Such a Deny applies
  * whatever else is allowed, now or later.
  */
-export function refuses(statement: Statement, action: string): boolean {
+export function deniesActionEverywhere(statement: ParsedIamStatement, action: string): boolean {
   const { effect, resources, allResourcesBut, conditions } = statement;
   const isEverywhere = !allResourcesBut && resources.includes("*") && conditions.length === 0;
-  return effect === "Deny" && isEverywhere && covers(statement, action);
+  return effect === "Deny" && isEverywhere && statementCoversAction(statement, action);
 }
 
 /**
  * Returns whether a principal is an entire AWS account, given by its ID or root ARN. Such a principal stands for every
  * identity that the account's own IAM policies allow.
  */
-export function isWholeAccount(name: string): boolean {
+export function isAccountPrincipal(name: string): boolean {
   return /^(?:\d{12}|arn:[^:]*:iam::\d{12}:root)$/.test(name);
 }
 
 /** Returns whether an ARN names one IAM role, and not an account, a user or a wildcard pattern. */
-export function isNamedRole(arn: string): boolean {
+export function isSingleRoleArn(arn: string): boolean {
   return /^arn:[^:*?]+:iam::\d{12}:role\/[^*?$]+$/.test(arn);
 }
 
@@ -167,33 +176,38 @@ export function isNamedRole(arn: string): boolean {
  * Matches the lower-case IAM condition operators that are true only for the listed values. Operators with IfExists or
  * ForAllValues don't match, because they are also true for a request without the condition key.
  */
-export const EQUALS = /^(?:foranyvalue:)?(?:string(?:equals(?:ignorecase)?|like)|arn(?:equals|like))$/;
+export const EQUALITY_OPERATOR_PATTERN =
+  /^(?:foranyvalue:)?(?:string(?:equals(?:ignorecase)?|like)|arn(?:equals|like))$/;
 
 /**
  * Returns whether a statement applies only to specific values of a condition key. `isKey` selects the keys that count,
  * and receives them in lower case.
  */
-export function isBoundBy({ conditions }: Pick<Statement, "conditions">, isKey: (key: string) => boolean): boolean {
+export function isRestrictedByConditionKey(
+  { conditions }: Pick<ParsedIamStatement, "conditions">,
+  isKey: (key: string) => boolean,
+): boolean {
   // A value with a wildcard or a policy variable could match anybody, unless it has an account ID or is a path that
   // starts with an organization ID.
   const isFixed = (value: string) =>
-    !/[*?$]/.test(value) || accountOf(value) !== undefined || /^o-[a-z0-9]+\//.test(value);
+    !/[*?$]/.test(value) || parseAccountId(value) !== undefined || /^o-[a-z0-9]+\//.test(value);
   return conditions.some(
-    ({ operator, key, values }) => isKey(key) && EQUALS.test(operator) && values.length > 0 && values.every(isFixed),
+    ({ operator, key, values }) =>
+      isKey(key) && EQUALITY_OPERATOR_PATTERN.test(operator) && values.length > 0 && values.every(isFixed),
   );
 }
 
 /** Matches the IAM condition keys that identify the caller, or the resource on whose behalf an AWS service calls. */
-const CALLERS =
+const CALLER_CONDITION_KEY_PATTERN =
   /^(?:aws:(?:principal(?:account|arn|orgid|orgpaths)|source(?:account|arn|orgid|owner|vpce?))|kms:calleraccount)$/;
 
 /** Returns whether a condition limits a statement to specific callers, such as an account, an organization or a VPC. */
-export function isBoundToCallers(statement: Statement): boolean {
-  return isBoundBy(statement, (key) => CALLERS.test(key));
+export function isRestrictedToSpecificCallers(statement: ParsedIamStatement): boolean {
+  return isRestrictedByConditionKey(statement, (key) => CALLER_CONDITION_KEY_PATTERN.test(key));
 }
 
 /** Returns whether a statement has the principal "*" or uses NotPrincipal. Its conditions are ignored. */
-export function namesEverybody({ allPrincipalsBut, principals }: Statement): boolean {
+export function appliesToAnyPrincipal({ allPrincipalsBut, principals }: ParsedIamStatement): boolean {
   return allPrincipalsBut || principals.some(({ name }) => name === "*");
 }
 
@@ -201,18 +215,22 @@ export function namesEverybody({ allPrincipalsBut, principals }: Statement): boo
  * Returns whether a statement is a Deny for every principal. A Deny with NotPrincipal doesn't count, because it exempts
  * some, and neither does a "*" that covers only services or identity providers.
  */
-export function deniesEverybody({ effect, allPrincipalsBut, principals }: Statement): boolean {
-  const isEverybody = ({ kind, name }: Principal) => name === "*" && (kind === "*" || kind === "AWS");
+export function deniesEveryPrincipal({ effect, allPrincipalsBut, principals }: ParsedIamStatement): boolean {
+  const isEverybody = ({ kind, name }: ParsedIamPrincipal) => name === "*" && (kind === "*" || kind === "AWS");
   return effect === "Deny" && !allPrincipalsBut && principals.some(isEverybody);
 }
 
 /** Returns whether a statement allows something to any caller, with or without an AWS account. */
-export function admitsEverybody(statement: Statement): boolean {
-  return statement.effect === "Allow" && namesEverybody(statement) && !isBoundToCallers(statement);
+export function allowsAnyCaller(statement: ParsedIamStatement): boolean {
+  return statement.effect === "Allow" && appliesToAnyPrincipal(statement) && !isRestrictedToSpecificCallers(statement);
 }
 
 /** Returns whether a condition uses Bool or BoolIfExists to compare the lower-case key `name` with `value`. */
-export function isBool({ operator, key, values }: Condition, name: string, value: "true" | "false"): boolean {
+export function isBoolCondition(
+  { operator, key, values }: ParsedIamCondition,
+  name: string,
+  value: "true" | "false",
+): boolean {
   return /^bool(?:ifexists)?$/.test(operator) && key === name && values.length === 1 && values[0] === value;
 }
 
@@ -220,12 +238,12 @@ export function isBool({ operator, key, values }: Condition, name: string, value
  * For each resource type, the separate resource type that can set its resource policy, and the property with which that
  * resource names its target.
  */
-const BESIDE: Readonly<Record<string, readonly [type: string, names: string]>> = {
-  [KEY]: ["aws:kms/keyPolicy:KeyPolicy", "keyId"],
-  [BUCKET]: ["aws:s3/bucketPolicy:BucketPolicy", "bucket"],
-  [SECRET]: ["aws:secretsmanager/secretPolicy:SecretPolicy", "secretArn"],
-  [TOPIC]: ["aws:sns/topicPolicy:TopicPolicy", "arn"],
-  [QUEUE]: ["aws:sqs/queuePolicy:QueuePolicy", "queueUrl"],
+const SEPARATE_POLICY_RESOURCES: Readonly<Record<string, readonly [type: string, names: string]>> = {
+  [KMS_KEY]: ["aws:kms/keyPolicy:KeyPolicy", "keyId"],
+  [S3_BUCKET]: ["aws:s3/bucketPolicy:BucketPolicy", "bucket"],
+  [SECRETS_MANAGER_SECRET]: ["aws:secretsmanager/secretPolicy:SecretPolicy", "secretArn"],
+  [SNS_TOPIC]: ["aws:sns/topicPolicy:TopicPolicy", "arn"],
+  [SQS_QUEUE]: ["aws:sqs/queuePolicy:QueuePolicy", "queueUrl"],
 };
 
 /**
@@ -235,29 +253,38 @@ const BESIDE: Readonly<Record<string, readonly [type: string, names: string]>> =
  * - "unknown" means that the value is not known, is not a policy document, or is set by several resources, of which the
  *   last one wins.
  */
-export function policyOn(stack: StackView, target: ResourceView): readonly Statement[] | "absent" | "unknown" {
-  const [type = "", names = ""] = BESIDE[target.type] ?? [];
-  const { resources, unknown } = stack.referrers(target, type, names);
+export function readResourcePolicyStatements(
+  stack: StackView,
+  target: ResourceView,
+): readonly ParsedIamStatement[] | "absent" | "unknown" {
+  const [type = "", targetProperty = ""] = SEPARATE_POLICY_RESOURCES[target.type] ?? [];
+  const { resources, unknown } = stack.referrers(target, type, targetProperty);
   if (resources.length > 1) return "unknown";
-  const document = at((resources[0] ?? target).props, "policy");
-  if (document !== undefined && document !== "") return statementsOf(document) ?? "unknown";
+  const document = getAtPath((resources[0] ?? target).props, "policy");
+  if (document !== undefined && document !== "") return parseIamStatements(document) ?? "unknown";
   return unknown ? "unknown" : "absent";
 }
 
 /** An example of the random suffix that AWS adds to a secret's name in its ARN. */
-const ENDING = "-Ab1Cd2";
+const SAMPLE_SECRET_SUFFIX = "-Ab1Cd2";
 
 /**
  * Returns whether a statement in a secret's resource policy applies to that secret. AWS accepts a statement that names
  * a different secret, but it has no effect.
  */
-export function isAboutSecret({ resources, allResourcesBut }: Statement, { props }: ResourceView): boolean {
-  const arn = at(props, "arn");
-  const name = at(props, "name") ?? at(props, "namePrefix");
+export function statementAppliesToSecret(
+  { resources, allResourcesBut }: ParsedIamStatement,
+  { props }: ResourceView,
+): boolean {
+  const arn = getAtPath(props, "arn");
+  const name = getAtPath(props, "name") ?? getAtPath(props, "namePrefix");
   const isOwn = (pattern: string) => {
     if (matchesEveryResource(pattern)) return true;
-    if (typeof arn === "string") return matchesWildcard(pattern, arn);
-    return typeof name !== "string" || matchesWildcard(pattern.split(":").slice(6).join(":"), `${name}${ENDING}`);
+    if (typeof arn === "string") return matchesIamWildcard(pattern, arn);
+    return (
+      typeof name !== "string" ||
+      matchesIamWildcard(pattern.split(":").slice(6).join(":"), `${name}${SAMPLE_SECRET_SUFFIX}`)
+    );
   };
   return !allResourcesBut && resources.some(isOwn);
 }

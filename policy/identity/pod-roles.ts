@@ -2,17 +2,30 @@
  * Checks the IAM roles that a team's pods assume. Whoever takes over a pod gets its role, so the role's permissions
  * must name their resources.
  */
-import { type Check, fail, judged, stackRule } from "../rule";
-import { FUNCTION, ROLE } from "../stack/aws-types";
-import { policyFactsOf } from "../stack/environment";
+import { type CheckResult, defineStackPolicy, fail, toPolicyResults } from "../definition";
+import { IAM_ROLE, LAMBDA_FUNCTION } from "../stack/aws-types";
+import { readPolicyFacts } from "../stack/environment";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at } from "../stack/value";
-import { allowStatements, covers, EQUALS, matchesWholeService, refuses, type Statement } from "./iam";
-import { isRejectedOutright, statementsOfRole } from "./role-permissions";
-import { ANY_NAME, FUNCTION_CODE, matchesNamed, SENSITIVE_ACTIONS, type SensitiveActions } from "./sensitive-actions";
+import { getAtPath } from "../stack/value";
+import {
+  deniesActionEverywhere,
+  EQUALITY_OPERATOR_PATTERN,
+  matchesWholeService,
+  type ParsedIamStatement,
+  parseAllowStatements,
+  statementCoversAction,
+} from "./iam";
+import { collectRolePermissions, isOverlyBroadStatement } from "./role-permissions";
+import {
+  arnPatternMatchesName,
+  LAMBDA_CODE_UPDATE_ACTIONS,
+  SENSITIVE_ACTIONS,
+  type SensitiveActionGroup,
+  WILDCARD_PROBE_NAME,
+} from "./sensitive-actions";
 
-export const podRoles = stackRule({
+export const podRolesNameResourcesPolicy = defineStackPolicy({
   id: "ACC-04",
   name: "pod-roles-must-name-their-resources",
   since: "0.3.0",
@@ -20,51 +33,55 @@ export const podRoles = stackRule({
     "No role of a pod has data, code or session access to every resource of a service, or to all of Palisade's",
   severity: "high",
   remediation: "Name the resources by ARN or by a prefix of your own, or add a condition on their tags.",
-  judge: (stack) => listPodRoles(stack).flatMap((role) => judged(role.urn, checkRole(stack, role))),
+  evaluate: (stack) => listPodRoles(stack).flatMap((role) => toPolicyResults(role.urn, checkRole(stack, role))),
 });
 
 /**
  * Returns the team's IAM roles that trust a Kubernetes service account, and the roles that those may assume in turn.
  */
 function listPodRoles(stack: StackView): readonly ResourceView[] {
-  const roles = stack.ofType(ROLE).filter(({ urn }) => !isFromStackFile(urn));
-  const found = new Set(roles.filter((role) => readTrust(role).some((one) => trustsPods(stack, one))));
+  const roles = stack.ofType(IAM_ROLE).filter(({ urn }) => !isFromStackFile(urn));
+  const assumable = new Set(
+    roles.filter((role) => readTrustStatements(role).some((statement) => trustsPods(stack, statement))),
+  );
   // Iterating over a Set also visits the roles that the loop adds, so it follows chains of roles to their end.
-  for (const caller of found) {
+  for (const caller of assumable) {
     for (const role of roles) {
-      if (trustsRole(role, caller)) found.add(role);
+      if (trustsRole(role, caller)) assumable.add(role);
     }
   }
-  return [...found];
+  return [...assumable];
 }
 
 /**
  * Returns the Allow statements of an IAM role's trust policy. It returns none if the trust policy is not known, because
  * `trust-must-name-who-and-when` (ACC-05) reports that.
  */
-function readTrust({ props }: ResourceView): readonly Statement[] {
-  return allowStatements(at(props, "assumeRolePolicy")) ?? [];
+function readTrustStatements({ props }: ResourceView): readonly ParsedIamStatement[] {
+  return parseAllowStatements(getAtPath(props, "assumeRolePolicy")) ?? [];
 }
 
 /**
  * Returns whether a trust policy statement admits pods: through EKS Pod Identity, the cluster's OIDC provider, or a
  * condition on a Kubernetes subject.
  */
-function trustsPods(stack: StackView, { principals, conditions }: Statement): boolean {
+function trustsPods(stack: StackView, { principals, conditions }: ParsedIamStatement): boolean {
   const issuers = stack
     .ofType("aws:iam/openIdConnectProvider:OpenIdConnectProvider")
     .filter(({ urn }) => isFromStackFile(urn))
     .map(({ props }) => `:oidc-provider/${String(props["url"]).replace("https://", "")}`);
   return (
     principals.some(({ name }) => name === "pods.eks.amazonaws.com" || issuers.some((end) => name.endsWith(end))) ||
-    conditions.some(({ key, values }) => key.endsWith(":sub") && values.some((one) => one.startsWith("system:")))
+    conditions.some(
+      ({ key, values }) => key.endsWith(":sub") && values.some((subject) => subject.startsWith("system:")),
+    )
   );
 }
 
 /** Returns whether the trust policy of `role` names the role `caller`, as a principal or in a condition. */
 function trustsRole(role: ResourceView, caller: ResourceView): boolean {
   const isCaller = (arn: string): boolean => arn.includes(":role/") && arn.split("/").at(-1) === caller.props["name"];
-  return readTrust(role).some(({ principals, conditions }) =>
+  return readTrustStatements(role).some(({ principals, conditions }) =>
     [...principals.map(({ name }) => name), ...conditions.flatMap(({ values }) => values)].some(isCaller),
   );
 }
@@ -74,7 +91,7 @@ function trustsRole(role: ResourceView, caller: ResourceView): boolean {
  * does not show those documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the
  * even broader ones.
  */
-const WIDE_POLICIES: ReadonlySet<string> = new Set([
+const BROAD_AWS_POLICIES: ReadonlySet<string> = new Set([
   "AWSBackupServiceRolePolicyForBackup",
   "AWSBackupServiceRolePolicyForS3Backup",
   "AWSCodeBuildAdminAccess",
@@ -121,16 +138,20 @@ const WIDE_POLICIES: ReadonlySet<string> = new Set([
  * Returns a failure for each permission of a pod's IAM role that is too broad. Policy documents that are not known are
  * skipped, because `permissions-must-be-named` reports them.
  */
-function checkRole(stack: StackView, role: ResourceView): readonly Check[] {
-  const { statements, ofAws } = statementsOfRole(stack, role);
-  const isDenied = (action: string): boolean => statements.some((statement) => refuses(statement, action));
+function checkRole(stack: StackView, role: ResourceView): readonly CheckResult[] {
+  const { statements, ofAws } = collectRolePermissions(stack, role);
+  const isDenied = (action: string): boolean =>
+    statements.some((statement) => deniesActionEverywhere(statement, action));
   const grants = statements
-    .filter((one) => one.effect === "Allow" && !isLimitedByCondition(one) && !isRejectedOutright(one))
+    .filter(
+      (statement) =>
+        statement.effect === "Allow" && !isLimitedByCondition(statement) && !isOverlyBroadStatement(statement),
+    )
     .flatMap((statement) => describeGrants(stack, statement, isDenied));
   const problems = [
     ...new Set(grants),
     ...ofAws
-      .filter((name) => WIDE_POLICIES.has(name))
+      .filter((name) => BROAD_AWS_POLICIES.has(name))
       .map((name) => `what the AWS managed policy ${name} does, on every resource`),
   ];
   return problems.map((problem) => fail(`allows ${problem}`));
@@ -139,16 +160,16 @@ function checkRole(stack: StackView, role: ResourceView): readonly Check[] {
 /** Describes the sensitive permissions that a statement grants too broadly, such as "s3:GetObject on every bucket". */
 function describeGrants(
   stack: StackView,
-  statement: Statement,
+  statement: ParsedIamStatement,
   isDenied: (action: string) => boolean,
 ): readonly string[] {
   const grants = SENSITIVE_ACTIONS.flatMap((group) => {
-    const actions = group.actions.filter((action) => covers(statement, action) && !isDenied(action));
+    const actions = group.actions.filter((action) => statementCoversAction(statement, action) && !isDenied(action));
     const reach = actions.length === 0 ? undefined : describeReach(stack, statement, group);
     return reach === undefined ? [] : [{ actions, reach }];
   });
   if (grants.length === 0)
-    return allowsWholeType(statement) ? ["every action of a service on every resource of a type"] : [];
+    return allowsServiceOnEntireType(statement) ? ["every action of a service on every resource of a type"] : [];
   return [...new Set(grants.map(({ reach }) => reach))].map((reach) => {
     const actions = [...new Set(grants.flatMap((grant) => (grant.reach === reach ? grant.actions : [])))];
     const more = actions.length > 3 ? ` and ${actions.length - 3} more` : "";
@@ -160,18 +181,23 @@ function describeGrants(
  * Describes the resources on which a statement allows a group of sensitive actions, such as "every bucket". Returns
  * undefined if the statement names only specific resources that are not Palisade's.
  */
-function describeReach(stack: StackView, statement: Statement, group: SensitiveActions): string | undefined {
+function describeReach(
+  stack: StackView,
+  statement: ParsedIamStatement,
+  group: SensitiveActionGroup,
+): string | undefined {
   const { resources, allResourcesBut } = statement;
   const reaches = (name: string): boolean =>
-    group.formats.some((format) => resources.some((pattern) => matchesNamed(pattern, format, name)));
-  if (allResourcesBut || reaches(ANY_NAME)) return `every ${group.noun}`;
-  const { environment } = policyFactsOf(stack);
+    group.formats.some((format) => resources.some((pattern) => arnPatternMatchesName(pattern, format, name)));
+  if (allResourcesBut || reaches(WILDCARD_PROBE_NAME)) return `every ${group.noun}`;
+  const { environment } = readPolicyFacts(stack);
   // Palisade's resource names start with these prefixes (see model/names.ts). The ARN of an SSM parameter drops the
   // leading slash of its name.
   const prefixes = [`palisade-${environment}-`, `palisade/${environment}/`, `/palisade/${environment}/`];
-  if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${ANY_NAME}`)))
+  if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${WILDCARD_PROBE_NAME}`)))
     return `every ${group.noun} of Palisade`;
-  const functions = group === FUNCTION_CODE ? stack.ofType(FUNCTION).filter(({ urn }) => isFromStackFile(urn)) : [];
+  const functions =
+    group === LAMBDA_CODE_UPDATE_ACTIONS ? stack.ofType(LAMBDA_FUNCTION).filter(({ urn }) => isFromStackFile(urn)) : [];
   return functions.some(({ props }) => reaches(String(props["name"]))) ? "a function of Palisade" : undefined;
 }
 
@@ -179,7 +205,7 @@ function describeReach(stack: StackView, statement: Statement, group: SensitiveA
  * Returns whether a statement allows every action of a service on every resource of a type, such as "timestream:*" on
  * "database/*". This covers the services that `SENSITIVE_ACTIONS` does not list.
  */
-function allowsWholeType({ actions, resources }: Statement): boolean {
+function allowsServiceOnEntireType({ actions, resources }: ParsedIamStatement): boolean {
   const services = actions.filter(matchesWholeService).map((action) => action.toLowerCase().split(":")[0]);
   return resources.some((pattern) => {
     const [, , service, , , ...rest] = pattern.split(":");
@@ -192,15 +218,15 @@ function allowsWholeType({ actions, resources }: Statement): boolean {
  * Matches the IAM condition keys that select some resources of a type, or the service on whose behalf a KMS key is
  * used.
  */
-const SELECTING_KEYS =
+const SELECTING_KEY_PATTERN =
   /^(?:[\w-]+:resourcetag\/.+|s3:(?:existingobjecttag\/.+|dataaccesspointarn)|kms:(?:viaservice|resourcealiases|requestalias|encryptioncontext:.+)|secretsmanager:secretid|ecs:cluster|elasticfilesystem:accesspointarn)$/;
 
-function isLimitedByCondition({ conditions }: Statement): boolean {
+function isLimitedByCondition({ conditions }: ParsedIamStatement): boolean {
   return conditions.some(
     ({ operator, key, values }) =>
-      SELECTING_KEYS.test(key) &&
-      EQUALS.test(operator) &&
+      SELECTING_KEY_PATTERN.test(key) &&
+      EQUALITY_OPERATOR_PATTERN.test(operator) &&
       values.length > 0 &&
-      values.every((one) => /[^*?]/.test(one)),
+      values.every((value) => /[^*?]/.test(value)),
   );
 }

@@ -1,27 +1,36 @@
 /**
  * Checks who may act in the AWS account: there are no IAM users, and each role's trust policy names who may assume it.
  */
-import { type Check, eachRule, fail, inconclusive, must, PASS, property, resourceRule } from "../rule";
-import { accountOf, accountsOf } from "../stack/accounts";
-import { ROLE } from "../stack/aws-types";
-import { at, listOf } from "../stack/value";
 import {
-  allowStatements,
-  isBool,
-  isBoundBy,
-  isWholeAccount,
-  namesEverybody,
-  type Principal,
-  type Statement,
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicyForEach,
+  fail,
+  PASS,
+  requireThat,
+  undecided,
+} from "../definition";
+import { getStackAccountIds, parseAccountId } from "../stack/accounts";
+import { IAM_ROLE } from "../stack/aws-types";
+import { getAtPath, toValueList } from "../stack/value";
+import {
+  appliesToAnyPrincipal,
+  isAccountPrincipal,
+  isBoolCondition,
+  isRestrictedByConditionKey,
+  type ParsedIamPrincipal,
+  type ParsedIamStatement,
+  parseAllowStatements,
 } from "./iam";
 
-const NOT_KNOWN = inconclusive("assumeRolePolicy is not known or not a policy document");
+const UNKNOWN_TRUST_POLICY = undecided("assumeRolePolicy is not known or not a policy document");
 
 /**
  * The resource types that create an IAM user or give one credentials or permissions, each with its description for
  * messages.
  */
-const OF_USERS: Readonly<Record<string, string>> = {
+const IAM_USER_RESOURCES: Readonly<Record<string, string>> = {
   "aws:iam/user:User": "an IAM user",
   "aws:iam/accessKey:AccessKey": "an access key, which works until somebody deletes it",
   "aws:iam/userLoginProfile:UserLoginProfile": "a password of an IAM user",
@@ -32,9 +41,9 @@ const OF_USERS: Readonly<Record<string, string>> = {
   "aws:iam/userGroupMembership:UserGroupMembership": "a membership of an IAM user",
   "aws:iam/groupMembership:GroupMembership": "a membership of IAM users",
 };
-const ATTACHMENT = "aws:iam/policyAttachment:PolicyAttachment";
+const POLICY_ATTACHMENT_TYPE = "aws:iam/policyAttachment:PolicyAttachment";
 
-export const identities = resourceRule({
+export const noIamUsersPolicy = defineResourcePolicy({
   id: "ACC-07",
   name: "identities-must-be-roles",
   since: "0.2.0",
@@ -42,44 +51,48 @@ export const identities = resourceRule({
   severity: "high",
   references: ["AWS FSBP IAM.2"],
   remediation: "Use IAM Identity Center for users, OIDC for pipelines, and IAM roles for workloads.",
-  types: [ROLE, ATTACHMENT, ...Object.keys(OF_USERS)],
+  types: [IAM_ROLE, POLICY_ATTACHMENT_TYPE, ...Object.keys(IAM_USER_RESOURCES)],
   check: (resource) => {
-    const what = OF_USERS[resource.type];
+    const what = IAM_USER_RESOURCES[resource.type];
     if (what !== undefined) return [fail(`is ${what}; use a role instead`)];
-    if (resource.type === ATTACHMENT) {
-      const isEmpty = (users: ReturnType<typeof at>) => listOf(users).length === 0;
-      return [property(resource, "users", isEmpty, "be empty: attach the policy to a role")];
+    if (resource.type === POLICY_ATTACHMENT_TYPE) {
+      const isEmpty = (users: ReturnType<typeof getAtPath>) => toValueList(users).length === 0;
+      return [checkProperty(resource, "users", isEmpty, "be empty: attach the policy to a role")];
     }
-    const statements = allowStatements(at(resource.props, "assumeRolePolicy"));
-    if (statements === undefined) return [NOT_KNOWN];
+    const statements = parseAllowStatements(getAtPath(resource.props, "assumeRolePolicy"));
+    if (statements === undefined) return [UNKNOWN_TRUST_POLICY];
     const names = statements.flatMap(({ principals }) => principals).map(({ name }) => name);
     const hasUser = names.some((name) => /^arn:[^:]*:iam::\d{12}:user\//.test(name));
-    return [must(!hasUser, "assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")];
+    return [requireThat(!hasUser, "assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")];
   },
 });
 
-export const trustPolicies = resourceRule({
+export const roleTrustNamesCallersPolicy = defineResourcePolicy({
   id: "ACC-05",
   name: "trust-must-name-who-and-when",
   since: "0.2.0",
   statement: "Trust policies name who may assume the role, and for services also whose resources they act for",
   severity: "high",
   remediation: "Name one service or role; add aws:SourceAccount for a service, the subject for an identity provider.",
-  types: [ROLE],
-  check: ({ props }) => allowStatements(at(props, "assumeRolePolicy"))?.flatMap(checkStatement) ?? [NOT_KNOWN],
+  types: [IAM_ROLE],
+  check: ({ props }) =>
+    parseAllowStatements(getAtPath(props, "assumeRolePolicy"))?.flatMap(checkStatement) ?? [UNKNOWN_TRUST_POLICY],
 });
 
-function checkStatement(statement: Statement): readonly Check[] {
-  if (namesEverybody(statement)) return [fail("assumeRolePolicy lets in everybody; name a service or a role")];
+function checkStatement(statement: ParsedIamStatement): readonly CheckResult[] {
+  if (appliesToAnyPrincipal(statement)) return [fail("assumeRolePolicy lets in everybody; name a service or a role")];
   return statement.principals.map((principal) => checkPrincipal(statement, principal));
 }
 
-function checkPrincipal(statement: Statement, { kind, name }: Principal): Check {
+function checkPrincipal(statement: ParsedIamStatement, { kind, name }: ParsedIamPrincipal): CheckResult {
   if (kind === "Service") return checkService(statement, name);
-  if (kind === "Federated") return checkProvider(statement, name);
-  const saysWho = (key: string) => /^(?:aws:principalarn|aws:userid|sts:externalid|aws:principaltag\/.+)$/.test(key);
-  return must(
-    !isWholeAccount(name) || isBoundBy(statement, saysWho) || asksSecondFactor(statement),
+  if (kind === "Federated") return checkFederatedProvider(statement, name);
+  const identifiesCaller = (key: string) =>
+    /^(?:aws:principalarn|aws:userid|sts:externalid|aws:principaltag\/.+)$/.test(key);
+  return requireThat(
+    !isAccountPrincipal(name) ||
+      isRestrictedByConditionKey(statement, identifiesCaller) ||
+      statementRequiresMfa(statement),
     "assumeRolePolicy lets in a whole account; name a role of it, or add a condition that does",
   );
 }
@@ -88,19 +101,22 @@ function checkPrincipal(statement: Statement, { kind, name }: Principal): Check 
  * Returns whether a statement requires multi-factor authentication. Only the Bool operator counts, because BoolIfExists
  * would also admit requests without the condition key.
  */
-export function asksSecondFactor({ conditions }: Statement): boolean {
-  return conditions.some((one) => one.operator === "bool" && isBool(one, "aws:multifactorauthpresent", "true"));
+export function statementRequiresMfa({ conditions }: ParsedIamStatement): boolean {
+  return conditions.some(
+    (condition) => condition.operator === "bool" && isBoolCondition(condition, "aws:multifactorauthpresent", "true"),
+  );
 }
 
 /**
  * Matches the AWS services that assume a role on behalf of any account's resource, and pass that resource's account in
  * the request. EC2, S3 and CloudTrail don't pass it, so a condition on the source would lock them out.
  */
-const SAY_FOR_WHOM = /^(?:events|scheduler|states|vpc-flow-logs)\.amazonaws\.com$/;
+const SERVICES_WITH_SOURCE_KEYS = /^(?:events|scheduler|states|vpc-flow-logs)\.amazonaws\.com$/;
 
-function checkService(statement: Statement, name: string): Check {
-  return must(
-    !SAY_FOR_WHOM.test(name) || isBoundBy(statement, (key) => /^aws:source(?:account|arn|orgid)$/.test(key)),
+function checkService(statement: ParsedIamStatement, name: string): CheckResult {
+  return requireThat(
+    !SERVICES_WITH_SOURCE_KEYS.test(name) ||
+      isRestrictedByConditionKey(statement, (key) => /^aws:source(?:account|arn|orgid)$/.test(key)),
     "assumeRolePolicy must say for whose resources the service may assume the role (aws:SourceAccount)",
   );
 }
@@ -110,62 +126,65 @@ function checkService(statement: Statement, name: string): Check {
  * needs a condition on the subject, because a provider such as GitHub issues tokens to all of its users, with the same
  * audience. A SAML provider is the company's own, so a condition on the audience is enough.
  */
-function checkProvider({ conditions }: Statement, name: string): Check {
+function checkFederatedProvider({ conditions }: ParsedIamStatement, name: string): CheckResult {
   const isOpenId = name.includes(":oidc-provider/");
   const isNamed = conditions.some(
     ({ operator, key, values }) =>
       /^(?:foranyvalue:)?string(?:equals|like)/.test(operator) &&
       (isOpenId ? /:sub$/ : /:(?:aud|sub)$/).test(key) &&
       values.length > 0 &&
-      values.every(isSubject),
+      values.every(isSpecificSubject),
   );
-  return must(
+  return requireThat(
     isNamed,
     `assumeRolePolicy must say which identities of the provider it lets in (${isOpenId ? "sub" : "aud"})`,
   );
 }
 
 /** Matches the prefix before the organization's name in the OIDC subjects of GitHub, GitLab and Terraform. */
-const BEFORE_ORGANISATION = /^(?:repo:|project_path:|organization:)/;
+const SUBJECT_PREFIX_PATTERN = /^(?:repo:|project_path:|organization:)/;
 /**
  * The prefix of the OIDC subject of a Kubernetes service account. A cluster issues tokens only to its own service
  * accounts, so naming either the namespace or the name is specific enough.
  */
-const SERVICE_ACCOUNT = "system:serviceaccount:";
+const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 
 /**
  * Returns whether an OIDC subject pattern names its organization, or the namespace or name of a service account.
  * "repo:*" admits everybody, and so does "repo:<any>/name:*", because anybody can give a repository that name.
  */
-function isSubject(value: string): boolean {
-  if (value.startsWith(SERVICE_ACCOUNT)) return /[^*?:]/.test(value.slice(SERVICE_ACCOUNT.length));
+function isSpecificSubject(value: string): boolean {
+  if (value.startsWith(SERVICE_ACCOUNT_PREFIX)) return /[^*?:]/.test(value.slice(SERVICE_ACCOUNT_PREFIX.length));
   // In a GitHub subject "@" also ends the owner's name: GitHub appends it with the owner's ID, and no name contains it.
   const end = value.startsWith("repo:") ? /[:/@]/ : /[:/]/;
-  const [organisation = ""] = value.replace(BEFORE_ORGANISATION, "").split(end);
+  const [organisation = ""] = value.replace(SUBJECT_PREFIX_PATTERN, "").split(end);
   return /^[^*?]+$/.test(organisation);
 }
 
-export const foreignTrust = eachRule({
+export const crossAccountTrustNeedsExternalIdPolicy = defineStackPolicyForEach({
   id: "ACC-05",
   name: "trust-in-other-accounts-must-need-an-external-id",
   since: "0.2.0",
   statement: "Callers from other accounts need an external id, or belong to the organisation",
   severity: "high",
   remediation: "Add a condition on sts:ExternalId or aws:PrincipalOrgID to the statement that names the other account.",
-  types: [ROLE],
+  types: [IAM_ROLE],
   check: ({ props }, stack) => {
-    const own = accountsOf(stack);
-    const statements = allowStatements(at(props, "assumeRolePolicy"));
-    return statements?.map((statement) => checkCrossAccountTrust(statement, own)) ?? [NOT_KNOWN];
+    const ownAccounts = getStackAccountIds(stack);
+    const statements = parseAllowStatements(getAtPath(props, "assumeRolePolicy"));
+    return statements?.map((statement) => checkCrossAccountTrust(statement, ownAccounts)) ?? [UNKNOWN_TRUST_POLICY];
   },
 });
 
 /** Checks that a trust policy statement admits another account only with an external ID or from an organization. */
-function checkCrossAccountTrust(statement: Statement, ownAccounts: ReadonlySet<string>): Check {
-  const accounts = statement.principals.flatMap(({ kind, name }) => (kind === "AWS" ? (accountOf(name) ?? []) : []));
+function checkCrossAccountTrust(statement: ParsedIamStatement, ownAccounts: ReadonlySet<string>): CheckResult {
+  const accounts = statement.principals.flatMap(({ kind, name }) =>
+    kind === "AWS" ? (parseAccountId(name) ?? []) : [],
+  );
   if (accounts.every((account) => ownAccounts.has(account))) return PASS;
-  if (isBoundBy(statement, (key) => key === "sts:externalid" || key === "aws:principalorgid")) return PASS;
+  if (isRestrictedByConditionKey(statement, (key) => key === "sts:externalid" || key === "aws:principalorgid"))
+    return PASS;
   return ownAccounts.size === 0
-    ? inconclusive("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
+    ? undecided("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
     : fail("assumeRolePolicy allows another account without an external id");
 }

@@ -3,10 +3,10 @@
  * their resources. The selection is Palisade's. test/policy/identity/sensitive-actions.test.ts compares the names and
  * ARN formats with AWS's Service Authorization Reference. Actions that only accept `Resource: "*"` are not listed.
  */
-import { matchesWildcard } from "../stack/wildcard";
+import { matchesIamWildcard } from "../stack/wildcard";
 
 /** The sensitive IAM actions of one service that apply to the same kind of resource. */
-export interface SensitiveActions {
+export interface SensitiveActionGroup {
   readonly actions: readonly string[];
   /** The word for the kind of resource in messages, such as "bucket" in "every bucket". */
   readonly noun: string;
@@ -15,13 +15,13 @@ export interface SensitiveActions {
 }
 
 /** The IAM actions that replace a Lambda function's code or configuration, and so can run any code with its role. */
-export const FUNCTION_CODE: SensitiveActions = {
+export const LAMBDA_CODE_UPDATE_ACTIONS: SensitiveActionGroup = {
   actions: ["lambda:UpdateFunctionCode", "lambda:UpdateFunctionConfiguration"],
   noun: "function",
   formats: ["lambda:function:NAME"],
 };
 
-export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
+export const SENSITIVE_ACTIONS: readonly SensitiveActionGroup[] = [
   {
     actions: [
       "s3:GetObject",
@@ -235,7 +235,7 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
     formats: ["cognito-idp:userpool/NAME"],
   },
 
-  FUNCTION_CODE,
+  LAMBDA_CODE_UPDATE_ACTIONS,
   // lambda:GetFunction is sensitive because it returns the function's code and environment variables.
   {
     actions: [
@@ -309,22 +309,23 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
  * A resource name that only a wildcard matches, because no real name contains "~". It is used to test whether an ARN
  * pattern covers every resource.
  */
-export const ANY_NAME = "~".repeat(64);
+export const WILDCARD_PROBE_NAME = "~".repeat(64);
 
 /**
  * Returns whether a `Resource` pattern of an IAM policy matches the resource called `name`, in any partition, region
  * and account. `format` is the resource's ARN format, such as "s3:NAME/NAME".
  */
-export function matchesNamed(pattern: string, format: string, name: string): boolean {
+export function arnPatternMatchesName(pattern: string, format: string, name: string): boolean {
   // The missing parts of a shortened ARN count as wildcards, as they do in IAM.
   const [, , service = "*", , , ...rest] = pattern.split(":");
   const [ownService = "", ...parts] = format.split(":");
-  if (!matchesWildcard(service, ownService)) return false;
-  const wanted = parts.join(":").replace("NAME", name).replaceAll("NAME", ANY_NAME);
-  const given = rest.length === 0 ? "*" : rest.join(":");
-  if (matchesWildcard(given, wanted)) return true;
+  if (!matchesIamWildcard(service, ownService)) return false;
+  const resourceName = parts.join(":").replace("NAME", name).replaceAll("NAME", WILDCARD_PROBE_NAME);
+  const resourcePattern = rest.length === 0 ? "*" : rest.join(":");
+  if (matchesIamWildcard(resourcePattern, resourceName)) return true;
   // A pattern for one folder in every bucket still reaches every bucket, so only its bucket part is compared.
-  if (format === "s3:NAME/NAME") return given.includes("/") && matchesWildcard(given.replace(/\/.*/s, ""), name);
+  if (format === "s3:NAME/NAME")
+    return resourcePattern.includes("/") && matchesIamWildcard(resourcePattern.replace(/\/.*/s, ""), name);
   // A log group's ARN is also tried with a trailing colon, because the console and the SDKs end it with ":*".
-  return ownService === "logs" && matchesWildcard(given, `${wanted}:`);
+  return ownService === "logs" && matchesIamWildcard(resourcePattern, `${resourceName}:`);
 }

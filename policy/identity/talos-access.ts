@@ -1,21 +1,29 @@
 /** Checks that the Talos API enforces roles, and that each talosconfig in the stack has exactly one role. */
 
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  type PolicyResult,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
 import { parseCertificate } from "../keys/certificates";
-import { mustBe, truth } from "../machine-config/machine-config";
-import { machineRule } from "../machine-config/machine-config-judgement";
-import { type Check, fail, inconclusive, type Judgement, judged, must, stackRule } from "../rule";
-import { clusterOf } from "../stack/cluster";
+import { checkFieldIs, parseTalosBoolean } from "../machine-config/machine-config";
+import { defineMachineConfigPolicy } from "../machine-config/machine-config-evaluation";
+import { findClusterResource } from "../stack/cluster";
 import type { ResourceView } from "../stack/stack";
-import { at, isObject, listStrings } from "../stack/value";
-import { yamlDocuments } from "../stack/yaml-documents";
+import { getAtPath, isObjectValue, listNestedStrings } from "../stack/value";
+import { parseYamlDocuments } from "../stack/yaml-documents";
 
-const ADMIN = "os:admin";
+const TALOS_ADMIN_ROLE = "os:admin";
 
 /**
  * Requires that no machine configuration turns off RBAC in the Talos API. Talos 1.13 ignores the field and always
  * enforces roles, but older releases obey it, and setting it to false shows the intent to turn them off.
  */
-export const talosRoles = machineRule({
+export const talosRbacEnforcedPolicy = defineMachineConfigPolicy({
   id: "ACC-01",
   name: "talos-roles-must-be-enforced",
   since: "0.2.0",
@@ -23,7 +31,11 @@ export const talosRoles = machineRule({
   severity: "high",
   remediation: "Remove machine.features.rbac, or set it to true.",
   check: (config) => [
-    mustBe(config.main("machine", "features", "rbac"), "true", (value) => (truth(value) ?? true) === true),
+    checkFieldIs(
+      config.main("machine", "features", "rbac"),
+      "true",
+      (value) => (parseTalosBoolean(value) ?? true) === true,
+    ),
   ],
 });
 
@@ -31,55 +43,56 @@ export const talosRoles = machineRule({
  * Requires each talosconfig in the stack to have one role, which is not os:admin. Users' own talosconfigs are never in
  * a stack: a command issues them, and they last a day.
  */
-export const talosconfigs = stackRule({
+export const talosconfigHasOneRolePolicy = defineStackPolicy({
   id: "ACC-02",
   name: "talosconfigs-must-have-one-role",
   since: "0.2.0",
-  statement: `Each talosconfig of the stack has one role, and no shared one has ${ADMIN}`,
+  statement: `Each talosconfig of the stack has one role, and no shared one has ${TALOS_ADMIN_ROLE}`,
   severity: "high",
   remediation: "Let users create their own talosconfig; give a program one whose certificate has one role.",
-  judge: (stack) => stack.resources.flatMap((resource) => judgeTexts(resource, resource === clusterOf(stack))),
+  evaluate: (stack) =>
+    stack.resources.flatMap((resource) => evaluateTalosconfigs(resource, resource === findClusterResource(stack))),
 });
 
 /** Checks that a talosconfig has exactly one role, and that this is not the administrator role. */
-function checkRoles(roles: readonly string[] | undefined, what: string, isAdmin: string): Check {
-  if (roles === undefined) return inconclusive(`the roles of ${what} are not known`);
+function checkRoles(roles: readonly string[] | undefined, what: string, adminMessage: string): CheckResult {
+  if (roles === undefined) return undecided(`the roles of ${what} are not known`);
   if (roles.length !== 1) return fail(`${what} must have one role`);
-  return must(roles[0] !== ADMIN, isAdmin);
+  return requireThat(roles[0] !== TALOS_ADMIN_ROLE, adminMessage);
 }
 
 /**
  * Evaluates the talosconfigs and Talos client certificates in a resource's properties. A resource without any gets no
  * result, except the cluster (`isCluster`), which passes because a stack needs no talosconfig.
  */
-function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): readonly Judgement[] {
+function evaluateTalosconfigs({ urn, type, props }: ResourceView, isCluster: boolean): readonly PolicyResult[] {
   const checks = Object.entries(props).flatMap(([name, value]) => {
-    const shared = `${name} holds a talosconfig with the role ${ADMIN}, which everybody who reads it shares`;
-    const found = listStrings(value).flatMap(talosconfigRoles);
-    const certificate = type.startsWith("talos:") ? at(value, "clientCertificate") : undefined;
+    const adminMessage = `${name} holds a talosconfig with the role ${TALOS_ADMIN_ROLE}, which everybody who reads it shares`;
+    const rolesOfContexts = listNestedStrings(value).flatMap(listTalosconfigRoles);
+    const certificate = type.startsWith("talos:") ? getAtPath(value, "clientCertificate") : undefined;
     return [
-      ...found.map((roles) => checkRoles(roles, `the talosconfig in ${name}`, shared)),
+      ...rolesOfContexts.map((roles) => checkRoles(roles, `the talosconfig in ${name}`, adminMessage)),
       // The Talos provider's own certificate may have the administrator role, which it needs to configure nodes.
-      ...(typeof certificate === "string" && rolesOf(certificate)?.length !== 1
+      ...(typeof certificate === "string" && readCertificateRoles(certificate)?.length !== 1
         ? [fail(`the certificate in ${name} must have one role`)]
         : []),
     ];
   });
-  return checks.length === 0 && !isCluster ? [] : judged(urn, checks);
+  return checks.length === 0 && !isCluster ? [] : toPolicyResults(urn, checks);
 }
 
 /**
  * Returns the roles of each context in a talosconfig, or an empty list for any other text. A kubeconfig is not mistaken
  * for one, because its contexts are a list and have no `crt`.
  */
-function talosconfigRoles(text: string): readonly (readonly string[] | undefined)[] {
+function listTalosconfigRoles(text: string): readonly (readonly string[] | undefined)[] {
   if (!/^[ {"]*contexts"?:/m.test(text) || !text.includes("crt")) return [];
-  const read = yamlDocuments(text);
+  const read = parseYamlDocuments(text);
   const [document] = "documents" in read ? read.documents : [];
-  const contexts = isObject(document) ? document["contexts"] : undefined;
-  return (isObject(contexts) ? Object.values(contexts) : []).flatMap((context) => {
-    const crt = at(context, "crt");
-    return typeof crt === "string" && crt !== "" ? [rolesOf(crt)] : [];
+  const contexts = isObjectValue(document) ? document["contexts"] : undefined;
+  return (isObjectValue(contexts) ? Object.values(contexts) : []).flatMap((context) => {
+    const crt = getAtPath(context, "crt");
+    return typeof crt === "string" && crt !== "" ? [readCertificateRoles(crt)] : [];
   });
 }
 
@@ -87,9 +100,9 @@ function talosconfigRoles(text: string): readonly (readonly string[] | undefined
  * Returns the Talos roles of a client certificate, which are the organizations in its subject. The certificate is PEM
  * or base64-encoded PEM. Returns undefined if it cannot be parsed.
  */
-function rolesOf(certificate: string): readonly string[] | undefined {
-  const isClear = certificate.includes("-----BEGIN");
-  const subject = parseCertificate(isClear ? certificate : Buffer.from(certificate, "base64"))?.subject;
+function readCertificateRoles(certificate: string): readonly string[] | undefined {
+  const isPem = certificate.includes("-----BEGIN");
+  const subject = parseCertificate(isPem ? certificate : Buffer.from(certificate, "base64"))?.subject;
   // The subject is also split at " + ", because Go writes several organizations as one part of the name, which OpenSSL
   // prints on one line.
   return subject?.split(/\n| \+ /).flatMap((line) => (line.startsWith("O=") ? [line.slice(2)] : []));

@@ -2,29 +2,29 @@
  * Policies for certificates and private keys: their strength, their lifetime, and the names that they are issued for.
  */
 import { type KeyObject, X509Certificate } from "node:crypto";
-import { items, type MachineConfig, type Section, within } from "../machine-config/machine-config";
-import { judgeMachineConfigs, machineRule } from "../machine-config/machine-config-judgement";
-import { addressBlock, blockContains } from "../network/block";
 import {
-  type Check,
-  eachRule,
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicy,
+  defineStackPolicyForEach,
+  evaluateEach,
   fail,
-  inconclusive,
-  judgeEach,
-  must,
   PASS,
-  property,
-  type RuleFacts,
-  resourceRule,
-  stackRule,
-} from "../rule";
-import type { ClusterFacts } from "../stack/environment";
+  type PolicyMetadata,
+  requireThat,
+  undecided,
+} from "../definition";
+import { getNestedField, listItemFields, type MachineConfig, type NamedField } from "../machine-config/machine-config";
+import { defineMachineConfigPolicy, evaluateMachineConfigs } from "../machine-config/machine-config-evaluation";
+import { blockContains, parseSingleAddressBlock } from "../network/cidr-block";
+import type { MachineConfigPolicyFacts } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, flag, listOf, type Value } from "../stack/value";
+import { getAtPath, parseBooleanValue, type ResourceValue, toValueList } from "../stack/value";
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]*-----END CERTIFICATE-----/g;
 
-function inClear(text: string): string {
+function decodeIfBase64(text: string): string {
   return /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, "base64").toString("latin1") : text;
 }
 
@@ -44,36 +44,38 @@ export function parseCertificate(pem: string | Buffer): X509Certificate | undefi
  * Returns a check that applies `check` to each CA certificate of a machine configuration. The placeholders in a
  * configuration without its secrets are skipped.
  */
-function ofAuthorities(check: (certificate: X509Certificate, field: string) => Check) {
-  return (config: MachineConfig): readonly Check[] => {
+function forEachCaCertificate(check: (certificate: X509Certificate, field: string) => CheckResult) {
+  return (config: MachineConfig): readonly CheckResult[] => {
     const main = (...path: readonly string[]) => config.main(...path);
-    const sections: readonly Section[] = [
+    const sections: readonly NamedField[] = [
       main("machine", "ca", "crt"),
       main("cluster", "ca", "crt"),
       main("cluster", "aggregatorCA", "crt"),
       main("cluster", "etcd", "ca", "crt"),
-      ...["machine", "cluster"].flatMap((part) => items(main(part, "acceptedCAs")).map((one) => within(one, "crt"))),
+      ...["machine", "cluster"].flatMap((part) =>
+        listItemFields(main(part, "acceptedCAs")).map((element) => getNestedField(element, "crt")),
+      ),
       ...["KubeAPIServerCAConfig", "KubeAggregatorCAConfig"].flatMap((kind) => [
-        within(config.document(kind), "issuingCA", "cert"),
-        ...items(within(config.document(kind), "acceptedCAs")),
+        getNestedField(config.document(kind), "issuingCA", "cert"),
+        ...listItemFields(getNestedField(config.document(kind), "acceptedCAs")),
       ]),
     ];
     return sections.flatMap(({ field, value }) =>
-      (typeof value === "string" ? (inClear(value).match(CERTIFICATE) ?? []) : []).map((pem) => {
+      (typeof value === "string" ? (decodeIfBase64(value).match(CERTIFICATE) ?? []) : []).map((pem) => {
         const certificate = parseCertificate(pem);
         return certificate === undefined
-          ? inconclusive(`${field} has a certificate that cannot be read`)
+          ? undecided(`${field} has a certificate that cannot be read`)
           : check(certificate, field);
       }),
     );
   };
 }
 
-const LEAST_RSA_BITS = 3072;
+const MIN_RSA_BITS = 3072;
 /** The accepted elliptic curves, by their names in the tls provider and in OpenSSL. */
-const CURVES = ["P256", "P384", "P521", "prime256v1", "secp384r1", "secp521r1"];
-const STRONG_KEYS = `RSA of ${LEAST_RSA_BITS} bits, ECDSA on P-256 or Ed25519, or stronger`;
-const STRENGTH: Pick<RuleFacts, "id" | "severity" | "references" | "remediation"> = {
+const STRONG_CURVES = ["P256", "P384", "P521", "prime256v1", "secp384r1", "secp521r1"];
+const STRONG_KEYS = `RSA of ${MIN_RSA_BITS} bits, ECDSA on P-256 or Ed25519, or stronger`;
+const KEY_STRENGTH_METADATA: Pick<PolicyMetadata, "id" | "severity" | "references" | "remediation"> = {
   id: "CRT-09",
   severity: "high",
   references: ["AWS FSBP ACM.2"],
@@ -84,70 +86,72 @@ const STRENGTH: Pick<RuleFacts, "id" | "severity" | "references" | "remediation"
  * Checks the strength of a private key before the tls provider creates it. The provider's own defaults, RSA with 2048
  * bits and the curve P224, are too weak.
  */
-export const generatedKey = resourceRule({
-  ...STRENGTH,
+export const generatedKeyStrongPolicy = defineResourcePolicy({
+  ...KEY_STRENGTH_METADATA,
   name: "generated-key-must-be-strong",
   since: "0.2.0",
   statement: `New private keys are ${STRONG_KEYS}`,
   types: ["tls:index/privateKey:PrivateKey"],
   check: (key) => {
-    const algorithm = at(key.props, "algorithm");
+    const algorithm = getAtPath(key.props, "algorithm");
     if (algorithm === "RSA")
-      return [property(key, "rsaBits", (bits) => Number(bits) >= LEAST_RSA_BITS, `be at least ${LEAST_RSA_BITS}`)];
+      return [checkProperty(key, "rsaBits", (bits) => Number(bits) >= MIN_RSA_BITS, `be at least ${MIN_RSA_BITS}`)];
     if (algorithm === "ECDSA")
-      return [property(key, "ecdsaCurve", (curve) => CURVES.includes(String(curve)), "be P256, P384 or P521")];
-    return [property(key, "algorithm", (other) => other === "ED25519", "be RSA, ECDSA or ED25519")];
+      return [
+        checkProperty(key, "ecdsaCurve", (curve) => STRONG_CURVES.includes(String(curve)), "be P256, P384 or P521"),
+      ];
+    return [checkProperty(key, "algorithm", (other) => other === "ED25519", "be RSA, ECDSA or ED25519")];
   },
 });
 
-export const authorityKey = machineRule({
-  ...STRENGTH,
+export const caKeyStrongPolicy = defineMachineConfigPolicy({
+  ...KEY_STRENGTH_METADATA,
   name: "certificate-authority-must-have-a-strong-key",
   since: "0.2.0",
   statement: `The Talos and Kubernetes CAs have keys of ${STRONG_KEYS}`,
-  check: ofAuthorities(({ publicKey }, field) =>
-    must(isStrongKey(publicKey), `${field} has a key that is weaker than ${STRONG_KEYS}`),
+  check: forEachCaCertificate(({ publicKey }, field) =>
+    requireThat(isStrongKey(publicKey), `${field} has a key that is weaker than ${STRONG_KEYS}`),
   ),
 });
 
 function isStrongKey(publicKey: KeyObject): boolean {
   const { modulusLength = 0, namedCurve = "" } = publicKey.asymmetricKeyDetails ?? {};
   const type = publicKey.asymmetricKeyType;
-  if (type === "rsa") return modulusLength >= LEAST_RSA_BITS;
-  if (type === "ec") return CURVES.includes(namedCurve);
+  if (type === "rsa") return modulusLength >= MIN_RSA_BITS;
+  if (type === "ec") return STRONG_CURVES.includes(namedCurve);
   return type === "ed25519";
 }
 
 const YEAR_HOURS = 366 * 24;
 /** The longest allowed lifetime of a CA, which is the lifetime that talosctl gives one. */
-const MOST_YEARS = 10;
+const MAX_CA_LIFETIME_YEARS = 10;
 const SELF_SIGNED = "tls:index/selfSignedCert:SelfSignedCert";
 const LOCALLY_SIGNED = "tls:index/locallySignedCert:LocallySignedCert";
 const REQUEST = "tls:index/certRequest:CertRequest";
 
-function isAuthority({ props }: ResourceView): boolean {
-  return flag(props["isCaCertificate"]) === true;
+function isCaCertificate({ props }: ResourceView): boolean {
+  return parseBooleanValue(props["isCaCertificate"]) === true;
 }
 
-export const authorityEnd = stackRule({
+export const caLifetimeLimitedPolicy = defineStackPolicy({
   id: "CRT-07",
   name: "authority-must-have-an-end",
   since: "0.2.0",
-  statement: `The Talos and Kubernetes CAs are valid for ${MOST_YEARS} years at most`,
+  statement: `The Talos and Kubernetes CAs are valid for ${MAX_CA_LIFETIME_YEARS} years at most`,
   severity: "medium",
   remediation: "Lower validityPeriodHours, or rotate the CA.",
-  judge: (stack) => [
-    ...judgeEach(stack.ofType(SELF_SIGNED, LOCALLY_SIGNED).filter(isAuthority), (certificate) => {
-      const isShort = (hours: Value | undefined) => Number(hours) <= MOST_YEARS * YEAR_HOURS;
-      return [property(certificate, "validityPeriodHours", isShort, `be ${MOST_YEARS} years or less`)];
+  evaluate: (stack) => [
+    ...evaluateEach(stack.ofType(SELF_SIGNED, LOCALLY_SIGNED).filter(isCaCertificate), (certificate) => {
+      const isShort = (hours: ResourceValue | undefined) => Number(hours) <= MAX_CA_LIFETIME_YEARS * YEAR_HOURS;
+      return [checkProperty(certificate, "validityPeriodHours", isShort, `be ${MAX_CA_LIFETIME_YEARS} years or less`)];
     }),
-    ...judgeMachineConfigs(stack, {
+    ...evaluateMachineConfigs(stack, {
       of: "complete",
-      check: ofAuthorities(({ validFrom, validTo }, field) => {
+      check: forEachCaCertificate(({ validFrom, validTo }, field) => {
         const hours = (Date.parse(validTo) - Date.parse(validFrom)) / 3_600_000;
-        return must(
-          hours <= MOST_YEARS * YEAR_HOURS,
-          `${field} has a certificate that is valid for more than ${MOST_YEARS} years`,
+        return requireThat(
+          hours <= MAX_CA_LIFETIME_YEARS * YEAR_HOURS,
+          `${field} has a certificate that is valid for more than ${MAX_CA_LIFETIME_YEARS} years`,
         );
       }),
     }),
@@ -158,7 +162,7 @@ export const authorityEnd = stackRule({
  * The longest allowed lifetime of a client certificate, by its subject's organization: a Talos role, or the group that
  * bypasses Kubernetes' RBAC.
  */
-const MOST_HOURS: readonly (readonly [name: string, hours: number])[] = [
+const MAX_HOURS_BY_ORGANIZATION: readonly (readonly [name: string, hours: number])[] = [
   ["os:admin", 168],
   ["os:impersonator", 168],
   ["system:masters", 168],
@@ -166,7 +170,7 @@ const MOST_HOURS: readonly (readonly [name: string, hours: number])[] = [
   ["os:reader", 2160],
 ];
 
-export const certificateLifetimes = eachRule({
+export const clientCertificatesShortLivedPolicy = defineStackPolicyForEach({
   id: "CRT-06",
   name: "certificates-must-be-short-lived",
   since: "0.2.0",
@@ -174,24 +178,27 @@ export const certificateLifetimes = eachRule({
   severity: "high",
   remediation: "Lower validityPeriodHours, and renew certificates before they expire.",
   types: [LOCALLY_SIGNED, SELF_SIGNED],
-  check: (certificate, stack) => (isAuthority(certificate) ? undefined : [checkLifetime(stack, certificate)]),
+  check: (certificate, stack) => (isCaCertificate(certificate) ? undefined : [checkLifetime(stack, certificate)]),
 });
 
 /**
  * Checks a certificate's lifetime against the limit for its organization, which is read from the certificate and from
  * its signing request in the stack. If no listed organization is found, the limit is one year.
  */
-function checkLifetime(stack: StackView, certificate: ResourceView): Check {
+function checkLifetime(stack: StackView, certificate: ResourceView): CheckResult {
   const requests = certificate.propertyDependencies["certRequestPem"] ?? [];
   const subjects = [certificate, ...stack.ofType(REQUEST).filter(({ urn }) => requests.includes(urn))];
-  const names = subjects.flatMap(({ props }) => listOf(at(props, "subject", "organization")));
-  const [name, most] = MOST_HOURS.find(([one]) => names.includes(one)) ?? ["", YEAR_HOURS];
-  const isShort = (hours: Value | undefined) => Number(hours) <= most;
-  return property(
+  const names = subjects.flatMap(({ props }) => toValueList(getAtPath(props, "subject", "organization")));
+  const [name, maxHours] = MAX_HOURS_BY_ORGANIZATION.find(([organization]) => names.includes(organization)) ?? [
+    "",
+    YEAR_HOURS,
+  ];
+  const isShort = (hours: ResourceValue | undefined) => Number(hours) <= maxHours;
+  return checkProperty(
     certificate,
     "validityPeriodHours",
     isShort,
-    `be ${most} hours or less${name === "" ? "" : ` for ${name}`}`,
+    `be ${maxHours} hours or less${name === "" ? "" : ` for ${name}`}`,
   );
 }
 
@@ -201,7 +208,7 @@ const HOST_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-
  * Checks the extra names and addresses (SANs) that a machine configuration adds to the API certificates. Talos itself
  * adds the node's own names and the cluster endpoint.
  */
-export const certificateNames = machineRule({
+export const certificateSansInOwnZonePolicy = defineMachineConfigPolicy({
   id: "CRT-10",
   name: "certificate-names-must-be-ours",
   since: "0.2.0",
@@ -212,25 +219,25 @@ export const certificateNames = machineRule({
     [
       config.main("machine", "certSANs"),
       config.main("cluster", "apiServer", "certSANs"),
-      within(config.document("KubeAPIServerConfig"), "certExtraSANs"),
+      getNestedField(config.document("KubeAPIServerConfig"), "certExtraSANs"),
     ]
-      .flatMap(items)
+      .flatMap(listItemFields)
       .map((name) => checkName(name, facts)),
 });
 
-function checkName({ field, value }: Section, { apiName, vpcBlock }: ClusterFacts): Check {
+function checkName({ field, value }: NamedField, { apiName, vpcBlock }: MachineConfigPolicyFacts): CheckResult {
   const name = typeof value === "string" ? value.toLowerCase().replace(/\.$/, "") : "";
   if (name === "localhost" || name.startsWith("127.") || name === "::1") return PASS;
-  const address = addressBlock(name);
+  const address = parseSingleAddressBlock(name);
   if (address !== undefined)
-    return must(
+    return requireThat(
       vpcBlock === undefined || blockContains(vpcBlock, address),
       `${field} is an address outside the cluster's network`,
     );
   if (name.includes("*")) return fail(`${field} must not be a wildcard`);
   if (!HOST_NAME.test(name)) return fail(`${field} must be a full host name or an address`);
   const zone = apiName?.slice(apiName.indexOf(".") + 1);
-  return must(
+  return requireThat(
     zone === undefined || name === zone || name.endsWith(`.${zone}`),
     `${field} is a name outside the cluster's zone`,
   );

@@ -1,27 +1,34 @@
 /** Policies for KMS keys, and the check that a resource is encrypted with a customer-managed key. */
-import { admitsEverybody, policyOn } from "../identity/iam";
+
 import {
-  type Change,
-  type Check,
-  eachRule,
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicyForEach,
   fail,
-  inconclusive,
-  isNotTrue,
-  isTrue,
-  must,
+  isNotTrueValue,
+  isTrueValue,
   PASS,
-  property,
-  resourceRule,
-} from "../rule";
-import { KEY, KEY_ALIAS, KEY_TYPES } from "../stack/aws-types";
-import { type Reference, type ResourceView, type StackView, type ValuePlace, valueAt } from "../stack/stack";
-import { at, isHidden, type Properties, type Value } from "../stack/value";
+  type PropertyChange,
+  requireThat,
+  undecided,
+} from "../definition";
+import { allowsAnyCaller, readResourcePolicyStatements } from "../identity/iam";
+import { KMS_KEY, KMS_KEY_ALIAS, KMS_KEY_TYPES } from "../stack/aws-types";
+import {
+  getValueAtLocation,
+  type PropertyLocation,
+  type ResolvedReference,
+  type ResourceView,
+  type StackView,
+} from "../stack/stack";
+import { getAtPath, isUnknownOrSecret, type ResourceProperties, type ResourceValue } from "../stack/value";
 
 /** Returns the stack's KMS keys that a value refers to, directly or through an alias. */
-export function keysAt(stack: StackView, { on, path }: ValuePlace): Reference {
-  const found = stack.refer(on, path, ...KEY_TYPES, KEY_ALIAS);
+export function resolveKmsKeyReference(stack: StackView, { on, path }: PropertyLocation): ResolvedReference {
+  const found = stack.refer(on, path, ...KMS_KEY_TYPES, KMS_KEY_ALIAS);
   const keys = found.resources.flatMap((resource): readonly ResourceView[] =>
-    resource.type === KEY_ALIAS ? stack.refer(resource, ["targetKeyId"], ...KEY_TYPES).resources : [resource],
+    resource.type === KMS_KEY_ALIAS ? stack.refer(resource, ["targetKeyId"], ...KMS_KEY_TYPES).resources : [resource],
   );
   return { ...found, resources: [...new Set(keys)] };
 }
@@ -30,7 +37,7 @@ export function keysAt(stack: StackView, { on, path }: ValuePlace): Reference {
  * Returns whether a key setting selects an AWS managed key, because it is empty or an `alias/aws/` alias. Everybody who
  * may use the service may use that key.
  */
-export function isAwsKey(value: Value | undefined): boolean {
+export function isAwsManagedKey(value: ResourceValue | undefined): boolean {
   return value === undefined || value === "" || (typeof value === "string" && /(^|:)alias\/aws\//.test(value));
 }
 
@@ -38,17 +45,17 @@ export function isAwsKey(value: Value | undefined): boolean {
  * Checks that a value names a customer-managed key of the stack. A key outside the stack is undecided. `label` is the
  * beginning of the message.
  */
-export function customerKey(stack: StackView, place: ValuePlace, label: string): Check {
-  const value = valueAt(place);
-  if (isAwsKey(value))
+export function checkCustomerManagedKey(stack: StackView, location: PropertyLocation, label: string): CheckResult {
+  const value = getValueAtLocation(location);
+  if (isAwsManagedKey(value))
     return fail(
       value === undefined || value === ""
         ? `${label} must be a customer-managed key: without it AWS's own key is used`
         : `${label} must be a customer-managed key, not AWS's own`,
     );
-  return stack.refer(place.on, place.path, ...KEY_TYPES, KEY_ALIAS).resources.length > 0
+  return stack.refer(location.on, location.path, ...KMS_KEY_TYPES, KMS_KEY_ALIAS).resources.length > 0
     ? PASS
-    : inconclusive(`${label} names a key outside the stack, whose owner is not known`);
+    : undecided(`${label} names a key outside the stack, whose owner is not known`);
 }
 
 /** The required waiting period before a key is deleted. It is the longest that KMS accepts, and the default. */
@@ -56,7 +63,7 @@ const DELETION_DAYS = 30;
 /** The longest allowed rotation period, which is also the default of KMS. */
 const ROTATION_DAYS = 365;
 
-export const keyRotation = resourceRule({
+export const kmsKeyRotationAndDeletionWindowPolicy = defineResourcePolicy({
   id: "INF-18",
   name: "keys-must-rotate-and-be-slow-to-delete",
   since: "0.2.0",
@@ -64,11 +71,11 @@ export const keyRotation = resourceRule({
   severity: "medium",
   references: ["AWS FSBP KMS.3"],
   remediation: "Set enableKeyRotation: true on symmetric keys, and leave deletionWindowInDays at its default of 30.",
-  types: KEY_TYPES,
+  types: KMS_KEY_TYPES,
   check: (key) => [
     // The rotation of a replica key isn't checked, because it rotates with its primary key.
-    ...(key.type === KEY ? rotation(key) : []),
-    property(
+    ...(key.type === KMS_KEY ? checkRotation(key) : []),
+    checkProperty(
       key,
       "deletionWindowInDays",
       (days) => days === undefined || Number(days) >= DELETION_DAYS,
@@ -76,10 +83,10 @@ export const keyRotation = resourceRule({
     ),
   ],
   remediate: ({ type, props }) => {
-    const rotates = type === KEY && canRotate(props);
-    const period = at(props, "rotationPeriodInDays");
-    const deletionWindow = at(props, "deletionWindowInDays");
-    const changes: Change[] = [];
+    const rotates = type === KMS_KEY && canRotate(props);
+    const period = getAtPath(props, "rotationPeriodInDays");
+    const deletionWindow = getAtPath(props, "deletionWindowInDays");
+    const changes: PropertyChange[] = [];
     if (rotates) changes.push({ path: ["enableKeyRotation"], value: true });
     if (rotates && Number(period ?? 0) > ROTATION_DAYS)
       changes.push({ path: ["rotationPeriodInDays"], value: ROTATION_DAYS });
@@ -89,13 +96,13 @@ export const keyRotation = resourceRule({
   },
 });
 
-function rotation(key: ResourceView): readonly Check[] {
+function checkRotation(key: ResourceView): readonly CheckResult[] {
   if (!canRotate(key.props))
-    return [property(key, "enableKeyRotation", isNotTrue, "be left out: KMS cannot rotate such a key")];
-  const isYearly = (days: Value | undefined) => days === undefined || Number(days) <= ROTATION_DAYS;
+    return [checkProperty(key, "enableKeyRotation", isNotTrueValue, "be left out: KMS cannot rotate such a key")];
+  const isYearly = (days: ResourceValue | undefined) => days === undefined || Number(days) <= ROTATION_DAYS;
   return [
-    property(key, "enableKeyRotation", isTrue, "be true"),
-    property(key, "rotationPeriodInDays", isYearly, `be ${ROTATION_DAYS} or less`),
+    checkProperty(key, "enableKeyRotation", isTrueValue, "be true"),
+    checkProperty(key, "rotationPeriodInDays", isYearly, `be ${ROTATION_DAYS} or less`),
   ];
 }
 
@@ -103,12 +110,14 @@ function rotation(key: ResourceView): readonly Check[] {
  * Returns whether KMS can rotate a key automatically. It cannot rotate asymmetric keys, HMAC keys, or keys whose
  * material is outside KMS.
  */
-function canRotate(props: Properties): boolean {
-  const spec = at(props, "customerMasterKeySpec") ?? "SYMMETRIC_DEFAULT";
-  return (spec === "SYMMETRIC_DEFAULT" || isHidden(spec)) && at(props, "customKeyStoreId") === undefined;
+function canRotate(props: ResourceProperties): boolean {
+  const spec = getAtPath(props, "customerMasterKeySpec") ?? "SYMMETRIC_DEFAULT";
+  return (
+    (spec === "SYMMETRIC_DEFAULT" || isUnknownOrSecret(spec)) && getAtPath(props, "customKeyStoreId") === undefined
+  );
 }
 
-export const keyPrincipals = eachRule({
+export const kmsKeyPrincipalsNamedPolicy = defineStackPolicyForEach({
   id: "INF-18",
   name: "key-policies-must-name-who-is-let-in",
   since: "0.2.0",
@@ -117,12 +126,12 @@ export const keyPrincipals = eachRule({
   references: ["AWS FSBP KMS.5"],
   remediation:
     "Give the key a policy that lets the account root administer it and named roles and services use it. A principal * needs a condition on the caller.",
-  types: [...KEY_TYPES],
+  types: [...KMS_KEY_TYPES],
   check: (key, stack) => {
-    const isOn = (enabled: Value | undefined) => enabled !== false;
+    const isOn = (enabled: ResourceValue | undefined) => enabled !== false;
     return [
-      checkPolicy(stack, key),
-      property(
+      checkKeyPolicy(stack, key),
+      checkProperty(
         key,
         "isEnabled",
         isOn,
@@ -132,13 +141,13 @@ export const keyPrincipals = eachRule({
   },
 });
 
-function checkPolicy(stack: StackView, key: ResourceView): Check {
-  const statements = policyOn(stack, key);
-  if (statements === "unknown") return inconclusive("its policy is not known or not a policy document");
+function checkKeyPolicy(stack: StackView, key: ResourceView): CheckResult {
+  const statements = readResourcePolicyStatements(stack, key);
+  if (statements === "unknown") return undecided("its policy is not known or not a policy document");
   if (statements === "absent")
     return fail("must have a policy: with the default one, IAM policies can let anybody in the account use the key");
-  return must(
-    !statements.some(admitsEverybody),
+  return requireThat(
+    !statements.some(allowsAnyCaller),
     "its policy allows every principal (*) without a condition on the caller",
   );
 }

@@ -4,16 +4,24 @@
  */
 import { isUtf8 } from "node:buffer";
 import { gunzipSync } from "node:zlib";
-import { type Check, fail, type GivenFacts, inconclusive, judgeEach, resourceRule, stackRule } from "../rule";
+import {
+  type CheckResult,
+  defineResourcePolicy,
+  defineStackPolicy,
+  evaluateEach,
+  fail,
+  type PolicyMetadataArgs,
+  undecided,
+} from "../definition";
 import { SECRET_VERSION } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
-import { at, isHidden, UNKNOWN, type Value } from "../stack/value";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, UNKNOWN } from "../stack/value";
 
 /**
  * The kind of secret that was found in a text. "unread" means that the text has compressed data that is damaged or too
  * large to unpack.
  */
-export type Secret = "private key" | "access key" | "password" | "unread";
+export type DetectedSecretKind = "private key" | "access key" | "password" | "unread";
 
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY(?: BLOCK)?-----|AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{8}/;
 const ACCESS_KEY = /\bA(?:KI|SI)A[A-Z2-7]{16}\b/;
@@ -25,47 +33,47 @@ const PASSWORD =
   /\b[a-z][a-z0-9+]{1,20}:\/\/[^\s":@/]{0,99}:[^\s@/${<]{1,200}@|(?:passw(?:or)?d|secret[_-]?(?:access[_-]?)?key|(?:api|private)[_-]?key|(?:auth|access|api)[_-]?token)["']?\s{0,9}[:=]\s{0,9}["']?(?!(?:true|false|null|none)\b)[^\s"'$%<{/]{6}/i;
 
 /** The length of the shortest base64 text that can contain the first line of a PEM key. */
-const SHORTEST_ENCODED = 28;
+const MIN_ENCODED_KEY_LENGTH = 28;
 /**
  * The most layers of encoding that are searched. For example, base64 of gzip of YAML that contains base64 has three.
  */
-const DEEPEST = 4;
+const MAX_ENCODING_DEPTH = 4;
 /**
  * The most bytes that are decompressed for one value, over all layers. Compressed user data has at most 16 KiB, and a
  * decompression bomb must not stop the evaluation.
  */
-const LARGEST = 2 * 1024 * 1024;
+const MAX_UNPACKED_BYTES = 2 * 1024 * 1024;
 
 /** The cache of search results by text, because tags, ARNs and user data repeat in many resources of a stack. */
-const answers = new Map<string, ReadonlySet<Secret>>();
-const ANSWERS_KEPT = 20_000;
-const NOTHING: ReadonlySet<Secret> = new Set();
+const searchCache = new Map<string, ReadonlySet<DetectedSecretKind>>();
+const MAX_CACHED_SEARCHES = 20_000;
+const NO_SECRETS: ReadonlySet<DetectedSecretKind> = new Set();
 
 /** Returns the kinds of secrets that a text contains, in plain text or inside base64 and gzip. */
-export function secretsIn(text: string): ReadonlySet<Secret> {
+export function detectSecretsInText(text: string): ReadonlySet<DetectedSecretKind> {
   // A text is skipped if it is shorter than "password=" and a password of six characters, the shortest that is
   // recognized.
-  if (text.length < 15) return NOTHING;
-  const known = answers.get(text);
+  if (text.length < 15) return NO_SECRETS;
+  const known = searchCache.get(text);
   if (known !== undefined) return known;
-  const found = new Set<Secret>();
-  search(text, 0, { bytes: LARGEST }, found);
-  const answer = found.size === 0 ? NOTHING : found;
-  if (answers.size < ANSWERS_KEPT) answers.set(text, answer);
+  const found = new Set<DetectedSecretKind>();
+  search(text, 0, { bytes: MAX_UNPACKED_BYTES }, found);
+  const answer = found.size === 0 ? NO_SECRETS : found;
+  if (searchCache.size < MAX_CACHED_SEARCHES) searchCache.set(text, answer);
   return answer;
 }
 
 /** Adds the kinds of secrets in a text to `found`, and then searches each base64 word in it after decoding. */
-function search(text: string, depth: number, budget: { bytes: number }, found: Set<Secret>): void {
+function search(text: string, depth: number, budget: { bytes: number }, found: Set<DetectedSecretKind>): void {
   if (PRIVATE_KEY.test(text)) found.add("private key");
   if (ACCESS_KEY.test(text)) found.add("access key");
   if (PASSWORD.test(text)) found.add("password");
-  if (depth >= DEEPEST || text.length < SHORTEST_ENCODED) return;
+  if (depth >= MAX_ENCODING_DEPTH || text.length < MIN_ENCODED_KEY_LENGTH) return;
   // The text is also searched with its lines joined, because MIME, PEM and cloud-init wrap one base64 word over several
   // lines.
   const joined = text.includes("\n") ? text.replaceAll(/[ \t\r]*\n[ \t]*/g, "") : "";
-  for (const word of new Set([text, joined].flatMap((one) => one.split(/[^\w+/=-]+/)))) {
-    if (word.length < SHORTEST_ENCODED) continue;
+  for (const word of new Set([text, joined].flatMap((variant) => variant.split(/[^\w+/=-]+/)))) {
+    if (word.length < MIN_ENCODED_KEY_LENGTH) continue;
     const bytes = Buffer.from(word.replace(/^.*=(?=[^=])/s, ""), "base64");
     const decoded = toSearchableText(bytes, budget);
     if (decoded === undefined) found.add("unread");
@@ -77,7 +85,7 @@ function search(text: string, depth: number, budget: { bytes: number }, found: S
 function toSearchableText(bytes: Buffer, budget: { bytes: number }): string | undefined {
   // Gzip data begins with a two-byte magic number and the compression method.
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
-  if (isGzip) return unpacked(bytes, budget);
+  if (isGzip) return gunzipWithinBudget(bytes, budget);
   return isText(bytes) ? bytes.toString("latin1") : "";
 }
 
@@ -91,7 +99,7 @@ function isText(bytes: Buffer): boolean {
  * Decompresses gzip data, and subtracts its size from the budget. Returns undefined if the data is damaged or exceeds
  * the budget.
  */
-function unpacked(bytes: Buffer, budget: { bytes: number }): string | undefined {
+function gunzipWithinBudget(bytes: Buffer, budget: { bytes: number }): string | undefined {
   if (budget.bytes <= 0) return undefined;
   try {
     const text = gunzipSync(bytes, { maxOutputLength: budget.bytes });
@@ -107,14 +115,14 @@ function unpacked(bytes: Buffer, budget: { bytes: number }): string | undefined 
  * keys, the Talos provider, and providers' own settings. They are exempted by type, because the policy SDK doesn't show
  * which values are secrets.
  */
-const KEY_MAKERS = /^(?:tls|random|talos|pulumi:providers):/;
-const IN_SECRETS_MANAGER = ["secretString", "secretStringWo", "secretBinary"];
+const KEY_HOLDING_TYPES = /^(?:tls|random|talos|pulumi:providers):/;
+const SECRET_VALUE_PROPERTIES = ["secretString", "secretStringWo", "secretBinary"];
 
 /**
  * The properties that are readable by everybody who may describe the resource. An unknown value in one of them is
  * undecided, with a few exceptions such as `KNOWN_LATER_PROPERTIES`.
  */
-const EXPOSED = new Set([
+const READABLE_PROPERTIES = new Set([
   "content",
   "contentBase64",
   "containerDefinitions",
@@ -135,40 +143,40 @@ const EXPOSED = new Set([
  * it creates the resource, and a preview evaluates the machine configurations that user data is built from. A hidden
  * secret in them stays undecided.
  */
-const KNOWN_LATER = new Set(["environment", "userData", "userDataBase64"]);
+const KNOWN_LATER_PROPERTIES = new Set(["environment", "userData", "userDataBase64"]);
 
-const FACTS: Omit<GivenFacts, "name" | "since" | "statement"> = {
+const PRIVATE_KEY_METADATA: Omit<PolicyMetadataArgs, "name" | "since" | "statement"> = {
   id: "CRT-01",
   severity: "critical",
-  needsNoSubject: true,
+  appliesToEveryStack: true,
   remediation: "Keep private keys in Secrets Manager, and replace the one found here: others may have read it.",
 };
 
 /** Searches the inputs of a resource for private keys, before the resource is created. */
-export const plainPrivateKeyInput = resourceRule({
-  ...FACTS,
+export const noPrivateKeyInInputsPolicy = defineResourcePolicy({
+  ...PRIVATE_KEY_METADATA,
   name: "private-key-must-not-be-in-inputs",
   since: "0.2.0",
   statement: "No resource has a private key in its inputs (user data, variables, documents, parameters, objects)",
-  check: checkKeys,
+  check: checkNoPrivateKeys,
 });
 
 /**
  * Searches the outputs of all resources for private keys. This includes stack outputs, which the state stores in plain
  * text.
  */
-export const plainPrivateKeyOutput = stackRule({
-  ...FACTS,
+export const noPrivateKeyInOutputsPolicy = defineStackPolicy({
+  ...PRIVATE_KEY_METADATA,
   name: "private-key-must-not-be-in-outputs",
   since: "0.2.0",
   statement: "No resource or component has a private key in its outputs",
-  judge: (stack) => judgeEach(stack.resources, checkKeys),
+  evaluate: (stack) => evaluateEach(stack.resources, checkNoPrivateKeys),
 });
 
-function checkKeys(resource: ResourceView): readonly Check[] | undefined {
-  if (KEY_MAKERS.test(resource.type)) return undefined;
-  const checks: Check[] = [];
-  for (const { path, text, hidden } of textsOf(resource)) {
+function checkNoPrivateKeys(resource: ResourceView): readonly CheckResult[] | undefined {
+  if (KEY_HOLDING_TYPES.test(resource.type)) return undefined;
+  const checks: CheckResult[] = [];
+  for (const { path, text, hidden } of listPropertyTexts(resource)) {
     if (hidden !== undefined) {
       // Some unknown values pass, because they are known when `pulumi up` evaluates them again: the public keys of the
       // cluster's token issuer, a container's variables (such as a new database's address), and computed Kubernetes
@@ -176,19 +184,17 @@ function checkKeys(resource: ResourceView): readonly Check[] | undefined {
       const isComputed =
         resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
       const isLater = isComputed && hidden.startsWith("is not known");
-      if (!isLater) checks.push(inconclusive(`${path} ${hidden}`));
+      if (!isLater) checks.push(undecided(`${path} ${hidden}`));
       continue;
     }
-    const found = secretsIn(text);
+    const found = detectSecretsInText(text);
     if (found.has("private key")) checks.push(fail(`${path} holds a private key`));
     else if (found.has("unread"))
-      checks.push(
-        inconclusive(`${path} was not searched for a private key: its compressed data is too large or damaged`),
-      );
+      checks.push(undecided(`${path} was not searched for a private key: its compressed data is too large or damaged`));
   }
   if (/^aws:s3\/bucketObject/.test(resource.type) && (resource.props["source"] ?? "") !== "")
     checks.push(
-      inconclusive("source is a file, which is not searched for a private key; give the object's text as content"),
+      undecided("source is a file, which is not searched for a private key; give the object's text as content"),
     );
   return checks;
 }
@@ -207,35 +213,36 @@ function isComputedData({ type, propertyDependencies }: ResourceView, path: stri
  * Matches the paths where users configure Kubernetes workloads: `data`, Helm `values` and environment variables.
  * Kubernetes Secrets are exempt, because passwords belong there.
  */
-const IN_KUBERNETES = /^(?:data|values)\.|\.env\.\d+\.value$/;
+const KUBERNETES_SETTING_PATHS = /^(?:data|values)\.|\.env\.\d+\.value$/;
 const KUBERNETES_SECRET = /^kubernetes:core\/v1:Secret/;
 
 /**
  * Searches for access keys and passwords in the properties that are readable by everybody who may describe the
  * resource.
  */
-export const plainCredentials = resourceRule({
+export const noPlainTextCredentialsPolicy = defineResourcePolicy({
   id: "CRT-02",
   name: "credentials-must-not-be-in-plain-text",
   since: "0.2.0",
   statement: "No AWS access key or password is in user data, variables, parameters, ConfigMaps or Helm values",
   severity: "high",
   references: ["CIS Kubernetes: Consider external secret storage"],
-  needsNoSubject: true,
+  appliesToEveryStack: true,
   remediation:
     "Let the program read it from Secrets Manager with its role, from a SecureString parameter, or from a Secret that is mounted as a file. Replace the one found here.",
   check: (resource) => {
     const { type, props } = resource;
-    if (KEY_MAKERS.test(type) || KUBERNETES_SECRET.test(type) || props["type"] === "SecureString") return undefined;
-    const isRead = (path: string) =>
+    if (KEY_HOLDING_TYPES.test(type) || KUBERNETES_SECRET.test(type) || props["type"] === "SecureString")
+      return undefined;
+    const isSearched = (path: string) =>
       type.startsWith("kubernetes:")
-        ? IN_KUBERNETES.test(path)
-        : EXPOSED.has(path.split(".")[0] ?? "") || /^(?:insecureValue|valueWo)$/.test(path);
-    const checks = textsOf(resource)
-      .filter(({ path, hidden }) => hidden === undefined && isRead(path))
+        ? KUBERNETES_SETTING_PATHS.test(path)
+        : READABLE_PROPERTIES.has(path.split(".")[0] ?? "") || /^(?:insecureValue|valueWo)$/.test(path);
+    const checks = listPropertyTexts(resource)
+      .filter(({ path, hidden }) => hidden === undefined && isSearched(path))
       .flatMap(({ path, text, name }) => {
         // A value is searched as "NAME=value", because a password is recognized by a name such as DB_PASSWORD.
-        const found = secretsIn(`${name ?? path.split(".").at(-1)}=${text}`);
+        const found = detectSecretsInText(`${name ?? path.split(".").at(-1)}=${text}`);
         return [
           ...(found.has("access key") ? [fail(`${path} holds an AWS access key`)] : []),
           ...(found.has("password") ? [fail(`${path} holds a password`)] : []),
@@ -258,18 +265,18 @@ const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none|enabled|disabled|
  * Fails an SSM parameter whose name suggests a credential, unless its value clearly is none. If `name` is not set, the
  * Pulumi resource name is checked, because the provider then uses that.
  */
-function checkParameter({ type, name, props }: ResourceView): readonly Check[] {
-  const given = at(props, "name");
+function checkParameter({ type, name, props }: ResourceView): readonly CheckResult[] {
+  const given = getAtPath(props, "name");
   if (type !== "aws:ssm/parameter:Parameter" || !CREDENTIAL_NAME.test(typeof given === "string" ? given : name))
     return [];
   return ["value", "valueWo", "insecureValue"].flatMap((property) => {
-    const value = at(props, property) ?? "";
+    const value = getAtPath(props, property) ?? "";
     return typeof value === "string" && NO_CREDENTIAL.test(value) ? [] : [fail(`${property} holds a password`)];
   });
 }
 
 /** A string in a resource's properties, which is searched for secrets. */
-interface FoundText {
+interface PropertyText {
   /** The property path of the text, for messages. It contains only property names, never a value. */
   readonly path: string;
   readonly text: string;
@@ -280,18 +287,24 @@ interface FoundText {
 }
 
 /** Returns all strings in a resource's properties, except the value of a Secrets Manager secret. */
-function textsOf({ type, props }: ResourceView): readonly FoundText[] {
-  const skipped = type === SECRET_VERSION ? IN_SECRETS_MANAGER : [];
-  const found: FoundText[] = [];
+function listPropertyTexts({ type, props }: ResourceView): readonly PropertyText[] {
+  const skipped = type === SECRET_VERSION ? SECRET_VALUE_PROPERTIES : [];
+  const found: PropertyText[] = [];
   for (const [property, value] of Object.entries(props))
-    if (!skipped.includes(property)) collect(value, property, property, found);
+    if (!skipped.includes(property)) collectPropertyTexts(value, property, property, found);
   return found;
 }
 
-function collect(value: Value, property: string, path: string, found: FoundText[], name?: Value): void {
+function collectPropertyTexts(
+  value: ResourceValue,
+  property: string,
+  path: string,
+  found: PropertyText[],
+  name?: ResourceValue,
+): void {
   if (typeof value === "string") found.push({ path, text: value, ...(typeof name === "string" ? { name } : {}) });
-  else if (isHidden(value)) {
-    if (!EXPOSED.has(property) || (value === UNKNOWN && KNOWN_LATER.has(property))) return;
+  else if (isUnknownOrSecret(value)) {
+    if (!READABLE_PROPERTIES.has(property) || (value === UNKNOWN && KNOWN_LATER_PROPERTIES.has(property))) return;
     const hidden =
       value === UNKNOWN
         ? "is not known, but everybody who may describe the resource can read it"
@@ -300,14 +313,14 @@ function collect(value: Value, property: string, path: string, found: FoundText[
   } else if (typeof value === "object" && value !== null)
     for (const [key, child] of Object.entries(value)) {
       // A map key that is a secret itself is replaced in the path, so that it doesn't appear in a message.
-      const isSecret = secretsIn(key).size > 0;
+      const isSecret = detectSecretsInText(key).size > 0;
       if (isSecret) found.push({ path: `a name in ${path}`, text: key });
-      collect(
+      collectPropertyTexts(
         child,
-        EXPOSED.has(property) ? property : key,
+        READABLE_PROPERTIES.has(property) ? property : key,
         `${path}.${isSecret ? "…" : key}`,
         found,
-        key === "value" ? at(value, "name") : undefined,
+        key === "value" ? getAtPath(value, "name") : undefined,
       );
     }
 }

@@ -2,11 +2,18 @@
  * Checks the Helm values and pins that a stack file overrides for add-ons, because Palisade's charts were reviewed only
  * with Palisade's own values.
  */
-import { type Check, fail, inconclusive, type Judgement, judged, stackRule } from "../rule";
-import { spellDocs } from "../spelling";
-import { environmentOf, policyFactsOf } from "../stack/environment";
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  type PolicyResult,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { formatDocsPath } from "../spelling";
+import { findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, isObject, parseJson, type Value } from "../stack/value";
+import { getAtPath, isObjectValue, type ResourceValue, tryParseJson } from "../stack/value";
 import { computeDigest } from "./helm-digest";
 import { findReviewedChart, REVIEWED_CHARTS } from "./reviewed-charts";
 
@@ -21,36 +28,36 @@ const EFFECTS: readonly (readonly [path: RegExp, effect: string])[] = [
   [/resources\.|replica/i, "must be a number above 0, or a quantity"],
 ];
 
-export const addOnValues = stackRule({
+export const addOnValuesReviewedPolicy = defineStackPolicy({
   id: "K8S-10",
   name: "add-on-values-must-be-reviewed",
   since: "0.2.0",
   statement: "Helm values that the stack file gives an add-on only tune it, or were reviewed and accepted by digest",
   severity: "high",
-  remediation: `Remove the value from palisade:addOns or palisade:pins. Or review what it changes, and suppress the finding with its digest (${spellDocs("docs/guides/add-ons.md#helm-values")}).`,
-  judge: (stack) => [
-    ...stack.ofType("kubernetes:helm.sh/v3:Release").flatMap(judgeRelease),
+  remediation: `Remove the value from palisade:addOns or palisade:pins. Or review what it changes, and suppress the finding with its digest (${formatDocsPath("docs/guides/add-ons.md#helm-values")}).`,
+  evaluate: (stack) => [
+    ...stack.ofType("kubernetes:helm.sh/v3:Release").flatMap(evaluateRelease),
     ...evaluateOtherPins(stack),
   ],
 });
 
 /** Reports the overridden chart pin and the unreviewed values of an add-on's Helm release. */
-function judgeRelease(release: ResourceView): readonly Judgement[] {
+function evaluateRelease(release: ResourceView): readonly PolicyResult[] {
   const chart = findReviewedChart(release);
   if (chart === undefined) return [];
-  const text = at(release.props, "values", "global", "palisadeOverrides") ?? "{}";
-  const overrides = typeof text === "string" ? parseJson(text) : undefined;
-  if (overrides === undefined) return judged(release.urn, [inconclusive("its values are not known")]);
+  const text = getAtPath(release.props, "values", "global", "palisadeOverrides") ?? "{}";
+  const overrides = typeof text === "string" ? tryParseJson(text) : undefined;
+  if (overrides === undefined) return toPolicyResults(release.urn, [undecided("its values are not known")]);
   const file = String(release.props["chart"]);
-  const unreviewed = listLeaves(overrides).filter(([path, value]) => !isTuning(chart, path, value));
+  const unreviewed = listLeaves(overrides).filter(([path, value]) => !isTuningValue(chart, path, value));
   const isReviewedArchive = file.includes(String(REVIEWED_CHARTS[chart]?.digest));
-  return judged(release.urn, [
+  return toPolicyResults(release.urn, [
     ...(isReviewedArchive ? [] : [reportPin(`pins.charts[${chart}]`, file)]),
     ...unreviewed.map(([path, value]) => reportUnreviewedValue(release, path, value)),
   ]);
 }
 
-function reportUnreviewedValue(release: ResourceView, path: Path, value: Value): Check {
+function reportUnreviewedValue(release: ResourceView, path: Path, value: ResourceValue): CheckResult {
   const dotted = path.join(".");
   const effect = EFFECTS.find(([pattern]) => pattern.test(dotted))?.[1] ?? "was not part of the chart's review";
   // The digest includes the chart, because another version of the chart may interpret the value differently.
@@ -60,19 +67,19 @@ function reportUnreviewedValue(release: ResourceView, path: Path, value: Value):
 }
 
 /** Returns the finding for an overridden pin. `key` is the path of the override in the stack file. */
-function reportPin(key: string, pin: string): Check {
+function reportPin(key: string, pin: string): CheckResult {
   const digest = computeDigest([pin]);
   return { ...fail(`${key} overrides a reviewed pin (digest: ${digest})`), digest };
 }
 
 /** Reports the overridden pins of images and of etcd's archive, which are also used outside of Helm releases. */
-function evaluateOtherPins(stack: StackView): readonly Judgement[] {
-  const checks = Object.entries(policyFactsOf(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
-  return checks.length === 0 ? [] : judged(environmentOf(stack)?.urn ?? "", checks);
+function evaluateOtherPins(stack: StackView): readonly PolicyResult[] {
+  const checks = Object.entries(readPolicyFacts(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
+  return checks.length === 0 ? [] : toPolicyResults(findEnvironmentComponent(stack)?.urn ?? "", checks);
 }
 
-function listLeaves(value: Value, path: Path = []): readonly (readonly [Path, Value])[] {
-  if (!isObject(value)) return [[path, value]];
+function listLeaves(value: ResourceValue, path: Path = []): readonly (readonly [Path, ResourceValue])[] {
+  if (!isObjectValue(value)) return [[path, value]];
   return Object.entries(value).flatMap(([name, child]) => listLeaves(child, [...path, name]));
 }
 
@@ -80,7 +87,7 @@ function listLeaves(value: Value, path: Path = []): readonly (readonly [Path, Va
  * Returns whether a Helm value is one of the chart's reviewed tuning values, with a safe content. The content must be a
  * single word, because charts paste values into YAML, where a line break or a template could add any field.
  */
-function isTuning(chart: string, path: Path, value: Value): boolean {
+function isTuningValue(chart: string, path: Path, value: ResourceValue): boolean {
   const name = path.join(".").replace(/(?<=resources)\.(?:requests|limits)\.(?:cpu|memory|ephemeral-storage)$/, "");
   if (REVIEWED_CHARTS[chart]?.tuningValues.includes(name) !== true || typeof value === "object") return false;
   const text = String(value);

@@ -3,14 +3,14 @@
  * Flux, operators and kubectl create.
  */
 import { isDeepStrictEqual } from "node:util";
-import { POLICY } from "../admission/validating-policies";
-import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../requirements";
-import { type Check, fail, judged, must, stackRule } from "../rule";
-import { ENVIRONMENT, policyFactsOf } from "../stack/environment";
+import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
+import { type CheckResult, defineStackPolicy, fail, requireThat, toPolicyResults } from "../definition";
+import { DEFAULT_REQUIREMENTS_PIN, isEnforcedUnderPin, type RequirementsVersion } from "../requirements";
+import { ENVIRONMENT_COMPONENT_TYPE, readPolicyFacts } from "../stack/environment";
 import { isFromStackFile } from "../stack/origin";
 import type { StackView } from "../stack/stack";
-import { at, isObject, listOf } from "../stack/value";
-import { isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
+import { getAtPath, isObjectValue, toValueList } from "../stack/value";
+import { collectKubernetesObjects, isKind, type KubernetesObject } from "./kubernetes-objects";
 
 const IMAGE_SOURCES = "images-need-a-known-source";
 const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
@@ -19,67 +19,76 @@ const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", 
  * The admission policies that a cluster must have. Each entry has the requirements version that added the policy and,
  * unless every cluster needs it, the kind and name of the object whose presence makes it necessary.
  */
-const REQUIRED: readonly (readonly [name: string, since: RequirementsVersion, guarded?: string])[] = [
-  ["images-need-a-version", "0.2.0"],
-  [IMAGE_SOURCES, "0.2.0"],
-  ["host-paths-stay-in-kube-system", "0.2.0"],
-  ["services-have-no-external-ips", "0.2.0"],
-  ["only-administrators-label-control-plane-nodes", "0.2.0"],
-  ["the-default-namespace-stays-empty", "0.2.0"],
-  ["what-palisade-makes-stays-palisades", "0.2.0"],
-  ["routes-use-their-own-hostnames", "0.2.0", "Gateway applications"],
-  ["helm-releases-stay-in-their-namespace", "0.2.0", "Role helm-releases"],
-  ["flux-sources-use-their-own-credentials", "0.2.0", "Role helm-sources"],
-  ["only-the-stack-sets-a-repository", "0.2.0", "Role helm-sources"],
-  ["only-the-gateway-uses-its-issuer", "0.3.0", "ClusterIssuer lets-encrypt"],
-  ["pods-stay-off-control-plane-nodes", "0.4.0"],
-  ["anti-affinity-stays-in-its-namespace", "0.4.0"],
-  ["routes-use-reserved-hostnames", "0.4.0", "Gateway applications"],
-  ["routes-are-valid-for-envoy", "0.4.0", "Gateway applications"],
-  ["network-policies-open-no-named-host", "0.4.0", "destination hosts"],
-];
+const REQUIRED_ADMISSION_POLICIES: readonly (readonly [name: string, since: RequirementsVersion, guarded?: string])[] =
+  [
+    ["images-need-a-version", "0.2.0"],
+    [IMAGE_SOURCES, "0.2.0"],
+    ["host-paths-stay-in-kube-system", "0.2.0"],
+    ["services-have-no-external-ips", "0.2.0"],
+    ["only-administrators-label-control-plane-nodes", "0.2.0"],
+    ["the-default-namespace-stays-empty", "0.2.0"],
+    ["what-palisade-makes-stays-palisades", "0.2.0"],
+    ["routes-use-their-own-hostnames", "0.2.0", "Gateway applications"],
+    ["helm-releases-stay-in-their-namespace", "0.2.0", "Role helm-releases"],
+    ["flux-sources-use-their-own-credentials", "0.2.0", "Role helm-sources"],
+    ["only-the-stack-sets-a-repository", "0.2.0", "Role helm-sources"],
+    ["only-the-gateway-uses-its-issuer", "0.3.0", "ClusterIssuer lets-encrypt"],
+    ["pods-stay-off-control-plane-nodes", "0.4.0"],
+    ["anti-affinity-stays-in-its-namespace", "0.4.0"],
+    ["routes-use-reserved-hostnames", "0.4.0", "Gateway applications"],
+    ["routes-are-valid-for-envoy", "0.4.0", "Gateway applications"],
+    ["network-policies-open-no-named-host", "0.4.0", "destination hosts"],
+  ];
 
-export const admissionBindings = stackRule({
+export const admissionPoliciesEnforcedPolicy = defineStackPolicy({
   id: "K8S-24",
   name: "admission-policies-must-be-enforced",
   since: "0.4.0",
   statement: "Each of Palisade's admission policies fails closed, and has a binding that denies outside kube-system",
   severity: "critical",
   remediation: "Remove the transformation that drops or changes the admission policy or its binding.",
-  judge: (stack) => stack.ofType(ENVIRONMENT).flatMap(({ urn }) => judged(urn, checkAdmission(stack))),
+  evaluate: (stack) =>
+    stack.ofType(ENVIRONMENT_COMPONENT_TYPE).flatMap(({ urn }) => toPolicyResults(urn, checkAdmission(stack))),
 });
 
-function checkAdmission(stack: StackView): readonly Check[] {
-  const { requirements = DEFAULT_PIN, imageSources = [], portMatrix } = policyFactsOf(stack);
-  const objects = kubernetesObjects(stack).objects.filter(({ resource }) => isFromStackFile(resource.urn));
+function checkAdmission(stack: StackView): readonly CheckResult[] {
+  const { requirements = DEFAULT_REQUIREMENTS_PIN, imageSources = [], portMatrix } = readPolicyFacts(stack);
+  const objects = collectKubernetesObjects(stack).objects.filter(({ resource }) => isFromStackFile(resource.urn));
   const present = new Set(objects.map(({ kind, name }) => `${kind} ${String(name)}`));
   if (portMatrix?.destinations?.some(({ peer }) => peer === "internet")) present.add("destination hosts");
-  const required = REQUIRED.filter(
-    ([, since, guarded]) => isEnforced(since, requirements) && (guarded === undefined || present.has(guarded)),
+  const required = REQUIRED_ADMISSION_POLICIES.filter(
+    ([, since, guarded]) => isEnforcedUnderPin(since, requirements) && (guarded === undefined || present.has(guarded)),
   );
   return required.flatMap(([name]) => {
-    const policy = objects.find((one) => isKind(one, POLICY) && one.name === name);
+    const policy = objects.find((object) => isKind(object, ADMISSION_POLICY_KIND) && object.name === name);
     const binding = objects.find(
-      (one) => isKind(one, `${POLICY}Binding`) && at(one.body, "spec", "policyName") === name,
+      (object) =>
+        isKind(object, `${ADMISSION_POLICY_KIND}Binding`) && getAtPath(object.body, "spec", "policyName") === name,
     );
     if (policy === undefined || binding === undefined)
       return fail(`it must have the admission policy ${name}, with a binding`);
     // Without a list of image sources, that admission policy only warns, because Deny would reject every image.
     const action = name === IMAGE_SOURCES && imageSources.length === 0 ? "Warn" : "Deny";
     return [
-      must(at(policy.body, "spec", "failurePolicy") !== "Ignore", `the admission policy ${name} must fail closed`),
-      must(
-        listOf(at(binding.body, "spec", "validationActions")).includes(action),
+      requireThat(
+        getAtPath(policy.body, "spec", "failurePolicy") !== "Ignore",
+        `the admission policy ${name} must fail closed`,
+      ),
+      requireThat(
+        toValueList(getAtPath(binding.body, "spec", "validationActions")).includes(action),
         `the binding of the admission policy ${name} must have the action ${action}`,
       ),
-      must(exemptsOnlySystem(binding), `the binding of the admission policy ${name} must exempt only kube-system`),
+      requireThat(
+        exemptsOnlySystem(binding),
+        `the binding of the admission policy ${name} must exempt only kube-system`,
+      ),
     ];
   });
 }
 
 function exemptsOnlySystem({ body }: KubernetesObject): boolean {
   const defaults = { matchPolicy: "Equivalent", objectSelector: {} };
-  const given = at(body, "spec", "matchResources");
+  const matchResources = getAtPath(body, "spec", "matchResources");
   const expected = { ...defaults, namespaceSelector: { matchExpressions: [OUTSIDE_SYSTEM] } };
-  return isObject(given) && isDeepStrictEqual({ ...defaults, ...given }, expected);
+  return isObjectValue(matchResources) && isDeepStrictEqual({ ...defaults, ...matchResources }, expected);
 }

@@ -3,95 +3,106 @@
  * evaluate the stack's admission settings, and add no requirements of their own.
  */
 import { evaluateAdmission } from "../admission/admission";
-import { type Answers, describeObjection, doubt, type Objection, type User } from "../admission/answer";
-import { POLICY } from "../admission/validating-policies";
-import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
-import { spellDocs } from "../spelling";
+import {
+  type AdmissionObjection,
+  type AdmissionUser,
+  formatObjection,
+  markUndecided,
+  type ObjectionsByObject,
+} from "../admission/objection";
+import { ADMISSION_POLICY_KIND } from "../admission/validating-policies";
+import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
+import { formatDocsPath } from "../spelling";
 import { isAddedByTeam } from "../stack/origin";
-import { oncePerStack, type StackView } from "../stack/stack";
-import { at, isObject, listOf } from "../stack/value";
-import { judgeFound, judgePods, listObjects } from "./kubernetes-judgement";
-import { isKind, type KubernetesObject, kubernetesObjects, podOf } from "./kubernetes-objects";
+import { memoizePerStack, type StackView } from "../stack/stack";
+import { getAtPath, isObjectValue, toValueList } from "../stack/value";
+import { collectKubernetesObjects, findPodSpec, isKind, type KubernetesObject } from "./kubernetes-objects";
+import { evaluateObjects, evaluatePodSpecs, listObjectsOfKind } from "./object-evaluation";
 
 /**
  * The user as whom Pulumi's Kubernetes provider signs in, with an operator's certificate
  * (operations/access/operator.ts).
  */
-const DEPLOYER: User = { username: "palisade-operator", groups: ["palisade:operators:deploy", "system:authenticated"] };
-const GUIDE = spellDocs("docs/guides/admission.md");
+const DEPLOYER: AdmissionUser = {
+  username: "palisade-operator",
+  groups: ["palisade:operators:deploy", "system:authenticated"],
+};
+const GUIDE = formatDocsPath("docs/guides/admission.md");
 
-const PLACEMENT = "pods-stay-off-control-plane-nodes";
+const PLACEMENT_ADMISSION_POLICY = "pods-stay-off-control-plane-nodes";
 
 /**
  * Evaluates the admission of objects. Objections are undecided for an object with a team's own Kubernetes provider,
  * which may connect to another cluster.
  */
-function evaluateObjects(stack: StackView, objects: readonly KubernetesObject[]): Answers {
+function evaluateAdmissionInStack(stack: StackView, objects: readonly KubernetesObject[]): ObjectionsByObject {
   const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
   const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
     // The objects of a Helm chart are not resources of the stack, so they use the provider of their parent.
     const urn = providers.get(resource.urn) ?? providers.get(resource.parent ?? "");
     return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isAddedByTeam(stack, { urn });
   };
-  const answers = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
+  const entries = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
     const reason =
       objections.length > 0 && hasOwnProvider(object) ? "its provider may lead to another cluster" : undefined;
-    return [object, objections.map((one) => doubt(one, reason))] as const;
+    return [object, objections.map((objection) => markUndecided(objection, reason))] as const;
   });
-  return new Map(answers);
+  return new Map(entries);
 }
 
-const evaluateStack = oncePerStack((stack) => evaluateObjects(stack, kubernetesObjects(stack).objects));
+const evaluateStack = memoizePerStack((stack) =>
+  evaluateAdmissionInStack(stack, collectKubernetesObjects(stack).objects),
+);
 
 /**
  * Evaluates the admission policy that keeps pods off control plane nodes for a team's workloads, without its
  * exemptions. The cluster must exempt the add-ons' namespaces, but the stack shows which workloads in them are a
  * team's.
  */
-const evaluatePlacement = oncePerStack((stack) => {
-  const objects = kubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
-    if (podOf(object) !== undefined) return isAddedByTeam(stack, object.resource) ? [object] : [];
-    if (!isKind(object, POLICY, `${POLICY}Binding`)) return [object];
-    const spec = at(object.body, "spec");
-    if (object.name !== PLACEMENT || !isObject(spec)) return [];
+const evaluatePlacement = memoizePerStack((stack) => {
+  const objects = collectKubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
+    if (findPodSpec(object) !== undefined) return isAddedByTeam(stack, object.resource) ? [object] : [];
+    if (!isKind(object, ADMISSION_POLICY_KIND, `${ADMISSION_POLICY_KIND}Binding`)) return [object];
+    const spec = getAtPath(object.body, "spec");
+    if (object.name !== PLACEMENT_ADMISSION_POLICY || !isObjectValue(spec)) return [];
     return [{ ...object, body: { ...object.body, spec: { ...spec, matchConditions: [], matchResources: {} } } }];
   });
-  return evaluateObjects(stack, objects);
+  return evaluateAdmissionInStack(stack, objects);
 });
 
 /** Converts the selected objections to an object into check results. */
-function check(
-  answers: Answers,
+function toCheckResults(
+  objectionsByObject: ObjectionsByObject,
   object: KubernetesObject,
-  isSelected: (objection: Objection) => boolean,
-): readonly Check[] {
+  isSelected: (objection: AdmissionObjection) => boolean,
+): readonly CheckResult[] {
   // The message names the object, because the Pulumi engine can't attribute a finding to an object of a Helm release.
-  const place = object.field === "" ? "" : `${object.field}: `;
-  const objections = (answers.get(object) ?? []).filter(isSelected);
-  const findings = objections.map((one) => {
-    const message = place + describeObjection(one);
-    return one.action === "undecided" ? inconclusive(message) : fail(message);
+  const prefix = object.field === "" ? "" : `${object.field}: `;
+  const objections = (objectionsByObject.get(object) ?? []).filter(isSelected);
+  const findings = objections.map((objection) => {
+    const message = prefix + formatObjection(objection);
+    return objection.action === "undecided" ? undecided(message) : fail(message);
   });
   return [PASS, ...findings];
 }
 
-export const admittedObjects = stackRule({
+export const objectsPassAdmissionPolicy = defineStackPolicy({
   id: "K8S-25",
   name: "objects-must-pass-admission",
   since: "0.5.0",
   statement: "The stack's admission policies, LimitRanges, quotas and Pod Security admit its objects and their pods",
   severity: "critical",
   remediation: `Change the object, or the namespace's settings: the cluster ignores suppressions (${GUIDE}).`,
-  judge: (stack) =>
-    judgeFound(stack, (object) => check(evaluateStack(stack), object, ({ action }) => action === "deny")),
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) => toCheckResults(evaluateStack(stack), object, ({ action }) => action === "deny")),
 });
 
-function isAboutPlacement(stack: StackView, object: KubernetesObject, { source }: Objection): boolean {
-  return source === PLACEMENT && isAddedByTeam(stack, object.resource);
+function isAboutPlacement(stack: StackView, object: KubernetesObject, { source }: AdmissionObjection): boolean {
+  return source === PLACEMENT_ADMISSION_POLICY && isAddedByTeam(stack, object.resource);
 }
 
-const listNamespaces = oncePerStack(
-  (stack) => new Set<unknown>(listObjects(stack, "/Namespace").flatMap((one) => (one.partial ? [] : [one.name]))),
+const listNamespaces = memoizePerStack(
+  (stack) => new Set<unknown>(listObjectsOfKind(stack, "/Namespace").flatMap((one) => (one.partial ? [] : [one.name]))),
 );
 
 /**
@@ -102,7 +113,9 @@ function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
   return (
     isKind(object, "gateway.networking.k8s.io/HTTPRoute", "gateway.networking.k8s.io/GRPCRoute") &&
     listNamespaces(stack).has(object.namespace) &&
-    listOf(at(object.body, "spec", "parentRefs")).some((parent) => at(parent, "namespace") === "gateway")
+    toValueList(getAtPath(object.body, "spec", "parentRefs")).some(
+      (parent) => getAtPath(parent, "namespace") === "gateway",
+    )
   );
 }
 
@@ -111,7 +124,11 @@ function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
  * admission policy counts: the second of routes-use-their-own-hostnames is about other namespaces' host names, and is
  * not part of K8S-23.
  */
-function isAboutHostnames(stack: StackView, object: KubernetesObject, { source, validation }: Objection): boolean {
+function isAboutHostnames(
+  stack: StackView,
+  object: KubernetesObject,
+  { source, validation }: AdmissionObjection,
+): boolean {
   const sources = ["routes-use-reserved-hostnames", "routes-use-their-own-hostnames"];
   return sources.includes(source) && validation === 0 && isOnGateway(stack, object);
 }
@@ -120,7 +137,7 @@ function isAboutHostnames(stack: StackView, object: KubernetesObject, { source, 
  * Reports admission warnings and undecided results as advice. An undecided object must not fail the critical policy
  * `objects-must-pass-admission`, because that can't be suppressed, and the cluster may admit the object.
  */
-export const admissionWarnings = stackRule({
+export const noAdmissionWarningsPolicy = defineStackPolicy({
   id: "K8S-25",
   name: "objects-must-get-no-admission-warning",
   since: "0.5.0",
@@ -128,18 +145,20 @@ export const admissionWarnings = stackRule({
   statement: "Admission has no warning for the stack's objects, and its answer is known before they are deployed",
   severity: "low",
   remediation: `Change the object. If the answer is undecided, only a deployment shows it (${GUIDE}).`,
-  judge: (stack) =>
-    judgeFound(stack, (object) =>
-      check(
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) =>
+      toCheckResults(
         evaluateStack(stack),
         object,
-        (one) =>
-          one.action !== "deny" && !isAboutPlacement(stack, object, one) && !isAboutHostnames(stack, object, one),
+        (objection) =>
+          objection.action !== "deny" &&
+          !isAboutPlacement(stack, object, objection) &&
+          !isAboutHostnames(stack, object, objection),
       ),
     ),
 });
 
-export const podPlacement = stackRule({
+export const workloadsOffControlPlanePolicy = defineStackPolicy({
   id: "K8S-23",
   name: "workloads-must-stay-off-control-plane-nodes",
   since: "0.4.0",
@@ -148,25 +167,25 @@ export const podPlacement = stackRule({
   severity: "high",
   remediation:
     "Remove the field. For an agent that must run on every node, add its service account to applications.nodeAgents in the stack file: admission ignores suppressions.",
-  judge: (stack) =>
-    judgePods(stack, ({ object }) =>
+  evaluate: (stack) =>
+    evaluatePodSpecs(stack, ({ object }) =>
       isAddedByTeam(stack, object.resource)
-        ? check(evaluatePlacement(stack), object, ({ source }) => source === PLACEMENT)
+        ? toCheckResults(evaluatePlacement(stack), object, ({ source }) => source === PLACEMENT_ADMISSION_POLICY)
         : [],
     ),
 });
 
-export const reservedRoutes = stackRule({
+export const routesUseReservedHostnamesPolicy = defineStackPolicy({
   id: "K8S-23",
   name: "routes-must-use-reserved-hostnames",
   since: "0.4.0",
   statement: "Routes of the gateway use only host names that their namespace reserves",
   severity: "medium",
   remediation: "Set spec.hostnames, and list the names in hostnames of the ApplicationNamespace or the repository.",
-  judge: (stack) =>
-    judgeFound(stack, (object) =>
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) =>
       isOnGateway(stack, object)
-        ? check(evaluateStack(stack), object, (one) => isAboutHostnames(stack, object, one))
+        ? toCheckResults(evaluateStack(stack), object, (objection) => isAboutHostnames(stack, object, objection))
         : [],
     ),
 });

@@ -1,41 +1,58 @@
 /** Checks that no network policy, security group, network ACL or route blocks the traffic in a namespace's `allow`. */
-import type { Block } from "../network/block";
-import { roleOf } from "../network/security-group-rules";
-import { networkOf } from "../reachability/proof";
-import { destinations, type End, obstacle, stepsBetween, stepText } from "../reachability/survey";
-import { NO_WAY, ports } from "../reachability/traffic";
-import { type Check, fail, PASS, stackRule } from "../rule";
-import { cached, type StackView } from "../stack/stack";
-import { at, UNKNOWN } from "../stack/value";
-import { judgeFound, listObjects } from "./kubernetes-judgement";
-import { byNamespace, isKind, type KubernetesObject } from "./kubernetes-objects";
-import { CILIUM_POLICIES, denies, type Flow, isPods, listFlows, mayAllow, NETWORK_POLICY } from "./network-policies";
 
-export const blockedTraffic = stackRule({
+import { type CheckResult, defineStackPolicy, fail, PASS } from "../definition";
+import type { CidrBlock } from "../network/cidr-block";
+import { readRoleTag } from "../network/security-group-rules";
+import {
+  describePathStep,
+  findBlockingStep,
+  listDestinationHosts,
+  type NetworkHost,
+  traceStepsBetweenHosts,
+} from "../reachability/host-pairs";
+import { buildNetworkModel } from "../reachability/port-matrix-comparison";
+import { NO_REACHABLE_TRAFFIC, portRangeToTraffic } from "../reachability/traffic";
+import { getOrCompute, type StackView } from "../stack/stack";
+import { getAtPath, UNKNOWN } from "../stack/value";
+import { indexByNamespace, isKind, type KubernetesObject } from "./kubernetes-objects";
+import {
+  CILIUM_POLICY_KINDS,
+  deniesFlow,
+  isPodSelection,
+  listAllowedFlows,
+  mayAllowFlow,
+  NETWORK_POLICY_KIND,
+  type NetworkPolicyFlow,
+} from "./network-policies";
+import { evaluateObjects, listObjectsOfKind } from "./object-evaluation";
+
+export const allowedTrafficNotBlockedPolicy = defineStackPolicy({
   id: "INF-20",
   name: "allowed-traffic-must-not-be-blocked",
   since: "0.2.0",
   statement: "No security group, network ACL, route or other network policy blocks what a namespace allows",
   severity: "medium",
   remediation: "Open the hop that the message names, or remove the entry from allow.",
-  judge: (stack) => {
-    const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
+  evaluate: (stack) => {
+    const policiesIn = indexByNamespace(listObjectsOfKind(stack, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS));
     const traced = new Map<string, string | undefined>();
-    const findBlocker = (flow: Flow): string | undefined => {
+    const findBlocker = (flow: NetworkPolicyFlow): string | undefined => {
       const { peer, port, protocol, destination } = flow;
-      const blockingPolicy = findPolicyHop(flow, policiesIn);
+      const blockingPolicy = findBlockingPolicy(flow, policiesIn);
       if (blockingPolicy !== undefined) return blockingPolicy;
-      if (isPods(peer) || peer === "kube-apiserver") return undefined;
-      const key = `${namePeer(peer)} ${port} ${protocol} ${destination}`;
-      return cached(traced, key, () => findNetworkHop(stack, peer, flow));
+      if (isPodSelection(peer) || peer === "kube-apiserver") return undefined;
+      const key = `${describePeer(peer)} ${port} ${protocol} ${destination}`;
+      return getOrCompute(traced, key, () => findBlockingNetworkHop(stack, peer, flow));
     };
-    const check = (flow: Flow): Check => {
+    const check = (flow: NetworkPolicyFlow): CheckResult => {
       const { peer, port, protocol, destination } = flow;
       const hop = findBlocker(flow);
-      const way = `${flow.direction === "egress" ? "to" : "from"} ${destination ?? namePeer(peer)}`;
-      return hop === undefined ? PASS : fail(`${port}/${protocol.toLowerCase()} ${way} is blocked by ${hop}`);
+      const peerPhrase = `${flow.direction === "egress" ? "to" : "from"} ${destination ?? describePeer(peer)}`;
+      return hop === undefined ? PASS : fail(`${port}/${protocol.toLowerCase()} ${peerPhrase} is blocked by ${hop}`);
     };
-    return judgeFound(stack, (object) => (isOurs(object, /^allow-/) ? listFlows(object).map(check) : []));
+    return evaluateObjects(stack, (object) =>
+      isPalisadeNetworkPolicy(object, /^allow-/) ? listAllowedFlows(object).map(check) : [],
+    );
   },
 });
 
@@ -43,39 +60,42 @@ export const blockedTraffic = stackRule({
  * Returns whether an object is a network policy of Palisade with a matching name. Other network policies are not
  * traced, because those of Helm charts often allow traffic to peers that a cluster doesn't have.
  */
-function isOurs(object: KubernetesObject, name: RegExp): boolean {
+function isPalisadeNetworkPolicy(object: KubernetesObject, name: RegExp): boolean {
   return (
     name.test(String(object.name)) &&
-    isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES) &&
-    at(object.body, "metadata", "labels", "app.kubernetes.io/managed-by") === "palisade"
+    isKind(object, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS) &&
+    getAtPath(object.body, "metadata", "labels", "app.kubernetes.io/managed-by") === "palisade"
   );
 }
 
-function namePeer(peer: Flow["peer"]): string {
+function describePeer(peer: NetworkPolicyFlow["peer"]): string {
   if (typeof peer === "string") return peer === "world" ? "the internet" : "the Kubernetes API";
-  return isPods(peer) ? `the namespace ${peer.namespace}` : peer.text;
+  return isPodSelection(peer) ? `the namespace ${peer.namespace}` : peer.text;
 }
 
 /** Describes the network policy that blocks a flow at either end, or returns undefined if none is sure to block it. */
-function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): string | undefined {
-  const listPolicies = ({ own }: Flow): readonly KubernetesObject[] => [
+function findBlockingPolicy(
+  flow: NetworkPolicyFlow,
+  policiesIn: ReturnType<typeof indexByNamespace>,
+): string | undefined {
+  const listPolicies = ({ own }: NetworkPolicyFlow): readonly KubernetesObject[] => [
     ...policiesIn(own.namespace),
     ...policiesIn(undefined),
   ];
-  const findDenial = (side: Flow): string | undefined => {
-    const denial = listPolicies(side).find((policy) => denies(policy, side));
+  const findDenial = (side: NetworkPolicyFlow): string | undefined => {
+    const denial = listPolicies(side).find((policy) => deniesFlow(policy, side));
     return denial === undefined
       ? undefined
       : `the ${side.direction}Deny rules of ${denial.kind} ${String(denial.name)}`;
   };
   const { own, peer, direction, port } = flow;
-  if (!isPods(peer) || peer.namespace === own.namespace) return findDenial(flow);
+  if (!isPodSelection(peer) || peer.namespace === own.namespace) return findDenial(flow);
   const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
   // The peer's namespace counts as closed only if it has Palisade's default deny policy in this stack. Any other
   // namespace may be open, or get its network policies from elsewhere.
   const isClosed =
-    policiesIn(peer.namespace).some((policy) => isOurs(policy, /^default-deny$/)) &&
-    ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllow(policy, other));
+    policiesIn(peer.namespace).some((policy) => isPalisadeNetworkPolicy(policy, /^default-deny$/)) &&
+    ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllowFlow(policy, other));
   const entry = `{ ${direction === "egress" ? "from" : "to"}: { namespace: "${own.namespace}", podLabels: {} }, ports: [${port}] }`;
   const missing = `the default deny of ${peer.namespace}: add ${entry} to its allow`;
   return findDenial(flow) ?? findDenial(other) ?? (isClosed ? missing : undefined);
@@ -85,30 +105,32 @@ function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): 
  * Describes the security group, network ACL or route that blocks a flow from workers, if there is one. Pods leave the
  * cluster with their node's address and may run in any workers' subnet, so each of these subnets needs one open path.
  */
-function findNetworkHop(
+function findBlockingNetworkHop(
   stack: StackView,
-  peer: Block | "world",
-  { port, protocol, destination }: Flow,
+  peer: CidrBlock | "world",
+  { port, protocol, destination }: NetworkPolicyFlow,
 ): string | undefined {
-  const network = networkOf(stack);
-  const traffic = ports(protocol === "UDP" ? "udp" : "tcp", port, port);
+  const network = buildNetworkModel(stack);
+  const traffic = portRangeToTraffic(protocol === "UDP" ? "udp" : "tcp", port, port);
   // A peer of "any address" stands for public addresses and, on port 443, also for AWS services at the VPC's endpoints.
   const isAnywhere = peer === "world" || peer.prefix === 0;
-  const isMeant = (end: End): boolean => {
+  const isTarget = (end: NetworkHost): boolean => {
     // Destinations in the VPC share their subnets, and differ in their security groups.
     /** Named destinations in the VPC share their subnets, so they are told apart by their security groups. */
     if (destination !== undefined && "place" in end) {
-      return end.place.groups?.some((group) => roleOf(group) === `destination:${destination}`) === true;
+      return end.place.groups?.some((group) => readRoleTag(group) === `destination:${destination}`) === true;
     }
     if (!isAnywhere) return network.addresses.has(peer, end.address);
     return "place" in end ? end.place.role === "endpoint" && port === 443 : end.isPublic;
   };
-  const ends = destinations(network).filter(isMeant);
+  const ends = listDestinationHosts(network).filter(isTarget);
   for (const from of network.spots.filter(({ place }) => place.role === "worker")) {
-    const ways = ends.map((to) => stepsBetween(network, { from, to, outcome: NO_WAY }, traffic));
-    if (ways.some((steps) => obstacle(steps)?.state !== "closed")) continue;
-    const furthest = obstacle(ways.toSorted((a, b) => b.length - a.length)[0] ?? []);
-    if (furthest !== undefined) return `the ${stepText(furthest)}`;
+    const paths = ends.map((to) =>
+      traceStepsBetweenHosts(network, { from, to, outcome: NO_REACHABLE_TRAFFIC }, traffic),
+    );
+    if (paths.some((steps) => findBlockingStep(steps)?.state !== "closed")) continue;
+    const furthest = findBlockingStep(paths.toSorted((a, b) => b.length - a.length)[0] ?? []);
+    if (furthest !== undefined) return `the ${describePathStep(furthest)}`;
   }
   return undefined;
 }

@@ -2,21 +2,22 @@
  * Checks that only the configured scraper can reach the metrics ports of cluster components. The metrics of etcd and
  * Cilium need no credentials, so the network is their only protection.
  */
-import { groupRules, roleOf } from "../network/security-group-rules";
-import { opens, ports } from "../reachability/traffic";
-import { type Check, type Judgement, judged, must, stackRule } from "../rule";
-import { environmentOf, type PolicyFacts, policyFactsOf } from "../stack/environment";
-import type { StackView } from "../stack/stack";
-import { listObjects } from "./kubernetes-judgement";
-import { denies, type Pods } from "./network-policies";
 
-type Scraper = NonNullable<PolicyFacts["componentScraper"]>;
+import { type CheckResult, defineStackPolicy, type PolicyResult, requireThat, toPolicyResults } from "../definition";
+import { listSecurityGroupRules, readRoleTag } from "../network/security-group-rules";
+import { allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
+import { type EnvironmentPolicyFacts, findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
+import type { StackView } from "../stack/stack";
+import { deniesFlow, type PodSelection } from "./network-policies";
+import { listObjectsOfKind } from "./object-evaluation";
+
+type Scraper = NonNullable<EnvironmentPolicyFacts["componentScraper"]>;
 
 /**
  * The metrics ports of each component. They aren't read from the port matrix, so that a wrong matrix can't make the
  * policy pass.
  */
-const PORTS: Readonly<Record<string, readonly number[]>> = {
+const METRICS_PORTS: Readonly<Record<string, readonly number[]>> = {
   etcd: [2381],
   "kube-controller-manager": [10257],
   "kube-scheduler": [10259],
@@ -30,7 +31,7 @@ const NODE_ROLES: readonly unknown[] = ["control-plane", "worker"];
  */
 const ANY_OTHER = "*";
 
-export const componentMetrics = stackRule({
+export const metricsOnlyForScraperPolicy = defineStackPolicy({
   id: "K8S-07",
   name: "component-metrics-must-admit-the-scraper-only",
   since: "0.3.0",
@@ -38,19 +39,19 @@ export const componentMetrics = stackRule({
   severity: "high",
   remediation:
     "Remove the security group rule, or the transform that changes Palisade's cluster-wide network policies.",
-  judge: (stack) => {
-    const { componentScraper: scraper } = policyFactsOf(stack);
-    const urn = environmentOf(stack)?.urn;
+  evaluate: (stack) => {
+    const { componentScraper: scraper } = readPolicyFacts(stack);
+    const urn = findEnvironmentComponent(stack)?.urn;
     if (scraper === undefined || urn === undefined) return [];
-    const scraped = scraper.components.flatMap((component) => PORTS[component] ?? []);
+    const scraped = scraper.components.flatMap((component) => METRICS_PORTS[component] ?? []);
     const denials = scraped.map((port) => checkDenial(stack, scraper, port));
-    return [...judged(urn, denials), ...checkSecurityGroups(stack, scraped)];
+    return [...toPolicyResults(urn, denials), ...checkSecurityGroups(stack, scraped)];
   },
 });
 
 /** Checks that cluster-wide Cilium policies deny a port of the nodes to pods other than the scraper's. */
-function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, port: number): Check {
-  const policies = listObjects(stack, "cilium.io/CiliumClusterwideNetworkPolicy");
+function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, port: number): CheckResult {
+  const policies = listObjectsOfKind(stack, "cilium.io/CiliumClusterwideNetworkPolicy");
   const others = [
     selectServiceAccountPods(ANY_OTHER, serviceAccount),
     selectServiceAccountPods(namespace, ANY_OTHER),
@@ -58,13 +59,16 @@ function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, p
   ];
   const isDenied = others.every((own) =>
     (["host", "remote-node"] as const).every((peer) =>
-      policies.some((policy) => denies(policy, { direction: "egress", own, peer, port, protocol: "TCP" })),
+      policies.some((policy) => deniesFlow(policy, { direction: "egress", own, peer, port, protocol: "TCP" })),
     ),
   );
-  return must(isDenied, `no cluster-wide network policy denies ${port}/tcp of nodes to all pods but the scraper's`);
+  return requireThat(
+    isDenied,
+    `no cluster-wide network policy denies ${port}/tcp of nodes to all pods but the scraper's`,
+  );
 }
 
-function selectServiceAccountPods(namespace: string, serviceAccount: string): Pods {
+function selectServiceAccountPods(namespace: string, serviceAccount: string): PodSelection {
   return { namespace, labels: { "io.cilium.k8s.policy.serviceaccount": serviceAccount } };
 }
 
@@ -72,13 +76,17 @@ function selectServiceAccountPods(namespace: string, serviceAccount: string): Po
  * Checks that the nodes' security groups open the metrics ports only to the workers' group. Pods use their node's
  * address, so workers are the only source that the scraper needs.
  */
-function checkSecurityGroups(stack: StackView, scraped: readonly number[]): readonly Judgement[] {
-  return groupRules(stack)
-    .filter(({ direction, group }) => direction === "ingress" && NODE_ROLES.includes(roleOf(group)))
+function checkSecurityGroups(stack: StackView, scraped: readonly number[]): readonly PolicyResult[] {
+  return listSecurityGroupRules(stack)
+    .filter(({ direction, group }) => direction === "ingress" && NODE_ROLES.includes(readRoleTag(group)))
     .flatMap(({ resource, ports: opened, peers }) => {
-      const exposed = scraped.filter((port) => opens(opened, ports("tcp", port, port)) !== false);
-      const isFromWorkers = peers.every((peer) => peer.kind === "group" && roleOf(peer.group) === "worker");
-      const checks = exposed.map((port) => must(isFromWorkers, `must open ${port}/tcp only to the workers' group`));
-      return checks.length === 0 ? [] : judged(resource.urn, checks);
+      const exposed = scraped.filter(
+        (port) => allowsAnyPortOf(opened, portRangeToTraffic("tcp", port, port)) !== false,
+      );
+      const isFromWorkers = peers.every((peer) => peer.kind === "group" && readRoleTag(peer.group) === "worker");
+      const checks = exposed.map((port) =>
+        requireThat(isFromWorkers, `must open ${port}/tcp only to the workers' group`),
+      );
+      return checks.length === 0 ? [] : toPolicyResults(resource.urn, checks);
     });
 }

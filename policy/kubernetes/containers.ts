@@ -2,15 +2,31 @@
  * Defines the policies for a workload's containers: pinned images, requests and limits, a read-only root file system,
  * Secrets mounted as files, and verified kubelet certificates.
  */
-import { mustBe, mustBeOn, type Section, within } from "../machine-config/machine-config";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
-import { ENVIRONMENT, policyFactsOf } from "../stack/environment";
-import { hasDigest, isListed, repositoryOf } from "../stack/image-references";
-import { at, isHidden, type Value } from "../stack/value";
-import { judgePods, listObjects, podRule } from "./kubernetes-judgement";
-import { byNamespace, HELM_RELEASE, type KubernetesObject, listed, type Pod, part } from "./kubernetes-objects";
 
-export const containerImages = stackRule({
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { checkFieldIs, checkFieldIsTrue, getNestedField, type NamedField } from "../machine-config/machine-config";
+import { ENVIRONMENT_COMPONENT_TYPE, readPolicyFacts } from "../stack/environment";
+import { getImageRepository, hasImageDigest, isFromAllowedImageSource } from "../stack/image-references";
+import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../stack/value";
+import {
+  getObjectField,
+  HELM_RELEASE_TYPE,
+  indexByNamespace,
+  type KubernetesObject,
+  listElementFields,
+  type WorkloadPodSpec,
+} from "./kubernetes-objects";
+import { definePodPolicy, evaluatePodSpecs, listObjectsOfKind } from "./object-evaluation";
+
+export const imagesPinnedAndListedPolicy = defineStackPolicy({
   id: "K8S-11",
   name: "images-must-be-pinned-and-from-listed-registries",
   since: "0.2.0",
@@ -19,42 +35,47 @@ export const containerImages = stackRule({
   references: ["CIS Kubernetes: Configure Image Provenance using ImagePolicyWebhook admission controller"],
   remediation:
     "Name the image as registry/name:tag@sha256:...; name registries that you trust in applications.images of the stack file.",
-  judge: (stack) => {
-    const elsewhere = stack.ofType(ENVIRONMENT).length === 0;
-    const { imageSources = [] } = policyFactsOf(stack);
+  evaluate: (stack) => {
+    const isOutsidePalisade = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).length === 0;
+    const { imageSources = [] } = readPolicyFacts(stack);
     const isKnown = (image: string) =>
-      isListed(image, elsewhere) || imageSources.some((source) => repositoryOf(image).startsWith(source));
-    return judgePods(stack, (pod) =>
+      isFromAllowedImageSource(image, isOutsidePalisade) ||
+      imageSources.some((source) => getImageRepository(image).startsWith(source));
+    return evaluatePodSpecs(stack, (pod) =>
       listImageFields(pod).flatMap((image) => [
-        mustBe(image, "named by digest (@sha256:...)", (value) => typeof value === "string" && hasDigest(value)),
-        mustBe(image, "from a listed registry", (value) => typeof value !== "string" || isKnown(value)),
+        checkFieldIs(
+          image,
+          "named by digest (@sha256:...)",
+          (value) => typeof value === "string" && hasImageDigest(value),
+        ),
+        checkFieldIs(image, "from a listed registry", (value) => typeof value !== "string" || isKnown(value)),
       ]),
     );
   },
 });
 
 /** Returns the image fields of a pod's containers and image volumes. */
-function listImageFields({ object, spec, containers }: Pod): readonly Section[] {
+function listImageFields({ object, spec, containers }: WorkloadPodSpec): readonly NamedField[] {
   // A patch that doesn't set a container's image leaves it unchanged, so there is nothing to check.
   const containerFields = containers
-    .map((container) => within(container, "image"))
+    .map((container) => getNestedField(container, "image"))
     .filter(({ value }) => value !== undefined || !object.partial);
-  const volumeFields = listed(within(spec, "volumes"))
-    .map((volume) => within(volume, "image", "reference"))
+  const volumeFields = listElementFields(getNestedField(spec, "volumes"))
+    .map((volume) => getNestedField(volume, "image", "reference"))
     .filter(({ value }) => value !== undefined);
   return [...containerFields, ...volumeFields];
 }
 
-export const containerResources = stackRule({
+export const requestsAndLimitsSetPolicy = defineStackPolicy({
   id: "K8S-12",
   name: "containers-must-have-requests-and-limits",
   since: "0.2.0",
   statement: "Every container has CPU and memory requests and a memory limit, or its namespace sets them",
   severity: "medium",
   remediation: "Set resources.requests and resources.limits.memory, or give the namespace a LimitRange with defaults.",
-  judge: (stack) => {
-    const rangesIn = byNamespace(listObjects(stack, "/LimitRange"));
-    return judgePods(stack, (pod) => {
+  evaluate: (stack) => {
+    const rangesIn = indexByNamespace(listObjectsOfKind(stack, "/LimitRange"));
+    return evaluatePodSpecs(stack, (pod) => {
       const { partial, namespace } = pod.object;
       if (partial) return [];
       return checkResources(pod, typeof namespace === "string" ? rangesIn(namespace) : []);
@@ -66,35 +87,38 @@ export const containerResources = stackRule({
  * The requests and limits that every container needs. A CPU limit is not required, because it throttles a container
  * even while the node is idle. A memory limit is, because memory that one container takes is lost to all others.
  */
-const NEEDED = [
+const REQUIRED_RESOURCES = [
   ["requests", "cpu"],
   ["requests", "memory"],
   ["limits", "memory"],
 ] as const;
 /** The fields of a LimitRange that give default requests and limits to containers that set none. */
-const DEFAULTS = { requests: "defaultRequest", limits: "default" } as const;
+const LIMIT_RANGE_DEFAULT_FIELDS = { requests: "defaultRequest", limits: "default" } as const;
 const ZERO = /^0+(?:\.0*)?[a-z]*$/i;
 
-function checkResources({ spec, containers }: Pod, ranges: readonly KubernetesObject[]): readonly Check[] {
+function checkResources(
+  { spec, containers }: WorkloadPodSpec,
+  ranges: readonly KubernetesObject[],
+): readonly CheckResult[] {
   const defaults = ranges
-    .flatMap((range) => listed(part(range, "spec", "limits")))
-    .filter(({ value }) => at(value, "type") === "Container");
+    .flatMap((range) => listElementFields(getObjectField(range, "spec", "limits")))
+    .filter(({ value }) => getAtPath(value, "type") === "Container");
   return containers
     .filter(({ field }) => !field.includes("ephemeralContainers"))
     .flatMap((container) =>
-      NEEDED.map(([kind, resource]): Check => {
-        const { field, value: own } = within(container, "resources", kind, resource);
+      REQUIRED_RESOURCES.map(([kind, resource]): CheckResult => {
+        const { field, value: own } = getNestedField(container, "resources", kind, resource);
         if (own !== undefined && ZERO.test(String(own))) return fail(`${field} must be more than 0`);
         // A limit also satisfies a required request, because Kubernetes sets a missing request to the limit.
-        const given = (kind === "requests" ? (["requests", "limits"] as const) : [kind]).flatMap(
-          (name): readonly (Value | undefined)[] => [
-            within(container, "resources", name, resource).value,
-            within(spec, "resources", name, resource).value,
-            ...defaults.map((range) => within(range, DEFAULTS[name], resource).value),
+        const candidates = (kind === "requests" ? (["requests", "limits"] as const) : [kind]).flatMap(
+          (name): readonly (ResourceValue | undefined)[] => [
+            getNestedField(container, "resources", name, resource).value,
+            getNestedField(spec, "resources", name, resource).value,
+            ...defaults.map((range) => getNestedField(range, LIMIT_RANGE_DEFAULT_FIELDS[name], resource).value),
           ],
         );
-        if (given.some((value) => value !== undefined && !isHidden(value))) return PASS;
-        return given.some(isHidden) ? inconclusive(`${field} is not known`) : fail(`${field} must be set`);
+        if (candidates.some((value) => value !== undefined && !isUnknownOrSecret(value))) return PASS;
+        return candidates.some(isUnknownOrSecret) ? undecided(`${field} is not known`) : fail(`${field} must be set`);
       }),
     );
 }
@@ -103,7 +127,7 @@ function checkResources({ spec, containers }: Pod, ranges: readonly KubernetesOb
  * Requires a read-only root file system in every container. The Pod Security Standards don't require it, so Pod
  * Security admission doesn't check it.
  */
-export const readOnlyFileSystems = podRule({
+export const readOnlyRootFileSystemPolicy = definePodPolicy({
   id: "K8S-10",
   name: "root-file-systems-must-be-read-only",
   since: "0.2.0",
@@ -113,16 +137,16 @@ export const readOnlyFileSystems = podRule({
   remediation: "Set securityContext.readOnlyRootFilesystem, and mount an emptyDir where the program writes.",
   check: ({ object, containers }) =>
     containers
-      .map((container) => within(container, "securityContext", "readOnlyRootFilesystem"))
+      .map((container) => getNestedField(container, "securityContext", "readOnlyRootFilesystem"))
       .filter(({ value }) => value !== undefined || !object.partial)
-      .map((section) => mustBeOn(section)),
+      .map((section) => checkFieldIsTrue(section)),
 });
 
 /**
  * Rejects Secrets in environment variables, because child processes inherit the variables, and debuggers and crash
  * reports show them. A mounted file is read only by the program that needs it.
  */
-export const secretsInEnvironment = podRule({
+export const noSecretsInEnvVarsPolicy = definePodPolicy({
   id: "K8S-13",
   name: "secrets-must-not-be-in-the-environment",
   since: "0.2.0",
@@ -136,9 +160,11 @@ export const secretsInEnvironment = podRule({
   check: ({ containers }) =>
     containers.flatMap((container) =>
       [
-        ...listed(within(container, "env")).map((item) => within(item, "valueFrom", "secretKeyRef")),
-        ...listed(within(container, "envFrom")).map((item) => within(item, "secretRef")),
-      ].map((section) => mustBe(section, "absent: mount the Secret as a file", (value) => value === undefined)),
+        ...listElementFields(getNestedField(container, "env")).map((item) =>
+          getNestedField(item, "valueFrom", "secretKeyRef"),
+        ),
+        ...listElementFields(getNestedField(container, "envFrom")).map((item) => getNestedField(item, "secretRef")),
+      ].map((section) => checkFieldIs(section, "absent: mount the Secret as a file", (value) => value === undefined)),
     ),
 });
 
@@ -146,7 +172,7 @@ export const secretsInEnvironment = podRule({
  * Rejects `--kubelet-insecure-tls`. Metrics servers and monitoring agents send kubelets a token, and anybody on the
  * network path can take it unless the kubelet's certificate is verified.
  */
-export const verifiedKubelets = stackRule({
+export const kubeletTlsVerifiedPolicy = defineStackPolicy({
   id: "K8S-15",
   name: "kubelets-must-be-verified",
   since: "0.2.0",
@@ -154,17 +180,21 @@ export const verifiedKubelets = stackRule({
   severity: "high",
   remediation:
     "Remove --kubelet-insecure-tls. Kubelets can have certificates that the cluster's CA signs: set serverTLSBootstrap, and approve their requests with kubelet-csr-approver.",
-  judge: (stack) => [
-    ...judgePods(stack, ({ containers }) =>
-      containers.flatMap((container) => ["command", "args"].map((name) => verifies(within(container, name)))),
+  evaluate: (stack) => [
+    ...evaluatePodSpecs(stack, ({ containers }) =>
+      containers.flatMap((container) =>
+        ["command", "args"].map((name) => checkNoInsecureKubeletTls(getNestedField(container, name))),
+      ),
     ),
     ...stack
-      .ofType(HELM_RELEASE)
-      .flatMap(({ urn, props }) => judged(urn, [verifies({ field: "values", value: props["values"] })])),
+      .ofType(HELM_RELEASE_TYPE)
+      .flatMap(({ urn, props }) =>
+        toPolicyResults(urn, [checkNoInsecureKubeletTls({ field: "values", value: props["values"] })]),
+      ),
   ],
 });
 
-function verifies({ field, value = null }: Section): Check {
+function checkNoInsecureKubeletTls({ field, value = null }: NamedField): CheckResult {
   const isInsecure = /--kubelet-insecure-tls(?!=false)/.test(JSON.stringify(value));
-  return must(!isInsecure, `${field} must be without --kubelet-insecure-tls`);
+  return requireThat(!isInsecure, `${field} must be without --kubelet-insecure-tls`);
 }

@@ -2,15 +2,15 @@
  * Maps findings about Helm charts to those that release 0.1.0 (commit 27369fb) reported for charts that it could not
  * evaluate, so that suppressions written for that release still apply.
  */
-import type { RuleFacts } from "../rule";
-import { oncePerStack, type StackView } from "../stack/stack";
-import { HELM_CHART, HELM_RELEASE } from "./helm-render";
-import { visibleObjects } from "./kubernetes-judgement";
-import { kubernetesObjects } from "./kubernetes-objects";
+import type { PolicyMetadata } from "../definition";
+import { memoizePerStack, type StackView } from "../stack/stack";
+import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "./helm-render";
+import { collectKubernetesObjects } from "./kubernetes-objects";
+import { objectsVisibleInStackPolicy } from "./object-evaluation";
 
 /** Identifies a finding by its checklist item, its policy's name and its resource's URN. */
-export interface PolicyFinding {
-  readonly id: RuleFacts["id"];
+export interface FindingIdentity {
+  readonly id: PolicyMetadata["id"];
   readonly policy: string;
   readonly urn: string;
 }
@@ -19,11 +19,11 @@ export interface PolicyFinding {
  * Returns the URNs of the objects that Helm renders for the stack's Releases. Registered resources are left out,
  * because a resource whose parent is a Release has a URN of the same form.
  */
-const listRenderedUrns = oncePerStack((stack): ReadonlySet<string> => {
-  const releases = new Set(stack.ofType(HELM_RELEASE).map(({ urn }) => urn));
+const listRenderedUrns = memoizePerStack((stack): ReadonlySet<string> => {
+  const releases = new Set(stack.ofType(HELM_RELEASE_TYPE).map(({ urn }) => urn));
   const registered = new Set(stack.resources.map(({ urn }) => urn));
   return new Set(
-    kubernetesObjects(stack)
+    collectKubernetesObjects(stack)
       .objects.map(({ resource }) => resource)
       .filter(({ urn, parent = "" }) => releases.has(parent) && !registered.has(urn))
       .map(({ urn }) => urn),
@@ -35,11 +35,15 @@ const listRenderedUrns = oncePerStack((stack): ReadonlySet<string> => {
  * finding on the stack covered all Helm Releases and the objects that they install. A finding on a Chart covered only
  * its missing preview, because the Chart's objects were evaluated in the Pulumi engine.
  */
-export function findEarlierFinding(stack: StackView, { policy, urn }: PolicyFinding): PolicyFinding | undefined {
-  const { id, name } = visibleObjects;
-  const isUnchecked = (type: string): boolean => policy === name && stack.ofType(type).some((one) => one.urn === urn);
-  if (isUnchecked(HELM_CHART)) return { id, policy: name, urn };
+export function findLegacyChartFinding(
+  stack: StackView,
+  { policy, urn }: FindingIdentity,
+): FindingIdentity | undefined {
+  const { id, name } = objectsVisibleInStackPolicy;
+  const isUnchecked = (type: string): boolean =>
+    policy === name && stack.ofType(type).some((resource) => resource.urn === urn);
+  if (isUnchecked(HELM_CHART_TYPE)) return { id, policy: name, urn };
   const [root] = stack.ofType("pulumi:pulumi:Stack");
-  const isInRelease = isUnchecked(HELM_RELEASE) || listRenderedUrns(stack).has(urn);
+  const isInRelease = isUnchecked(HELM_RELEASE_TYPE) || listRenderedUrns(stack).has(urn);
   return root !== undefined && isInRelease ? { id, policy: name, urn: root.urn } : undefined;
 }

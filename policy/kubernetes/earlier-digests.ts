@@ -3,23 +3,23 @@
  * the chart's values.
  */
 import type { StackView } from "../stack/stack";
-import { matchesStars } from "../stack/wildcard";
+import { matchesStarPattern } from "../stack/wildcard";
 import { SUPPRESSIONS_FILE, type Suppression, type Suppressions } from "../suppressions";
-import { kubernetesObjects } from "./kubernetes-objects";
+import { collectKubernetesObjects } from "./kubernetes-objects";
 
-interface Outdated {
+interface OutdatedChart {
   readonly name: string;
   /** The chart's digest as the current release computes it. */
   readonly digest: string;
 }
 
 /** Returns the charts that a suppression accepts by their digest in the format of release 0.2.0. */
-function findOutdated(stack: StackView, entry: Suppression): readonly Outdated[] {
+function findOutdatedCharts(stack: StackView, entry: Suppression): readonly OutdatedChart[] {
   if (entry.digest === undefined) return [];
-  return kubernetesObjects(stack).sources.flatMap(({ resource: { name, urn }, unseen }) =>
+  return collectKubernetesObjects(stack).sources.flatMap(({ resource: { name, urn }, unseen }) =>
     unseen.flatMap(({ digest, earlierDigest }) => {
       if (digest === undefined || digest === entry.digest) return [];
-      return earlierDigest === entry.digest && matchesStars(entry.urn, urn) ? { name, digest } : [];
+      return earlierDigest === entry.digest && matchesStarPattern(entry.urn, urn) ? { name, digest } : [];
     }),
   );
 }
@@ -28,9 +28,9 @@ function findOutdated(stack: StackView, entry: Suppression): readonly Outdated[]
  * Replaces chart digests of release 0.2.0 in the suppressions by current ones. Returns the same object if there are
  * none.
  */
-export function updateDigests(suppressions: Suppressions, stack: StackView): Suppressions {
+export function upgradeLegacyChartDigests(suppressions: Suppressions, stack: StackView): Suppressions {
   const entries = suppressions.entries.flatMap((entry) => {
-    const charts = findOutdated(stack, entry);
+    const charts = findOutdatedCharts(stack, entry);
     return charts.length === 0 ? entry : charts.map(({ digest }) => ({ ...entry, digest }));
   });
   const isSame = entries.every((entry, index) => entry === suppressions.entries[index]);
@@ -41,9 +41,9 @@ export function updateDigests(suppressions: Suppressions, stack: StackView): Sup
  * Returns a warning for each chart that a suppression accepts by a digest of release 0.2.0, with the digest to write
  * instead.
  */
-export function warnOfEarlierDigests({ entries }: Suppressions, stack: StackView): readonly string[] {
+export function listLegacyDigestWarnings({ entries }: Suppressions, stack: StackView): readonly string[] {
   return entries.flatMap((entry) =>
-    findOutdated(stack, entry).map(
+    findOutdatedCharts(stack, entry).map(
       ({ name, digest }) =>
         `${SUPPRESSIONS_FILE}:${entry.line}: this digest accepts the chart ${name} with any image or other string in its values; review them, and write digest: ${digest}`,
     ),

@@ -2,56 +2,56 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { isObject, listOf, type Value } from "../stack/value";
+import { isObjectValue, type ResourceValue, toValueList } from "../stack/value";
 
 /**
  * Returns a shortened SHA-256 digest of a value. Keys are sorted first, because the Pulumi engine doesn't keep their
  * order.
  */
-export function computeDigest(value: Value): string {
-  const text = JSON.stringify(value, (_, part: Value) =>
-    isObject(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+export function computeDigest(value: ResourceValue): string {
+  const text = JSON.stringify(value, (_, part: ResourceValue) =>
+    isObjectValue(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
   );
   return `sha256:${hash(text).slice(0, 32)}`;
 }
 
 /** Returns the SHA-256 hash of a chart's archive or, for a chart's folder, a tree with the hash of each file. */
-export function hashChart(path: string): Value {
+export function hashChartFiles(path: string): ResourceValue {
   if (!statSync(path).isDirectory()) return hash(readFileSync(path));
-  return Object.fromEntries(readdirSync(path).map((name) => [name, hashChart(join(path, name))]));
+  return Object.fromEntries(readdirSync(path).map((name) => [name, hashChartFiles(join(path, name))]));
 }
 
 /** Matches the string values that can expose a workload or give it privileges. */
-const SWITCHES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unconfined|cluster-admin)$/;
+const SWITCH_VALUES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unconfined|cluster-admin)$/;
 
 /**
  * Replaces the strings and unknown values in Helm values by "", except for strings that act as switches, such as
  * "LoadBalancer". The keys, booleans, numbers and switches that remain are part of a chart's digest even if they come
  * from a Pulumi output.
  */
-export function removeStrings(value: Value): Value {
-  if (Array.isArray(value)) return value.map(removeStrings);
-  if (typeof value === "string" && SWITCHES.test(value)) return value;
-  if (!isObject(value)) return typeof value === "string" || typeof value === "symbol" ? "" : value;
-  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, removeStrings(child)]));
+export function blankOutStrings(value: ResourceValue): ResourceValue {
+  if (Array.isArray(value)) return value.map(blankOutStrings);
+  if (typeof value === "string" && SWITCH_VALUES.test(value)) return value;
+  if (!isObjectValue(value)) return typeof value === "string" || typeof value === "symbol" ? "" : value;
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, blankOutStrings(child)]));
 }
 
 /**
  * Lists the values that `blankOutStrings` removes, each with its path. A value at or below one of the `outputs` paths
  * is listed as null, because it may be a secret, and differs between an offline preview and a deployment.
  */
-export function listPlainStrings(
-  value: Value,
-  outputs: readonly Value[],
+export function listBlankedStrings(
+  value: ResourceValue,
+  outputs: readonly ResourceValue[],
   path: readonly string[] = [],
-): readonly Value[] {
+): readonly ResourceValue[] {
   if (typeof value === "object") {
     return Object.entries(value ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .flatMap(([name, child]) => listPlainStrings(child, outputs, [...path, name]));
+      .flatMap(([name, child]) => listBlankedStrings(child, outputs, [...path, name]));
   }
-  if (removeStrings(value) !== "") return [];
-  const isOutput = outputs.some((output) => listOf(output).every((name, index) => name === path[index]));
+  if (blankOutStrings(value) !== "") return [];
+  const isOutput = outputs.some((output) => toValueList(output).every((name, index) => name === path[index]));
   return [[path, isOutput ? null : value]];
 }
 

@@ -7,27 +7,27 @@ import { existsSync, readFileSync } from "node:fs";
 import { devNull } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
-import { policyFactsOf } from "../stack/environment";
+import { readPolicyFacts } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import {
-  at,
-  hasHidden,
-  isHidden,
-  isObject,
-  listOf,
-  listStrings,
-  type Properties,
-  properties,
-  type Value,
+  containsUnknownOrSecret,
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  listNestedStrings,
+  type ResourceProperties,
+  type ResourceValue,
+  toResourceProperties,
+  toValueList,
 } from "../stack/value";
-import { yamlDocuments } from "../stack/yaml-documents";
-import { computeDigest, hashChart, listPlainStrings, removeStrings } from "./helm-digest";
+import { parseYamlDocuments } from "../stack/yaml-documents";
+import { blankOutStrings, computeDigest, hashChartFiles, listBlankedStrings } from "./helm-digest";
 
-export const HELM_RELEASE = "kubernetes:helm.sh/v3:Release";
-export const HELM_CHART = "kubernetes:helm.sh/v4:Chart";
+export const HELM_RELEASE_TYPE = "kubernetes:helm.sh/v3:Release";
+export const HELM_CHART_TYPE = "kubernetes:helm.sh/v4:Chart";
 
 /** The digests with which a suppression can accept a Helm chart that was not rendered. */
-export interface Digests {
+export interface ChartDigests {
   /** The digest of the chart, its namespace and its values. It is undefined if nothing pins the chart's contents. */
   readonly digest?: string | undefined;
   /** The digest in the format of release 0.2.0, which leaves out the strings in the chart's values. */
@@ -35,9 +35,9 @@ export interface Digests {
 }
 
 /** The documents that a Helm chart renders, or the reason why it was not rendered. */
-export type Rendered =
-  | { readonly documents: readonly Value[]; readonly namespace: string }
-  | ({ readonly problem: string } & Digests);
+export type ChartRenderResult =
+  | { readonly documents: readonly ResourceValue[]; readonly namespace: string }
+  | ({ readonly problem: string } & ChartDigests);
 
 const TIMEOUT_SECONDS = 60;
 const MAX_OUTPUT_MIB = 64;
@@ -53,27 +53,28 @@ const PINNED_REFERENCE = /@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/;
  * Renders the local chart of a Helm Release or Chart resource. If that isn't possible, it returns the reason, with
  * digests for a suppression if the chart's contents are pinned.
  */
-export function renderChart(resource: ResourceView, stack: StackView): Rendered {
-  const { kubernetesVersion } = policyFactsOf(stack);
+export function renderLocalChart(resource: ResourceView, stack: StackView): ChartRenderResult {
+  const { kubernetesVersion } = readPolicyFacts(stack);
   const { chart, version } = resource.props;
-  const namespace = at(resource.props, "namespace") || "default";
+  const namespace = getAtPath(resource.props, "namespace") || "default";
   if (typeof chart !== "string" || typeof namespace !== "string") {
     return { problem: "its chart or namespace is not known; set both to plain strings" };
   }
   const values = readValues(resource);
   if (typeof values === "string") return { problem: values };
-  const repository = at(resource.props, "repositoryOpts", "repo") || null;
+  const repository = getAtPath(resource.props, "repositoryOpts", "repo") || null;
   const path = resolve(findProjectFolder(), chart);
-  const pin = (source: Value): Digests => {
-    const parts: readonly Value[] = [source, namespace, removeStrings(values)];
+  const computeChartDigests = (source: ResourceValue): ChartDigests => {
+    const parts: readonly ResourceValue[] = [source, namespace, blankOutStrings(values)];
     const outputs = findOutputPaths(stack, resource);
-    const strings = outputs === undefined ? [] : listPlainStrings(values, outputs);
+    const strings = outputs === undefined ? [] : listBlankedStrings(values, outputs);
     return { digest: computeDigest([...parts, ...strings]), earlierDigest: computeDigest(parts) };
   };
   if (repository === null && existsSync(path)) {
-    const rendered = findObstacle(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
+    const rendered =
+      findUnsupportedInput(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
     if (typeof rendered !== "string") return { documents: rendered, namespace };
-    return { problem: rendered, ...pin(hashChart(path)) };
+    return { problem: rendered, ...computeChartDigests(hashChartFiles(path)) };
   }
   if (repository === null && LOCAL_PATH.test(chart)) {
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
@@ -81,19 +82,19 @@ export function renderChart(resource: ResourceView, stack: StackView): Rendered 
   const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
   // The provider fills in `version` once it has read the chart, so the digest uses `version` only if the chart's
   // reference has no version or digest.
-  if (PINNED_REFERENCE.test(chart)) return { problem, ...pin(chart) };
+  if (PINNED_REFERENCE.test(chart)) return { problem, ...computeChartDigests(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
-  return { problem, ...pin([repository, chart, version.replace(/^v/, "")]) };
+  return { problem, ...computeChartDigests([repository, chart, version.replace(/^v/, "")]) };
 }
 
 /**
  * Returns the paths of a chart's values that are Pulumi outputs, as components/kubernetes/chart-outputs.ts records
  * them. Returns undefined for a chart that was declared before `deploy()`, in which any string may be a secret.
  */
-function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView): readonly Value[] | undefined {
+function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView): readonly ResourceValue[] | undefined {
   const record = stack
     .ofType("palisade:kubernetes:ChartOutputs")
-    .find((one) => one.parent === parent && one.name === `${name}-${type.split(":").at(-1)}`);
+    .find((candidate) => candidate.parent === parent && candidate.name === `${name}-${type.split(":").at(-1)}`);
   const paths = record?.props["paths"];
   return Array.isArray(paths) ? paths : undefined;
 }
@@ -108,8 +109,8 @@ function findProjectFolder(folder: string = process.cwd()): string {
 }
 
 /** Returns a message if the release has an input, such as a post-renderer, that changes what is installed. */
-function findObstacle({ props }: ResourceView): string | undefined {
-  const input = ["postrender", "postRenderer", "dependencyUpdate"].find((name) => at(props, name));
+function findUnsupportedInput({ props }: ResourceView): string | undefined {
+  const input = ["postrender", "postRenderer", "dependencyUpdate"].find((name) => getAtPath(props, name));
   return input === undefined ? undefined : `${input} changes what is installed; remove it`;
 }
 
@@ -117,20 +118,23 @@ function findObstacle({ props }: ResourceView): string | undefined {
  * Returns a chart's `valueYamlFiles` merged with its `values`, which take precedence, or the reason why they can't be
  * read.
  */
-function readValues({ type, props }: ResourceView): Properties | string {
-  const values = at(props, "values") ?? {};
-  if (!isObject(values)) return "its values are not known; pass a plain object, with outputs only as its strings";
+function readValues({ type, props }: ResourceView): ResourceProperties | string {
+  const values = getAtPath(props, "values") ?? {};
+  if (!isObjectValue(values)) return "its values are not known; pass a plain object, with outputs only as its strings";
   // A Release's hidden files are skipped. The engine hides an asset's contents, but by then the provider has merged the
   // files into `values`.
-  const files = listOf(props["valueYamlFiles"]).filter((file) => !(type === HELM_RELEASE && hasHidden(file)));
+  const files = toValueList(props["valueYamlFiles"]).filter(
+    (file) => !(type === HELM_RELEASE_TYPE && containsUnknownOrSecret(file)),
+  );
   const layers = files.map(readAsset);
-  if (!layers.every(isObject)) return "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
+  if (!layers.every(isObjectValue))
+    return "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
   return [...layers, values].reduce(mergeValues);
 }
 
-function readAsset(asset: Value): Value | undefined {
-  const path = at(asset, "path");
-  const text = at(asset, "text");
+function readAsset(asset: ResourceValue): ResourceValue | undefined {
+  const path = getAtPath(asset, "path");
+  const text = getAtPath(asset, "text");
   try {
     const yaml = typeof path === "string" ? readFileSync(resolve(findProjectFolder(), path), "utf8") : text;
     // The file is parsed as YAML 1.1, because the Kubernetes provider reads "yes" and "on" as booleans.
@@ -140,37 +144,37 @@ function readAsset(asset: Value): Value | undefined {
   }
 }
 
-function mergeValues(base: Properties, overrides: Properties): Properties {
+function mergeValues(base: ResourceProperties, overrides: ResourceProperties): ResourceProperties {
   const merged = Object.entries(overrides).map(([name, value]) => {
-    const before = at(base, name);
-    return [name, isObject(before) && isObject(value) ? mergeValues(before, value) : value];
+    const before = getAtPath(base, name);
+    return [name, isObjectValue(before) && isObjectValue(value) ? mergeValues(before, value) : value];
   });
   return { ...base, ...Object.fromEntries(merged) };
 }
 
-interface Template {
+interface TemplateInputs {
   readonly path: string;
   readonly namespace: string;
-  readonly values: Properties;
+  readonly values: ResourceProperties;
   readonly kubernetesVersion: string | undefined;
 }
 
 /** Runs `helm template`, and returns the rendered documents or the reason for the failure. */
-function runHelm({ type, name, props }: ResourceView, template: Template): readonly Value[] | string {
+function runHelm({ type, name, props }: ResourceView, template: TemplateInputs): readonly ResourceValue[] | string {
   const { path, namespace, values, kubernetesVersion } = template;
   const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
   const flags = [
     `--namespace=${namespace}`,
     "--values=-",
     // Pulumi's Helm Release runs hooks, and its Chart resource leaves them out. Neither runs a chart's tests.
-    type === HELM_RELEASE ? "--skip-tests" : "--no-hooks",
+    type === HELM_RELEASE_TYPE ? "--skip-tests" : "--no-hooks",
     ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
     ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
   ];
   const program = process.env["PALISADE_HELM"] || "helm";
   const { error, status, stdout, stderr } = spawnSync(program, ["template", ...flags, "--", release, path], {
     // The Helm values go through standard input instead of a file or an argument, because they may be secrets.
-    input: JSON.stringify(values, (_, value: Value) => (isHidden(value) ? UNKNOWN_TEXT : value)),
+    input: JSON.stringify(values, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_TEXT : value)),
     env: { ...process.env, KUBECONFIG: devNull },
     encoding: "utf8",
     timeout: TIMEOUT_SECONDS * 1000,
@@ -188,20 +192,24 @@ function runHelm({ type, name, props }: ResourceView, template: Template): reado
  * Parses the output of `helm template` into documents, or returns the problem. CRDs are skipped, because their schemas
  * can have megabytes and no policy reads them.
  */
-function parseManifest(manifest: string): readonly Value[] | string {
+function parseManifest(manifest: string): readonly ResourceValue[] | string {
   const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
-  const parts = manifest.split(/^(?=---\s)/m).flatMap((text) => (isCrd(text) ? [] : yamlDocuments(text, "parsed")));
+  const parts = manifest
+    .split(/^(?=---\s)/m)
+    .flatMap((text) => (isCrd(text) ? [] : parseYamlDocuments(text, "parsed")));
   const [problem] = parts.flatMap((part) => ("problem" in part ? part.problem : []));
   if (problem !== undefined) return `one of its objects ${problem}`;
-  return parts.flatMap((part) => ("documents" in part ? part.documents : []).filter(isObject).map(properties));
+  return parts.flatMap((part) =>
+    ("documents" in part ? part.documents : []).filter(isObjectValue).map(toResourceProperties),
+  );
 }
 
 /**
  * Returns Helm's error message on one line, with the chart's values redacted. A chart may quote a value in an error,
  * and any value may be a secret.
  */
-function summarizeError(stderr: string, values: Properties): string {
-  const strings = listStrings(values).filter(({ length }) => length >= 4);
+function summarizeError(stderr: string, values: ResourceProperties): string {
+  const strings = listNestedStrings(values).filter(({ length }) => length >= 4);
   const message = strings
     .flatMap((text) => [text, JSON.stringify(text).slice(1, -1), Buffer.from(text).toString("base64")])
     .sort((a, b) => b.length - a.length)

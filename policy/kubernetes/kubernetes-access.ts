@@ -1,16 +1,31 @@
 /**
  * Defines the policies for access to the Kubernetes API: cluster administrators, RBAC roles and service account tokens.
  */
-import { mustBe, type Section, truth, within } from "../machine-config/machine-config";
-import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
-import { policyFactsOf } from "../stack/environment";
+
+import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
+import { checkFieldIs, getNestedField, type NamedField, parseTalosBoolean } from "../machine-config/machine-config";
+import { readPolicyFacts } from "../stack/environment";
 import type { StackView } from "../stack/stack";
-import { at, isHidden, listOf } from "../stack/value";
-import { judgeFound, judgeObjects, objectRule } from "./kubernetes-judgement";
-import { isKind, type KubernetesObject, listed, type Pod, part, podOf } from "./kubernetes-objects";
-import { isFromAddOns, REVIEWED_CHARTS } from "./reviewed-charts";
-import { BINDINGS, findNamedRoles, findScope, indexBindings, ROLES, Scope } from "./role-bindings";
-import { checkScopedRights } from "./scoped-rights";
+import { getAtPath, isUnknownOrSecret, toValueList } from "../stack/value";
+import {
+  findPodSpec,
+  getObjectField,
+  isKind,
+  type KubernetesObject,
+  listElementFields,
+  type WorkloadPodSpec,
+} from "./kubernetes-objects";
+import { defineObjectPolicy, evaluateObjects, evaluateObjectsRequiringAddOns } from "./object-evaluation";
+import { isFromAddOnsComponent, REVIEWED_CHARTS } from "./reviewed-charts";
+import {
+  BindingScope,
+  findBindingScope,
+  findReferencedRoles,
+  indexBindingsByRole,
+  ROLE_BINDING_KINDS,
+  ROLE_KINDS,
+} from "./role-bindings";
+import { checkScopedPermissions } from "./scoped-permissions";
 
 /** The Kubernetes group of the administrators who signed in with a second factor. */
 const ADMINISTRATORS = "palisade:administrators";
@@ -35,7 +50,7 @@ const CLUSTER_ADMIN = "cluster-admin";
  * Matches the roles of Kubernetes' own components that can access Secrets, pods or tokens, or can escalate. Each of
  * them leads to all other permissions.
  */
-const ESCALATING = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
+const ESCALATING_ROLES = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
 /**
  * The roles of Kubernetes and the add-ons that lead to more permissions, unless they are bound in a team's restricted
  * namespace.
@@ -49,7 +64,7 @@ const ESCALATING_BEYOND_TEAMS = [
   ...Object.values(REVIEWED_CHARTS).flatMap(({ escalatingRoles }) => escalatingRoles),
 ];
 
-export const clusterAdministrators = stackRule({
+export const clusterAdminsListedPolicy = defineStackPolicy({
   id: "ACC-08",
   name: "cluster-administrators-must-be-listed",
   since: "0.2.0",
@@ -57,13 +72,13 @@ export const clusterAdministrators = stackRule({
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster-admin role is only used where required"],
   remediation: "Bind a role that names what is needed, or list the group in access.singleSignOn.groups.administrators.",
-  judge: (stack) =>
-    judgeFound(stack, (object) =>
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) =>
       checkBinding(object, (subject, role) => checkAdministrator(stack, object, subject, role)),
     ),
 });
 
-export const rightsForEverybody = stackRule({
+export const noRolesForEverybodyPolicy = defineStackPolicy({
   id: "ACC-08",
   name: "cluster-rights-must-not-be-for-everybody",
   since: "0.2.0",
@@ -71,40 +86,48 @@ export const rightsForEverybody = stackRule({
   severity: "critical",
   references: ["CIS Kubernetes: Avoid use of system:masters group"],
   remediation: "Bind the role to the users, groups or service accounts that need it.",
-  judge: (stack) => judgeFound(stack, (object) => checkBinding(object, checkEverybody)),
+  evaluate: (stack) => evaluateObjects(stack, (object) => checkBinding(object, checkSubjectIsNotEverybody)),
 });
 
-type CheckSubject = (subject: Section, role: Section) => Check;
+type CheckSubject = (subject: NamedField, role: NamedField) => CheckResult;
 
 /** Runs a check on each subject of a RoleBinding or ClusterRoleBinding. Returns no results for other kinds. */
-function checkBinding(object: KubernetesObject, check: CheckSubject): readonly Check[] {
-  if (!isKind(object, ...BINDINGS)) return [];
-  const role = part(object, "roleRef", "name");
+function checkBinding(object: KubernetesObject, check: CheckSubject): readonly CheckResult[] {
+  if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
+  const role = getObjectField(object, "roleRef", "name");
   return [
     PASS,
-    ...listed(part(object, "subjects")).map((subject) => {
+    ...listElementFields(getObjectField(object, "subjects")).map((subject) => {
       // A missing role counts as unknown, because only a patch of a binding can leave `roleRef` out.
-      const hidden = [within(subject, "name"), role].find(({ value }) => isHidden(value) || value === undefined);
-      return hidden === undefined ? check(subject, role) : inconclusive(`${hidden.field} is not known`);
+      const hidden = [getNestedField(subject, "name"), role].find(
+        ({ value }) => isUnknownOrSecret(value) || value === undefined,
+      );
+      return hidden === undefined ? check(subject, role) : undecided(`${hidden.field} is not known`);
     }),
   ];
 }
 
-function isAdministrator(stack: StackView, { value }: Section): boolean {
-  const groups: readonly unknown[] = [ADMINISTRATORS, ...(policyFactsOf(stack).administratorGroups ?? [])];
-  return at(value, "kind") === "Group" && groups.includes(at(value, "name"));
+function isAdministrator(stack: StackView, { value }: NamedField): boolean {
+  const groups: readonly unknown[] = [ADMINISTRATORS, ...(readPolicyFacts(stack).administratorGroups ?? [])];
+  return getAtPath(value, "kind") === "Group" && groups.includes(getAtPath(value, "name"));
 }
 
-function checkAdministrator(stack: StackView, binding: KubernetesObject, subject: Section, role: Section): Check {
-  const name = String(at(subject.value, "name"));
-  const given = String(role.value);
+function checkAdministrator(
+  stack: StackView,
+  binding: KubernetesObject,
+  subject: NamedField,
+  role: NamedField,
+): CheckResult {
+  const name = String(getAtPath(subject.value, "name"));
+  const roleName = String(role.value);
   // Bindings to everybody and to system:masters are reported by `cluster-rights-must-not-be-for-everybody`.
   if (EVERYBODY.test(name) || name === MASTERS) return PASS;
   if (isAdministrator(stack, subject)) return PASS;
-  if (given === CLUSTER_ADMIN) return fail(`${subject.field} must not have ${CLUSTER_ADMIN}`);
+  if (roleName === CLUSTER_ADMIN) return fail(`${subject.field} must not have ${CLUSTER_ADMIN}`);
   const isEscalating =
-    ESCALATING.test(given) || (ESCALATING_BEYOND_TEAMS.includes(given) && reachesBeyondTeam(stack, binding));
-  return must(!isEscalating, `${subject.field} must not have ${given}: the role leads to ${CLUSTER_ADMIN}`);
+    ESCALATING_ROLES.test(roleName) ||
+    (ESCALATING_BEYOND_TEAMS.includes(roleName) && reachesBeyondTeam(stack, binding));
+  return requireThat(!isEscalating, `${subject.field} must not have ${roleName}: the role leads to ${CLUSTER_ADMIN}`);
 }
 
 /**
@@ -112,22 +135,25 @@ function checkAdministrator(stack: StackView, binding: KubernetesObject, subject
  * add-on's own binding, and for a team's role that has the name of an add-on's role, whose rules ACC-09 evaluates.
  */
 function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean {
-  if (findScope(stack, binding) === Scope.namespace || isFromAddOns(binding.resource)) return false;
-  return !findNamedRoles(stack, binding).some(({ partial, resource }) => !partial && !isFromAddOns(resource));
+  if (findBindingScope(stack, binding) === BindingScope.namespace || isFromAddOnsComponent(binding.resource))
+    return false;
+  return !findReferencedRoles(stack, binding).some(
+    ({ partial, resource }) => !partial && !isFromAddOnsComponent(resource),
+  );
 }
 
-function checkEverybody(subject: Section, role: Section): Check {
-  const { field, value } = within(subject, "name");
+function checkSubjectIsNotEverybody(subject: NamedField, role: NamedField): CheckResult {
+  const { field, value } = getNestedField(subject, "name");
   const name = String(value);
   if (name === MASTERS) return fail(`${field} must not be ${MASTERS}: nothing limits its members`);
   const isPublic = PUBLIC_ROLES.test(String(role.value)) && !NOT_SIGNED_IN.test(name);
-  return must(isPublic || !EVERYBODY.test(name), `${field} must not be everybody (${name})`);
+  return requireThat(isPublic || !EVERYBODY.test(name), `${field} must not be everybody (${name})`);
 }
 
-const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
+const WRITE_VERBS = ["create", "update", "patch", "delete", "deletecollection"];
 
 /** An RBAC permission that allows privilege escalation wherever it is granted. */
-interface Right {
+interface DangerousPermission {
   /** The description of the permission, which follows "must not allow to" in a message. */
   readonly what: string;
   readonly group: string;
@@ -136,28 +162,28 @@ interface Right {
   readonly verbs?: readonly string[];
 }
 
-const RIGHTS: readonly Right[] = [
+const DANGEROUS_PERMISSIONS: readonly DangerousPermission[] = [
   { what: "reach kubelets through nodes/proxy", group: "", resources: /^nodes\/proxy$/ },
   // The verb "get" counts too, because running a command in a pod over a WebSocket is a GET request.
   { what: "run commands in pods", group: "", resources: /^pods\/(?:exec|attach)$/, verbs: ["create", "get"] },
-  { what: "run containers in pods of others", group: "", resources: /^pods\/ephemeralcontainers$/, verbs: WRITES },
+  { what: "run containers in pods of others", group: "", resources: /^pods\/ephemeralcontainers$/, verbs: WRITE_VERBS },
   { what: "make tokens of service accounts", group: "", resources: /^serviceaccounts\/token$/, verbs: ["create"] },
   {
     what: "approve certificates",
     group: "certificates.k8s.io",
     resources: /^certificatesigningrequests\/approval$/,
-    verbs: WRITES,
+    verbs: WRITE_VERBS,
   },
   {
     what: "change webhooks or policies of admission",
     group: "admissionregistration.k8s.io",
     resources: /^(?:mutating|validating)/,
-    verbs: WRITES,
+    verbs: WRITE_VERBS,
   },
 ];
 
 /** RBAC's special verbs, with their descriptions for messages. Each verb leads to the permissions of other roles. */
-const VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
+const DANGEROUS_VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
   [/^bind$/, "bind roles that it does not have"],
   [/^escalate$/, "grant permissions that it lacks"],
   [/^impersonate/, "act as somebody else"],
@@ -173,7 +199,7 @@ const EXCEPTIONS: ReadonlyMap<string, string> = new Map([
   ["cert-manager-tokenrequest", "make tokens of service accounts"],
 ]);
 
-export const kubernetesRoles = stackRule({
+export const noRbacEscalationPolicy = defineStackPolicy({
   id: "ACC-09",
   name: "kubernetes-roles-must-not-lead-to-more-rights",
   since: "0.2.0",
@@ -189,11 +215,11 @@ export const kubernetesRoles = stackRule({
   ],
   remediation:
     "List groups, resources and verbs, and bind the role with a RoleBinding in each team's namespace that needs it. Suppress the finding for a component that does not work without.",
-  judge: (stack) =>
-    judgeObjects(stack, (object) => {
-      if (!isKind(object, ...ROLES)) return [];
+  evaluate: (stack) =>
+    evaluateObjectsRequiringAddOns(stack, (object) => {
+      if (!isKind(object, ...ROLE_KINDS)) return [];
       const excepted = EXCEPTIONS.get(String(object.name));
-      const rules = listed(part(object, "rules"));
+      const rules = listElementFields(getObjectField(object, "rules"));
       return [PASS, ...rules.flatMap((rule) => checkRule(rule, excepted)), ...checkWhereBound(stack, object)];
     }),
 });
@@ -202,45 +228,47 @@ export const kubernetesRoles = stackRule({
  * Checks a role's permissions for the widest scope in which it is bound to anybody but administrators. Palisade's own
  * roles are exempt: `palisade:sre` patches Nodes to cordon them, within an admission policy's limits.
  */
-function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Check[] {
-  if (isFromAddOns(role.resource)) return [];
-  const [widest] = (indexBindings(stack).get(role) ?? [])
-    .filter((binding) => listed(part(binding, "subjects")).some((subject) => !isAdministrator(stack, subject)))
-    .toSorted((a, b) => findScope(stack, b) - findScope(stack, a));
-  return widest === undefined ? [] : checkScopedRights(role, widest, findScope(stack, widest));
+function checkWhereBound(stack: StackView, role: KubernetesObject): readonly CheckResult[] {
+  if (isFromAddOnsComponent(role.resource)) return [];
+  const [widest] = (indexBindingsByRole(stack).get(role) ?? [])
+    .filter((binding) =>
+      listElementFields(getObjectField(binding, "subjects")).some((subject) => !isAdministrator(stack, subject)),
+    )
+    .toSorted((a, b) => findBindingScope(stack, b) - findBindingScope(stack, a));
+  return widest === undefined ? [] : checkScopedPermissions(role, widest, findBindingScope(stack, widest));
 }
 
 /** Checks that an RBAC rule has no wildcard and grants no dangerous permission other than the `excepted` one. */
-function checkRule(rule: Section, excepted: string | undefined): readonly Check[] {
-  const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => within(rule, name));
+function checkRule(rule: NamedField, excepted: string | undefined): readonly CheckResult[] {
+  const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => getNestedField(rule, name));
   const hidden = parts
-    .filter(({ value }) => listOf(value).some(isHidden))
-    .map(({ field }) => inconclusive(`${field} is not known`));
-  const textsOf = ({ value }: Section) => listOf(value).map(String);
-  const [groups = [], resources = [], verbs = []] = parts.map(textsOf);
+    .filter(({ value }) => toValueList(value).some(isUnknownOrSecret))
+    .map(({ field }) => undecided(`${field} is not known`));
+  const listValues = ({ value }: NamedField) => toValueList(value).map(String);
+  const [groups = [], resources = [], verbs = []] = parts.map(listValues);
   // A wildcard before a subresource counts too, because it selects that subresource, such as "scale", of every
   // resource.
-  const wild = parts.filter((one) => textsOf(one).some((text) => /^\/?\*(?:\/|$)/.test(text)));
-  if (wild.length > 0) return [...hidden, ...wild.map(({ field }) => fail(`${field} must have no wildcard`))];
-  const rights = [
-    ...VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))).map(([, what]) => what),
-    ...RIGHTS.filter(
-      (right) =>
-        groups.includes(right.group) &&
-        resources.some((resource) => right.resources.test(resource)) &&
-        (right.verbs === undefined || right.verbs.some((verb) => verbs.includes(verb))),
+  const wildcards = parts.filter((section) => listValues(section).some((text) => /^\/?\*(?:\/|$)/.test(text)));
+  if (wildcards.length > 0) return [...hidden, ...wildcards.map(({ field }) => fail(`${field} must have no wildcard`))];
+  const permissions = [
+    ...DANGEROUS_VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))).map(([, what]) => what),
+    ...DANGEROUS_PERMISSIONS.filter(
+      (permission) =>
+        groups.includes(permission.group) &&
+        resources.some((resource) => permission.resources.test(resource)) &&
+        (permission.verbs === undefined || permission.verbs.some((verb) => verbs.includes(verb))),
     ).map(({ what }) => what),
   ];
   return [
     ...hidden,
-    ...rights.filter((what) => what !== excepted).map((what) => fail(`${rule.field} must not allow to ${what}`)),
+    ...permissions.filter((what) => what !== excepted).map((what) => fail(`${rule.field} must not allow to ${what}`)),
   ];
 }
 
 const DEFAULT_ACCOUNT = "default";
 const LEGACY_TOKEN = "kubernetes.io/service-account-token";
 
-export const serviceAccountTokens = objectRule({
+export const boundServiceAccountTokensPolicy = defineObjectPolicy({
   id: "ACC-10",
   name: "service-account-tokens-must-be-bound-and-short-lived",
   since: "0.2.0",
@@ -252,12 +280,12 @@ export const serviceAccountTokens = objectRule({
   ],
   remediation: "Give the workload its own service account, and a projected token of an hour in place of a Secret.",
   check: (object) => {
-    const pod = podOf(object);
-    if (pod !== undefined) return [checkAccount(pod)];
+    const pod = findPodSpec(object);
+    if (pod !== undefined) return [checkPodServiceAccount(pod)];
     if (isKind(object, "/ServiceAccount")) return [checkDefaultAccountToken(object)];
     if (isKind(object, "/Secret")) return [checkSecretType(object)];
-    if (!isKind(object, ...BINDINGS)) return [];
-    return [PASS, ...listed(part(object, "subjects")).map(checkSubjectIsNotDefaultAccount)];
+    if (!isKind(object, ...ROLE_BINDING_KINDS)) return [];
+    return [PASS, ...listElementFields(getObjectField(object, "subjects")).map(checkSubjectIsNotDefaultAccount)];
   },
 });
 
@@ -265,40 +293,47 @@ export const serviceAccountTokens = objectRule({
  * Checks that a default ServiceAccount doesn't mount its token. Kubernetes creates that account in every namespace, and
  * mounts its token unless the account or the pod switches that off.
  */
-function checkDefaultAccountToken(account: KubernetesObject): Check {
-  const mounts = part(account, "automountServiceAccountToken");
+function checkDefaultAccountToken(account: KubernetesObject): CheckResult {
+  const mounts = getObjectField(account, "automountServiceAccountToken");
   const isLeftAlone = account.name !== DEFAULT_ACCOUNT || (account.partial && mounts.value === undefined);
-  return isLeftAlone ? PASS : mustBe(mounts, "false for the default account", (value) => truth(value) === false);
+  return isLeftAlone
+    ? PASS
+    : checkFieldIs(mounts, "false for the default account", (value) => parseTalosBoolean(value) === false);
 }
 
-function checkSecretType(secret: KubernetesObject): Check {
-  return mustBe(
-    part(secret, "type"),
+function checkSecretType(secret: KubernetesObject): CheckResult {
+  return checkFieldIs(
+    getObjectField(secret, "type"),
     `another than ${LEGACY_TOKEN}, which never expires`,
     (type) => type !== LEGACY_TOKEN,
   );
 }
 
-function checkSubjectIsNotDefaultAccount(subject: Section): Check {
-  const isAccount = at(subject.value, "kind") === "ServiceAccount";
+function checkSubjectIsNotDefaultAccount(subject: NamedField): CheckResult {
+  const isAccount = getAtPath(subject.value, "kind") === "ServiceAccount";
   const pattern = isAccount ? /^default$/ : /^system:serviceaccount:.+:default$/;
-  return mustBe(within(subject, "name"), "no default service account", (name) => !pattern.test(String(name)));
+  return checkFieldIs(
+    getNestedField(subject, "name"),
+    "no default service account",
+    (name) => !pattern.test(String(name)),
+  );
 }
 
 /** Checks that a pod uses a service account other than the default one, or mounts no token. */
-function checkAccount({ object, spec }: Pod): Check {
-  const named = within(spec, "serviceAccountName");
-  const mounts = within(spec, "automountServiceAccountToken");
+function checkPodServiceAccount({ object, spec }: WorkloadPodSpec): CheckResult {
+  const accountName = getNestedField(spec, "serviceAccountName");
+  const mounts = getNestedField(spec, "automountServiceAccountToken");
   // `serviceAccount` is the older name of the field `serviceAccountName`.
-  const name = named.value || at(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
-  if (name !== DEFAULT_ACCOUNT && !isHidden(name)) return PASS;
-  if (!isHidden(mounts.value) && truth(mounts.value) === false) return PASS;
+  const name =
+    accountName.value || getAtPath(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
+  if (name !== DEFAULT_ACCOUNT && !isUnknownOrSecret(name)) return PASS;
+  if (!isUnknownOrSecret(mounts.value) && parseTalosBoolean(mounts.value) === false) return PASS;
   // An unknown name passes if the pod depends on a ServiceAccount of the stack, because the default account is created
   // by Kubernetes.
   const urns = Object.values(object.resource.propertyDependencies).flat();
-  if (isHidden(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
-  const hidden = [named, mounts].find(({ value }) => isHidden(value));
+  if (isUnknownOrSecret(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
+  const hidden = [accountName, mounts].find(({ value }) => isUnknownOrSecret(value));
   return hidden === undefined
-    ? fail(`${named.field} must name an account of the workload's own, or ${mounts.field} must be false`)
-    : inconclusive(`${hidden.field} is not known`);
+    ? fail(`${accountName.field} must name an account of the workload's own, or ${mounts.field} must be false`)
+    : undecided(`${hidden.field} is not known`);
 }

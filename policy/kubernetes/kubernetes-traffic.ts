@@ -3,25 +3,38 @@
  * databases to the internet.
  */
 
-import { isInternet } from "../exposure/public-network";
-import { type Section, texts, truth, within } from "../machine-config/machine-config";
-import { parseBlock } from "../network/block";
-import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
-import { at, hasHidden, isHidden, isObject, listItems, UNKNOWN, type Value } from "../stack/value";
-import { judgeFound, judgeObjects, listObjects } from "./kubernetes-judgement";
+import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
+import { isWidePublicCidr } from "../exposure/public-network";
+import { getNestedField, listStringItems, type NamedField, parseTalosBoolean } from "../machine-config/machine-config";
+import { parseCidrBlock } from "../network/cidr-block";
 import {
-  byNamespace,
+  containsUnknownOrSecret,
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  type ResourceValue,
+  toArrayOrEmpty,
+  UNKNOWN,
+} from "../stack/value";
+import {
+  getObjectField,
+  indexByNamespace,
   isKind,
   isNamespace,
   type KubernetesObject,
-  listed,
-  part,
-  wholeNumber,
+  listElementFields,
+  parseIntegerValue,
 } from "./kubernetes-objects";
-import { CILIUM_POLICIES, DIRECTIONS, type Direction, NETWORK_POLICY } from "./network-policies";
+import {
+  CILIUM_POLICY_KINDS,
+  NETWORK_POLICY_KIND,
+  TRAFFIC_DIRECTIONS,
+  type TrafficDirection,
+} from "./network-policies";
+import { evaluateObjects, evaluateObjectsRequiringAddOns, listObjectsOfKind } from "./object-evaluation";
 
 /** The names of databases, caches and queues, by the port on which they listen by default. */
-const DATABASES: ReadonlyMap<number, string> = new Map([
+const DATABASES_BY_PORT: ReadonlyMap<number, string> = new Map([
   [1433, "SQL Server"],
   [1521, "Oracle"],
   [2379, "etcd"],
@@ -36,43 +49,50 @@ const DATABASES: ReadonlyMap<number, string> = new Map([
   [27017, "MongoDB"],
 ]);
 
-const ANNOTATION = "service.beta.kubernetes.io/aws-load-balancer-";
+const ANNOTATION_PREFIX = "service.beta.kubernetes.io/aws-load-balancer-";
 
-export const exposedServices = stackRule({
+export const noPublicDatabaseServicesPolicy = defineStackPolicy({
   id: "INF-20",
   name: "services-must-not-open-databases-to-the-internet",
   since: "0.2.0",
   statement: "No load balancer of a Kubernetes Service opens a database to the internet",
   severity: "high",
-  remediation: `Set the annotation ${ANNOTATION}scheme to internal, or name the clients in spec.loadBalancerSourceRanges.`,
-  judge: (stack) => judgeFound(stack, (object) => (isKind(object, "/Service") ? check(object) : [])),
+  remediation: `Set the annotation ${ANNOTATION_PREFIX}scheme to internal, or name the clients in spec.loadBalancerSourceRanges.`,
+  evaluate: (stack) =>
+    evaluateObjects(stack, (object) => (isKind(object, "/Service") ? checkServicePorts(object) : [])),
 });
 
-function check(object: KubernetesObject): readonly Check[] {
-  if (!isPublic(object)) return [PASS];
-  return listed(part(object, "spec", "ports")).map(({ field, value }) => {
-    const database = ["port", "targetPort"].map((name) => DATABASES.get(wholeNumber(at(value, name)))).find(Boolean);
-    return must(database === undefined, `${field} must not open ${database} to the internet`);
+function checkServicePorts(object: KubernetesObject): readonly CheckResult[] {
+  if (!isInternetFacingService(object)) return [PASS];
+  return listElementFields(getObjectField(object, "spec", "ports")).map(({ field, value }) => {
+    const database = ["port", "targetPort"]
+      .map((name) => DATABASES_BY_PORT.get(parseIntegerValue(getAtPath(value, name))))
+      .find(Boolean);
+    return requireThat(database === undefined, `${field} must not open ${database} to the internet`);
   });
 }
 
 /** Returns whether a Service gets an internet-facing load balancer that accepts clients from the internet. */
-export function isPublic(object: KubernetesObject): boolean {
-  const spec = part(object, "spec").value;
-  const given = part(object, "metadata", "annotations").value;
-  const annotation = (name: string) => (isObject(given) ? given[`${ANNOTATION}${name}`] : undefined);
+export function isInternetFacingService(object: KubernetesObject): boolean {
+  const spec = getObjectField(object, "spec").value;
+  const annotations = getObjectField(object, "metadata", "annotations").value;
+  const annotation = (name: string) =>
+    isObjectValue(annotations) ? annotations[`${ANNOTATION_PREFIX}${name}`] : undefined;
   // By default, the AWS Load Balancer Controller creates internal load balancers, and the cloud controller manager
   // creates internet-facing ones.
-  const isOfController =
-    ["external", "nlb-ip"].includes(String(annotation("type"))) || at(spec, "loadBalancerClass") !== undefined;
+  const usesLoadBalancerController =
+    ["external", "nlb-ip"].includes(String(annotation("type"))) || getAtPath(spec, "loadBalancerClass") !== undefined;
   const scheme =
-    annotation("scheme") ?? (annotation("internal") === "true" || isOfController ? "internal" : "internet-facing");
-  const clients = listed(part(object, "spec", "loadBalancerSourceRanges")).map(({ value }) => parseBlock(value));
-  const isOpen = clients.length === 0 || clients.some((client) => client !== undefined && isInternet(client));
-  return at(spec, "type") === "LoadBalancer" && scheme === "internet-facing" && isOpen;
+    annotation("scheme") ??
+    (annotation("internal") === "true" || usesLoadBalancerController ? "internal" : "internet-facing");
+  const clients = listElementFields(getObjectField(object, "spec", "loadBalancerSourceRanges")).map(({ value }) =>
+    parseCidrBlock(value),
+  );
+  const isOpen = clients.length === 0 || clients.some((client) => client !== undefined && isWidePublicCidr(client));
+  return getAtPath(spec, "type") === "LoadBalancer" && scheme === "internet-facing" && isOpen;
 }
 
-export const namespaceIsolation = stackRule({
+export const namespacesDenyByDefaultPolicy = defineStackPolicy({
   id: "INF-20",
   name: "namespaces-must-deny-traffic-by-default",
   since: "0.2.0",
@@ -80,27 +100,27 @@ export const namespaceIsolation = stackRule({
   severity: "high",
   references: ["CIS Kubernetes: Ensure that all Namespaces have NetworkPolicies defined"],
   remediation: "Add a NetworkPolicy with an empty podSelector for both directions, and one for each flow needed.",
-  judge: (stack) => {
-    const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
-    return judgeObjects(stack, (object) => {
+  evaluate: (stack) => {
+    const policiesIn = indexByNamespace(listObjectsOfKind(stack, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS));
+    return evaluateObjectsRequiringAddOns(stack, (object) => {
       if (isNamespace(object)) {
         if (object.partial) return [];
-        return isolation(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
+        return checkDefaultDeny(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
       }
-      return isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES) ? [PASS, ...openness(object)] : [];
+      return isKind(object, NETWORK_POLICY_KIND, ...CILIUM_POLICY_KINDS) ? [PASS, ...checkNoAllowAllRule(object)] : [];
     });
   },
 });
 
 /** Checks that the given network policies deny a namespace's ingress and egress by default. */
-function isolation({ name }: KubernetesObject, policies: readonly KubernetesObject[]): readonly Check[] {
+function checkDefaultDeny({ name }: KubernetesObject, policies: readonly KubernetesObject[]): readonly CheckResult[] {
   if (typeof name !== "string")
-    return [inconclusive("its name is not known, so its network policies are not known either")];
-  const refused = policies.map(refusedBy);
-  return DIRECTIONS.map((direction) => {
-    if (refused.some((directions) => directions?.includes(direction))) return PASS;
-    return refused.includes(undefined)
-      ? inconclusive(`it is not known whether a network policy denies ${direction} by default`)
+    return [undecided("its name is not known, so its network policies are not known either")];
+  const deniedDirections = policies.map(listDefaultDenyDirections);
+  return TRAFFIC_DIRECTIONS.map((direction) => {
+    if (deniedDirections.some((directions) => directions?.includes(direction))) return PASS;
+    return deniedDirections.includes(undefined)
+      ? undecided(`it is not known whether a network policy denies ${direction} by default`)
       : fail(`no network policy denies ${direction} by default for all of its pods`);
   });
 }
@@ -109,83 +129,86 @@ function isolation({ name }: KubernetesObject, policies: readonly KubernetesObje
  * Returns the directions in which a network policy sets a default deny for every pod of its namespace, or undefined if
  * that is not known.
  */
-function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
+function listDefaultDenyDirections(policy: KubernetesObject): readonly TrafficDirection[] | undefined {
   if (policy.partial) return [];
-  const specs = specsOf(policy);
-  if (policy.namespace === UNKNOWN || specs.some(({ value }) => hasHidden(value, 1))) return undefined;
-  const deniesByDefault = isKind(policy, NETWORK_POLICY) ? isKubernetesDefaultDeny : isCiliumDefaultDeny;
-  return DIRECTIONS.filter((direction) => specs.some(({ value }) => deniesByDefault(value, direction)));
+  const specs = listPolicySpecs(policy);
+  if (policy.namespace === UNKNOWN || specs.some(({ value }) => containsUnknownOrSecret(value, 1))) return undefined;
+  const deniesByDefault = isKind(policy, NETWORK_POLICY_KIND) ? isKubernetesDefaultDeny : isCiliumDefaultDeny;
+  return TRAFFIC_DIRECTIONS.filter((direction) => specs.some(({ value }) => deniesByDefault(value, direction)));
 }
 
 /** Returns whether a NetworkPolicy's spec selects every pod of its namespace, and applies to the direction. */
-function isKubernetesDefaultDeny(spec: Value | undefined, direction: Direction): boolean {
-  const types = texts(at(spec, "policyTypes"));
+function isKubernetesDefaultDeny(spec: ResourceValue | undefined, direction: TrafficDirection): boolean {
+  const types = listStringItems(getAtPath(spec, "policyTypes"));
   // A NetworkPolicy without `policyTypes` applies to ingress, and also to egress if it has egress rules.
   const appliesToDirection =
     types.length > 0
       ? types.some((type) => type.toLowerCase() === direction)
-      : direction === "ingress" || !isEmpty(at(spec, direction));
-  return appliesToDirection && isEmptySelector(at(spec, "podSelector"));
+      : direction === "ingress" || !isEmpty(getAtPath(spec, direction));
+  return appliesToDirection && isEmptySelector(getAtPath(spec, "podSelector"));
 }
 
 /** Returns whether a Cilium policy's spec has an empty endpoint selector, and enables the direction's default deny. */
-function isCiliumDefaultDeny(spec: Value | undefined, direction: Direction): boolean {
-  const hasRules = !isEmpty(at(spec, direction)) || !isEmpty(at(spec, `${direction}Deny`));
-  const enablesDefaultDeny = truth(at(spec, "enableDefaultDeny", direction)) ?? hasRules;
-  const selector = at(spec, "endpointSelector");
-  return enablesDefaultDeny === true && isObject(selector) && isEmptySelector(selector);
+function isCiliumDefaultDeny(spec: ResourceValue | undefined, direction: TrafficDirection): boolean {
+  const hasRules = !isEmpty(getAtPath(spec, direction)) || !isEmpty(getAtPath(spec, `${direction}Deny`));
+  const enablesDefaultDeny = parseTalosBoolean(getAtPath(spec, "enableDefaultDeny", direction)) ?? hasRules;
+  const selector = getAtPath(spec, "endpointSelector");
+  return enablesDefaultDeny === true && isObjectValue(selector) && isEmptySelector(selector);
 }
 
 /** Returns the specs of a network policy. A Cilium policy can have one in `spec` and several in `specs`. */
-function specsOf(policy: KubernetesObject): readonly Section[] {
-  if (isKind(policy, NETWORK_POLICY)) return [part(policy, "spec")];
-  return [part(policy, "spec"), ...listed(part(policy, "specs"))].filter(({ value }) => value !== undefined);
+function listPolicySpecs(policy: KubernetesObject): readonly NamedField[] {
+  if (isKind(policy, NETWORK_POLICY_KIND)) return [getObjectField(policy, "spec")];
+  return [getObjectField(policy, "spec"), ...listElementFields(getObjectField(policy, "specs"))].filter(
+    ({ value }) => value !== undefined,
+  );
 }
 
 /**
  * Checks that no rule of a network policy allows all traffic. Network policies are additive, so such a rule cancels
  * every default deny.
  */
-function openness(policy: KubernetesObject): readonly Check[] {
-  const isOfKubernetes = isKind(policy, NETWORK_POLICY);
-  return specsOf(policy).flatMap((spec) =>
-    DIRECTIONS.flatMap((direction) =>
-      listed(within(spec, direction)).map((rule) => {
-        const isOpen = isOfKubernetes ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
+function checkNoAllowAllRule(policy: KubernetesObject): readonly CheckResult[] {
+  const isKubernetesPolicy = isKind(policy, NETWORK_POLICY_KIND);
+  return listPolicySpecs(policy).flatMap((spec) =>
+    TRAFFIC_DIRECTIONS.flatMap((direction) =>
+      listElementFields(getNestedField(spec, direction)).map((rule) => {
+        const isOpen = isKubernetesPolicy ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
         // Only unknown values in the top four levels of a rule, which select its peers, make it undecided. A label's
         // value lies deeper, and doesn't matter.
-        return hasHidden(rule.value, 4) ? inconclusive(`${rule.field} is not known`) : PASS;
+        return containsUnknownOrSecret(rule.value, 4) ? undecided(`${rule.field} is not known`) : PASS;
       }),
     ),
   );
 }
 
-function isOpenRule(rule: Value | undefined, direction: Direction): boolean {
-  const peers = at(rule, direction === "ingress" ? "from" : "to");
-  const ports = at(rule, "ports");
-  if (isHidden(rule) || !isEmpty(ports)) return false;
-  return isEmpty(peers) || listItems(peers).some(isEverybody);
+function isOpenRule(rule: ResourceValue | undefined, direction: TrafficDirection): boolean {
+  const peers = getAtPath(rule, direction === "ingress" ? "from" : "to");
+  const ports = getAtPath(rule, "ports");
+  if (isUnknownOrSecret(rule) || !isEmpty(ports)) return false;
+  return isEmpty(peers) || toArrayOrEmpty(peers).some(isEverybody);
 }
 
-function isEverybody(peer: Value): boolean {
-  const block = at(peer, "ipBlock");
-  const namespaces = at(peer, "namespaceSelector");
-  if (isEveryAddress(at(block, "cidr"), listItems(at(block, "except")))) return true;
-  return isObject(namespaces) && isEmptySelector(namespaces) && isEmptySelector(at(peer, "podSelector"));
+function isEverybody(peer: ResourceValue): boolean {
+  const block = getAtPath(peer, "ipBlock");
+  const namespaces = getAtPath(peer, "namespaceSelector");
+  if (isEveryAddress(getAtPath(block, "cidr"), toArrayOrEmpty(getAtPath(block, "except")))) return true;
+  return isObjectValue(namespaces) && isEmptySelector(namespaces) && isEmptySelector(getAtPath(peer, "podSelector"));
 }
 
 /**
  * Returns whether a rule of a Cilium policy allows all peers on all ports. In Cilium, a rule without a peer allows
  * nothing. An empty endpoint selector means the policy's own namespace, or the whole cluster in a cluster-wide policy.
  */
-function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObject): boolean {
-  const peers = (name: string) => ["from", "to"].flatMap((way) => listItems(at(rule, `${way}${name}`)));
-  if (isHidden(rule) || !isEmpty(at(rule, "toPorts"))) return false;
+function isOpenCiliumRule(rule: ResourceValue | undefined, { namespace }: KubernetesObject): boolean {
+  const peers = (name: string) =>
+    ["from", "to"].flatMap((prefix) => toArrayOrEmpty(getAtPath(rule, `${prefix}${name}`)));
+  if (isUnknownOrSecret(rule) || !isEmpty(getAtPath(rule, "toPorts"))) return false;
   return (
     peers("Entities").some((entity) => entity === "all" || entity === "cluster") ||
     peers("CIDR").some((cidr) => isEveryAddress(cidr, [])) ||
-    peers("CIDRSet").some((set) => isEveryAddress(at(set, "cidr"), listItems(at(set, "except")))) ||
+    peers("CIDRSet").some((set) => isEveryAddress(getAtPath(set, "cidr"), toArrayOrEmpty(getAtPath(set, "except")))) ||
     (namespace === undefined && peers("Endpoints").some(isEmptySelector))
   );
 }
@@ -194,19 +217,19 @@ function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObje
  * Returns whether a CIDR block stands for every address, which includes a /1, half of all addresses. A block that
  * excepts a network of /16 or larger stands for the internet instead, which a rule may name.
  */
-function isEveryAddress(cidr: Value | undefined, except: readonly Value[]): boolean {
-  const block = parseBlock(cidr);
-  const isNetwork = (value: Value) => (parseBlock(String(value))?.prefix ?? 0) <= 16;
+function isEveryAddress(cidr: ResourceValue | undefined, except: readonly ResourceValue[]): boolean {
+  const block = parseCidrBlock(cidr);
+  const isNetwork = (value: ResourceValue) => (parseCidrBlock(String(value))?.prefix ?? 0) <= 16;
   return block !== undefined && block.prefix <= 1 && !except.some(isNetwork);
 }
 
-function isEmpty(value: Value | undefined): boolean {
-  return !isHidden(value) && listItems(value).length === 0;
+function isEmpty(value: ResourceValue | undefined): boolean {
+  return !isUnknownOrSecret(value) && toArrayOrEmpty(value).length === 0;
 }
 
-function isEmptySelector(selector: Value | undefined): boolean {
+function isEmptySelector(selector: ResourceValue | undefined): boolean {
   return (
-    ["matchLabels", "matchExpressions"].every((name) => Object.keys(at(selector, name) ?? {}).length === 0) &&
-    !isHidden(selector)
+    ["matchLabels", "matchExpressions"].every((name) => Object.keys(getAtPath(selector, name) ?? {}).length === 0) &&
+    !isUnknownOrSecret(selector)
   );
 }

@@ -2,24 +2,24 @@
  * Reads Kubernetes and Cilium network policies as flows, and decides whether a network policy denies or may allow a
  * flow.
  */
-import { type Block, blockContains, parseBlock } from "../network/block";
-import { at, hasHidden, isObject, listOf, type Value } from "../stack/value";
+import { blockContains, type CidrBlock, parseCidrBlock } from "../network/cidr-block";
+import { containsUnknownOrSecret, getAtPath, isObjectValue, type ResourceValue, toValueList } from "../stack/value";
 import { isKind, type KubernetesObject } from "./kubernetes-objects";
 
-export type Direction = "ingress" | "egress";
+export type TrafficDirection = "ingress" | "egress";
 
 /** The set of all pods in a namespace that have the given labels. The pods may have other labels too. */
-export interface Pods {
+export interface PodSelection {
   readonly namespace: string;
-  readonly labels: Readonly<Record<string, Value>>;
+  readonly labels: Readonly<Record<string, ResourceValue>>;
 }
 
 /** One port that a network policy opens between the pods that it selects and one peer. */
-export interface Flow {
-  readonly direction: Direction;
-  readonly own: Pods;
+export interface NetworkPolicyFlow {
+  readonly direction: TrafficDirection;
+  readonly own: PodSelection;
   /** The other end of the flow: pods, a CIDR block, "world" for hosts named by DNS, or the API server. */
-  readonly peer: Pods | Block | "world" | "kube-apiserver";
+  readonly peer: PodSelection | CidrBlock | "world" | "kube-apiserver";
   /** The name of the peer's entry in the stack file's `network.destinations`, if the peer is such a destination. */
   readonly destination?: string;
   readonly port: number;
@@ -27,59 +27,63 @@ export interface Flow {
 }
 
 /** A flow whose peer may also be a node: "host" is the pod's own node, and "remote-node" is any other. */
-type AnyFlow = Omit<Flow, "peer"> & { readonly peer: Flow["peer"] | "host" | "remote-node" };
+type FlowWithNodePeer = Omit<NetworkPolicyFlow, "peer"> & {
+  readonly peer: NetworkPolicyFlow["peer"] | "host" | "remote-node";
+};
 
-export const NETWORK_POLICY = "networking.k8s.io/NetworkPolicy";
-export const CILIUM_POLICIES = ["cilium.io/CiliumNetworkPolicy", "cilium.io/CiliumClusterwideNetworkPolicy"];
-export const DIRECTIONS = ["ingress", "egress"] as const;
-const PEERS = { ingress: "from", egress: "to" } as const;
+export const NETWORK_POLICY_KIND = "networking.k8s.io/NetworkPolicy";
+export const CILIUM_POLICY_KINDS = ["cilium.io/CiliumNetworkPolicy", "cilium.io/CiliumClusterwideNetworkPolicy"];
+export const TRAFFIC_DIRECTIONS = ["ingress", "egress"] as const;
+const PEER_FIELDS = { ingress: "from", egress: "to" } as const;
 const NAMESPACE_NAME = "kubernetes.io/metadata.name";
 const NAMESPACE_KEY =
   /^io\.(?:kubernetes\.pod\.namespace|cilium\.k8s\.namespace\.labels\.kubernetes\.io\/metadata\.name)$/;
 
-export function isPods(peer: AnyFlow["peer"]): peer is Pods {
+export function isPodSelection(peer: FlowWithNodePeer["peer"]): peer is PodSelection {
   return typeof peer === "object" && "namespace" in peer;
 }
 
-function listSpecs({ body }: KubernetesObject): readonly Value[] {
-  return [...listOf(body["spec"]), ...listOf(body["specs"])];
+function listSpecs({ body }: KubernetesObject): readonly ResourceValue[] {
+  return [...toValueList(body["spec"]), ...toValueList(body["specs"])];
 }
 
-function readLabels(selector: Value | undefined): Pods["labels"] {
-  const labels = at(selector, "matchLabels");
-  return isObject(labels) ? labels : {};
+function readLabels(selector: ResourceValue | undefined): PodSelection["labels"] {
+  const labels = getAtPath(selector, "matchLabels");
+  return isObjectValue(labels) ? labels : {};
 }
 
-function listCiliumPorts(rule: Value): readonly Value[] {
-  return listOf(at(rule, "toPorts")).flatMap((entry) => listOf(at(entry, "ports")));
+function listCiliumPorts(rule: ResourceValue): readonly ResourceValue[] {
+  return toValueList(getAtPath(rule, "toPorts")).flatMap((entry) => toValueList(getAtPath(entry, "ports")));
 }
 
 /**
  * Returns the flows that a network policy allows. It reads only the forms that Palisade writes for a namespace's
  * `allow`.
  */
-export function listFlows(policy: KubernetesObject): readonly Flow[] {
+export function listAllowedFlows(policy: KubernetesObject): readonly NetworkPolicyFlow[] {
   const namespace = String(policy.namespace);
   const { spec } = policy.body;
-  const own = { namespace, labels: readLabels(at(spec, "podSelector") ?? at(spec, "endpointSelector")) };
-  const destination = at(policy.body, "metadata", "annotations", "palisade/destination");
+  const own = { namespace, labels: readLabels(getAtPath(spec, "podSelector") ?? getAtPath(spec, "endpointSelector")) };
+  const destination = getAtPath(policy.body, "metadata", "annotations", "palisade/destination");
   const named = typeof destination === "string" ? { destination } : {};
-  const readPeer = (peer: Value): Flow["peer"] =>
-    parseBlock(at(peer, "ipBlock", "cidr")) ?? {
-      namespace: String(readLabels(at(peer, "namespaceSelector"))[NAMESPACE_NAME] ?? namespace),
-      labels: readLabels(at(peer, "podSelector")),
+  const readPeer = (peer: ResourceValue): NetworkPolicyFlow["peer"] =>
+    parseCidrBlock(getAtPath(peer, "ipBlock", "cidr")) ?? {
+      namespace: String(readLabels(getAtPath(peer, "namespaceSelector"))[NAMESPACE_NAME] ?? namespace),
+      labels: readLabels(getAtPath(peer, "podSelector")),
     };
-  return DIRECTIONS.flatMap((direction) =>
-    listOf(at(spec, direction)).flatMap((rule) => {
-      const peers: readonly Flow["peer"][] = [
-        ...listOf(at(rule, PEERS[direction])).map(readPeer),
-        ...(at(rule, "toFQDNs") === undefined ? [] : ["world" as const]),
-        ...(at(rule, `${PEERS[direction]}Entities`, 0) === "kube-apiserver" ? ["kube-apiserver" as const] : []),
+  return TRAFFIC_DIRECTIONS.flatMap((direction) =>
+    toValueList(getAtPath(spec, direction)).flatMap((rule) => {
+      const peers: readonly NetworkPolicyFlow["peer"][] = [
+        ...toValueList(getAtPath(rule, PEER_FIELDS[direction])).map(readPeer),
+        ...(getAtPath(rule, "toFQDNs") === undefined ? [] : ["world" as const]),
+        ...(getAtPath(rule, `${PEER_FIELDS[direction]}Entities`, 0) === "kube-apiserver"
+          ? ["kube-apiserver" as const]
+          : []),
       ];
-      return [...listOf(at(rule, "ports")), ...listCiliumPorts(rule)].flatMap((entry) => {
-        const port = Number(at(entry, "port"));
-        const protocol = String(at(entry, "protocol"));
-        return peers.map((peer): Flow => ({ direction, own, peer, port, protocol, ...named }));
+      return [...toValueList(getAtPath(rule, "ports")), ...listCiliumPorts(rule)].flatMap((entry) => {
+        const port = Number(getAtPath(entry, "port"));
+        const protocol = String(getAtPath(entry, "protocol"));
+        return peers.map((peer): NetworkPolicyFlow => ({ direction, own, peer, port, protocol, ...named }));
       });
     }),
   );
@@ -88,31 +92,40 @@ export function listFlows(policy: KubernetesObject): readonly Flow[] {
 /**
  * Returns whether a label selector matches, or undefined if that depends on labels that the pods may or may not have.
  */
-function matchSelector(selector: Value | undefined, read: (key: string) => Value | undefined): boolean | undefined {
-  const answers = [
-    ...Object.entries(readLabels(selector)).map(([key, value]): Value => ({ key, operator: "In", values: [value] })),
-    ...listOf(at(selector, "matchExpressions")),
+function matchSelector(
+  selector: ResourceValue | undefined,
+  read: (key: string) => ResourceValue | undefined,
+): boolean | undefined {
+  const matches = [
+    ...Object.entries(readLabels(selector)).map(
+      ([key, value]): ResourceValue => ({ key, operator: "In", values: [value] }),
+    ),
+    ...toValueList(getAtPath(selector, "matchExpressions")),
   ].map((condition) => {
-    const value = read(String(at(condition, "key")));
-    if (value === undefined || hasHidden(condition, 2)) return undefined;
-    const operator = at(condition, "operator");
+    const value = read(String(getAtPath(condition, "key")));
+    if (value === undefined || containsUnknownOrSecret(condition, 2)) return undefined;
+    const operator = getAtPath(condition, "operator");
     if (operator === "Exists" || operator === "DoesNotExist") return operator === "Exists";
-    return listOf(at(condition, "values")).includes(value) === (operator === "In");
+    return toValueList(getAtPath(condition, "values")).includes(value) === (operator === "In");
   });
-  if (answers.includes(false)) return false;
-  return answers.includes(undefined) ? undefined : true;
+  if (matches.includes(false)) return false;
+  return matches.includes(undefined) ? undefined : true;
 }
 
 /**
  * Returns whether a Cilium endpoint selector matches the pods, or undefined if that is not known. In a namespaced
  * Cilium policy, a selector that names no namespace applies to the policy's own.
  */
-function matchEndpoints(selector: Value | undefined, pods: Pods, policy: KubernetesObject): boolean | undefined {
-  if (!isObject(selector)) return selector === undefined ? false : undefined;
+function matchEndpoints(
+  selector: ResourceValue | undefined,
+  pods: PodSelection,
+  policy: KubernetesObject,
+): boolean | undefined {
+  if (!isObjectValue(selector)) return selector === undefined ? false : undefined;
   const isLocal = policy.namespace !== undefined && !/\.namespace\b/.test(JSON.stringify(selector));
   if (isLocal && policy.namespace !== pods.namespace) return false;
-  return matchSelector(selector, (given) => {
-    const key = given.replace(/^(?:k8s|any):/, "");
+  return matchSelector(selector, (prefixedKey) => {
+    const key = prefixedKey.replace(/^(?:k8s|any):/, "");
     return NAMESPACE_KEY.test(key) ? pods.namespace : pods.labels[key];
   });
 }
@@ -121,52 +134,58 @@ function matchEndpoints(selector: Value | undefined, pods: Pods, policy: Kuberne
  * Returns whether a rule's port entries include the flow's port. An empty list means every port. The result is
  * undefined if it depends on an unknown entry, or on a named port, whose number is defined only in the pod.
  */
-function matchPort(entries: readonly Value[], { port, protocol }: AnyFlow, byDefault: string): boolean | undefined {
-  const answers = entries.map((entry) => {
-    if (hasHidden(entry, 1)) return undefined;
-    if (![protocol, "ANY"].includes(String(at(entry, "protocol") ?? byDefault))) return false;
-    const first = Number(at(entry, "port") ?? 0);
+function matchPort(
+  entries: readonly ResourceValue[],
+  { port, protocol }: FlowWithNodePeer,
+  defaultProtocol: string,
+): boolean | undefined {
+  const matches = entries.map((entry) => {
+    if (containsUnknownOrSecret(entry, 1)) return undefined;
+    if (![protocol, "ANY"].includes(String(getAtPath(entry, "protocol") ?? defaultProtocol))) return false;
+    const first = Number(getAtPath(entry, "port") ?? 0);
     if (Number.isNaN(first)) return undefined;
-    return first === 0 || (first <= port && port <= Number(at(entry, "endPort") ?? first));
+    return first === 0 || (first <= port && port <= Number(getAtPath(entry, "endPort") ?? first));
   });
-  if (entries.length === 0 || answers.includes(true)) return true;
-  return answers.includes(undefined) ? undefined : false;
+  if (entries.length === 0 || matches.includes(true)) return true;
+  return matches.includes(undefined) ? undefined : false;
 }
 
 /** Returns whether a rule of a Cilium policy matches the flow's peer and port, or undefined if that is not known. */
-function matchCiliumRule(rule: Value, flow: AnyFlow, policy: KubernetesObject): boolean | undefined {
+function matchCiliumRule(rule: ResourceValue, flow: FlowWithNodePeer, policy: KubernetesObject): boolean | undefined {
   const { peer } = flow;
-  const list = (kind: string): readonly Value[] => listOf(at(rule, `${PEERS[flow.direction]}${kind}`));
-  const isInside = isPods(peer) || (typeof peer === "string" && peer !== "world");
-  const entities: readonly Value[] = [
+  const list = (kind: string): readonly ResourceValue[] =>
+    toValueList(getAtPath(rule, `${PEER_FIELDS[flow.direction]}${kind}`));
+  const isInside = isPodSelection(peer) || (typeof peer === "string" && peer !== "world");
+  const entities: readonly ResourceValue[] = [
     "all",
     isInside ? "cluster" : "world",
     ...(typeof peer === "string" ? [peer] : []),
   ];
-  const wholeSets = list("CIDRSet").filter((set) => at(set, "except") === undefined);
-  const blocks = [...list("CIDR"), ...wholeSets.map((set) => at(set, "cidr"))].flatMap(
-    (text) => parseBlock(text) ?? [],
+  const setsWithoutExceptions = list("CIDRSet").filter((set) => getAtPath(set, "except") === undefined);
+  const blocks = [...list("CIDR"), ...setsWithoutExceptions.map((set) => getAtPath(set, "cidr"))].flatMap(
+    (text) => parseCidrBlock(text) ?? [],
   );
-  const answers = [
+  const matches = [
     // A Cilium rule that has only `toPorts` applies to every peer.
-    isObject(rule) && Object.keys(rule).join() === "toPorts",
+    isObjectValue(rule) && Object.keys(rule).join() === "toPorts",
     list("Entities").some((entity) => entities.includes(entity)),
-    typeof peer === "object" && !isPods(peer) && blocks.some((block) => blockContains(block, peer)),
-    ...(isPods(peer) ? list("Endpoints").map((selector) => matchEndpoints(selector, peer, policy)) : []),
+    typeof peer === "object" && !isPodSelection(peer) && blocks.some((block) => blockContains(block, peer)),
+    ...(isPodSelection(peer) ? list("Endpoints").map((selector) => matchEndpoints(selector, peer, policy)) : []),
   ];
   const onPort = matchPort(listCiliumPorts(rule), flow, "ANY");
-  if (onPort === false || answers.every((answer) => answer === false)) return false;
-  return onPort === true && answers.includes(true) ? true : undefined;
+  if (onPort === false || matches.every((answer) => answer === false)) return false;
+  return onPort === true && matches.includes(true) ? true : undefined;
 }
 
 /**
  * Returns whether a deny rule of a Cilium policy is certain to stop the flow. `policy` must be in the namespace of the
  * flow's own pods, or cluster-wide.
  */
-export function denies(policy: KubernetesObject, flow: AnyFlow): boolean {
+export function deniesFlow(policy: KubernetesObject, flow: FlowWithNodePeer): boolean {
   return listSpecs(policy).some((spec) =>
-    listOf(at(spec, `${flow.direction}Deny`)).some(
-      (rule) => matchCiliumRule(rule, flow, policy) && matchEndpoints(at(spec, "endpointSelector"), flow.own, policy),
+    toValueList(getAtPath(spec, `${flow.direction}Deny`)).some(
+      (rule) =>
+        matchCiliumRule(rule, flow, policy) && matchEndpoints(getAtPath(spec, "endpointSelector"), flow.own, policy),
     ),
   );
 }
@@ -175,27 +194,30 @@ export function denies(policy: KubernetesObject, flow: AnyFlow): boolean {
  * Returns whether a network policy may allow a flow between pods. It is false only if the policy certainly allows none
  * of it.
  */
-export function mayAllow(policy: KubernetesObject, flow: Omit<Flow, "peer"> & { readonly peer: Pods }): boolean {
+export function mayAllowFlow(
+  policy: KubernetesObject,
+  flow: Omit<NetworkPolicyFlow, "peer"> & { readonly peer: PodSelection },
+): boolean {
   const { direction, own, peer } = flow;
-  const maySelect = (selector: Value | undefined, { labels }: Pods): boolean =>
+  const maySelect = (selector: ResourceValue | undefined, { labels }: PodSelection): boolean =>
     matchSelector(selector, (key) => labels[key]) !== false;
-  const mayBePeer = (entry: Value): boolean => {
-    const namespaces = at(entry, "namespaceSelector");
-    if (namespaces === undefined || !maySelect(at(entry, "podSelector"), peer)) return false;
+  const mayBePeer = (entry: ResourceValue): boolean => {
+    const namespaces = getAtPath(entry, "namespaceSelector");
+    if (namespaces === undefined || !maySelect(getAtPath(entry, "podSelector"), peer)) return false;
     return maySelect(namespaces, { ...peer, labels: { [NAMESPACE_NAME]: peer.namespace } });
   };
   return listSpecs(policy).some((spec) =>
-    listOf(at(spec, direction)).some((rule) => {
-      if (hasHidden(rule, 2)) return true;
-      if (!isKind(policy, NETWORK_POLICY)) {
-        const selects = matchEndpoints(at(spec, "endpointSelector"), own, policy);
+    toValueList(getAtPath(spec, direction)).some((rule) => {
+      if (containsUnknownOrSecret(rule, 2)) return true;
+      if (!isKind(policy, NETWORK_POLICY_KIND)) {
+        const selects = matchEndpoints(getAtPath(spec, "endpointSelector"), own, policy);
         return selects !== false && matchCiliumRule(rule, flow, policy) !== false;
       }
-      const peers = listOf(at(rule, PEERS[direction]));
+      const peers = toValueList(getAtPath(rule, PEER_FIELDS[direction]));
       return (
-        maySelect(at(spec, "podSelector"), own) &&
+        maySelect(getAtPath(spec, "podSelector"), own) &&
         (peers.length === 0 || peers.some(mayBePeer)) &&
-        matchPort(listOf(at(rule, "ports")), flow, "TCP") !== false
+        matchPort(toValueList(getAtPath(rule, "ports")), flow, "TCP") !== false
       );
     }),
   );

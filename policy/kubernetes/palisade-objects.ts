@@ -2,22 +2,29 @@
  * Checks that no other resource patches or redeclares an object of Palisade or of an add-on's chart. The other policies
  * evaluate Palisade's objects, and trust the charts, only as Palisade declares them.
  */
-import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
-import { spellDocs } from "../spelling";
-import { push, type StackView } from "../stack/stack";
-import { at, isObject, UNKNOWN, type Value } from "../stack/value";
-import { isInChart } from "./chart-objects";
-import { judgeFound } from "./kubernetes-judgement";
-import { groupOf, HELM_RELEASE, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
-import { findReviewedChart, isFromAddOns } from "./reviewed-charts";
+import { type CheckResult, defineStackPolicy, fail, PASS, undecided } from "../definition";
+import { formatDocsPath } from "../spelling";
+import { appendToMapList, type StackView } from "../stack/stack";
+import { getAtPath, isObjectValue, type ResourceValue, UNKNOWN } from "../stack/value";
+import { isInstalledByChart } from "./chart-objects";
+import {
+  collectKubernetesObjects,
+  getApiGroup,
+  HELM_RELEASE_TYPE,
+  isKind,
+  type KubernetesObject,
+} from "./kubernetes-objects";
+import { evaluateObjects } from "./object-evaluation";
+import { findReviewedChart, isFromAddOnsComponent } from "./reviewed-charts";
 
 /**
  * Matches the keys of labels and annotations that act as settings of Pod Security, RBAC aggregation, Helm or an add-on.
  */
-const SETTINGS = /^(?:[^/]+\.)?(?:kubernetes\.io|k8s\.io|palisade|helm\.sh|cilium\.io|cert-manager\.io|fluxcd\.io)\//;
+const SETTING_KEYS =
+  /^(?:[^/]+\.)?(?:kubernetes\.io|k8s\.io|palisade|helm\.sh|cilium\.io|cert-manager\.io|fluxcd\.io)\//;
 
 /** An object of Palisade or of an add-on's chart that other resources must not change. */
-interface Target {
+interface ProtectedObject {
   readonly owner: string;
   /**
    * Palisade's declaration of the object, or its patches of the object. The list is empty for an object of a Helm
@@ -26,17 +33,17 @@ interface Target {
   readonly declared: readonly KubernetesObject[];
 }
 
-export const palisadeObjects = stackRule({
+export const palisadeObjectsUnchangedPolicy = defineStackPolicy({
   id: "K8S-10",
   name: "palisade-objects-must-not-be-changed",
   since: "0.3.0",
   statement: "No other resource patches or redeclares an object of Palisade or of an add-on's chart",
   severity: "high",
-  remediation: `Use the stack file (palisade:addOns for Helm values, palisade:kubernetes for the size of CoreDNS) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (${spellDocs("docs/guides/add-ons.md#patches")}).`,
-  judge: (stack) => {
+  remediation: `Use the stack file (palisade:addOns for Helm values, palisade:kubernetes for the size of CoreDNS) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (${formatDocsPath("docs/guides/add-ons.md#patches")}).`,
+  evaluate: (stack) => {
     const findTarget = indexTargets(stack);
-    return judgeFound(stack, (object) => {
-      if (isFromAddOns(object.resource)) return [PASS];
+    return evaluateObjects(stack, (object) => {
+      if (isFromAddOnsComponent(object.resource)) return [PASS];
       if (object.partial && hasUnknownName(object)) return checkUnknownPatch(object, findTarget);
       if (object.name === UNKNOWN || object.namespace === UNKNOWN) return [];
       const changed = isKind(object, "cilium.io/CiliumNodeConfig") ? toCiliumConfig(object) : object;
@@ -53,16 +60,16 @@ export const palisadeObjects = stackRule({
   },
 });
 
-type FindTarget = (object: KubernetesObject) => Target | undefined;
+type FindTarget = (object: KubernetesObject) => ProtectedObject | undefined;
 
 /**
  * Returns whether Palisade declared an object. A team's resource may also have an ApplicationNamespace as its parent,
  * but it doesn't have Palisade's label.
  */
 function isPalisadeObject({ resource, body, partial }: KubernetesObject): boolean {
-  const manager = at(body, "metadata", "labels", "app.kubernetes.io/managed-by");
+  const manager = getAtPath(body, "metadata", "labels", "app.kubernetes.io/managed-by");
   const isInNamespace = resource.urn.includes("palisade:kubernetes:ApplicationNamespace$");
-  return isFromAddOns(resource) || (isInNamespace && manager === "palisade" && !partial);
+  return isFromAddOnsComponent(resource) || (isInNamespace && manager === "palisade" && !partial);
 }
 
 /**
@@ -70,41 +77,42 @@ function isPalisadeObject({ resource, body, partial }: KubernetesObject): boolea
  * unknown name or namespace matches any.
  */
 function indexTargets(stack: StackView): FindTarget {
-  const releases = stack.ofType(HELM_RELEASE).flatMap((release) => {
+  const releases = stack.ofType(HELM_RELEASE_TYPE).flatMap((release) => {
     const chart = findReviewedChart(release);
     return chart === undefined ? [] : { chart, release };
   });
   const index = new Map<string, KubernetesObject[]>();
   const formatKey = (object: KubernetesObject): string =>
-    [groupOf(object), object.kind, object.namespace, object.name].map(String).join(" ");
-  for (const own of kubernetesObjects(stack).objects.filter(isPalisadeObject)) {
+    [getApiGroup(object), object.kind, object.namespace, object.name].map(String).join(" ");
+  for (const own of collectKubernetesObjects(stack).objects.filter(isPalisadeObject)) {
     for (const namespace of [own.namespace, UNKNOWN] as const) {
-      for (const name of [own.name, UNKNOWN] as const) push(index, formatKey({ ...own, namespace, name }), own);
+      for (const name of [own.name, UNKNOWN] as const)
+        appendToMapList(index, formatKey({ ...own, namespace, name }), own);
     }
   }
   return (object) => {
     const declared = index.get(formatKey(object))?.filter((own) => own !== object) ?? [];
     if (declared.length > 0) return { owner: "Palisade", declared };
-    const found = releases.find(({ chart, release }) => isInChart(chart, release, object));
+    const found = releases.find(({ chart, release }) => isInstalledByChart(chart, release, object));
     return found && { owner: `the add-on ${String(found.release.props["name"])}`, declared: [] };
   };
 }
 
 function hasUnknownName({ body, namespace }: KubernetesObject): boolean {
-  return typeof at(body, "metadata", "name") !== "string" || namespace === UNKNOWN;
+  return typeof getAtPath(body, "metadata", "name") !== "string" || namespace === UNKNOWN;
 }
 
 /**
  * Returns an undecided result if a patch with an unknown name or namespace may change a protected object. A patch that
  * takes its name from another resource of its kind is assumed to be for that resource.
  */
-function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): readonly Check[] {
+function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): readonly CheckResult[] {
   const { body, resource } = patch;
   const type = resource.type.replace(/Patch$/, "");
   if (resource.propertyDependencies["metadata"]?.some((urn) => urn.includes(`${type}::`))) return [];
-  const name = at(body, "metadata", "name");
+  const name = getAtPath(body, "metadata", "name");
   const target = findTarget({ ...patch, name: typeof name === "string" ? name : UNKNOWN });
-  return target === undefined ? [] : [inconclusive(`it is not known which ${patch.kind} it changes`)];
+  return target === undefined ? [] : [undecided(`it is not known which ${patch.kind} it changes`)];
 }
 
 /**
@@ -119,16 +127,16 @@ function toCiliumConfig(object: KubernetesObject): KubernetesObject {
  * Returns whether a patch only adds the team's own labels or annotations, which change nothing that Palisade or the
  * chart has set.
  */
-function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Target): boolean {
+function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: ProtectedObject): boolean {
   const { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } = body;
-  if (!partial || !isObject(metadata) || Object.values(fields).some((value) => value !== null)) return false;
+  if (!partial || !isObjectValue(metadata) || Object.values(fields).some((value) => value !== null)) return false;
   const { name: _name, namespace: _namespace, ...maps } = metadata;
   return Object.entries(maps).every(
     ([map, entries]) =>
       (map === "labels" || map === "annotations") &&
-      isObject(entries) &&
+      isObjectValue(entries) &&
       Object.keys(entries).every(
-        (key) => !SETTINGS.test(key) && at(declared[0]?.body, "metadata", map, key) === undefined,
+        (key) => !SETTING_KEYS.test(key) && getAtPath(declared[0]?.body, "metadata", map, key) === undefined,
       ),
   );
 }
@@ -137,10 +145,10 @@ function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Tar
  * Returns whether a patch sets only other fields than Palisade's patches of the same object. In an object that Palisade
  * only patches, it owns just the fields that it sets.
  */
-function setsOtherFields(object: KubernetesObject, { declared }: Target): boolean {
+function setsOtherFields(object: KubernetesObject, { declared }: ProtectedObject): boolean {
   if (!object.partial || declared.length === 0) return false;
   return declared.every(({ partial, body: { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } }) => {
-    const { name: _name, namespace: _namespace, ...maps } = isObject(metadata) ? metadata : {};
+    const { name: _name, namespace: _namespace, ...maps } = isObjectValue(metadata) ? metadata : {};
     return partial && !overlaps({ ...fields, metadata: maps }, object.body);
   });
 }
@@ -149,11 +157,11 @@ function setsOtherFields(object: KubernetesObject, { declared }: Target): boolea
  * Returns whether two patches set a common field. A list counts as one field, and an unknown value may contain any
  * field. The annotation pulumi.com/patchForce is ignored, because each patch may have its own.
  */
-function overlaps(own: Value | undefined, other: Value | undefined): boolean {
+function overlaps(own: ResourceValue | undefined, other: ResourceValue | undefined): boolean {
   if (own === undefined || own === null || other === undefined || other === null) return false;
   return (
-    !isObject(own) ||
-    !isObject(other) ||
+    !isObjectValue(own) ||
+    !isObjectValue(other) ||
     Object.keys(own).some((key) => key !== "pulumi.com/patchForce" && overlaps(own[key], other[key]))
   );
 }

@@ -3,28 +3,29 @@
  * policy). Rarely used settings are left to the cluster's admission plugin: AppArmor, sysctls, procMount and the hosts
  * of probes.
  */
+
+import { type CheckResult, defineStackPolicy, fail, PASS, requireThat, undecided } from "../definition";
 import {
-  mustBe,
-  mustBeFalse,
-  mustBeOff,
-  mustBeOn,
-  type Section,
-  truth,
-  within,
+  checkFieldIs,
+  checkFieldIsFalse,
+  checkFieldIsFalseOrUnset,
+  checkFieldIsTrue,
+  getNestedField,
+  type NamedField,
+  parseTalosBoolean,
 } from "../machine-config/machine-config";
-import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
-import { at, elements, isHidden, isObject, type Value } from "../stack/value";
-import { judgePods } from "./kubernetes-judgement";
+import { getAtPath, isObjectValue, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
 import {
+  collectKubernetesObjects,
   isNamespace,
   type KubernetesObject,
-  kubernetesObjects,
-  listed,
-  type Pod,
-  wholeNumber,
+  listElementFields,
+  parseIntegerValue,
+  type WorkloadPodSpec,
 } from "./kubernetes-objects";
+import { evaluatePodSpecs } from "./object-evaluation";
 
-export const restrictedWorkloads = stackRule({
+export const workloadsRestrictedPolicy = defineStackPolicy({
   id: "K8S-10",
   name: "workloads-must-meet-the-restricted-standard",
   since: "0.2.0",
@@ -46,19 +47,19 @@ export const restrictedWorkloads = stackRule({
   ],
   remediation:
     "Give the pod runAsNonRoot and the seccomp profile RuntimeDefault, and each container allowPrivilegeEscalation false and capabilities.drop ALL. If the workload needs the host, as a node exporter does, suppress the finding for it in policy/suppressions.yaml and give its namespace the label enforce: privileged.",
-  judge: (stack) => {
+  evaluate: (stack) => {
     const privileged = new Set(
-      kubernetesObjects(stack).objects.flatMap((one) => (isPrivileged(one) ? [one.name] : [])),
+      collectKubernetesObjects(stack).objects.flatMap((object) => (isPrivilegedNamespace(object) ? [object.name] : [])),
     );
-    return judgePods(stack, (pod) => {
-      const checks = restricted(pod);
-      return privileged.has(pod.object.namespace ?? "") ? summarize(pod, checks) : checks;
+    return evaluatePodSpecs(stack, (pod) => {
+      const checks = checkRestrictedPodSecurity(pod);
+      return privileged.has(pod.object.namespace ?? "") ? summarizeFindings(pod, checks) : checks;
     });
   },
 });
 
-export function isPrivileged(object: KubernetesObject): boolean {
-  const level = at(object.body, "metadata", "labels", "pod-security.kubernetes.io/enforce");
+export function isPrivilegedNamespace(object: KubernetesObject): boolean {
+  const level = getAtPath(object.body, "metadata", "labels", "pod-security.kubernetes.io/enforce");
   return isNamespace(object) && level === "privileged" && typeof object.name === "string";
 }
 
@@ -66,11 +67,11 @@ export function isPrivileged(object: KubernetesObject): boolean {
  * Merges the findings of a pod in a privileged namespace into one. The namespace's label shows that the privileges are
  * intended, so there is one decision to review instead of one for each field.
  */
-function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] {
-  const open = checks.filter(({ outcome }) => outcome !== "pass");
-  if (!open.some(({ outcome }) => outcome === "fail")) return checks;
+function summarizeFindings({ object }: WorkloadPodSpec, checks: readonly CheckResult[]): readonly CheckResult[] {
+  const findings = checks.filter(({ outcome }) => outcome !== "pass");
+  if (!findings.some(({ outcome }) => outcome === "fail")) return checks;
   // Each finding's message begins with the path of its field, of which the last key is kept.
-  const fieldNames = open.map(({ message }) => message.split(" ")[0]?.split(".").at(-1));
+  const fieldNames = findings.map(({ message }) => message.split(" ")[0]?.split(".").at(-1));
   const fields = [...new Set(fieldNames)].join(", ");
   return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
 }
@@ -79,7 +80,7 @@ function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] 
  * The host access that each of Palisade's own workloads in kube-system may have, by the workload's name. Their other
  * settings are checked as usual.
  */
-const NEEDS: ReadonlyMap<unknown, readonly string[]> = new Map([
+const ALLOWED_HOST_ACCESS: ReadonlyMap<unknown, readonly string[]> = new Map([
   // kubelet-csr-approver uses the host's network, because it approves kubelet certificates before there is a pod
   // network.
   ["kubelet-csr-approver", ["hostNetwork"]],
@@ -89,11 +90,14 @@ const NEEDS: ReadonlyMap<unknown, readonly string[]> = new Map([
   ["kube-bench-worker", ["hostPID"]],
 ]);
 
-function needs({ namespace, name }: Pod["object"], what: Value | undefined): boolean {
-  return namespace === "kube-system" && NEEDS.get(name)?.includes(String(what)) === true;
+function isAllowedHostAccess(
+  { namespace, name }: WorkloadPodSpec["object"],
+  access: ResourceValue | undefined,
+): boolean {
+  return namespace === "kube-system" && ALLOWED_HOST_ACCESS.get(name)?.includes(String(access)) === true;
 }
 
-const VOLUMES = [
+const RESTRICTED_VOLUME_TYPES = [
   "configMap",
   "csi",
   "downwardAPI",
@@ -105,38 +109,53 @@ const VOLUMES = [
   "secret",
 ];
 /** Matches the Linux capabilities that the container runtime gives every container by default. */
-const USUAL =
+const DEFAULT_CAPABILITIES =
   /^(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/;
-const ADDED = "have nothing but NET_BIND_SERVICE";
-const PROFILES = ["RuntimeDefault", "Localhost"];
+const ADDED_CAPABILITIES_REQUIREMENT = "have nothing but NET_BIND_SERVICE";
+const SECCOMP_PROFILES = ["RuntimeDefault", "Localhost"];
 
-const isOneOf = (section: Section, allowed: readonly string[]) =>
-  mustBe(section, allowed.join(" or "), (value) => allowed.some((item) => item === value));
+const mustBeOneOf = (section: NamedField, allowed: readonly string[]) =>
+  checkFieldIs(section, allowed.join(" or "), (value) => allowed.some((item) => item === value));
 
-const ifGiven = (section: Section, check: (section: Section) => Check) =>
+const checkIfSet = (section: NamedField, check: (section: NamedField) => CheckResult) =>
   section.value === undefined ? PASS : check(section);
 
 /** Checks a pod against the Pod Security level "baseline", which forbids access to the host and its kernel. */
-export function baseline({ object, spec, containers }: Pod): readonly Check[] {
-  const contexts = [spec, ...containers].map((section) => within(section, "securityContext"));
+export function checkBaselinePodSecurity({ object, spec, containers }: WorkloadPodSpec): readonly CheckResult[] {
+  const contexts = [spec, ...containers].map((section) => getNestedField(section, "securityContext"));
   return [
     ...["hostNetwork", "hostPID", "hostIPC"]
-      .filter((name) => !needs(object, name))
-      .map((name) => mustBeOff(within(spec, name))),
-    ...listed(within(spec, "volumes")).map((volume) =>
-      mustBe(within(volume, "hostPath"), "absent", (value) => value === undefined || needs(object, at(value, "path"))),
+      .filter((name) => !isAllowedHostAccess(object, name))
+      .map((name) => checkFieldIsFalseOrUnset(getNestedField(spec, name))),
+    ...listElementFields(getNestedField(spec, "volumes")).map((volume) =>
+      checkFieldIs(
+        getNestedField(volume, "hostPath"),
+        "absent",
+        (value) => value === undefined || isAllowedHostAccess(object, getAtPath(value, "path")),
+      ),
     ),
     ...contexts.map((context) =>
-      ifGiven(within(context, "seccompProfile", "type"), (section) => isOneOf(section, PROFILES)),
+      checkIfSet(getNestedField(context, "seccompProfile", "type"), (section) =>
+        mustBeOneOf(section, SECCOMP_PROFILES),
+      ),
     ),
     ...containers.flatMap((container) => {
-      const context = within(container, "securityContext");
+      const context = getNestedField(container, "securityContext");
       return [
-        mustBeOff(within(context, "privileged")),
-        inList(within(context, "capabilities", "add"), ADDED, (list) => list.every((item) => USUAL.test(String(item)))),
+        checkFieldIsFalseOrUnset(getNestedField(context, "privileged")),
+        checkList(getNestedField(context, "capabilities", "add"), ADDED_CAPABILITIES_REQUIREMENT, (list) =>
+          list.every((item) => DEFAULT_CAPABILITIES.test(String(item))),
+        ),
         // `hostPort` is not checked for a pod on the host's network, where every port is a host port anyway.
-        ...(truth(at(spec.value, "hostNetwork")) === true ? [] : listed(within(container, "ports"))).map((port) =>
-          mustBe(within(port, "hostPort"), "absent", (value) => value === undefined || wholeNumber(value) === 0),
+        ...(parseTalosBoolean(getAtPath(spec.value, "hostNetwork")) === true
+          ? []
+          : listElementFields(getNestedField(container, "ports"))
+        ).map((port) =>
+          checkFieldIs(
+            getNestedField(port, "hostPort"),
+            "absent",
+            (value) => value === undefined || parseIntegerValue(value) === 0,
+          ),
         ),
       ];
     }),
@@ -144,71 +163,77 @@ export function baseline({ object, spec, containers }: Pod): readonly Check[] {
 }
 
 /** Checks a pod against the Pod Security level "restricted", which includes "baseline". */
-export function restricted(pod: Pod): readonly Check[] {
+export function checkRestrictedPodSecurity(pod: WorkloadPodSpec): readonly CheckResult[] {
   const { object, spec, containers } = pod;
   // A patch leaves the fields that it doesn't set unchanged, so only the fields that it sets are checked.
-  const unlessPatch = (section: Section, check: (section: Section) => Check) =>
-    object.partial ? ifGiven(section, check) : check(section);
+  const unlessPatch = (section: NamedField, check: (section: NamedField) => CheckResult) =>
+    object.partial ? checkIfSet(section, check) : check(section);
   return [
-    ...baseline(pod),
-    ...listed(within(spec, "volumes")).map(({ field, value }) => {
-      const kinds = Object.keys(isObject(value) ? value : {}).filter((key) => !["name", "hostPath"].includes(key));
-      return must(
-        kinds.every((key) => VOLUMES.includes(key)),
-        `${field} must be one of ${VOLUMES.join(", ")}`,
+    ...checkBaselinePodSecurity(pod),
+    ...listElementFields(getNestedField(spec, "volumes")).map(({ field, value }) => {
+      const kinds = Object.keys(isObjectValue(value) ? value : {}).filter((key) => !["name", "hostPath"].includes(key));
+      return requireThat(
+        kinds.every((key) => RESTRICTED_VOLUME_TYPES.includes(key)),
+        `${field} must be one of ${RESTRICTED_VOLUME_TYPES.join(", ")}`,
       );
     }),
     ...containers.flatMap((container) => {
-      const context = within(container, "securityContext");
+      const context = getNestedField(container, "securityContext");
       return [
-        unlessPatch(within(context, "allowPrivilegeEscalation"), mustBeFalse),
-        unlessPatch(within(context, "capabilities", "drop"), (section) =>
-          inList(section, 'have "ALL"', (list) => list.includes("ALL")),
+        unlessPatch(getNestedField(context, "allowPrivilegeEscalation"), checkFieldIsFalse),
+        unlessPatch(getNestedField(context, "capabilities", "drop"), (section) =>
+          checkList(section, 'have "ALL"', (list) => list.includes("ALL")),
         ),
-        inList(within(context, "capabilities", "add"), ADDED, (list) =>
-          list.every((item) => item === "NET_BIND_SERVICE" || needs(object, item)),
+        checkList(getNestedField(context, "capabilities", "add"), ADDED_CAPABILITIES_REQUIREMENT, (list) =>
+          list.every((item) => item === "NET_BIND_SERVICE" || isAllowedHostAccess(object, item)),
         ),
       ];
     }),
-    ...inherited(pod, ["seccompProfile", "type"], (section) => isOneOf(section, PROFILES)),
+    ...checkInheritedField(pod, ["seccompProfile", "type"], (section) => mustBeOneOf(section, SECCOMP_PROFILES)),
     // A pod with its own user namespace (`hostUsers: false`) may run as root, because that root has no privileges on
     // the host.
-    ...(truth(at(spec.value, "hostUsers")) === false || needs(object, "root") ? [] : user(pod)),
+    ...(parseTalosBoolean(getAtPath(spec.value, "hostUsers")) === false || isAllowedHostAccess(object, "root")
+      ? []
+      : checkNonRootUser(pod)),
   ];
 }
 
-function user(pod: Pod): readonly Check[] {
+function checkNonRootUser(pod: WorkloadPodSpec): readonly CheckResult[] {
   return [
-    ...inherited(pod, ["runAsNonRoot"], (section) => mustBeOn(section)),
+    ...checkInheritedField(pod, ["runAsNonRoot"], (section) => checkFieldIsTrue(section)),
     ...[pod.spec, ...pod.containers].map((section) =>
-      mustBe(
-        within(section, "securityContext", "runAsUser"),
+      checkFieldIs(
+        getNestedField(section, "securityContext", "runAsUser"),
         "more than 0",
-        (value) => value === undefined || wholeNumber(value) > 0,
+        (value) => value === undefined || parseIntegerValue(value) > 0,
       ),
     ),
   ];
 }
 
 /** Checks a list with a predicate. `wanted` completes the message "<field> must ...". */
-function inList({ field, value }: Section, says: string, holds: (list: readonly Value[]) => boolean): Check {
-  const list = elements(value);
-  if (isHidden(list)) return inconclusive(`${field} is not known`);
-  if (holds(list)) return PASS;
-  return list.some(isHidden) ? inconclusive(`${field} is not known`) : fail(`${field} must ${says}`);
+function checkList(
+  { field, value }: NamedField,
+  wanted: string,
+  isValid: (list: readonly ResourceValue[]) => boolean,
+): CheckResult {
+  const list = toListOrHidden(value);
+  if (isUnknownOrSecret(list)) return undecided(`${field} is not known`);
+  if (isValid(list)) return PASS;
+  return list.some(isUnknownOrSecret) ? undecided(`${field} is not known`) : fail(`${field} must ${wanted}`);
 }
 
 /**
  * Checks a `securityContext` field that containers inherit from their pod. Every value that is set must pass the check,
  * and each container must get a value from itself or from the pod.
  */
-function inherited(
-  { object, spec, containers }: Pod,
+function checkInheritedField(
+  { object, spec, containers }: WorkloadPodSpec,
   path: readonly string[],
-  check: (section: Section) => Check,
-): readonly Check[] {
-  const ofPod = within(spec, "securityContext", ...path);
-  const own = containers.map((section) => within(section, "securityContext", ...path));
-  const isSaid = ofPod.value !== undefined || object.partial;
-  return [ifGiven(ofPod, check), ...own.filter(({ value }) => value !== undefined || !isSaid).map(check)];
+  check: (section: NamedField) => CheckResult,
+): readonly CheckResult[] {
+  const podField = getNestedField(spec, "securityContext", ...path);
+  const own = containers.map((section) => getNestedField(section, "securityContext", ...path));
+  const isSetForPod = podField.value !== undefined || object.partial;
+  return [checkIfSet(podField, check), ...own.filter(({ value }) => value !== undefined || !isSetForPod).map(check)];
 }

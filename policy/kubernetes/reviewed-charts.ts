@@ -1,5 +1,5 @@
 import type { ResourceView } from "../stack/stack";
-import { at } from "../stack/value";
+import { getAtPath } from "../stack/value";
 import { CHART_RECORD } from "./chart-record";
 
 /** The recorded review of one of Palisade's Helm charts. */
@@ -35,7 +35,7 @@ export const REVIEWED_CHARTS: Readonly<Record<string, ChartReview>> = CHART_RECO
  * Returns whether a resource belongs to the AddOns component, which installs the add-ons and all other Kubernetes
  * objects of the stack file.
  */
-export function isFromAddOns({ urn }: Pick<ResourceView, "urn">): boolean {
+export function isFromAddOnsComponent({ urn }: Pick<ResourceView, "urn">): boolean {
   return urn.split("::")[2]?.includes("palisade:kubernetes:AddOns$") === true;
 }
 
@@ -44,8 +44,8 @@ export function isFromAddOns({ urn }: Pick<ResourceView, "urn">): boolean {
  * archive or from an override of it. add-on-values.ts checks the stack file's values and overrides.
  */
 export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
-  if (!isFromAddOns({ urn })) return undefined;
-  const overridden = at(props, "values", "global", "palisadePins", "chart");
+  if (!isFromAddOnsComponent({ urn })) return undefined;
+  const overridden = getAtPath(props, "values", "global", "palisadePins", "chart");
   return Object.entries(REVIEWED_CHARTS).find(
     ([name, { digest }]) => name === overridden || String(props["chart"]).includes(digest),
   )?.[0];

@@ -6,20 +6,28 @@
  * v1.13.0; control_plane_final.go, config/types/k8s/apiserver.go, kubelet_spec.go and services/etcd.go of v1.14.1; and
  * pkg/argsbuilder.
  */
-import { isPrivateBlock, parseBlock } from "../network/block";
-import { type Check, fail, must, PASS } from "../rule";
-import type { ClusterFacts } from "../stack/environment";
-import { isObject, type Value } from "../stack/value";
-import { type Contract, type MachineConfig, mustBeOff, mustBeOn, type Section, within } from "./machine-config";
-import { machineRule } from "./machine-config-judgement";
 
-export type Component = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet" | "etcd";
+import { type CheckResult, fail, PASS, requireThat } from "../definition";
+import { isPrivateBlock, parseCidrBlock } from "../network/cidr-block";
+import type { MachineConfigPolicyFacts } from "../stack/environment";
+import { isObjectValue, type ResourceValue } from "../stack/value";
+import {
+  checkFieldIsFalseOrUnset,
+  checkFieldIsTrue,
+  getNestedField,
+  type MachineConfig,
+  type NamedField,
+  type TalosMinorVersion,
+} from "./machine-config";
+import { defineMachineConfigPolicy } from "./machine-config-evaluation";
+
+export type ClusterComponentName = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet" | "etcd";
 
 /**
  * The location of each component's settings: the kind of its document in Talos 1.14, and then its path in the v1alpha1
  * document.
  */
-const PLACES: Readonly<Record<Component, readonly [kind: string, ...legacy: string[]]>> = {
+const CONFIG_LOCATIONS: Readonly<Record<ClusterComponentName, readonly [kind: string, ...legacy: string[]]>> = {
   "kube-apiserver": ["KubeAPIServerConfig", "cluster", "apiServer"],
   "kube-controller-manager": ["KubeControllerManagerConfig", "cluster", "controllerManager"],
   "kube-scheduler": ["KubeSchedulerConfig", "cluster", "scheduler"],
@@ -29,14 +37,18 @@ const PLACES: Readonly<Record<Component, readonly [kind: string, ...legacy: stri
   etcd: ["EtcdConfig", "cluster", "etcd"],
 };
 
-export const COMPONENTS = Object.keys(PLACES) as readonly Component[];
+export const CLUSTER_COMPONENT_NAMES = Object.keys(CONFIG_LOCATIONS) as readonly ClusterComponentName[];
 
 type Arguments = Readonly<Record<string, string>>;
 
-const LOCAL: Arguments = { "bind-address": "127.0.0.1", profiling: "false", "tls-min-version": "VersionTLS13" };
+const LOOPBACK_ARGUMENTS: Arguments = {
+  "bind-address": "127.0.0.1",
+  profiling: "false",
+  "tls-min-version": "VersionTLS13",
+};
 
 /** The arguments that Talos itself gives each component, limited to those that policies read. */
-const OWN: Readonly<Record<Component, Arguments>> = {
+const TALOS_ARGUMENTS: Readonly<Record<ClusterComponentName, Arguments>> = {
   "kube-apiserver": {
     "anonymous-auth": "false",
     "audit-log-path": "/var/log/audit/kube/kube-apiserver.log",
@@ -46,16 +58,16 @@ const OWN: Readonly<Record<Component, Arguments>> = {
     "enable-admission-plugins": "NodeRestriction",
     profiling: "false",
   },
-  "kube-controller-manager": { ...LOCAL, "use-service-account-credentials": "true" },
-  "kube-scheduler": LOCAL,
+  "kube-controller-manager": { ...LOOPBACK_ARGUMENTS, "use-service-account-credentials": "true" },
+  "kube-scheduler": LOOPBACK_ARGUMENTS,
   kubelet: {},
   etcd: {},
 };
 
-const API_SERVER_TLS: Readonly<Record<Contract, string>> = { "1.13": "VersionTLS12", "1.14": "VersionTLS13" };
+const API_SERVER_TLS: Readonly<Record<TalosMinorVersion, string>> = { "1.13": "VersionTLS12", "1.14": "VersionTLS13" };
 
 /** The arguments whose values from `extraArgs` are joined with Talos' own value. All other arguments replace it. */
-const JOINED: ReadonlySet<string> = new Set([
+const JOINED_ARGUMENTS: ReadonlySet<string> = new Set([
   "authorization-mode",
   "controllers",
   "enable-admission-plugins",
@@ -70,15 +82,15 @@ export class ComponentArguments {
    */
   readonly field: string;
   /** The `extraArgs` of the machine configuration, before they are merged with Talos' own arguments. */
-  readonly given: Readonly<Record<string, Value>>;
+  readonly given: Readonly<Record<string, ResourceValue>>;
   private readonly own: Arguments;
 
-  constructor(config: MachineConfig, component: Component) {
-    const { field, value } = within(componentSection(config, component), "extraArgs");
+  constructor(config: MachineConfig, component: ClusterComponentName) {
+    const { field, value } = getNestedField(getComponentConfig(config, component), "extraArgs");
     this.field = field;
-    this.given = isObject(value) ? value : {};
+    this.given = isObjectValue(value) ? value : {};
     const tls: Arguments = component === "kube-apiserver" ? { "tls-min-version": API_SERVER_TLS[config.contract] } : {};
-    this.own = { ...OWN[component], ...tls };
+    this.own = { ...TALOS_ARGUMENTS[component], ...tls };
   }
 
   /** Returns whether `extraArgs` sets an argument. */
@@ -99,8 +111,8 @@ export class ComponentArguments {
     const before = Object.hasOwn(this.own, name) ? [this.own[name] ?? ""] : [];
     if (!this.has(name)) return before;
     const value = this.given[name];
-    const given = (Array.isArray(value) ? (value as readonly Value[]) : [value ?? ""]).map(String);
-    return (JOINED.has(name) ? [...before, ...given] : given).filter((text) => text !== "");
+    const given = (Array.isArray(value) ? (value as readonly ResourceValue[]) : [value ?? ""]).map(String);
+    return (JOINED_ARGUMENTS.has(name) ? [...before, ...given] : given).filter((text) => text !== "");
   }
 
   /** Returns the last value of an argument, which is the one that takes effect unless the argument is a list. */
@@ -117,47 +129,47 @@ export class ComponentArguments {
   }
 
   /** Checks that an argument is set, and that its last value meets the requirement. */
-  needs(name: string, { says, allows }: Requirement): Check {
+  needs(name: string, { message, allows }: ArgumentRequirement): CheckResult {
     const value = this.last(name);
-    return must(value !== undefined && allows(value), `${this.nameOf(name)} ${says}`);
+    return requireThat(value !== undefined && allows(value), `${this.nameOf(name)} ${message}`);
   }
 
   /** Checks that every element of a list argument meets the requirement. An argument that is not set passes. */
-  allows(name: string, { says, allows }: Requirement): Check {
-    return must(this.elements(name).every(allows), `${this.nameOf(name)} ${says}`);
+  allows(name: string, { message, allows }: ArgumentRequirement): CheckResult {
+    return requireThat(this.elements(name).every(allows), `${this.nameOf(name)} ${message}`);
   }
 }
 
 /** The requirement that the value of a component's argument or setting must meet to be safe. */
-export interface Requirement {
+export interface ArgumentRequirement {
   /** The text that follows the argument's name in a finding, such as "must be true". */
-  readonly says: string;
+  readonly message: string;
   allows(value: string): boolean;
 }
 
 /** Builds the requirement that an argument has one of the given values. */
-export const oneOf = (...allowed: readonly string[]): Requirement => ({
-  says: `must be ${allowed.join(" or ")}`,
+export const requireOneOf = (...allowed: readonly string[]): ArgumentRequirement => ({
+  message: `must be ${allowed.join(" or ")}`,
   allows: (value) => allowed.includes(value),
 });
 /** Builds the requirement that a boolean argument has the value `on`. `why` is appended to the message. */
-export const isSwitch = (on: boolean, why = ""): Requirement => ({
-  says: `must be ${on}${why === "" ? "" : `: ${why}`}`,
-  allows: (value) => switchOf(value) === on,
+export const requireBoolean = (on: boolean, why = ""): ArgumentRequirement => ({
+  message: `must be ${on}${why === "" ? "" : `: ${why}`}`,
+  allows: (value) => parseBooleanArgument(value) === on,
 });
 /** Builds the requirement that every element of a comma-separated argument passes a test. */
-export const each = (says: string, allows: (element: string) => boolean): Requirement => ({
-  says,
+export const requireEveryElement = (message: string, allows: (element: string) => boolean): ArgumentRequirement => ({
+  message,
   allows: (value) => value.split(",").every(allows),
 });
 
 /** Parses a boolean argument as Kubernetes' components do. Returns undefined if the text is not a boolean. */
-export function switchOf(text: string | undefined): boolean | undefined {
+export function parseBooleanArgument(text: string | undefined): boolean | undefined {
   if (/^(?:1|t|true)$/i.test(text ?? "")) return true;
   return /^(?:0|f|false)$/i.test(text ?? "") ? false : undefined;
 }
 
-export function componentArguments(config: MachineConfig, component: Component): ComponentArguments {
+export function readComponentArguments(config: MachineConfig, component: ClusterComponentName): ComponentArguments {
   return new ComponentArguments(config, component);
 }
 
@@ -165,8 +177,8 @@ export function componentArguments(config: MachineConfig, component: Component):
  * Returns the part of a machine configuration that configures a component: its own document, or its field in the
  * v1alpha1 document.
  */
-export function componentSection(config: MachineConfig, component: Component): Section {
-  return config.section(...PLACES[component]);
+export function getComponentConfig(config: MachineConfig, component: ClusterComponentName): NamedField {
+  return config.section(...CONFIG_LOCATIONS[component]);
 }
 
 // The lists below name the safe arguments of the Kubernetes components and of etcd. Kubernetes has about 400 arguments
@@ -178,14 +190,14 @@ export function componentSection(config: MachineConfig, component: Component): S
  * Matches the families of harmless arguments: those about size and speed, and those for single sign-on (`oidc-`), which
  * a team should have.
  */
-const FAMILIES =
+const HARMLESS_FAMILIES =
   /^(?:concurrent|container-log|cpu|eviction|horizontal-pod-autoscaler|leader-elect|log|max|memory-manager|node|oidc|shutdown|topology-manager)-|^(?:image-(?:gc|maximum|minimum)|kube-api)|-(?:burst|bytes|count|duration|frequency|inflight|interval|limit|period|qps|rate|seconds|sizes?|threshold|timeout|ttl)$/;
 
 /**
  * The harmless arguments that belong to no family: those about size, speed, names and addresses, and some that can only
  * restrict access.
  */
-export const HARMLESS: ReadonlySet<string> = new Set(
+export const HARMLESS_ARGUMENTS: ReadonlySet<string> = new Set(
   `address advertise-address allocate-node-cidrs allow-privileged api-audiences audit-log-compress auto-compaction-mode auto-compaction-retention
   cloud-provider cluster-cidr cluster-dns cluster-domain cluster-name configure-cloud-routes crash-loop-back-off delete-collection-workers
   disable-http2-serving enable-aggregator-routing enable-bootstrap-token-auth enable-controller-attach-detach enable-debug-flags-handler
@@ -200,7 +212,7 @@ export const HARMLESS: ReadonlySet<string> = new Set(
 /**
  * Matches the arguments of control plane components that have their own policies: K8S-01 to K8S-05, K8S-07 and K8S-08.
  */
-const JUDGED =
+const CHECKED_BY_OTHER_POLICIES =
   /^(?:admission-control-config-file|anonymous-auth|audit-log-(?:max\w+|path)|audit-policy-file|authorization-(?:mode|webhook-.+)|bind-address|(?:dis|en)able-admission-plugins|feature-gates|profiling|service-account-extend-token-expiration|tls-cipher-suites|tls-min-version|use-service-account-credentials)$/;
 
 /**
@@ -209,8 +221,9 @@ const JUDGED =
  */
 const STRONG_SUITE =
   /^TLS_(?:ECDHE_(?:ECDSA|RSA)_WITH_)?(?:AES_128_GCM_SHA256|AES_256_GCM_SHA384|CHACHA20_POLY1305(?:_SHA256)?)$/;
-export const STRONG_SUITES = each("has a suite without forward secrecy or authenticated encryption", (suite) =>
-  STRONG_SUITE.test(suite),
+export const STRONG_CIPHERS_REQUIREMENT = requireEveryElement(
+  "has a suite without forward secrecy or authenticated encryption",
+  (suite) => STRONG_SUITE.test(suite),
 );
 
 /**
@@ -226,39 +239,42 @@ const HARMLESS_GATES = [
   "RotateKubeletServerCertificate",
   "UserNamespacesSupport",
 ];
-export const HARMLESS_FEATURES = each("has a feature gate that may remove a protection", (gate) => {
-  const [name = "", on] = gate.split("=").map((word) => word.trim());
-  return HARMLESS_GATES.includes(name) && switchOf(on) === true;
-});
+export const HARMLESS_FEATURE_GATES_REQUIREMENT = requireEveryElement(
+  "has a feature gate that may remove a protection",
+  (gate) => {
+    const [name = "", on] = gate.split("=").map((word) => word.trim());
+    return HARMLESS_GATES.includes(name) && parseBooleanArgument(on) === true;
+  },
+);
 
 /**
  * Requires a log verbosity (`--v`) of at most 5, because above 5 components write the content of requests to their
  * logs.
  */
-export const QUIET_LOG = oneOf("0", "1", "2", "3", "4", "5");
+export const LOG_VERBOSITY_REQUIREMENT = requireOneOf("0", "1", "2", "3", "4", "5");
 
 /** Rejects any value, for the etcd arguments that Talos sets itself. The node breaks with another value. */
-const DENIED: Requirement = { says: "must not be set: Talos sets it itself", allows: () => false };
+const SET_BY_TALOS: ArgumentRequirement = { message: "must not be set: Talos sets it itself", allows: () => false };
 
-const REQUIRED: Readonly<Record<string, Requirement>> = {
-  "audit-log-format": oneOf("json"),
-  "audit-log-mode": oneOf("blocking", "blocking-strict"),
-  "authorization-always-allow-paths": each(
+const ARGUMENT_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
+  "audit-log-format": requireOneOf("json"),
+  "audit-log-mode": requireOneOf("blocking", "blocking-strict"),
+  "authorization-always-allow-paths": requireEveryElement(
     "must name health checks only: nobody has to sign in for these paths",
     (path) => /^\/(?:healthz|livez|readyz)$/.test(path),
   ),
   "cluster-signing-duration": {
-    says: "must be at most 8760h, in hours",
+    message: "must be at most 8760h, in hours",
     allows: (value) => {
       const hours = /^(\d+)h(?:0m)?(?:0s)?$/.exec(value)?.[1];
       return hours !== undefined && Number(hours) <= 8760;
     },
   },
-  controllers: each("must not switch off a controller", (name) => !name.startsWith("-")),
-  "service-account-lookup": isSwitch(true, "a token would outlive its account"),
-  "experimental-watch-progress-notify-interval": DENIED,
-  "watch-progress-notify-interval": DENIED,
-  v: QUIET_LOG,
+  controllers: requireEveryElement("must not switch off a controller", (name) => !name.startsWith("-")),
+  "service-account-lookup": requireBoolean(true, "a token would outlive its account"),
+  "experimental-watch-progress-notify-interval": SET_BY_TALOS,
+  "watch-progress-notify-interval": SET_BY_TALOS,
+  v: LOG_VERBOSITY_REQUIREMENT,
 };
 
 /**
@@ -266,11 +282,11 @@ const REQUIRED: Readonly<Record<string, Requirement>> = {
  * authentication. If etcd is scraped, a private address with port 2381 passes too, because that port is closed to all
  * but the scraper.
  */
-function limitMetricsUrls({ scraped = [] }: ClusterFacts): Requirement {
-  const says = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
-  return each(says, (url) => {
+function buildMetricsUrlRequirement({ scraped = [] }: MachineConfigPolicyFacts): ArgumentRequirement {
+  const message = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
+  return requireEveryElement(message, (url) => {
     if (/^https?:\/\/(?:127\.0\.0\.1|\[::1\]):\d+$/.test(url)) return true;
-    const address = parseBlock(`${/^http:\/\/([\d.]+):2381$/.exec(url)?.[1]}/32`);
+    const address = parseCidrBlock(`${/^http:\/\/([\d.]+):2381$/.exec(url)?.[1]}/32`);
     return scraped.includes("etcd") && address !== undefined && isPrivateBlock(address);
   });
 }
@@ -280,18 +296,18 @@ const UNKNOWN_SETTING = "must not be set: no policy knows what it does";
 /**
  * Returns what is wrong with a component's setting, as text that follows its name, or undefined if the setting is safe.
  */
-export function settingProblem(
+export function findSettingProblem(
   name: string,
   values: readonly string[],
-  required: Readonly<Record<string, Requirement>>,
+  required: Readonly<Record<string, ArgumentRequirement>>,
 ): string | undefined {
   const requirement = Object.hasOwn(required, name) ? required[name] : undefined;
   if (requirement !== undefined)
-    return values.every((value) => requirement.allows(value)) ? undefined : requirement.says;
-  return FAMILIES.test(name) || HARMLESS.has(name) ? undefined : UNKNOWN_SETTING;
+    return values.every((value) => requirement.allows(value)) ? undefined : requirement.message;
+  return HARMLESS_FAMILIES.test(name) || HARMLESS_ARGUMENTS.has(name) ? undefined : UNKNOWN_SETTING;
 }
 
-export const knownArguments = machineRule({
+export const componentArgumentsSafePolicy = defineMachineConfigPolicy({
   id: "K8S-07",
   name: "component-arguments-must-be-accepted",
   since: "0.2.0",
@@ -302,58 +318,61 @@ export const knownArguments = machineRule({
     "CIS Kubernetes: Ensure that the --root-ca-file argument is set as appropriate",
   ],
   remediation: "Remove the argument, use Talos' own field for it, or accept the finding if you know what it does.",
-  check: (config, facts) => argumentProblems(config, facts).map(fail),
+  check: (config, facts) => listArgumentProblems(config, facts).map(fail),
 });
 
 /**
  * Returns a message for each unsafe or unknown argument of every component except the kubelet, whose arguments K8S-15
  * checks. Each message begins with its field.
  */
-export function argumentProblems(config: MachineConfig, facts: ClusterFacts): readonly string[] {
-  const required = { ...REQUIRED, "listen-metrics-urls": limitMetricsUrls(facts) };
-  return COMPONENTS.filter((component) => component !== "kubelet").flatMap((component) => {
-    const args = componentArguments(config, component);
-    const isJudged = (name: string) => component !== "etcd" && JUDGED.test(name);
+export function listArgumentProblems(config: MachineConfig, facts: MachineConfigPolicyFacts): readonly string[] {
+  const required = { ...ARGUMENT_REQUIREMENTS, "listen-metrics-urls": buildMetricsUrlRequirement(facts) };
+  return CLUSTER_COMPONENT_NAMES.filter((component) => component !== "kubelet").flatMap((component) => {
+    const args = readComponentArguments(config, component);
+    const hasOwnPolicy = (name: string) => component !== "etcd" && CHECKED_BY_OTHER_POLICIES.test(name);
     return Object.keys(args.given).flatMap((name) => {
-      const says = isJudged(name) ? undefined : settingProblem(name, args.values(name), required);
-      return says === undefined ? [] : [`${args.nameOf(name)} ${says}`];
+      const message = hasOwnPolicy(name) ? undefined : findSettingProblem(name, args.values(name), required);
+      return message === undefined ? [] : [`${args.nameOf(name)} ${message}`];
     });
   });
 }
 
-const PROCESSES: Requirement = { says: "must be a number above 0", allows: (value) => /^[1-9]\d*$/.test(value) };
+const PID_LIMIT_REQUIREMENT: ArgumentRequirement = {
+  message: "must be a number above 0",
+  allows: (value) => /^[1-9]\d*$/.test(value),
+};
 
 /**
  * The requirements for the kubelet's arguments, and for the fields of its configuration file, by their names as
  * arguments. Talos forces most of these settings in the file, but an argument would still override the file.
  */
-const KUBELET: Readonly<Record<string, Requirement>> = {
-  "anonymous-auth": isSwitch(false),
-  "authentication-token-webhook": isSwitch(true),
-  "authorization-mode": oneOf("Webhook"),
-  "enable-system-log-query": isSwitch(false),
-  "fail-swap-on": isSwitch(true, "memory would be written to a disk"),
-  "feature-gates": HARMLESS_FEATURES,
-  "healthz-bind-address": oneOf("127.0.0.1"),
-  "make-iptables-util-chains": isSwitch(true),
-  "pod-max-pids": PROCESSES,
-  "pod-pids-limit": PROCESSES,
-  "protect-kernel-defaults": isSwitch(true),
-  "read-only-port": oneOf("0"),
-  "rotate-certificates": isSwitch(true),
-  "rotate-server-certificates": isSwitch(true),
-  "seccomp-default": isSwitch(true),
-  "server-tlsbootstrap": isSwitch(true),
+const KUBELET_REQUIREMENTS: Readonly<Record<string, ArgumentRequirement>> = {
+  "anonymous-auth": requireBoolean(false),
+  "authentication-token-webhook": requireBoolean(true),
+  "authorization-mode": requireOneOf("Webhook"),
+  "enable-system-log-query": requireBoolean(false),
+  "fail-swap-on": requireBoolean(true, "memory would be written to a disk"),
+  "feature-gates": HARMLESS_FEATURE_GATES_REQUIREMENT,
+  "healthz-bind-address": requireOneOf("127.0.0.1"),
+  "make-iptables-util-chains": requireBoolean(true),
+  "pod-max-pids": PID_LIMIT_REQUIREMENT,
+  "pod-pids-limit": PID_LIMIT_REQUIREMENT,
+  "protect-kernel-defaults": requireBoolean(true),
+  "read-only-port": requireOneOf("0"),
+  "rotate-certificates": requireBoolean(true),
+  "rotate-server-certificates": requireBoolean(true),
+  "seccomp-default": requireBoolean(true),
+  "server-tlsbootstrap": requireBoolean(true),
   "streaming-connection-idle-timeout": {
-    says: "must be a time above 0, in hours, minutes or seconds",
+    message: "must be a time above 0, in hours, minutes or seconds",
     allows: (value) => /^[1-9]\d*[hms](?:\d+[ms]){0,2}$/.test(value),
   },
-  "tls-cipher-suites": STRONG_SUITES,
-  "tls-min-version": oneOf("VersionTLS13"),
-  v: QUIET_LOG,
+  "tls-cipher-suites": STRONG_CIPHERS_REQUIREMENT,
+  "tls-min-version": requireOneOf("VersionTLS13"),
+  v: LOG_VERBOSITY_REQUIREMENT,
 };
 
-export const kubeletSettings = machineRule({
+export const kubeletHardenedPolicy = defineMachineConfigPolicy({
   id: "K8S-15",
   name: "kubelet-settings-must-be-hardened",
   since: "0.2.0",
@@ -369,43 +388,46 @@ export const kubeletSettings = machineRule({
   remediation:
     "Set serverTLSBootstrap, podPidsLimit, defaultRuntimeSeccompProfileEnabled and, in the v1alpha1 document, disableManifestsDirectory; remove the other settings that are named.",
   check: (config) => {
-    const kubelet = componentSection(config, "kubelet");
+    const kubelet = getComponentConfig(config, "kubelet");
     const isDocument = config.has("KubeletConfig");
-    const file = within(kubelet, isDocument ? "config" : "extraConfig");
-    const settings = isObject(file.value) ? file.value : {};
-    const args = componentArguments(config, "kubelet");
-    const needed = (argument: string, setting: string, says: string) =>
-      must(args.last(argument) !== undefined || Object.hasOwn(settings, setting), `${file.field}.${setting} ${says}`);
+    const file = getNestedField(kubelet, isDocument ? "config" : "extraConfig");
+    const settings = isObjectValue(file.value) ? file.value : {};
+    const args = readComponentArguments(config, "kubelet");
+    const checkIsSet = (argument: string, setting: string, message: string) =>
+      requireThat(
+        args.last(argument) !== undefined || Object.hasOwn(settings, setting),
+        `${file.field}.${setting} ${message}`,
+      );
     return [
-      ...Object.keys(args.given).map((name) => kubeletSetting(args.nameOf(name), name, args.values(name))),
+      ...Object.keys(args.given).map((name) => checkKubeletSetting(args.nameOf(name), name, args.values(name))),
       ...Object.entries(settings).map(([name, value]) =>
-        kubeletSetting(`${file.field}.${name}`, argumentName(name), valuesOf(value)),
+        checkKubeletSetting(`${file.field}.${name}`, toArgumentName(name), toArgumentValues(value)),
       ),
-      needed("rotate-server-certificates", "serverTLSBootstrap", "must be true"),
-      needed("pod-max-pids", "podPidsLimit", "must be a number above 0"),
-      mustBeOn(within(kubelet, "defaultRuntimeSeccompProfileEnabled")),
+      checkIsSet("rotate-server-certificates", "serverTLSBootstrap", "must be true"),
+      checkIsSet("pod-max-pids", "podPidsLimit", "must be a number above 0"),
+      checkFieldIsTrue(getNestedField(kubelet, "defaultRuntimeSeccompProfileEnabled")),
       // KubeletConfig has no `disableManifestsDirectory`, because Talos starts its kubelet without the manifests
       // directory.
-      isDocument ? PASS : mustBeOn(within(kubelet, "disableManifestsDirectory")),
+      isDocument ? PASS : checkFieldIsTrue(getNestedField(kubelet, "disableManifestsDirectory")),
       // Talos gives a kubelet that doesn't register its node the authorizer AlwaysAllow.
-      mustBeOff(
-        within(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
+      checkFieldIsFalseOrUnset(
+        getNestedField(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
         ": the kubelet would let everybody in",
       ),
     ];
   },
 });
 
-function kubeletSetting(field: string, name: string, values: readonly string[]): Check {
-  const problem = settingProblem(name, values, KUBELET);
-  return must(problem === undefined, `${field} ${problem}`);
+function checkKubeletSetting(field: string, name: string, values: readonly string[]): CheckResult {
+  const problem = findSettingProblem(name, values, KUBELET_REQUIREMENTS);
+  return requireThat(problem === undefined, `${field} ${problem}`);
 }
 
 /**
  * Converts a field of the kubelet's configuration file to the form of an argument: "tlsMinVersion" becomes
  * "tls-min-version".
  */
-function argumentName(setting: string): string {
+function toArgumentName(setting: string): string {
   return setting.replaceAll(/(?<=[a-z0-9])[A-Z]/g, "-$&").toLowerCase();
 }
 
@@ -413,7 +435,7 @@ function argumentName(setting: string): string {
  * Converts a value of the kubelet's configuration file to the form of arguments: "Name=true" for each feature gate, and
  * a list's elements separated by commas.
  */
-function valuesOf(value: Value): readonly string[] {
-  if (isObject(value)) return Object.entries(value).map(([name, on]) => `${name}=${String(on)}`);
+function toArgumentValues(value: ResourceValue): readonly string[] {
+  if (isObjectValue(value)) return Object.entries(value).map(([name, on]) => `${name}=${String(on)}`);
   return Array.isArray(value) && value.length === 0 ? [] : [String(value)];
 }

@@ -1,31 +1,44 @@
 /** Defines the policies for the settings of the API server, the controller manager and the scheduler. */
-import { type Check, fail, must, PASS } from "../rule";
-import type { ClusterFacts } from "../stack/environment";
-import { at, isObject, listItems, type Value } from "../stack/value";
+import { type CheckResult, fail, PASS, requireThat } from "../definition";
+import type { MachineConfigPolicyFacts } from "../stack/environment";
+import { getAtPath, isObjectValue, type ResourceValue, toArrayOrEmpty } from "../stack/value";
 import {
-  type Component,
-  componentArguments,
-  componentSection,
-  HARMLESS_FEATURES,
-  isSwitch,
-  oneOf,
-  type Requirement,
-  STRONG_SUITES,
+  type ArgumentRequirement,
+  type ClusterComponentName,
+  getComponentConfig,
+  HARMLESS_FEATURE_GATES_REQUIREMENT,
+  readComponentArguments,
+  requireBoolean,
+  requireOneOf,
+  STRONG_CIPHERS_REQUIREMENT,
 } from "./component-arguments";
-import { decimal, items, type MachineConfig, mustBe, mustBeFalse, type Section, texts, within } from "./machine-config";
-import { machineRule } from "./machine-config-judgement";
+import {
+  checkFieldIs,
+  checkFieldIsFalse,
+  getNestedField,
+  listItemFields,
+  listStringItems,
+  type MachineConfig,
+  type NamedField,
+  parseDecimalInteger,
+} from "./machine-config";
+import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
-const apiServer = (config: MachineConfig) => componentArguments(config, "kube-apiserver");
-const controllerManager = (config: MachineConfig) => componentArguments(config, "kube-controller-manager");
-const scheduler = (config: MachineConfig) => componentArguments(config, "kube-scheduler");
-const all = (config: MachineConfig) => [apiServer(config), controllerManager(config), scheduler(config)];
+const readApiServerArgs = (config: MachineConfig) => readComponentArguments(config, "kube-apiserver");
+const readControllerManagerArgs = (config: MachineConfig) => readComponentArguments(config, "kube-controller-manager");
+const readSchedulerArgs = (config: MachineConfig) => readComponentArguments(config, "kube-scheduler");
+const listControlPlaneArgs = (config: MachineConfig) => [
+  readApiServerArgs(config),
+  readControllerManagerArgs(config),
+  readSchedulerArgs(config),
+];
 
 /**
  * Checks that the API server rejects anonymous requests. Talos 1.13 rejects them unless an argument allows them. With
  * the documents of Talos 1.14, the authentication configuration file decides. If the file leaves the setting out,
  * kube-apiserver's own default applies, which accepts anonymous requests (kubeapiserver/options/authentication.go).
  */
-export const anonymousRequests = machineRule({
+export const anonymousRequestsRejectedPolicy = defineMachineConfigPolicy({
   id: "K8S-01",
   name: "anonymous-requests-must-be-refused",
   since: "0.2.0",
@@ -35,10 +48,11 @@ export const anonymousRequests = machineRule({
   remediation: "Remove the argument; on Talos 1.14 set anonymous.enabled to false in KubeAuthenticationConfig.",
   of: "control-plane",
   check: (config) => {
-    if (!config.has("KubeAPIServerConfig")) return [apiServer(config).needs("anonymous-auth", isSwitch(false))];
-    const anonymous = within(config.document("KubeAuthenticationConfig"), "configuration", "anonymous");
-    const enabled = within(anonymous, "enabled");
-    if (!isObject(anonymous.value))
+    if (!config.has("KubeAPIServerConfig"))
+      return [readApiServerArgs(config).needs("anonymous-auth", requireBoolean(false))];
+    const anonymous = getNestedField(config.document("KubeAuthenticationConfig"), "configuration", "anonymous");
+    const enabled = getNestedField(anonymous, "enabled");
+    if (!isObjectValue(anonymous.value))
       return [fail(`${enabled.field} must be false: by default kube-apiserver answers everybody`)];
     if ((enabled.value ?? false) !== false) return [fail(`${enabled.field} must be false, for single paths too`)];
     return [PASS];
@@ -52,7 +66,7 @@ const AUTHORIZERS: readonly unknown[] = ["Node", "RBAC"];
  * to Node and RBAC, and disables the configured list of authorizers. Talos adds Node and RBAC to the list in a v1alpha1
  * document, but adds nothing to the documents of Talos 1.14.
  */
-export const authorization = machineRule({
+export const nodeAndRbacAuthorizersPolicy = defineMachineConfigPolicy({
   id: "K8S-02",
   name: "authorization-must-be-by-node-and-role",
   since: "0.2.0",
@@ -67,9 +81,10 @@ export const authorization = machineRule({
   of: "control-plane",
   check: (config) => {
     const documents = config.all("KubeAuthorizerConfig");
-    const list = documents.length > 0 ? documents : items(config.main("cluster", "apiServer", "authorizationConfig"));
-    const types = list.map((authorizer) => within(authorizer, "type"));
-    const checks = types.map((type) => mustBe(type, "Node or RBAC", (value) => AUTHORIZERS.includes(value)));
+    const list =
+      documents.length > 0 ? documents : listItemFields(config.main("cluster", "apiServer", "authorizationConfig"));
+    const types = list.map((authorizer) => getNestedField(authorizer, "type"));
+    const checks = types.map((type) => checkFieldIs(type, "Node or RBAC", (value) => AUTHORIZERS.includes(value)));
     if (config.has("KubeAPIServerConfig")) {
       const missing = AUTHORIZERS.filter((type) => !types.some(({ value }) => value === type));
       return [
@@ -77,12 +92,12 @@ export const authorization = machineRule({
         ...missing.map((type) => fail(`KubeAuthorizerConfig of type ${type} is missing, and Talos adds none`)),
       ];
     }
-    const args = apiServer(config);
+    const args = readApiServerArgs(config);
     const webhook = Object.keys(args.given).find((name) => name.startsWith("authorization-webhook-"));
-    const says = "must have no other authorizer than Node and RBAC";
+    const message = "must have no other authorizer than Node and RBAC";
     return [
-      must(webhook === undefined, `${args.nameOf(webhook ?? "")} must not be set: a webhook would decide`),
-      args.allows("authorization-mode", { says, allows: (mode) => AUTHORIZERS.includes(mode) }),
+      requireThat(webhook === undefined, `${args.nameOf(webhook ?? "")} must not be set: a webhook would decide`),
+      args.allows("authorization-mode", { message, allows: (mode) => AUTHORIZERS.includes(mode) }),
       ...(args.has("authorization-mode") ? [] : checks),
     ];
   },
@@ -92,7 +107,7 @@ export const authorization = machineRule({
  * The admission plugins that must not be disabled. Kubernetes or Talos enables them, and they protect nodes, pods,
  * tokens, namespaces and certificates.
  */
-const GUARDS = [
+const PROTECTIVE_PLUGINS = [
   "NodeRestriction",
   "PodSecurity",
   "ServiceAccount",
@@ -108,7 +123,7 @@ const GUARDS = [
   "ValidatingAdmissionWebhook",
 ];
 
-export const admissionPlugins = machineRule({
+export const admissionPluginsEnabledPolicy = defineMachineConfigPolicy({
   id: "K8S-03",
   name: "admission-must-keep-its-guards",
   since: "0.2.0",
@@ -124,28 +139,28 @@ export const admissionPlugins = machineRule({
   of: "control-plane",
   check: (config) =>
     ["enable-admission-plugins", "disable-admission-plugins"].flatMap((argument) =>
-      apiServer(config)
+      readApiServerArgs(config)
         .elements(argument)
         .map((plugin) => {
-          const problem = problemOf(plugin, argument.startsWith("enable"));
-          return must(problem === undefined, `${apiServer(config).nameOf(argument)} ${problem}`);
+          const problem = findPluginProblem(plugin, argument.startsWith("enable"));
+          return requireThat(problem === undefined, `${readApiServerArgs(config).nameOf(argument)} ${problem}`);
         }),
     ),
 });
 
-function problemOf(plugin: string, isOn: boolean): string | undefined {
+function findPluginProblem(plugin: string, isOn: boolean): string | undefined {
   // An entry with anything but letters is rejected, because quotes, for example, could hide a plugin's name in the
   // list.
   if (!/^[A-Za-z]+$/.test(plugin)) return "has an entry that is not a plugin's name";
   if (isOn) return plugin === "AlwaysAdmit" ? "must not have AlwaysAdmit, which admits everything" : undefined;
-  return GUARDS.includes(plugin) ? `must not have ${plugin}` : undefined;
+  return PROTECTIVE_PLUGINS.includes(plugin) ? `must not have ${plugin}` : undefined;
 }
 
 /**
  * Checks that the control plane's components require TLS 1.3. Talos 1.13 starts kube-apiserver with TLS 1.2, so
  * `tls-min-version` must be set there. Talos 1.14 starts it with TLS 1.3, and rejects the argument.
  */
-export const apiTls = machineRule({
+export const controlPlaneRequiresTls13Policy = defineMachineConfigPolicy({
   id: "K8S-04",
   name: "kubernetes-api-must-speak-current-tls",
   since: "0.2.0",
@@ -155,11 +170,11 @@ export const apiTls = machineRule({
   remediation: "Set tls-min-version to VersionTLS13 for kube-apiserver on Talos 1.13, and remove it anywhere else.",
   of: "control-plane",
   check: (config) =>
-    all(config).flatMap((args) => [
-      args.needs("tls-min-version", oneOf("VersionTLS13")),
+    listControlPlaneArgs(config).flatMap((args) => [
+      args.needs("tls-min-version", requireOneOf("VersionTLS13")),
       // TLS 1.3 ignores `tls-cipher-suites`, but a weak suite would be used as soon as somebody lowers the minimum
       // version.
-      args.allows("tls-cipher-suites", STRONG_SUITES),
+      args.allows("tls-cipher-suites", STRONG_CIPHERS_REQUIREMENT),
     ]),
 });
 
@@ -167,9 +182,9 @@ export const apiTls = machineRule({
  * The minimum retention of the audit log in days, files and megabytes, which CIS requires and Talos sets. A value of 0
  * would fill the disk, after which nothing more is logged.
  */
-const LEAST = { "audit-log-maxage": 30, "audit-log-maxbackup": 10, "audit-log-maxsize": 100 };
-const AUDIT_FILE: Requirement = {
-  says: "must be a file below /var/log/audit/kube: the log is lost anywhere else",
+const AUDIT_LOG_MINIMUMS = { "audit-log-maxage": 30, "audit-log-maxbackup": 10, "audit-log-maxsize": 100 };
+const AUDIT_FILE: ArgumentRequirement = {
+  message: "must be a file below /var/log/audit/kube: the log is lost anywhere else",
   /**
    * Accepts only a file below /var/log/audit/kube. Talos mounts no other directory for the audit log into
    * kube-apiserver, so a log anywhere else is lost with the container.
@@ -177,7 +192,7 @@ const AUDIT_FILE: Requirement = {
   allows: (path: string) => /^\/var\/log\/audit\/kube(?:\/\w[\w.-]*)+$/.test(path),
 };
 
-export const auditLog = machineRule({
+export const auditLogRetainedPolicy = defineMachineConfigPolicy({
   id: "K8S-05",
   name: "audit-log-must-be-kept",
   since: "0.2.0",
@@ -192,10 +207,13 @@ export const auditLog = machineRule({
   remediation: "Remove the arguments, which leaves Talos' own, or set 30, 10 and 100 or more.",
   of: "control-plane",
   check: (config) => [
-    ...Object.entries(LEAST).map(([name, least]) =>
-      apiServer(config).needs(name, { says: `must be at least ${least}`, allows: (value) => decimal(value) >= least }),
+    ...Object.entries(AUDIT_LOG_MINIMUMS).map(([name, least]) =>
+      readApiServerArgs(config).needs(name, {
+        message: `must be at least ${least}`,
+        allows: (value) => parseDecimalInteger(value) >= least,
+      }),
     ),
-    apiServer(config).needs("audit-log-path", AUDIT_FILE),
+    readApiServerArgs(config).needs("audit-log-path", AUDIT_FILE),
   ],
 });
 
@@ -203,7 +221,7 @@ export const auditLog = machineRule({
  * The API resources whose requests contain credentials. The audit policy may record only their metadata, so that
  * readers of the log find no secrets in it.
  */
-const CREDENTIALS = [
+const CREDENTIAL_RESOURCES = [
   { group: "", resource: "secrets" },
   { group: "", resource: "serviceaccounts/token" },
   { group: "authentication.k8s.io", resource: "tokenreviews" },
@@ -213,13 +231,13 @@ const CREDENTIALS = [
  * Matches the URLs of health checks and similar requests. Like events and the routine requests of Kubernetes' own
  * components, they fill the audit log without adding information.
  */
-const HEALTH = /^\/(?:healthz|livez|readyz|version|swagger)[\w/*.-]*$/;
+const HEALTH_CHECK_PATHS = /^\/(?:healthz|livez|readyz|version|swagger)[\w/*.-]*$/;
 const CONTROLLERS =
   /^system:(?:apiserver|kube-controller-manager|kube-proxy|kube-scheduler|nodes|serviceaccounts:kube-system)$/;
 const ROUTINE_VERBS = ["get", "list", "watch", "update", "patch"];
-const ROUTINE = /^(?:endpoints|endpointslices|leases|nodes|nodes\/status|services|services\/status)$/;
+const ROUTINE_RESOURCES = /^(?:endpoints|endpointslices|leases|nodes|nodes\/status|services|services\/status)$/;
 
-export const auditPolicy = machineRule({
+export const auditCoversAllRequestsPolicy = defineMachineConfigPolicy({
   id: "K8S-05",
   name: "audit-policy-must-cover-every-request",
   since: "0.2.0",
@@ -233,17 +251,18 @@ export const auditPolicy = machineRule({
     "Begin with a rule of level Metadata for secrets, serviceaccounts/token and tokenreviews, end with one of level Metadata for everything, and use level None for health checks, events, and what kube-proxy watches.",
   of: "control-plane",
   check: (config) => {
-    const args = componentArguments(config, "kube-apiserver");
+    const args = readComponentArguments(config, "kube-apiserver");
     const file = "audit-policy-file";
     const kind = "KubeAuditPolicyConfig";
     const policy = config.has(kind)
-      ? within(config.document(kind), "configuration")
+      ? getNestedField(config.document(kind), "configuration")
       : config.main("cluster", "apiServer", "auditPolicy");
     // If no audit policy is configured, Talos uses its own, which records the metadata of every request.
-    const isOwn = !config.has(kind) && Object.keys(isObject(policy.value) ? policy.value : {}).length === 0;
+    const isTalosDefault =
+      !config.has(kind) && Object.keys(isObjectValue(policy.value) ? policy.value : {}).length === 0;
     return [
-      must(!args.has(file), `${args.nameOf(file)} must not be set: it replaces the policy of the configuration`),
-      ...(isOwn ? [] : checkPolicy(policy)),
+      requireThat(!args.has(file), `${args.nameOf(file)} must not be set: it replaces the policy of the configuration`),
+      ...(isTalosDefault ? [] : checkAuditPolicy(policy)),
     ];
   },
 });
@@ -252,42 +271,49 @@ export const auditPolicy = machineRule({
  * Checks that an audit policy records all but routine requests, and no credentials. The first rule that matches a
  * request sets its level, and a request that no rule matches is not recorded.
  */
-function checkPolicy(policy: Section): readonly Check[] {
-  const all = items(within(policy, "rules"));
-  const last = all.findIndex(({ value }) => isFor(value, []));
-  const rules = last < 0 ? all : all.slice(0, last + 1);
+function checkAuditPolicy(policy: NamedField): readonly CheckResult[] {
+  const allRules = listItemFields(getNestedField(policy, "rules"));
+  const catchAllIndex = allRules.findIndex(({ value }) => hasOnlyConditions(value, []));
+  const rules = catchAllIndex < 0 ? allRules : allRules.slice(0, catchAllIndex + 1);
 
   return [
-    must(
-      last >= 0,
+    requireThat(
+      catchAllIndex >= 0,
       `${policy.field}.rules must end with a rule of level Metadata for everything: other requests are not recorded`,
     ),
-    must(
-      [policy, ...rules].every(({ value }) => !texts(at(value, "omitStages")).includes("ResponseComplete")),
+    requireThat(
+      [policy, ...rules].every(
+        ({ value }) => !listStringItems(getAtPath(value, "omitStages")).includes("ResponseComplete"),
+      ),
       `${policy.field} must not leave out the stage ResponseComplete, which says how a request ended`,
     ),
     ...rules
       .filter((rule) => hasAuditLevel(rule, "None"))
       .map(({ field, value }) =>
-        must(
+        requireThat(
           isRoutine(value),
           `${field} must not have level None: it hides more than health checks, events and the routine of Kubernetes`,
         ),
       ),
-    ...CREDENTIALS.map((credential) => checkContentIsNotRecorded(rules, credential)),
+    ...CREDENTIAL_RESOURCES.map((credential) => checkContentIsNotRecorded(rules, credential)),
   ];
 }
 
-function hasAuditLevel(rule: Section, level: string): boolean {
-  return at(rule.value, "level") === level;
+function hasAuditLevel(rule: NamedField, level: string): boolean {
+  return getAtPath(rule.value, "level") === level;
 }
 
 /** Checks that no audit rule records an API resource's content, unless an earlier rule limits it to metadata. */
-function checkContentIsNotRecorded(rules: readonly Section[], credential: (typeof CREDENTIALS)[number]): Check {
+function checkContentIsNotRecorded(
+  rules: readonly NamedField[],
+  credential: (typeof CREDENTIAL_RESOURCES)[number],
+): CheckResult {
   const decidingRule = rules
-    .filter(({ value }) => isAbout(value, credential))
-    .find((rule) => (hasAuditLevel(rule, "Metadata") ? isFor(rule.value, ["resources"]) : recordsContent(rule.value)));
-  return must(
+    .filter(({ value }) => matchesResource(value, credential))
+    .find((rule) =>
+      hasAuditLevel(rule, "Metadata") ? hasOnlyConditions(rule.value, ["resources"]) : recordsContent(rule.value),
+    );
+  return requireThat(
     decidingRule === undefined || hasAuditLevel(decidingRule, "Metadata"),
     `${decidingRule?.field} records the content of ${credential.resource}: an earlier rule must give them level Metadata`,
   );
@@ -299,28 +325,35 @@ const CONDITIONS = ["users", "userGroups", "verbs", "namespaces", "nonResourceUR
  * Returns whether an audit rule may record an object's content. The level Request records none for reading verbs,
  * because the content is then only in the response.
  */
-function recordsContent(rule: Value | undefined): boolean {
-  const verbs = texts(at(rule, "verbs"));
+function recordsContent(rule: ResourceValue | undefined): boolean {
+  const verbs = listStringItems(getAtPath(rule, "verbs"));
   const isReading = verbs.length > 0 && verbs.every((verb) => ["get", "list", "watch"].includes(verb));
-  return at(rule, "level") !== "None" && !(at(rule, "level") === "Request" && isReading);
+  return getAtPath(rule, "level") !== "None" && !(getAtPath(rule, "level") === "Request" && isReading);
 }
 
 /** Returns whether an audit rule has no conditions other than the listed ones. */
-function isFor(rule: Value | undefined, but: readonly string[]): boolean {
-  return CONDITIONS.every((name) => but.includes(name) || Object.keys(at(rule, name) ?? {}).length === 0);
+function hasOnlyConditions(rule: ResourceValue | undefined, allowedConditions: readonly string[]): boolean {
+  return CONDITIONS.every(
+    (name) => allowedConditions.includes(name) || Object.keys(getAtPath(rule, name) ?? {}).length === 0,
+  );
 }
 
 /** Returns whether an audit rule's `resources` can match requests for the given API resource. */
-function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIALS)[number]): boolean {
-  if (texts(at(rule, "nonResourceURLs")).length > 0) return false;
+function matchesResource(
+  rule: ResourceValue | undefined,
+  { group, resource }: (typeof CREDENTIAL_RESOURCES)[number],
+): boolean {
+  if (listStringItems(getAtPath(rule, "nonResourceURLs")).length > 0) return false;
   const [base, part] = resource.split("/");
   const names = ["*", resource, `${base}/*`, `*/${part}`];
-  const resources = listItems(at(rule, "resources"));
+  const resources = toArrayOrEmpty(getAtPath(rule, "resources"));
   return (
     resources.length === 0 ||
     resources.some((item) => {
-      const named = texts(at(item, "resources"));
-      return (at(item, "group") ?? "") === group && (named.length === 0 || named.some((name) => names.includes(name)));
+      const named = listStringItems(getAtPath(item, "resources"));
+      return (
+        (getAtPath(item, "group") ?? "") === group && (named.length === 0 || named.some((name) => names.includes(name)))
+      );
     })
   );
 }
@@ -329,33 +362,39 @@ function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIA
  * Returns whether an audit rule matches only health checks, events or the routine requests of Kubernetes' own
  * components.
  */
-function isRoutine(rule: Value | undefined): boolean {
-  const paths = texts(at(rule, "nonResourceURLs"));
-  if (paths.length > 0) return paths.every((path) => HEALTH.test(path));
-  const named = listItems(at(rule, "resources")).map((item) => texts(at(item, "resources")));
+function isRoutine(rule: ResourceValue | undefined): boolean {
+  const paths = listStringItems(getAtPath(rule, "nonResourceURLs"));
+  if (paths.length > 0) return paths.every((path) => HEALTH_CHECK_PATHS.test(path));
+  const named = toArrayOrEmpty(getAtPath(rule, "resources")).map((item) =>
+    listStringItems(getAtPath(item, "resources")),
+  );
   const isOnly = (pattern: RegExp) =>
     named.length > 0 && named.every((names) => names.length > 0 && names.every((name) => pattern.test(name)));
   if (isOnly(/^events$/)) return true;
-  const whose = [...texts(at(rule, "users")), ...texts(at(rule, "userGroups"))];
-  const verbs = texts(at(rule, "verbs"));
-  const isOnlyForControllers = whose.length > 0 && whose.every((name) => CONTROLLERS.test(name));
+  const requesters = [...listStringItems(getAtPath(rule, "users")), ...listStringItems(getAtPath(rule, "userGroups"))];
+  const verbs = listStringItems(getAtPath(rule, "verbs"));
+  const isOnlyForControllers = requesters.length > 0 && requesters.every((name) => CONTROLLERS.test(name));
   const hasOnlyRoutineVerbs = verbs.length > 0 && verbs.every((verb) => ROUTINE_VERBS.includes(verb));
-  return isOnly(ROUTINE) && isOnlyForControllers && hasOnlyRoutineVerbs;
+  return isOnly(ROUTINE_RESOURCES) && isOnlyForControllers && hasOnlyRoutineVerbs;
 }
 
 /**
  * Checks that a component listens on loopback, unless its metrics are scraped. The policy doesn't cite CIS 1.3.7 and
  * 1.4.2, because they have no exception for a scraper. kube-bench checks both.
  */
-function checkBindAddress(config: MachineConfig, component: Component, { scraped = [] }: ClusterFacts): Check {
+function checkBindAddress(
+  config: MachineConfig,
+  component: ClusterComponentName,
+  { scraped = [] }: MachineConfigPolicyFacts,
+): CheckResult {
   const allowed = ["127.0.0.1", "::1", ...(scraped.includes(component) ? ["0.0.0.0"] : [])];
-  return componentArguments(config, component).needs("bind-address", {
-    says: `must be 127.0.0.1; for its metrics, remove it and list ${component} in applications.scraper.components`,
+  return readComponentArguments(config, component).needs("bind-address", {
+    message: `must be 127.0.0.1; for its metrics, remove it and list ${component} in applications.scraper.components`,
     allows: (address) => allowed.includes(address),
   });
 }
 
-export const controlPlaneComponents = machineRule({
+export const controlPlaneHardenedPolicy = defineMachineConfigPolicy({
   id: "K8S-07",
   name: "control-plane-components-must-be-closed",
   since: "0.2.0",
@@ -372,34 +411,34 @@ export const controlPlaneComponents = machineRule({
     "Remove the arguments, which leaves Talos' own; set enableProfiling: false in the scheduler's config, and service-account-extend-token-expiration: false for kube-apiserver.",
   of: "control-plane",
   check: (config, facts) => [
-    ...all(config).flatMap((args) => [
-      args.needs("profiling", isSwitch(false)),
-      args.allows("feature-gates", HARMLESS_FEATURES),
+    ...listControlPlaneArgs(config).flatMap((args) => [
+      args.needs("profiling", requireBoolean(false)),
+      args.allows("feature-gates", HARMLESS_FEATURE_GATES_REQUIREMENT),
     ]),
     checkBindAddress(config, "kube-controller-manager", facts),
     checkBindAddress(config, "kube-scheduler", facts),
     // By default, Kubernetes extends the lifetime of a pod's service account token to a year.
-    apiServer(config).needs("service-account-extend-token-expiration", isSwitch(false)),
+    readApiServerArgs(config).needs("service-account-extend-token-expiration", requireBoolean(false)),
     // This argument may be absent, because Talos passes it a second time without a value, so it stays on if `extraArgs`
     // removes it.
-    controllerManager(config).allows("use-service-account-credentials", oneOf("true")),
+    readControllerManagerArgs(config).allows("use-service-account-credentials", requireOneOf("true")),
     // The scheduler ignores the `profiling` argument that Talos sets. Its configuration file decides, and there
     // profiling is on by default (cmd/kube-scheduler/app/options).
-    mustBeFalse(within(componentSection(config, "kube-scheduler"), "config", "enableProfiling")),
+    checkFieldIsFalse(getNestedField(getComponentConfig(config, "kube-scheduler"), "config", "enableProfiling")),
   ],
 });
 
 /** The levels that the cluster's default may have for each Pod Security mode. */
-const LEVELS = { enforce: ["baseline", "restricted"], audit: ["restricted"], warn: ["restricted"] };
+const POD_SECURITY_LEVELS = { enforce: ["baseline", "restricted"], audit: ["restricted"], warn: ["restricted"] };
 
 /** The namespaces that may be exempt from Pod Security. Talos' own pods and the pod network run in kube-system. */
-const EXEMPT = ["kube-system"];
+const EXEMPT_NAMESPACES = ["kube-system"];
 
 /**
  * Checks that the API server has a default Pod Security level. Without one, it admits every pod in a namespace that has
  * no labels.
  */
-export const podSecurity = machineRule({
+export const podSecurityDefaultSetPolicy = defineMachineConfigPolicy({
   id: "K8S-08",
   name: "pod-security-must-have-a-cluster-default",
   since: "0.2.0",
@@ -409,19 +448,22 @@ export const podSecurity = machineRule({
   remediation: "Configure the plugin PodSecurity: enforce baseline, audit and warn restricted, exempt kube-system.",
   of: "control-plane",
   check: (config) => {
-    const args = componentArguments(config, "kube-apiserver");
+    const args = readComponentArguments(config, "kube-apiserver");
     const file = "admission-control-config-file";
     const kind = "KubeAdmissionControlConfig";
     const legacy = config.main("cluster", "apiServer", "admissionControl");
-    const plugins = config.has(kind) ? config.all(kind) : items(legacy);
-    const own = plugins.filter((plugin) => within(plugin, "name").value === "PodSecurity");
+    const plugins = config.has(kind) ? config.all(kind) : listItemFields(legacy);
+    const podSecurityPlugins = plugins.filter((plugin) => getNestedField(plugin, "name").value === "PodSecurity");
     const field = config.has("KubeAPIServerConfig") ? kind : legacy.field;
-    const image = String(within(componentSection(config, "kube-apiserver"), "image").value);
+    const image = String(getNestedField(getComponentConfig(config, "kube-apiserver"), "image").value);
     const minor = Number(/:v1\.(\d+)\.\d+(?:@|$)/.exec(image)?.[1] ?? Number.NaN);
     return [
-      must(!args.has(file), `${args.nameOf(file)} must not be set: it replaces the configuration of every plugin`),
-      must(own.length > 0, `${field} must have a configuration for PodSecurity`),
-      ...own.flatMap((plugin) => checkPlugin(within(plugin, "configuration"), minor)),
+      requireThat(
+        !args.has(file),
+        `${args.nameOf(file)} must not be set: it replaces the configuration of every plugin`,
+      ),
+      requireThat(podSecurityPlugins.length > 0, `${field} must have a configuration for PodSecurity`),
+      ...podSecurityPlugins.flatMap((plugin) => checkPodSecurityPlugin(getNestedField(plugin, "configuration"), minor)),
     ];
   },
 });
@@ -429,32 +471,32 @@ export const podSecurity = machineRule({
 /**
  * Checks the PodSecurity plugin's defaults and exemptions. `minor` is the minor release in kube-apiserver's image tag.
  */
-function checkPlugin(configuration: Section, minor: number): readonly Check[] {
-  const exempt = (name: string, allowed: readonly string[], says: string) => {
-    const { field, value } = within(configuration, "exemptions", name);
-    return must(
-      texts(value).every((item) => allowed.includes(item)),
-      `${field} ${says}`,
+function checkPodSecurityPlugin(configuration: NamedField, minor: number): readonly CheckResult[] {
+  const exempt = (name: string, allowed: readonly string[], message: string) => {
+    const { field, value } = getNestedField(configuration, "exemptions", name);
+    return requireThat(
+      listStringItems(value).every((item) => allowed.includes(item)),
+      `${field} ${message}`,
     );
   };
   return [
-    ...Object.entries(LEVELS).flatMap(([mode, levels]) => {
-      const level = within(configuration, "defaults", mode);
-      const version = within(configuration, "defaults", `${mode}-version`);
-      const named = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
+    ...Object.entries(POD_SECURITY_LEVELS).flatMap(([mode, levels]) => {
+      const level = getNestedField(configuration, "defaults", mode);
+      const version = getNestedField(configuration, "defaults", `${mode}-version`);
+      const pinnedMinor = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
       // A Kubernetes release that can't be parsed from the setting or the image's tag is NaN, which counts as too old.
-      const isRecent = named >= minor;
+      const isRecent = pinnedMinor >= minor;
       return [
-        must(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
+        requireThat(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
         // A version pins a Pod Security level to its definition in that release, so an older version admits what has
         // since been found to be dangerous.
-        must(
+        requireThat(
           !version.value || version.value === "latest" || isRecent,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,
         ),
       ];
     }),
-    exempt("namespaces", EXEMPT, `must have no other than ${EXEMPT.join(", ")}`),
+    exempt("namespaces", EXEMPT_NAMESPACES, `must have no other than ${EXEMPT_NAMESPACES.join(", ")}`),
     exempt("usernames", [], "must be empty"),
     exempt("runtimeClasses", [], "must be empty"),
   ];

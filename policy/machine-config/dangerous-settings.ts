@@ -3,30 +3,37 @@
  * The field names are those of pkg/machinery/config/types in Talos v1.13.0 and v1.14.1.
  */
 import ipaddr from "ipaddr.js";
-import { addressBlock, isPrivateBlock } from "../network/block";
-import { type Check, fail } from "../rule";
-import { hasDigest, isListed } from "../stack/image-references";
-import { at, type Value } from "../stack/value";
-import { items, type MachineConfig, type Section, texts, truth, within } from "./machine-config";
-import { REVIEWED_KINDS } from "./reviewed-kinds";
+import { type CheckResult, fail } from "../definition";
+import { isPrivateBlock, parseSingleAddressBlock } from "../network/cidr-block";
+import { hasImageDigest, isFromAllowedImageSource } from "../stack/image-references";
+import { getAtPath, type ResourceValue } from "../stack/value";
+import {
+  getNestedField,
+  listItemFields,
+  listStringItems,
+  type MachineConfig,
+  type NamedField,
+  parseTalosBoolean,
+} from "./machine-config";
+import { REVIEWED_DOCUMENT_KINDS } from "./reviewed-kinds";
 
-interface Setting {
+interface DangerousSetting {
   /** The pattern for the setting's field path, without the indexes of lists. */
-  readonly place: RegExp;
-  readonly says: string;
+  readonly pathPattern: RegExp;
+  readonly message: string;
   /** Returns whether a value of the setting is harmless. Without this function, every non-empty value is a finding. */
-  readonly allows?: (value: Value, isRotating: boolean) => boolean;
+  readonly allows?: (value: ResourceValue, isRotating: boolean) => boolean;
 }
 
-const isHttps = (value: Value) => typeof value === "string" && /^https:\/\//i.test(value);
+const isHttps = (value: ResourceValue) => typeof value === "string" && /^https:\/\//i.test(value);
 
 /**
  * Returns whether a kernel module is one of Talos' NVIDIA extensions, and has no parameters. A GPU pool must load these
  * modules, and without parameters they change no protection.
  */
-export function isGpuModule(module: Value): boolean {
-  const name = at(module, "name");
-  return /^nvidia(?:[-_](?:uvm|drm|modeset))?$/.test(String(name)) && isEmpty(at(module, "parameters") ?? null);
+export function isNvidiaKernelModule(module: ResourceValue): boolean {
+  const name = getAtPath(module, "name");
+  return /^nvidia(?:[-_](?:uvm|drm|modeset))?$/.test(String(name)) && isEmpty(getAtPath(module, "parameters") ?? null);
 }
 
 /**
@@ -42,140 +49,145 @@ const HARMLESS_VARIABLES = /^(?:(?:https?|no)_proxy|GRPC_GO_LOG_\w+|GOGC|GOMAXPR
 const HARMLESS_SYSFS =
   /^(?:devices.system.cpu.(?:cpu\d+.)?(?:cpufreq|cpuidle|power|(?:amd|intel)_pstate)|kernel.mm.(?:transparent_hugepage|hugepages)|(?:class.)?block.\w+.queue)(?:[./][\w-]+)+$/;
 
-const hasOnlyKeys = (pattern: RegExp) => (value: Value) => Object.keys(value ?? {}).every((key) => pattern.test(key));
+const hasOnlyKeys = (pattern: RegExp) => (value: ResourceValue) =>
+  Object.keys(value ?? {}).every((key) => pattern.test(key));
 
-const SETTINGS: readonly Setting[] = [
+const DANGEROUS_SETTINGS: readonly DangerousSetting[] = [
   {
-    place: /^(?:machine\.pods|KubeStaticPodConfig|ContainerConfig)$/,
-    says: "must not be set: such a container bypasses admission and may do anything on the host",
+    pathPattern: /^(?:machine\.pods|KubeStaticPodConfig|ContainerConfig)$/,
+    message: "must not be set: such a container bypasses admission and may do anything on the host",
   },
   {
-    place: /(?:[mM]anifests|cni\.urls|ManifestConfig)$/,
-    says: "must not be set: Talos applies these manifests as an administrator, and no policy checks them",
+    pathPattern: /(?:[mM]anifests|cni\.urls|ManifestConfig)$/,
+    message: "must not be set: Talos applies these manifests as an administrator, and no policy checks them",
   },
   {
-    place: /^(?:machine|cluster)\.acceptedCAs$|\.publicKeys$/,
-    says: "must not be set: the owner of another CA's key could sign in as anybody",
+    pathPattern: /^(?:machine|cluster)\.acceptedCAs$|\.publicKeys$/,
+    message: "must not be set: the owner of another CA's key could sign in as anybody",
     allows: (value, isRotating) => isRotating && [value].flat().length === 1,
   },
   {
-    place: /^Kube(?:APIServer|Aggregator)CAConfig$/,
-    says: "must have one CA: the owner of another CA's key could sign in as anybody",
-    allows: hasOneAuthority,
+    pathPattern: /^Kube(?:APIServer|Aggregator)CAConfig$/,
+    message: "must have one CA: the owner of another CA's key could sign in as anybody",
+    allows: hasSingleCa,
   },
   {
-    place: /^(?:machine\.files|EtcFileConfig)$|\.(?:extraVolumes|extraMounts)$/,
-    says: "must not be set: it shares the host's files with something that no policy judges",
+    pathPattern: /^(?:machine\.files|EtcFileConfig)$|\.(?:extraVolumes|extraMounts)$/,
+    message: "must not be set: it shares the host's files with something that no policy judges",
   },
   {
-    place: /\.extraKernelArgs$|^KernelModuleConfig$/,
-    says: "must not be set: it can switch off protections of the kernel",
-    allows: isGpuModule,
+    pathPattern: /\.extraKernelArgs$|^KernelModuleConfig$/,
+    message: "must not be set: it can switch off protections of the kernel",
+    allows: isNvidiaKernelModule,
   },
   {
-    place: /^(?:machine\.sysfs|SysfsConfig\.params)$/,
-    says: "must only tune CPU power, huge pages and block queues: other files can switch off protections of the kernel",
+    pathPattern: /^(?:machine\.sysfs|SysfsConfig\.params)$/,
+    message:
+      "must only tune CPU power, huge pages and block queues: other files can switch off protections of the kernel",
     allows: hasOnlyKeys(HARMLESS_SYSFS),
   },
   {
-    place: /^(?:machine\.udev|UdevRulesConfig)\.rules$/,
-    says: "must not run a program: udev would run it as root",
+    pathPattern: /^(?:machine\.udev|UdevRulesConfig)\.rules$/,
+    message: "must not run a program: udev would run it as root",
     allows: (value) =>
       Array.isArray(value) || !/\b(?:RUN|PROGRAM|IMPORT\{program\})\s*(?:\{\w+\})?\s*[+:=!]?=/.test(String(value)),
   },
   {
-    place: /^(?:(?:machine|cluster\.\w+|Kube\w+Config)\.env|EnvironmentConfig\.variables)$/,
-    says: "must only set proxies, the time zone and Go's resource limits: other variables can override checked settings",
+    pathPattern: /^(?:(?:machine|cluster\.\w+|Kube\w+Config)\.env|EnvironmentConfig\.variables)$/,
+    message:
+      "must only set proxies, the time zone and Go's resource limits: other variables can override checked settings",
     allows: hasOnlyKeys(HARMLESS_VARIABLES),
   },
-  { place: /^PCIDriverRebindConfig$/, says: "must not be set: it gives a process direct access to a device" },
+  { pathPattern: /^PCIDriverRebindConfig$/, message: "must not be set: it gives a process direct access to a device" },
   {
-    place: /^(?:cluster\.scheduler|KubeSchedulerConfig)\.config\.extenders$/,
-    says: "must not be set: an outside service would see every pod and decide where it runs",
+    pathPattern: /^(?:cluster\.scheduler|KubeSchedulerConfig)\.config\.extenders$/,
+    message: "must not be set: an outside service would see every pod and decide where it runs",
   },
   {
-    place: /^debug$/,
-    says: "must be false: services would write their logs to the console, which EC2 shows",
-    allows: (value) => truth(value) === false,
+    pathPattern: /^debug$/,
+    message: "must be false: services would write their logs to the console, which EC2 shows",
+    allows: (value) => parseTalosBoolean(value) === false,
   },
   {
-    place: /^cluster\.adminKubeconfig\.certLifetime$/,
-    says: "must be at most 8760h, in hours or minutes: Kubernetes cannot revoke the certificate",
+    pathPattern: /^cluster\.adminKubeconfig\.certLifetime$/,
+    message: "must be at most 8760h, in hours or minutes: Kubernetes cannot revoke the certificate",
     allows: (value) =>
       /^(?:\d{1,4}h)?(?:\d{1,4}m)?(?:0s)?$/.test(String(value)) && Number.parseInt(String(value), 10) <= 8760,
   },
   {
-    place: /^CRI(?:BaseRuntimeSpec|Customization)Config$|\.(?:baseRuntimeSpecOverrides|seccompProfiles)$/,
-    says: "must not be set: it changes what containers may do",
+    pathPattern: /^CRI(?:BaseRuntimeSpec|Customization)Config$|\.(?:baseRuntimeSpecOverrides|seccompProfiles)$/,
+    message: "must not be set: it changes what containers may do",
   },
-  { place: /^SideroLinkConfig$/, says: "must not be set: an outside service would manage the node" },
+  { pathPattern: /^SideroLinkConfig$/, message: "must not be set: an outside service would manage the node" },
   {
-    place: /^ExtensionServiceConfig$/,
-    says: "must not be set: services of extensions have every role of the Talos API",
-  },
-  {
-    place: /^machine\.features\.apidCheckExtKeyUsage$/,
-    says: "must be true: otherwise server certificates could sign in as clients",
-    allows: (value) => truth(value) === true,
+    pathPattern: /^ExtensionServiceConfig$/,
+    message: "must not be set: services of extensions have every role of the Talos API",
   },
   {
-    place: /^machine\.time\.disabled$/,
-    says: "must be false: certificates and logs need the right time",
-    allows: (value) => truth(value) === false,
+    pathPattern: /^machine\.features\.apidCheckExtKeyUsage$/,
+    message: "must be true: otherwise server certificates could sign in as clients",
+    allows: (value) => parseTalosBoolean(value) === true,
   },
   {
-    place: /^TimeSyncConfig\.enabled$/,
-    says: "must be true: certificates and logs need the right time",
-    allows: (value) => truth(value) === true,
+    pathPattern: /^machine\.time\.disabled$/,
+    message: "must be false: certificates and logs need the right time",
+    allows: (value) => parseTalosBoolean(value) === false,
   },
   {
-    place: /\.insecureSkipVerify$/,
-    says: "must be false: the node would accept images from anybody who answers",
-    allows: (value) => truth(value) === false,
+    pathPattern: /^TimeSyncConfig\.enabled$/,
+    message: "must be true: certificates and logs need the right time",
+    allows: (value) => parseTalosBoolean(value) === true,
   },
   {
-    place:
+    pathPattern: /\.insecureSkipVerify$/,
+    message: "must be false: the node would accept images from anybody who answers",
+    allows: (value) => parseTalosBoolean(value) === false,
+  },
+  {
+    pathPattern:
       /^(?:machine\.registries\.mirrors\..+\.endpoints|RegistryMirrorConfig\.endpoints\.url|.*[dD]iscovery.*\.endpoint)$/,
-    says: "must be an https URL: nothing else proves who answers",
+    message: "must be an https URL: nothing else proves who answers",
     allows: (value) => isHttps(value) || Array.isArray(value),
   },
   {
-    place: /^(?:machine\.logging\.destinations\.endpoint|KmsgLogConfig\.url)$/,
-    says: "must be on the node itself or in a private network: Talos sends logs without encryption",
-    allows: isNear,
+    pathPattern: /^(?:machine\.logging\.destinations\.endpoint|KmsgLogConfig\.url)$/,
+    message: "must be on the node itself or in a private network: Talos sends logs without encryption",
+    allows: isLoopbackOrPrivateUrl,
   },
   {
-    place: /^EventSinkConfig\.endpoint$/,
-    says: "must be on the node itself or in a private network: Talos sends events without encryption",
-    allows: (value) => isNear(`tcp://${String(value)}`),
+    pathPattern: /^EventSinkConfig\.endpoint$/,
+    message: "must be on the node itself or in a private network: Talos sends events without encryption",
+    allows: (value) => isLoopbackOrPrivateUrl(`tcp://${String(value)}`),
   },
   {
-    place: /^cluster\.network\.cni\.name$/,
-    says: "must be none or flannel: Talos would install any other from elsewhere",
+    pathPattern: /^cluster\.network\.cni\.name$/,
+    message: "must be none or flannel: Talos would install any other from elsewhere",
     allows: (value) => value === "none" || value === "flannel",
   },
   {
     // These are the images of components that run with the cluster's keys or as root on the host. The policy can't tell
     // whether a private registry is the team's own.
-    place: /^(?:machine\.kubelet|cluster\.\w+|Kube\w+Config)\.image$/,
-    says: "must be a release (a tag or a digest), and from a registry in which not everybody can publish",
+    pathPattern: /^(?:machine\.kubelet|cluster\.\w+|Kube\w+Config)\.image$/,
+    message: "must be a release (a tag or a digest), and from a registry in which not everybody can publish",
     allows: (value) =>
-      typeof value === "string" && isListed(value, true) && (hasDigest(value) || /:v?\d[\w.-]*$/.test(value)),
+      typeof value === "string" &&
+      isFromAllowedImageSource(value, true) &&
+      (hasImageDigest(value) || /:v?\d[\w.-]*$/.test(value)),
   },
 ];
 
 /**
  * Returns a failure for each dangerous setting of a machine configuration, and for each document of an unreviewed kind.
  */
-export function dangerousSettings(config: MachineConfig): readonly Check[] {
+export function checkDangerousSettings(config: MachineConfig): readonly CheckResult[] {
   // The stage of a key rotation is read from each configuration's own annotation, because a run that repairs one node
   // leaves the other nodes at their stages.
-  const keys = within(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
+  const keys = getNestedField(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
   const isRotating = /^\d+-(?:accept|issue|reverted)\b/.test(String(keys));
-  const unknown = config.kinds().filter((kind) => !REVIEWED_KINDS.has(kind));
-  const documents = [config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))];
+  const unknown = config.kinds().filter((kind) => !REVIEWED_DOCUMENT_KINDS.has(kind));
+  const documents = [config.main(), ...config.kinds().flatMap((kind) => listDocumentsOfKind(config, kind))];
   return [
-    ...documents.flatMap((document) => wrongIn(document, isRotating)),
+    ...documents.flatMap((document) => findDangerousSettings(document, isRotating)),
     // A document's kind is a value, so a message quotes it only if it has the form of a Talos kind.
     ...unknown.map((kind) =>
       fail(
@@ -186,24 +198,25 @@ export function dangerousSettings(config: MachineConfig): readonly Check[] {
 }
 
 /** Returns the documents of a kind. If there is only one, its field path has no index. */
-function documentsOf(config: MachineConfig, kind: string): readonly Section[] {
+function listDocumentsOfKind(config: MachineConfig, kind: string): readonly NamedField[] {
   const all = config.all(kind);
   return all.length === 1 ? [config.document(kind)] : all;
 }
 
 /** Returns a failure for each dangerous setting in a field or below it. */
-function wrongIn(section: Section, isRotating: boolean): readonly Check[] {
+function findDangerousSettings(section: NamedField, isRotating: boolean): readonly CheckResult[] {
   const { field, value = null } = section;
   const path = field.replaceAll(/\.\d+/g, "");
-  const setting = isEmpty(value) ? undefined : SETTINGS.find(({ place }) => place.test(path));
-  if (setting !== undefined && setting.allows?.(value, isRotating) !== true) return [fail(`${field} ${setting.says}`)];
-  if (Array.isArray(value)) return items(section).flatMap((one) => wrongIn(one, isRotating));
+  const setting = isEmpty(value) ? undefined : DANGEROUS_SETTINGS.find(({ pathPattern }) => pathPattern.test(path));
+  if (setting !== undefined && setting.allows?.(value, isRotating) !== true)
+    return [fail(`${field} ${setting.message}`)];
+  if (Array.isArray(value)) return listItemFields(section).flatMap((item) => findDangerousSettings(item, isRotating));
   return typeof value === "object" && value !== null
-    ? Object.keys(value).flatMap((key) => wrongIn(within(section, key), isRotating))
+    ? Object.keys(value).flatMap((key) => findDangerousSettings(getNestedField(section, key), isRotating))
     : [];
 }
 
-function isEmpty(value: Value): boolean {
+function isEmpty(value: ResourceValue): boolean {
   return value === null || value === "" || (typeof value === "object" && Object.keys(value).length === 0);
 }
 
@@ -211,9 +224,9 @@ function isEmpty(value: Value): boolean {
  * Returns whether a CA document trusts at most one CA, or two during a rotation. A worker's document has no issuing CA,
  * and only accepts the cluster's CA.
  */
-function hasOneAuthority(document: Value, isRotating: boolean): boolean {
-  const issuer = at(document, "issuingCA", "cert");
-  const accepted = texts(at(document, "acceptedCAs"));
+function hasSingleCa(document: ResourceValue, isRotating: boolean): boolean {
+  const issuer = getAtPath(document, "issuingCA", "cert");
+  const accepted = listStringItems(getAtPath(document, "acceptedCAs"));
   const certificates = typeof issuer === "string" ? [...accepted, issuer] : accepted;
   const distinctCount = new Set(certificates.map((text) => text.trim())).size;
   return distinctCount <= (isRotating ? 2 : 1);
@@ -223,9 +236,9 @@ function hasOneAuthority(document: Value, isRotating: boolean): boolean {
  * Returns whether a URL's host is a loopback or private IP address. A host name never passes, because the configuration
  * doesn't show what it resolves to.
  */
-function isNear(value: Value): boolean {
+function isLoopbackOrPrivateUrl(value: ResourceValue): boolean {
   if (typeof value !== "string" || !URL.canParse(value)) return false;
   const host = new URL(value).hostname.replace(/^\[|\]$/g, "");
-  const block = ipaddr.isValid(host) ? addressBlock(host) : undefined;
+  const block = ipaddr.isValid(host) ? parseSingleAddressBlock(host) : undefined;
   return block !== undefined && (isPrivateBlock(block) || ipaddr.parse(host).range() === "loopback");
 }

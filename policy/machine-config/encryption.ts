@@ -1,20 +1,29 @@
 /** Defines the policies for encryption on a node: of Kubernetes Secrets in etcd, and of Talos' volumes. */
-import { type Check, must } from "../rule";
-import { isObject, type Value } from "../stack/value";
-import { decimal, items, type MachineConfig, mustBe, type Section, texts, truth, within } from "./machine-config";
-import { machineRule } from "./machine-config-judgement";
+import { type CheckResult, requireThat } from "../definition";
+import { isObjectValue, type ResourceValue } from "../stack/value";
+import {
+  checkFieldIs,
+  getNestedField,
+  listItemFields,
+  listStringItems,
+  type MachineConfig,
+  type NamedField,
+  parseDecimalInteger,
+  parseTalosBoolean,
+} from "./machine-config";
+import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
 /**
  * The names and wildcards that cover Secrets in the `resources` of an entry of Kubernetes' encryption configuration.
  */
-const SECRETS = ["secrets", "secrets.", "*.", "*.*"];
+const SECRET_RESOURCE_NAMES = ["secrets", "secrets.", "*.", "*.*"];
 
 /**
  * Checks that Kubernetes encrypts Secrets in etcd. From the v1alpha1 document, Talos generates the encryption
  * configuration itself, with secretbox, or else aescbc, and plain text last. With KubeEtcdEncryptionConfig, the first
  * entry that covers Secrets counts, and its first provider encrypts new data.
  */
-export const etcdEncryption = machineRule({
+export const secretsEncryptedInEtcdPolicy = defineMachineConfigPolicy({
   id: "K8S-06",
   name: "secrets-must-be-encrypted-in-etcd",
   since: "0.2.0",
@@ -26,44 +35,51 @@ export const etcdEncryption = machineRule({
   ],
   remediation: "Set the secretbox key, and make secretbox the first provider for secrets.",
   of: "control-plane",
-  check: (config) => [config.has("KubeEtcdEncryptionConfig") ? byDocument(config) : byKey(config)],
+  check: (config) => [
+    config.has("KubeEtcdEncryptionConfig") ? checkEncryptionDocument(config) : checkLegacyEncryptionKey(config),
+  ],
 });
 
-function byKey(config: MachineConfig): Check {
+function checkLegacyEncryptionKey(config: MachineConfig): CheckResult {
   const secretbox = config.main("cluster", "secretboxEncryptionSecret");
   const aescbc = config.main("cluster", "aescbcEncryptionSecret");
-  return must(
+  return requireThat(
     isKey(secretbox.value) || isKey(aescbc.value),
     `${secretbox.field} must be set: without it secrets are written in plain text`,
   );
 }
 
-function byDocument(config: MachineConfig): Check {
-  const resources = within(config.document("KubeEtcdEncryptionConfig"), "config", "resources");
-  const entry = items(resources).find((candidate) =>
-    texts(within(candidate, "resources").value).some((resource) => SECRETS.includes(resource)),
+function checkEncryptionDocument(config: MachineConfig): CheckResult {
+  const resources = getNestedField(config.document("KubeEtcdEncryptionConfig"), "config", "resources");
+  const entry = listItemFields(resources).find((candidate) =>
+    listStringItems(getNestedField(candidate, "resources").value).some((resource) =>
+      SECRET_RESOURCE_NAMES.includes(resource),
+    ),
   );
-  if (entry === undefined) return must(false, `${resources.field} must have an entry for secrets`);
-  const first = within(entry, "providers", 0);
-  return must(
-    encrypts(first),
+  if (entry === undefined) return requireThat(false, `${resources.field} must have an entry for secrets`);
+  const first = getNestedField(entry, "providers", 0);
+  return requireThat(
+    isEncryptingProvider(first),
     `${first.field} must be secretbox, aescbc or kms, with a key: the first provider writes`,
   );
 }
 
-function encrypts(provider: Section): boolean {
-  const [name = "", ...others] = Object.keys(isObject(provider.value) ? provider.value : {});
+function isEncryptingProvider(provider: NamedField): boolean {
+  const [name = "", ...others] = Object.keys(isObjectValue(provider.value) ? provider.value : {});
   if (others.length > 0) return false;
   if (name === "kms")
-    return within(provider, "kms", "apiVersion").value === "v2" && isObject(within(provider, "kms").value);
-  return ["secretbox", "aescbc"].includes(name) && isKey(within(provider, name, "keys", 0, "secret").value);
+    return (
+      getNestedField(provider, "kms", "apiVersion").value === "v2" &&
+      isObjectValue(getNestedField(provider, "kms").value)
+    );
+  return ["secretbox", "aescbc"].includes(name) && isKey(getNestedField(provider, name, "keys", 0, "secret").value);
 }
 
 /**
  * Returns whether a value is a usable encryption key: 32 bytes in base64 that are not all the same. A string that is
  * not base64 passes, because Palisade's MachineConfigs component shows such placeholders in place of secrets.
  */
-function isKey(value: Value | undefined): boolean {
+function isKey(value: ResourceValue | undefined): boolean {
   if (typeof value !== "string" || value === "") return false;
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(value)) return true;
   const bytes = Buffer.from(value, "base64");
@@ -81,24 +97,27 @@ export interface SystemVolume {
    * The volume's encryption settings, at a path such as "VolumeConfig.0.encryption" or
    * "machine.systemDiskEncryption.state".
    */
-  readonly encryption: Section;
+  readonly encryption: NamedField;
 }
 
 /** The two volumes on which Talos keeps all its data, unless a document moves a directory to a partition of its own. */
-const ALWAYS = ["STATE", "EPHEMERAL"] as const;
+const MAIN_VOLUME_NAMES = ["STATE", "EPHEMERAL"] as const;
 
 /**
  * Returns the STATE and EPHEMERAL volumes, with the encryption settings of their VolumeConfig or of the v1alpha1
  * document.
  */
-export function systemVolumes(config: MachineConfig): readonly SystemVolume[] {
-  const documents = config.all("VolumeConfig").map((volume) => ({ volume, name: within(volume, "name").value }));
-  return ALWAYS.map((name): SystemVolume => {
+export function listSystemVolumes(config: MachineConfig): readonly SystemVolume[] {
+  const documents = config
+    .all("VolumeConfig")
+    .map((volume) => ({ volume, name: getNestedField(volume, "name").value }));
+  return MAIN_VOLUME_NAMES.map((name): SystemVolume => {
     const found = documents.find((document) => document.name === name);
     const legacy = config.main("machine", "systemDiskEncryption", name.toLowerCase());
     const isLegacy =
-      found === undefined || (within(found.volume, "encryption").value === undefined && isObject(legacy.value));
-    return { name, encryption: isLegacy ? legacy : within(found.volume, "encryption") };
+      found === undefined ||
+      (getNestedField(found.volume, "encryption").value === undefined && isObjectValue(legacy.value));
+    return { name, encryption: isLegacy ? legacy : getNestedField(found.volume, "encryption") };
   });
 }
 
@@ -108,24 +127,24 @@ export function systemVolumes(config: MachineConfig): readonly SystemVolume[] {
  */
 function listOtherVolumes(config: MachineConfig): readonly SystemVolume[] {
   // The IMAGECACHE volume is skipped, because it comes with the boot image and holds no data of the cluster.
-  const others = (volume: Section): boolean =>
-    ![...ALWAYS, "IMAGECACHE"].includes(String(within(volume, "name").value));
+  const isOtherVolume = (volume: NamedField): boolean =>
+    ![...MAIN_VOLUME_NAMES, "IMAGECACHE"].includes(String(getNestedField(volume, "name").value));
   return [
-    ...config.all("VolumeConfig").filter(others),
+    ...config.all("VolumeConfig").filter(isOtherVolume),
     ...["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"].flatMap((kind) => config.all(kind)),
   ]
-    .filter((volume) => Object.keys(within(volume, "provisioning").value ?? {}).length > 0)
-    .map((volume) => ({ encryption: within(volume, "encryption") }));
+    .filter((volume) => Object.keys(getNestedField(volume, "provisioning").value ?? {}).length > 0)
+    .map((volume) => ({ encryption: getNestedField(volume, "encryption") }));
 }
 
-export function volumeKeys({ encryption }: SystemVolume): readonly Section[] {
-  return items(within(encryption, "keys"));
+export function listVolumeKeys({ encryption }: SystemVolume): readonly NamedField[] {
+  return listItemFields(getNestedField(encryption, "keys"));
 }
 
-const FACTS = { id: "K8S-18", references: ["AWS FSBP EC2.3"] } as const;
+const SHARED_METADATA = { id: "K8S-18", references: ["AWS FSBP EC2.3"] } as const;
 
 /** The sources of a volume's encryption key that keep the key out of the machine configuration. */
-const SOURCES = ["kms", "nodeID", "tpm"];
+const KEY_SOURCES = ["kms", "nodeID", "tpm"];
 
 /**
  * The disk ciphers that Talos' schema names. Talos passes any other cipher on to cryptsetup, even the one that encrypts
@@ -133,16 +152,16 @@ const SOURCES = ["kms", "nodeID", "tpm"];
  */
 const CIPHERS = ["aes-xts-plain64", "xchacha12,aes-adiantum-plain64", "xchacha20,aes-adiantum-plain64"];
 
-export const encryptedVolumes = machineRule({
-  ...FACTS,
+export const systemVolumesEncryptedPolicy = defineMachineConfigPolicy({
+  ...SHARED_METADATA,
   name: "system-volumes-must-be-encrypted",
   since: "0.2.0",
   statement: "Talos' volumes are encrypted with LUKS2, and their keys are not in the configuration",
   severity: "high",
   remediation: "Give the volume a VolumeConfig with provider luks2 and a key of tpm, kms or nodeID.",
   check: (config) => [
-    ...[...systemVolumes(config), ...listOtherVolumes(config)].flatMap(checkEncryption),
-    mustBe(
+    ...[...listSystemVolumes(config), ...listOtherVolumes(config)].flatMap(checkEncryption),
+    checkFieldIs(
       config.main("machine", "disks"),
       "empty: Talos cannot encrypt these disks, so use a UserVolumeConfig",
       (value) => [value ?? []].flat().length === 0,
@@ -150,17 +169,17 @@ export const encryptedVolumes = machineRule({
     ...["VolumeConfig", "UserVolumeConfig", "ExistingVolumeConfig", "ExternalVolumeConfig"]
       .flatMap((kind) => config.all(kind))
       .map((volume) =>
-        mustBe(
-          within(volume, "mount", "secure"),
+        checkFieldIs(
+          getNestedField(volume, "mount", "secure"),
           "true: a program on the volume could escalate its privileges",
-          (value) => (truth(value) ?? true) === true,
+          (value) => (parseTalosBoolean(value) ?? true) === true,
         ),
       ),
   ],
 });
 
-export const volumeKeySource = machineRule({
-  ...FACTS,
+export const noNodeIdVolumeKeysPolicy = defineMachineConfigPolicy({
+  ...SHARED_METADATA,
   name: "volume-keys-must-not-follow-from-the-node",
   since: "0.2.0",
   statement: "No key of an encrypted volume is derived from the node's id",
@@ -168,50 +187,55 @@ export const volumeKeySource = machineRule({
   level: "advisory",
   remediation: "Seal the keys with the instance's TPM, where the image and the instance type have one.",
   check: (config) =>
-    systemVolumes(config)
-      .flatMap(volumeKeys)
-      .map((key) => within(key, "nodeID"))
-      .map(({ field, value }) => must(value === undefined, `${field} is no secret: AWS shows the node's id`)),
+    listSystemVolumes(config)
+      .flatMap(listVolumeKeys)
+      .map((key) => getNestedField(key, "nodeID"))
+      .map(({ field, value }) => requireThat(value === undefined, `${field} is no secret: AWS shows the node's id`)),
 });
 
-function checkEncryption(volume: SystemVolume): readonly Check[] {
+function checkEncryption(volume: SystemVolume): readonly CheckResult[] {
   const { name, encryption } = volume;
-  if (!isObject(encryption.value))
-    return [must(false, `${encryption.field} must be set: ${name ? `volume ${name}` : "the volume"} is not encrypted`)];
-  const provider = within(encryption, "provider");
-  const cipher = within(encryption, "cipher");
-  const size = within(encryption, "keySize");
-  const keys = volumeKeys(volume);
+  if (!isObjectValue(encryption.value))
+    return [
+      requireThat(false, `${encryption.field} must be set: ${name ? `volume ${name}` : "the volume"} is not encrypted`),
+    ];
+  const provider = getNestedField(encryption, "provider");
+  const cipher = getNestedField(encryption, "cipher");
+  const size = getNestedField(encryption, "keySize");
+  const keys = listVolumeKeys(volume);
   return [
-    must(provider.value === "luks2", `${provider.field} must be luks2`),
-    must(
+    requireThat(provider.value === "luks2", `${provider.field} must be luks2`),
+    requireThat(
       !cipher.value || CIPHERS.includes(String(cipher.value)),
       `${cipher.field} must be one of ${CIPHERS.join(" and ")}`,
     ),
-    must(decimal(size.value ?? "256") >= 256, `${size.field} must be 256 or more, which XTS halves`),
-    must(keys.length > 0, `${encryption.field}.keys must have a key`),
+    requireThat(parseDecimalInteger(size.value ?? "256") >= 256, `${size.field} must be 256 or more, which XTS halves`),
+    requireThat(keys.length > 0, `${encryption.field}.keys must have a key`),
     ...keys.flatMap(checkKey),
   ];
 }
 
-function checkKey(key: Section): readonly Check[] {
-  const written = within(key, "static");
-  const endpoint = within(key, "kms", "endpoint");
-  const pcrs = within(key, "tpm", "options", "pcrs");
+function checkKey(key: NamedField): readonly CheckResult[] {
+  const staticKey = getNestedField(key, "static");
+  const endpoint = getNestedField(key, "kms", "endpoint");
+  const pcrs = getNestedField(key, "tpm", "options", "pcrs");
   // A key source counts if it is present at all, because a source without settings is an empty map.
-  const has = (...path: readonly string[]) => within(key, ...path).value !== undefined;
+  const has = (...path: readonly string[]) => getNestedField(key, ...path).value !== undefined;
   return [
-    must(
-      written.value === undefined,
-      `${written.field} must not be set: the configuration would hold the volume's key`,
+    requireThat(
+      staticKey.value === undefined,
+      `${staticKey.field} must not be set: the configuration would hold the volume's key`,
     ),
-    must(has("static") || SOURCES.some((source) => has(source)), `${key.field} must be of tpm, kms or nodeID`),
-    must(
+    requireThat(
+      has("static") || KEY_SOURCES.some((source) => has(source)),
+      `${key.field} must be of tpm, kms or nodeID`,
+    ),
+    requireThat(
       !has("kms") || /^(?:https|grpcs):\/\//.test(String(endpoint.value)),
       `${endpoint.field} must be an https:// address`,
     ),
-    must(
-      !has("tpm", "options") || texts(pcrs.value).includes("7"),
+    requireThat(
+      !has("tpm", "options") || listStringItems(pcrs.value).includes("7"),
       `${pcrs.field} must have 7, the state of Secure Boot`,
     ),
   ];

@@ -2,11 +2,17 @@
  * Defines the policies for the registry mirrors that nodes pull images from, and for the verification of image
  * signatures.
  */
-import { type Check, must, stackRule } from "../rule";
-import { clusterFacts } from "../stack/environment";
-import { isObject } from "../stack/value";
-import { items, type MachineConfig, mustBeOn, type Section, within } from "./machine-config";
-import { judgeMachineConfigs, machineRule } from "./machine-config-judgement";
+import { type CheckResult, defineStackPolicy, requireThat } from "../definition";
+import { readMachineConfigPolicyFacts } from "../stack/environment";
+import { isObjectValue } from "../stack/value";
+import {
+  checkFieldIsTrue,
+  getNestedField,
+  listItemFields,
+  type MachineConfig,
+  type NamedField,
+} from "./machine-config";
+import { defineMachineConfigPolicy, evaluateMachineConfigs } from "./machine-config-evaluation";
 
 /**
  * The registries from which Talos pulls its own images and those of Kubernetes, unless the configuration names others.
@@ -17,22 +23,24 @@ const REGISTRIES = ["ghcr.io", "registry.k8s.io"];
  * Requires registry mirrors in environments without internet access. Other environments may choose to use public
  * registries.
  */
-export const imageMirrors = stackRule({
+export const isolatedNodesUseMirrorsPolicy = defineStackPolicy({
   id: "CMP-06",
   name: "isolated-nodes-must-pull-from-mirrors",
   since: "0.2.0",
   statement: "Nodes without internet access have a mirror for each registry that they pull from, and use nothing else",
   severity: "high",
   remediation: "Name a mirror for each registry in registryMirrors (RegistryMirrorConfig with skipFallback).",
-  judge: (stack) =>
-    clusterFacts(stack).isolated === true ? judgeMachineConfigs(stack, { of: "complete", check: checkMirrors }) : [],
+  evaluate: (stack) =>
+    readMachineConfigPolicyFacts(stack).isolated === true
+      ? evaluateMachineConfigs(stack, { of: "complete", check: checkMirrors })
+      : [],
 });
 
 /**
  * Advises nodes to verify the signatures of images. The policy is not mandatory, because not every publisher signs its
  * images.
  */
-export const imageVerification = machineRule({
+export const imageSignaturesVerifiedPolicy = defineMachineConfigPolicy({
   id: "CMP-06",
   name: "images-must-be-signed-by-somebody-known",
   since: "0.2.0",
@@ -43,34 +51,35 @@ export const imageVerification = machineRule({
   check: (config) => [checkSigners(config)],
 });
 
-function checkMirrors(config: MachineConfig): readonly Check[] {
+function checkMirrors(config: MachineConfig): readonly CheckResult[] {
   const legacy = config.main("machine", "registries", "mirrors");
   const mirrors = [
-    ...config.all("RegistryMirrorConfig").map((mirror) => ({ of: within(mirror, "name").value, mirror })),
+    ...config.all("RegistryMirrorConfig").map((mirror) => ({ of: getNestedField(mirror, "name").value, mirror })),
     // The field path has "*" in place of the registry's name, because the name is a value, and messages never quote
     // values.
-    ...Object.entries(isObject(legacy.value) ? legacy.value : {}).map(([of, value]) => ({
+    ...Object.entries(isObjectValue(legacy.value) ? legacy.value : {}).map(([of, value]) => ({
       of,
-      mirror: { field: `${legacy.field}.*`, value } satisfies Section,
+      mirror: { field: `${legacy.field}.*`, value } satisfies NamedField,
     })),
   ];
   const hasMirror = (registry: string) => mirrors.some(({ of }) => of === registry || of === "*");
   return [
-    ...REGISTRIES.map((registry) => must(hasMirror(registry), `has no mirror for ${registry}`)),
+    ...REGISTRIES.map((registry) => requireThat(hasMirror(registry), `has no mirror for ${registry}`)),
     ...mirrors.flatMap(({ mirror }) => checkMirror(mirror)),
   ];
 }
 
-function checkMirror(mirror: Section): readonly Check[] {
-  const endpoints = within(mirror, "endpoints");
+function checkMirror(mirror: NamedField): readonly CheckResult[] {
+  const endpoints = getNestedField(mirror, "endpoints");
   return [
-    mustBeOn(within(mirror, "skipFallback"), ": otherwise the node asks the public registry next"),
-    must(items(endpoints).length > 0, `${endpoints.field} must name the mirror`),
+    checkFieldIsTrue(getNestedField(mirror, "skipFallback"), ": otherwise the node asks the public registry next"),
+    requireThat(listItemFields(endpoints).length > 0, `${endpoints.field} must name the mirror`),
   ];
 }
 
-function checkSigners(config: MachineConfig): Check {
-  const rules = within(config.document("ImageVerificationConfig"), "rules");
-  const hasSigner = (rule: Section) => ["keyless", "publicKey"].some((by) => within(rule, by).value !== undefined);
-  return must(items(rules).some(hasSigner), `${rules.field} must name who signs images`);
+function checkSigners(config: MachineConfig): CheckResult {
+  const rules = getNestedField(config.document("ImageVerificationConfig"), "rules");
+  const hasSigner = (rule: NamedField) =>
+    ["keyless", "publicKey"].some((signerField) => getNestedField(rule, signerField).value !== undefined);
+  return requireThat(listItemFields(rules).some(hasSigner), `${rules.field} must name who signs images`);
 }

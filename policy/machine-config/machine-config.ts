@@ -1,29 +1,35 @@
 /** Parses a Talos machine configuration from a string, and gives policies functions to read and check its fields. */
 
 import { gunzipSync } from "node:zlib";
-import { type Check, inconclusive, must } from "../rule";
-import { at, isHidden, isObject, type Properties, type Value } from "../stack/value";
-import { yamlDocuments } from "../stack/yaml-documents";
+import { type CheckResult, requireThat, undecided } from "../definition";
+import {
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  type ResourceProperties,
+  type ResourceValue,
+} from "../stack/value";
+import { parseYamlDocuments } from "../stack/yaml-documents";
 
 /**
  * The Talos minor version that a configuration is written for. It decides which documents are read, and how arguments
  * are merged.
  */
-export type Contract = "1.13" | "1.14";
+export type TalosMinorVersion = "1.13" | "1.14";
 
 /**
  * A value in a machine configuration or a Kubernetes object, with the field path that names it in messages, such as
  * "machine.features" or "spec.containers.0".
  */
-export interface Section {
+export interface NamedField {
   readonly field: string;
-  readonly value: Value | undefined;
+  readonly value: ResourceValue | undefined;
 }
 
 /** Matches the kinds of the Kubernetes documents that Talos 1.14 introduced. KubeSpan's documents are older. */
 const KUBERNETES_DOCUMENT = /^Kube(?!Span).+Config$/;
 
-const ROLES: Readonly<Record<string, "control-plane" | "worker">> = {
+const ROLES_BY_MACHINE_TYPE: Readonly<Record<string, "control-plane" | "worker">> = {
   init: "control-plane",
   controlplane: "control-plane",
   worker: "worker",
@@ -33,7 +39,7 @@ const ROLES: Readonly<Record<string, "control-plane" | "worker">> = {
 
 /** A parsed Talos machine configuration: its v1alpha1 document and the documents of other kinds. */
 export class MachineConfig {
-  readonly contract: Contract;
+  readonly contract: TalosMinorVersion;
   /**
    * The node's role. It is undefined without a v1alpha1 document, in which case the node applies the other documents
    * and waits in maintenance mode for the rest.
@@ -47,11 +53,12 @@ export class MachineConfig {
    * Wraps the documents of one configuration. A configuration doesn't name its Talos version, so without `contract` the
    * version is inferred from the kinds of the documents.
    */
-  constructor(documents: readonly TalosDocument[], contract?: Contract) {
+  constructor(documents: readonly TalosDocument[], contract?: TalosMinorVersion) {
     this.documents = documents;
     this.contract = contract ?? (documents.some(({ kind }) => KUBERNETES_DOCUMENT.test(kind)) ? "1.14" : "1.13");
     const type = this.has("") ? String(this.main("machine", "type").value ?? "") : undefined;
-    this.role = type !== undefined && Object.hasOwn(ROLES, type) ? ROLES[type] : undefined;
+    this.role =
+      type !== undefined && Object.hasOwn(ROLES_BY_MACHINE_TYPE, type) ? ROLES_BY_MACHINE_TYPE[type] : undefined;
     this.problem =
       type !== undefined && this.role === undefined ? "has a machine.type that Talos does not know" : undefined;
   }
@@ -67,18 +74,18 @@ export class MachineConfig {
   }
 
   /** Returns the field at a path in the v1alpha1 document. */
-  main(...path: readonly string[]): Section {
+  main(...path: readonly string[]): NamedField {
     const body = this.documents.find(({ kind }) => kind === "")?.body;
-    return { field: path.join("."), value: at(body, ...path) };
+    return { field: path.join("."), value: getAtPath(body, ...path) };
   }
 
   /** Returns the document of a kind that occurs at most once. Its value is undefined if the document is missing. */
-  document(kind: string): Section {
+  document(kind: string): NamedField {
     return { field: kind, value: this.documents.find((document) => document.kind === kind)?.body };
   }
 
   /** Returns all documents of a kind that may occur several times. Each is named by the kind and its index. */
-  all(kind: string): readonly Section[] {
+  all(kind: string): readonly NamedField[] {
     return this.documents
       .filter((document) => document.kind === kind)
       .map(({ body }, index) => ({ field: `${kind}.${index}`, value: body }));
@@ -88,7 +95,7 @@ export class MachineConfig {
    * Returns the document of a kind if there is one, because Talos prefers it. Otherwise it returns the field of the
    * v1alpha1 document that the kind replaces.
    */
-  section(kind: string, ...legacy: readonly string[]): Section {
+  section(kind: string, ...legacy: readonly string[]): NamedField {
     return this.has(kind) ? this.document(kind) : this.main(...legacy);
   }
 }
@@ -97,15 +104,15 @@ export class MachineConfig {
  * Returns the field at a path below another field. If the outer field is unknown or secret, it is returned itself, so
  * that messages name the field that is hidden.
  */
-export function within(section: Section, ...path: readonly (string | number)[]): Section {
+export function getNestedField(section: NamedField, ...path: readonly (string | number)[]): NamedField {
   const { field, value } = section;
-  if (isHidden(value)) return section;
-  return { field: [...(field === "" ? [] : [field]), ...path].join("."), value: at(value, ...path) };
+  if (isUnknownOrSecret(value)) return section;
+  return { field: [...(field === "" ? [] : [field]), ...path].join("."), value: getAtPath(value, ...path) };
 }
 
 /** Returns the elements of a list, each with its field path, or an empty list if the value is not a list. */
-export function items(section: Section): readonly Section[] {
-  return Array.isArray(section.value) ? section.value.map((_, index) => within(section, index)) : [];
+export function listItemFields(section: NamedField): readonly NamedField[] {
+  return Array.isArray(section.value) ? section.value.map((_, index) => getNestedField(section, index)) : [];
 }
 
 const TRUE = /^(?:y|yes|on|true)$/i;
@@ -115,7 +122,7 @@ const FALSE = /^(?:n|no|off|false)$/i;
  * Parses a boolean as Talos does, including older YAML forms such as "yes" and "off". Returns undefined for a missing
  * value, and "other" for a value that is not a boolean.
  */
-export function truth(value: Value | undefined): boolean | undefined | "other" {
+export function parseTalosBoolean(value: ResourceValue | undefined): boolean | undefined | "other" {
   if (value === undefined || value === null) return undefined;
   if (typeof value === "boolean") return value;
   if (typeof value !== "string") return "other";
@@ -124,41 +131,48 @@ export function truth(value: Value | undefined): boolean | undefined | "other" {
 }
 
 /** Parses a string as a decimal integer. Any other notation gives NaN, because programs disagree about its meaning. */
-export function decimal(value: Value | undefined): number {
+export function parseDecimalInteger(value: ResourceValue | undefined): number {
   return typeof value === "string" && /^-?(?:0|[1-9]\d*)$/.test(value) ? Number(value) : Number.NaN;
 }
 
 /** Returns the strings in a list, or an empty list if the value is not a list. */
-export function texts(value: Value | undefined): readonly string[] {
+export function listStringItems(value: ResourceValue | undefined): readonly string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
 }
 
 /**
  * Checks a field's value with a predicate, and is undecided for a hidden value. `wanted` completes "<field> must be …".
  */
-export function mustBe({ field, value }: Section, wanted: string, holds: (value: Value | undefined) => boolean): Check {
-  return isHidden(value) ? inconclusive(`${field} is not known`) : must(holds(value), `${field} must be ${wanted}`);
+export function checkFieldIs(
+  { field, value }: NamedField,
+  wanted: string,
+  isValid: (value: ResourceValue | undefined) => boolean,
+): CheckResult {
+  return isUnknownOrSecret(value)
+    ? undecided(`${field} is not known`)
+    : requireThat(isValid(value), `${field} must be ${wanted}`);
 }
 
 /** Checks that a boolean field is set to true. `why` is appended to the message. */
-export const mustBeOn = (section: Section, why = ""): Check =>
-  mustBe(section, `true${why}`, (value) => truth(value) === true);
+export const checkFieldIsTrue = (section: NamedField, why = ""): CheckResult =>
+  checkFieldIs(section, `true${why}`, (value) => parseTalosBoolean(value) === true);
 
 /** Checks that a boolean field is explicitly set to false. */
-export const mustBeFalse = (section: Section): Check => mustBe(section, "false", (value) => truth(value) === false);
+export const checkFieldIsFalse = (section: NamedField): CheckResult =>
+  checkFieldIs(section, "false", (value) => parseTalosBoolean(value) === false);
 
 /** Checks that a boolean field is false or not set. `why` is appended to the message. */
-export const mustBeOff = (section: Section, why = ""): Check =>
-  mustBe(section, `false${why}`, (value) => (truth(value) ?? false) === false);
+export const checkFieldIsFalseOrUnset = (section: NamedField, why = ""): CheckResult =>
+  checkFieldIs(section, `false${why}`, (value) => (parseTalosBoolean(value) ?? false) === false);
 
 /** One YAML document of a Talos machine configuration. The v1alpha1 document has no kind, so its `kind` is "". */
 export interface TalosDocument {
   readonly kind: string;
-  readonly body: Properties;
+  readonly body: ResourceProperties;
 }
 
 /** The result of parsing a string that may be a machine configuration. The kind "other" means that it is none. */
-export type MachineConfigText =
+export type MachineConfigParseResult =
   | { readonly kind: "documents"; readonly documents: readonly TalosDocument[] }
   /**
    * The string looks like a machine configuration, but can't be read. In a message, `problem` follows the string's
@@ -167,46 +181,46 @@ export type MachineConfigText =
   | { readonly kind: "unreadable"; readonly problem: string }
   | { readonly kind: "other" };
 
-const OTHER: MachineConfigText = { kind: "other" };
+const OTHER: MachineConfigParseResult = { kind: "other" };
 
 /** The maximum size to which a gzipped string is decompressed. Compressed EC2 user data has 16 KiB at most. */
-const LARGEST = 8 * 1024 * 1024;
+const MAX_UNPACKED_BYTES = 8 * 1024 * 1024;
 /** The first bytes of gzip data: the magic number and the compression method. */
-const GZIP = Buffer.from([0x1f, 0x8b, 8]);
+const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8]);
 const BASE64 = /^[A-Za-z0-9+/_-]+=*$/;
 /** Matches a `machine` key or a v1alpha1 version in YAML or JSON. Every Talos machine configuration has one of them. */
-const TALOS = /\bmachine["']?\s*:|\b(?:apiVersion|version)["']?\s*:\s*["']?v1alpha1\b/;
+const TALOS_CONFIG_MARKER = /\bmachine["']?\s*:|\b(?:apiVersion|version)["']?\s*:\s*["']?v1alpha1\b/;
 const MAIN_KEYS: ReadonlySet<string> = new Set(["version", "debug", "persist", "machine", "cluster"]);
 
 /**
  * The cache of parsed configurations by their text. Several resources carry the same configuration, and every policy
  * reads it.
  */
-const known = new Map<string, MachineConfigText>();
-const MOST_KNOWN = 1000;
+const parsedTexts = new Map<string, MachineConfigParseResult>();
+const MAX_CACHED_TEXTS = 1000;
 
 /**
  * Parses a string as a Talos machine configuration, which may be encoded in base64, and compressed with gzip before
  * that.
  */
-export function machineConfigText(text: string): MachineConfigText {
-  const before = known.get(text);
-  if (before !== undefined) return before;
-  const answer = read(text);
-  if (answer.kind !== "other" && known.size < MOST_KNOWN) known.set(text, answer);
-  return answer;
+export function parseMachineConfigText(text: string): MachineConfigParseResult {
+  const cachedResult = parsedTexts.get(text);
+  if (cachedResult !== undefined) return cachedResult;
+  const result = parseUncached(text);
+  if (result.kind !== "other" && parsedTexts.size < MAX_CACHED_TEXTS) parsedTexts.set(text, result);
+  return result;
 }
 
-function read(text: string): MachineConfigText {
-  const clear = unpacked(text);
-  if (clear === undefined) return { kind: "unreadable", problem: "is gzip that cannot be unpacked" };
-  if (!TALOS.test(clear)) return OTHER;
-  const parsed = yamlDocuments(clear);
+function parseUncached(text: string): MachineConfigParseResult {
+  const plainText = decodeText(text);
+  if (plainText === undefined) return { kind: "unreadable", problem: "is gzip that cannot be unpacked" };
+  if (!TALOS_CONFIG_MARKER.test(plainText)) return OTHER;
+  const parsed = parseYamlDocuments(plainText);
   if ("problem" in parsed) return { kind: "unreadable", problem: parsed.problem };
-  const given = parsed.documents.filter((value) => value !== null);
-  const documents = given.map(talosDocument).filter((document) => document !== undefined);
+  const nonEmpty = parsed.documents.filter((value) => value !== null);
+  const documents = nonEmpty.map(toTalosDocument).filter((document) => document !== undefined);
   if (documents.length === 0) return OTHER;
-  return documents.length === given.length
+  return documents.length === nonEmpty.length
     ? { kind: "documents", documents }
     : { kind: "unreadable", problem: "has a document that Talos does not know, so Talos rejects all of them" };
 }
@@ -215,13 +229,13 @@ function read(text: string): MachineConfigText {
  * Decodes base64 and then gzip, where the text has these encodings. Returns undefined if the gzip data can't be
  * decompressed.
  */
-function unpacked(text: string): string | undefined {
-  const word = text.replaceAll(/\s/g, "");
-  if (!BASE64.test(word)) return text;
-  const bytes = Buffer.from(word, "base64");
-  if (!bytes.subarray(0, GZIP.length).equals(GZIP)) return bytes.toString("utf8");
+function decodeText(text: string): string | undefined {
+  const compact = text.replaceAll(/\s/g, "");
+  if (!BASE64.test(compact)) return text;
+  const bytes = Buffer.from(compact, "base64");
+  if (!bytes.subarray(0, GZIP_HEADER.length).equals(GZIP_HEADER)) return bytes.toString("utf8");
   try {
-    return gunzipSync(bytes, { maxOutputLength: LARGEST }).toString("utf8");
+    return gunzipSync(bytes, { maxOutputLength: MAX_UNPACKED_BYTES }).toString("utf8");
   } catch {
     return undefined;
   }
@@ -231,12 +245,12 @@ function unpacked(text: string): string | undefined {
  * Returns a YAML document as a Talos document, or undefined if it is none. A `cluster` key alone is not enough, because
  * a secrets bundle has one too.
  */
-function talosDocument(value: Value): TalosDocument | undefined {
-  if (!isObject(value)) return undefined;
+function toTalosDocument(value: ResourceValue): TalosDocument | undefined {
+  if (!isObjectValue(value)) return undefined;
   const { kind = "", apiVersion, version } = value;
   if (typeof kind !== "string") return undefined;
   if (kind !== "") return apiVersion === "v1alpha1" ? { kind, body: value } : undefined;
-  const isMain = isObject(value["machine"]) || (version === "v1alpha1" && isObject(value["cluster"]));
-  const isWhole = version === "v1alpha1" || Object.keys(value).every((key) => MAIN_KEYS.has(key));
-  return isMain && isWhole ? { kind, body: value } : undefined;
+  const isMain = isObjectValue(value["machine"]) || (version === "v1alpha1" && isObjectValue(value["cluster"]));
+  const isRecognized = version === "v1alpha1" || Object.keys(value).every((key) => MAIN_KEYS.has(key));
+  return isMain && isRecognized ? { kind, body: value } : undefined;
 }

@@ -2,44 +2,53 @@
  * Defines the policies for what is installed on a node, and for the Talos features and kernel parameters that it uses.
  */
 
-import { CONTROL_PLANE } from "../kubernetes/kubernetes-objects";
-import { type Check, must } from "../rule";
-import { at, isObject } from "../stack/value";
-import { COMPONENTS, componentSection } from "./component-arguments";
-import { dangerousSettings, isGpuModule } from "./dangerous-settings";
-import { type MachineConfig, mustBe, mustBeOff, mustBeOn, type Section, texts, truth, within } from "./machine-config";
-import { machineRule } from "./machine-config-judgement";
+import { type CheckResult, requireThat } from "../definition";
+import { CONTROL_PLANE_ROLE_LABEL } from "../kubernetes/kubernetes-objects";
+import { getAtPath, isObjectValue } from "../stack/value";
+import { CLUSTER_COMPONENT_NAMES, getComponentConfig } from "./component-arguments";
+import { checkDangerousSettings, isNvidiaKernelModule } from "./dangerous-settings";
+import {
+  checkFieldIs,
+  checkFieldIsFalseOrUnset,
+  checkFieldIsTrue,
+  getNestedField,
+  listStringItems,
+  type MachineConfig,
+  type NamedField,
+  parseTalosBoolean,
+} from "./machine-config";
+import { defineMachineConfigPolicy } from "./machine-config-evaluation";
 
-const FACTS = { id: "K8S-20", severity: "medium" } as const;
+const SHARED_METADATA = { id: "K8S-20", severity: "medium" } as const;
 
-export const machineInstallation = machineRule({
-  ...FACTS,
+export const installerPinnedPolicy = defineMachineConfigPolicy({
+  ...SHARED_METADATA,
   name: "machine-installation-must-be-pinned",
   since: "0.2.0",
   statement: "The installer is pinned and wipes no disk, and the discovery service is explicitly on or off",
   remediation: "Name the image with a release or a digest, set wipe to false, and set cluster.discovery.enabled.",
   check: (config) => {
     const document = "UnattendedInstallConfig";
-    const image = installerOf(config);
+    const image = getInstallerImage(config);
     const wipe = config.has(document)
-      ? within(config.document(document), "provisioning", "wipe")
+      ? getNestedField(config.document(document), "provisioning", "wipe")
       : config.main("machine", "install", "wipe");
     // Discovery must be set explicitly in the v1alpha1 document. The configuration that `talosctl` generates uses a
     // public discovery service, so a missing setting may be an oversight.
     const discovery = config.main("cluster", "discovery", "enabled");
-    const isSaid = config.contract === "1.14" && config.main("cluster", "discovery").value === undefined;
+    const hasNoLegacyDiscovery = config.contract === "1.14" && config.main("cluster", "discovery").value === undefined;
     return [
       // A missing installer image passes, because Talos then installs its own release. A colon before the last "/"
       // starts a registry's port, not a tag.
-      must(
+      requireThat(
         !image.value || /@sha256:[0-9a-f]{64}$|:(?!latest$)[^/:]+$/.test(String(image.value)),
         `${image.field} must have a release as its tag, or a digest`,
       ),
       // If `wipe` is not set, the v1alpha1 document keeps the disk's contents, and Talos 1.14's UnattendedInstallConfig
       // wipes them.
-      must((truth(wipe.value) ?? config.has(document)) === false, `${wipe.field} must be false`),
-      must(
-        isSaid || typeof truth(discovery.value) === "boolean",
+      requireThat((parseTalosBoolean(wipe.value) ?? config.has(document)) === false, `${wipe.field} must be false`),
+      requireThat(
+        hasNoLegacyDiscovery || typeof parseTalosBoolean(discovery.value) === "boolean",
         `${discovery.field} must say whether nodes use a discovery service`,
       ),
     ];
@@ -54,19 +63,19 @@ export const machineInstallation = machineRule({
  * - Talos: according to the support matrix at docs.siderolabs.com, support for a release ends when the next one comes
  *   out. 1.13 stays here as long as Palisade renders configurations for it.
  */
-const OLDEST = { Talos: 13, Kubernetes: 35 };
+const OLDEST_SUPPORTED_MINOR = { Talos: 13, Kubernetes: 35 };
 
-export const supportedReleases = machineRule({
-  ...FACTS,
+export const releasesSupportedPolicy = defineMachineConfigPolicy({
+  ...SHARED_METADATA,
   name: "releases-must-be-supported",
   since: "0.2.0",
   statement: "Nodes run releases of Talos and Kubernetes that still get security fixes",
   remediation: "Upgrade one minor release after the other: Talos first, where it does not run the new Kubernetes yet.",
   check: (config) => {
     const images = {
-      Talos: [installerOf(config)],
-      Kubernetes: COMPONENTS.filter((component) => component !== "etcd").map((component) =>
-        within(componentSection(config, component), "image"),
+      Talos: [getInstallerImage(config)],
+      Kubernetes: CLUSTER_COMPONENT_NAMES.filter((component) => component !== "etcd").map((component) =>
+        getNestedField(getComponentConfig(config, component), "image"),
       ),
     };
     return (["Talos", "Kubernetes"] as const).map((program) => {
@@ -74,18 +83,18 @@ export const supportedReleases = machineRule({
         .flatMap(({ value }) => /:v1\.(\d+)\.\d+/.exec(String(value))?.[1] ?? [])
         .map(Number);
       const oldest = Math.min(...minors);
-      return must(
-        oldest >= OLDEST[program],
-        `${program} 1.${oldest} gets no security fixes any more: upgrade to 1.${OLDEST[program]} or later`,
+      return requireThat(
+        oldest >= OLDEST_SUPPORTED_MINOR[program],
+        `${program} 1.${oldest} gets no security fixes any more: upgrade to 1.${OLDEST_SUPPORTED_MINOR[program]} or later`,
       );
     });
   },
 });
 
-function installerOf(config: MachineConfig): Section {
+function getInstallerImage(config: MachineConfig): NamedField {
   const document = "UnattendedInstallConfig";
   return config.has(document)
-    ? within(config.document(document), "installer", "image")
+    ? getNestedField(config.document(document), "installer", "image")
     : config.main("machine", "install", "image");
 }
 
@@ -93,7 +102,7 @@ function installerOf(config: MachineConfig): Section {
  * Rejects dangerous settings and workloads on control plane nodes, and requires KubePrism. Configurations without a
  * v1alpha1 document are checked too, because a node applies them while it waits in maintenance mode for the rest.
  */
-export const unusedFeatures = machineRule({
+export const unusedFeaturesOffPolicy = defineMachineConfigPolicy({
   id: "K8S-17",
   name: "unused-features-must-be-off",
   since: "0.2.0",
@@ -102,24 +111,24 @@ export const unusedFeatures = machineRule({
   remediation: "Remove the setting or document, or accept the finding if you know what it does and need it.",
   of: "any",
   check: (config) => {
-    const dangerous = dangerousSettings(config);
+    const dangerous = checkDangerousSettings(config);
     if (!config.has("")) return dangerous;
     const prism = config.main("machine", "features", "kubePrism", "enabled");
-    const hasPrism = config.has("KubePrismConfig") || truth(prism.value) === true;
+    const hasPrism = config.has("KubePrismConfig") || parseTalosBoolean(prism.value) === true;
     return [
       ...dangerous,
-      ...(config.role === "control-plane" ? scheduling(config) : []),
+      ...(config.role === "control-plane" ? checkControlPlaneTaint(config) : []),
       // Without KubePrism, nodes reach the Kubernetes API only through its load balancer, so a control plane node would
       // call itself through it.
-      must(hasPrism, `${prism.field} must be true`),
+      requireThat(hasPrism, `${prism.field} must be true`),
       checkHostDnsForwarding(config.main("machine", "features", "hostDNS")),
-      checkHostDnsForwarding(within(config.document("ResolverConfig"), "hostDNS")),
-      mustBe(
+      checkHostDnsForwarding(getNestedField(config.document("ResolverConfig"), "hostDNS")),
+      checkFieldIs(
         config.main("machine", "kernel", "modules"),
         "empty, or name only NVIDIA's modules: another can switch off protections of the kernel",
-        (value) => value === undefined || (Array.isArray(value) && value.every(isGpuModule)),
+        (value) => value === undefined || (Array.isArray(value) && value.every(isNvidiaKernelModule)),
       ),
-      mustBe(
+      checkFieldIs(
         config.main("machine", "install", "extensions"),
         "empty: build it into the image",
         (value) => [value ?? []].flat().length === 0,
@@ -128,28 +137,30 @@ export const unusedFeatures = machineRule({
   },
 });
 
-function checkHostDnsForwarding({ field, value }: Section): Check {
-  const forwardsWhileOff = truth(at(value, "forwardKubeDNSToHost")) === true && truth(at(value, "enabled")) !== true;
-  return must(!forwardsWhileOff, `${field} must not forward while it is off: Talos rejects the configuration`);
+function checkHostDnsForwarding({ field, value }: NamedField): CheckResult {
+  const forwardsWhileOff =
+    parseTalosBoolean(getAtPath(value, "forwardKubeDNSToHost")) === true &&
+    parseTalosBoolean(getAtPath(value, "enabled")) !== true;
+  return requireThat(!forwardsWhileOff, `${field} must not forward while it is off: Talos rejects the configuration`);
 }
 
 /**
  * Checks that control plane nodes are tainted. With the v1alpha1 document, Talos taints them unless scheduling is
  * allowed. A KubeNodeConfig is applied as written, so it must list the taint.
  */
-function scheduling(config: MachineConfig): readonly Check[] {
+function checkControlPlaneTaint(config: MachineConfig): readonly CheckResult[] {
   if (config.has("KubeNodeConfig")) {
-    const { field, value } = within(config.document("KubeNodeConfig"), "taints");
-    const taint = isObject(value) ? value[CONTROL_PLANE] : undefined;
+    const { field, value } = getNestedField(config.document("KubeNodeConfig"), "taints");
+    const taint = isObjectValue(value) ? value[CONTROL_PLANE_ROLE_LABEL] : undefined;
     return [
-      must(
+      requireThat(
         /(?:^|:)No(?:Schedule|Execute)$/.test(String(taint)),
-        `${field} must have ${CONTROL_PLANE} with effect NoSchedule`,
+        `${field} must have ${CONTROL_PLANE_ROLE_LABEL} with effect NoSchedule`,
       ),
     ];
   }
   return ["allowSchedulingOnControlPlanes", "allowSchedulingOnMasters"].map((key) =>
-    mustBeOff(config.main("cluster", key)),
+    checkFieldIsFalseOrUnset(config.main("cluster", key)),
   );
 }
 
@@ -157,7 +168,7 @@ function scheduling(config: MachineConfig): readonly Check[] {
  * Requires workload isolation on Talos 1.14, which generates the SecurityProfileConfig for new clusters. Without that
  * document, containers share Talos' own process and mount namespaces, as on Talos 1.13.
  */
-export const workloadIsolation = machineRule({
+export const workloadIsolationEnabledPolicy = defineMachineConfigPolicy({
   id: "K8S-19",
   name: "workloads-must-be-isolated-from-the-host",
   since: "0.2.0",
@@ -165,14 +176,14 @@ export const workloadIsolation = machineRule({
   severity: "medium",
   remediation: "Add SecurityProfileConfig with workloadIsolation true.",
   contract: "1.14",
-  check: (config) => [mustBeOn(within(config.document("SecurityProfileConfig"), "workloadIsolation"))],
+  check: (config) => [checkFieldIsTrue(getNestedField(config.document("SecurityProfileConfig"), "workloadIsolation"))],
 });
 
 /**
  * Advises against KubeSpan. Talos' host firewall accepts every packet from KubeSpan's interface before it applies any
  * rule (nftables_chain_config.go), and every node is a KubeSpan peer.
  */
-export const kubeSpan = machineRule({
+export const kubeSpanDisabledPolicy = defineMachineConfigPolicy({
   id: "INF-08",
   name: "host-firewall-must-not-be-passed-by-an-overlay",
   since: "0.2.0",
@@ -183,10 +194,16 @@ export const kubeSpan = machineRule({
   remediation:
     "Leave KubeSpan off and encrypt with Cilium's WireGuard. Where it must be on, assume that a worker reaches etcd, kubelets and the Talos API of control plane nodes.",
   check: (config) => {
-    const { field, value } = within(config.section("KubeSpanConfig", "machine", "network", "kubespan"), "enabled");
-    const isOff = (truth(value) ?? false) === false;
+    const { field, value } = getNestedField(
+      config.section("KubeSpanConfig", "machine", "network", "kubespan"),
+      "enabled",
+    );
+    const isOff = (parseTalosBoolean(value) ?? false) === false;
     return [
-      must(isOff, `${field} lets nodes past the host firewall of every other node, also to etcd and the Talos API`),
+      requireThat(
+        isOff,
+        `${field} lets nodes past the host firewall of every other node, also to etcd and the Talos API`,
+      ),
     ];
   },
 });
@@ -195,9 +212,9 @@ export const kubeSpan = machineRule({
  * The Talos API roles that pods may have, which only read without secrets, or back up etcd. Every other role can change
  * the host, or fake information about it.
  */
-const ALLOWED = ["os:reader", "os:etcd:backup"];
+const ALLOWED_TALOS_ROLES = ["os:reader", "os:etcd:backup"];
 
-export const talosApiFromPods = machineRule({
+export const podTalosApiAccessLimitedPolicy = defineMachineConfigPolicy({
   id: "ACC-03",
   name: "pods-must-not-administer-the-host",
   since: "0.2.0",
@@ -208,16 +225,16 @@ export const talosApiFromPods = machineRule({
     const kind = "KubeTalosAPIAccessConfig";
     const access = config.section(kind, "machine", "features", "kubernetesTalosAPIAccess");
     // KubeTalosAPIAccessConfig has no `enabled` field to check, because the document's presence switches the access on.
-    if (!config.has(kind) && (truth(within(access, "enabled").value) ?? false) === false) return [];
-    const roles = within(access, "allowedRoles");
-    const namespaces = within(access, "allowedKubernetesNamespaces");
-    const named = texts(namespaces.value);
+    if (!config.has(kind) && (parseTalosBoolean(getNestedField(access, "enabled").value) ?? false) === false) return [];
+    const roles = getNestedField(access, "allowedRoles");
+    const namespaces = getNestedField(access, "allowedKubernetesNamespaces");
+    const named = listStringItems(namespaces.value);
     return [
-      must(
-        texts(roles.value).every((role) => ALLOWED.includes(role)),
-        `${roles.field} must have no other than ${ALLOWED.join(" and ")}`,
+      requireThat(
+        listStringItems(roles.value).every((role) => ALLOWED_TALOS_ROLES.includes(role)),
+        `${roles.field} must have no other than ${ALLOWED_TALOS_ROLES.join(" and ")}`,
       ),
-      must(named.length > 0 && !named.includes("*"), `${namespaces.field} must name the namespaces`),
+      requireThat(named.length > 0 && !named.includes("*"), `${namespaces.field} must name the namespaces`),
     ];
   },
 });
@@ -227,7 +244,7 @@ export const talosApiFromPods = machineRule({
  * kernel_param_defaults) and the hardening guide's values. `*` stands for the name of a network interface. A value in a
  * machine configuration overrides Talos' default.
  */
-const LEAST: ReadonlyMap<string, number> = new Map([
+const SYSCTL_MINIMUMS: ReadonlyMap<string, number> = new Map([
   ["fs.protected_fifos", 2],
   ["fs.protected_hardlinks", 1],
   ["fs.protected_regular", 2],
@@ -251,7 +268,7 @@ const LEAST: ReadonlyMap<string, number> = new Map([
  * The maximum value of each kernel parameter, from the same sources as `SYSCTL_MINIMUMS`.
  * kernel.unprivileged_bpf_disabled must be exactly 1, because 2 can be undone while the node runs.
  */
-const MOST: ReadonlyMap<string, number> = new Map([
+const SYSCTL_MAXIMUMS: ReadonlyMap<string, number> = new Map([
   ["dev.tty.ldisc_autoload", 0],
   ["dev.tty.legacy_tiocsti", 0],
   ["fs.suid_dumpable", 0],
@@ -268,13 +285,13 @@ const MOST: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** The kernel parameters that name a program that the kernel runs as root. */
-const PROGRAMS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "kernel.poweroff_cmd"];
+const PROGRAM_SYSCTLS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "kernel.poweroff_cmd"];
 
 /**
  * Checks that no sysctl weakens the kernel's hardening. IP forwarding and reverse-path filters are not checked, because
  * the pod network chooses them.
  */
-export const kernelParameters = machineRule({
+export const kernelParametersHardenedPolicy = defineMachineConfigPolicy({
   id: "K8S-16",
   name: "kernel-parameters-must-not-be-weakened",
   since: "0.2.0",
@@ -283,22 +300,23 @@ export const kernelParameters = machineRule({
   references: ["Kernel Self-Protection Project: recommended sysctls"],
   remediation: "Remove the parameter, which leaves Talos' own value, or set a stronger one.",
   check: (config) =>
-    [config.main("machine", "sysctls"), within(config.document("SysctlConfig"), "params")].flatMap(({ field, value }) =>
-      Object.entries(isObject(value) ? value : {}).map(([name, given]) =>
-        passIfStrong(field, nameOf(name), String(given ?? "")),
-      ),
+    [config.main("machine", "sysctls"), getNestedField(config.document("SysctlConfig"), "params")].flatMap(
+      ({ field, value }) =>
+        Object.entries(isObjectValue(value) ? value : {}).map(([name, configured]) =>
+          checkSysctl(field, toSysctlName(name), String(configured ?? "")),
+        ),
     ),
 });
 
-function passIfStrong(field: string, name: string, given: string): Check {
-  if (PROGRAMS.includes(name))
-    return must(false, `${field} must not set ${name}: the kernel would run the program as root`);
-  const least = LEAST.get(name);
-  const most = MOST.get(name);
+function checkSysctl(field: string, name: string, configured: string): CheckResult {
+  if (PROGRAM_SYSCTLS.includes(name))
+    return requireThat(false, `${field} must not set ${name}: the kernel would run the program as root`);
+  const least = SYSCTL_MINIMUMS.get(name);
+  const most = SYSCTL_MAXIMUMS.get(name);
   // A sysctl's value that is not an integer becomes NaN, which satisfies neither a minimum nor a maximum.
-  const value = /^-?\d+$/.test(given) ? Number(given) : Number.NaN;
+  const value = /^-?\d+$/.test(configured) ? Number(configured) : Number.NaN;
   const isStrong = (least === undefined || value >= least) && (most === undefined || value <= most);
-  return must(isStrong, `${field} sets ${name}, which must be ${describeBound(least, most)}`);
+  return requireThat(isStrong, `${field} sets ${name}, which must be ${describeBound(least, most)}`);
 }
 
 function describeBound(least: number | undefined, most: number | undefined): string {
@@ -310,7 +328,7 @@ function describeBound(least: number | undefined, most: number | undefined): str
  * Converts a sysctl's key to its dotted name, with "*" for the network interface. In a key that is separated by
  * slashes, a dot belongs to an interface's name such as "eth0.100" (sysctl.d(5)).
  */
-function nameOf(key: string): string {
+function toSysctlName(key: string): string {
   const name = /^[^.]*\//.test(key) ? key.replaceAll(/[./]/g, (mark) => (mark === "/" ? "." : "/")) : key;
   return name.replace(/^(net\.ipv[46]\.conf)\..+\.([a-z_]+)$/, "$1.*.$2");
 }

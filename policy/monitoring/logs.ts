@@ -1,13 +1,22 @@
 /** Checks that each VPC has a flow log, and that log groups are encrypted and keep their events long enough. */
-import { bucketsAt, settingOf } from "../backups/buckets";
-import { customerKey } from "../keys/kms-keys";
-import { best, type Check, eachRule, fail, inconclusive, must, property, resourceRule } from "../rule";
+import { findBucketConfiguration, resolveBucketReference } from "../backups/buckets";
+import {
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicyForEach,
+  fail,
+  pickBestChecks,
+  requireThat,
+  undecided,
+} from "../definition";
+import { checkCustomerManagedKey } from "../keys/kms-keys";
 import { LOG_GROUP, VPC } from "../stack/aws-types";
-import { isProduction } from "../stack/environment";
-import { isGiven, type ResourceView, type StackView } from "../stack/stack";
-import { UNKNOWN, type Value } from "../stack/value";
+import { isInProductionStack } from "../stack/environment";
+import { isPropertySet, type ResourceView, type StackView } from "../stack/stack";
+import { type ResourceValue, UNKNOWN } from "../stack/value";
 
-export const flowLogs = eachRule({
+export const vpcHasFlowLogPolicy = defineStackPolicyForEach({
   id: "MON-01",
   name: "flow-log-must-record-all-traffic",
   since: "0.2.0",
@@ -20,11 +29,9 @@ export const flowLogs = eachRule({
   check: (vpc, stack) => {
     const { resources, unknown } = stack.referrers(vpc, "aws:ec2/flowLog:FlowLog", "vpcId");
     // One compliant flow log is enough, so the VPC's other flow logs may record less.
-    if (resources.length > 0) return best(resources.map((log) => checkFlowLog(stack, log)));
+    if (resources.length > 0) return pickBestChecks(resources.map((log) => checkFlowLog(stack, log)));
     return [
-      unknown
-        ? inconclusive("it is not known which VPC a flow log of the stack belongs to")
-        : fail("it has no flow log"),
+      unknown ? undecided("it is not known which VPC a flow log of the stack belongs to") : fail("it has no flow log"),
     ];
   },
 });
@@ -33,54 +40,64 @@ export const flowLogs = eachRule({
  * The fields that a flow log's format must have: source, destination, port, protocol, and whether the packet was
  * accepted. The "pkt-" addresses count too, because behind a gateway they identify the real host.
  */
-const FIELDS = [/\{(?:pkt-)?srcaddr\}/, /\{(?:pkt-)?dstaddr\}/, /\{dstport\}/, /\{protocol\}/, /\{action\}/];
+const REQUIRED_FLOW_LOG_FIELDS = [
+  /\{(?:pkt-)?srcaddr\}/,
+  /\{(?:pkt-)?dstaddr\}/,
+  /\{dstport\}/,
+  /\{protocol\}/,
+  /\{action\}/,
+];
 
-function checkFlowLog(stack: StackView, log: ResourceView): readonly Check[] {
+function checkFlowLog(stack: StackView, log: ResourceView): readonly CheckResult[] {
   // A flow log without a custom format uses AWS's default format, which has all the required fields.
-  const hasFields = (format: Value | undefined) => !format || FIELDS.every((field) => field.test(String(format)));
+  const hasFields = (format: ResourceValue | undefined) =>
+    !format || REQUIRED_FLOW_LOG_FIELDS.every((field) => field.test(String(format)));
   const traffic = log.props["trafficType"];
   return [
-    must(traffic === UNKNOWN ? UNKNOWN : traffic === "ALL", "its flow log must record all traffic (trafficType ALL)"),
-    property(log, "logFormat", hasFields, "have srcaddr, dstaddr, dstport, protocol and action"),
+    requireThat(
+      traffic === UNKNOWN ? UNKNOWN : traffic === "ALL",
+      "its flow log must record all traffic (trafficType ALL)",
+    ),
+    checkProperty(log, "logFormat", hasFields, "have srcaddr, dstaddr, dstport, protocol and action"),
     ...checkFlowLogDestination(stack, log),
   ];
 }
 
 /** Checks the log group or the bucket that a flow log is delivered to. */
-function checkFlowLogDestination(stack: StackView, log: ResourceView): readonly Check[] {
+function checkFlowLogDestination(stack: StackView, log: ResourceView): readonly CheckResult[] {
   const [group] = ["logDestination", "logGroupName"].flatMap((name) => stack.refer(log, [name], LOG_GROUP).resources);
-  const [bucket] = bucketsAt(stack, { on: log, path: ["logDestination"] }).resources;
-  if (group !== undefined) return checkGroup(group);
+  const [bucket] = resolveBucketReference(stack, { on: log, path: ["logDestination"] }).resources;
+  if (group !== undefined) return checkFlowLogGroup(group);
   if (bucket !== undefined) return checkBucket(stack, bucket);
-  return [ELSEWHERE];
+  return [DESTINATION_NOT_IN_STACK];
 }
 
-const ELSEWHERE = inconclusive("its flow log goes to a place that is not in the stack");
+const DESTINATION_NOT_IN_STACK = undecided("its flow log goes to a place that is not in the stack");
 
 /** Checks that the log group of a flow log has a KMS key and a retention. */
-function checkGroup(group: ResourceView): readonly Check[] {
+function checkFlowLogGroup(group: ResourceView): readonly CheckResult[] {
   const days = group.props["retentionInDays"];
   const wanted = (name: string) => `log group ${group.name} of its flow log must have ${name}`;
   return [
-    must(isGiven(group, "kmsKeyId") ?? UNKNOWN, wanted("a kmsKeyId")),
-    must(days === UNKNOWN ? UNKNOWN : Number(days ?? 0) > 0, wanted("retentionInDays")),
+    requireThat(isPropertySet(group, "kmsKeyId") ?? UNKNOWN, wanted("a kmsKeyId")),
+    requireThat(days === UNKNOWN ? UNKNOWN : Number(days ?? 0) > 0, wanted("retentionInDays")),
   ];
 }
 
-function checkBucket(stack: StackView, bucket: ResourceView): readonly Check[] {
+function checkBucket(stack: StackView, bucket: ResourceView): readonly CheckResult[] {
   // Only the bucket's lifecycle is checked and not its encryption, because S3 encrypts every bucket by default.
-  const hasLifecycle = settingOf(stack, bucket, "lifecycle") !== undefined;
-  return [must(hasLifecycle, `bucket ${bucket.name} of its flow log has no lifecycle configuration`)];
+  const hasLifecycle = findBucketConfiguration(stack, bucket, "lifecycle") !== undefined;
+  return [requireThat(hasLifecycle, `bucket ${bucket.name} of its flow log has no lifecycle configuration`)];
 }
 
-const PRODUCTION_DAYS = 365;
+const PRODUCTION_RETENTION_DAYS = 365;
 
 /** Returns the minimum retention of a log group in days, which depends on whether its stack is a production stack. */
-function leastDays(urn: string): number {
-  return isProduction(urn) ? PRODUCTION_DAYS : 1;
+function getMinimumRetentionDays(urn: string): number {
+  return isInProductionStack(urn) ? PRODUCTION_RETENTION_DAYS : 1;
 }
 
-export const logRetention = resourceRule({
+export const logGroupsKeptLongEnoughPolicy = defineResourcePolicy({
   id: "MON-04",
   name: "log-groups-must-be-kept-long-enough",
   since: "0.2.0",
@@ -90,22 +107,29 @@ export const logRetention = resourceRule({
   remediation: "Set retentionInDays: 365 or more in production.",
   types: [LOG_GROUP],
   check: (group) => {
-    const least = leastDays(group.urn);
+    const minimumDays = getMinimumRetentionDays(group.urn);
     // A missing retention or 0 keeps events forever, which is rejected because personal data in logs must be deleted
     // eventually.
-    const isSet = (days: Value | undefined) => typeof days === "number" && days > 0;
-    const set = property(group, "retentionInDays", isSet, "be set: without it events are never deleted");
+    const isSet = (days: ResourceValue | undefined) => typeof days === "number" && days > 0;
+    const set = checkProperty(group, "retentionInDays", isSet, "be set: without it events are never deleted");
     if (set.outcome !== "pass") return [set];
-    return [property(group, "retentionInDays", (days) => Number(days) >= least, `be ${least} or more in production`)];
+    return [
+      checkProperty(
+        group,
+        "retentionInDays",
+        (days) => Number(days) >= minimumDays,
+        `be ${minimumDays} or more in production`,
+      ),
+    ];
   },
   // Remediation only raises a retention. Setting one on a log group that keeps its events forever would delete events.
   remediate: ({ urn, props: { retentionInDays: days } }) =>
-    typeof days === "number" && days > 0 && days < leastDays(urn)
-      ? [{ path: ["retentionInDays"], value: leastDays(urn) }]
+    typeof days === "number" && days > 0 && days < getMinimumRetentionDays(urn)
+      ? [{ path: ["retentionInDays"], value: getMinimumRetentionDays(urn) }]
       : [],
 });
 
-export const logEncryption = eachRule({
+export const logGroupsEncryptedPolicy = defineStackPolicyForEach({
   id: "MON-04",
   name: "log-groups-must-be-encrypted-with-own-key",
   since: "0.2.0",
@@ -113,5 +137,5 @@ export const logEncryption = eachRule({
   severity: "medium",
   remediation: "Set kmsKeyId to a key whose policy allows CloudWatch Logs of the region.",
   types: [LOG_GROUP],
-  check: (group, stack) => [customerKey(stack, { on: group, path: ["kmsKeyId"] }, "kmsKeyId")],
+  check: (group, stack) => [checkCustomerManagedKey(stack, { on: group, path: ["kmsKeyId"] }, "kmsKeyId")],
 });

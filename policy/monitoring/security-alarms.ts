@@ -2,47 +2,69 @@
  * Checks that security events raise an alarm: an EventBridge rule must match the event and send it to a Lambda function
  * or to a topic with a subscriber.
  */
-import { covers, policyOn, type Statement } from "../identity/iam";
-import { isAwsKey, keysAt } from "../keys/kms-keys";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
-import { accountOf, accountsOf, decoded, regionIn, regionOf } from "../stack/accounts";
-import { FUNCTION, TOPIC } from "../stack/aws-types";
-import { clusterOf } from "../stack/cluster";
-import { environmentFacts } from "../stack/environment";
-import { oncePerStack, type Path, push, type ResourceView, type StackView } from "../stack/stack";
-import { at, flag, isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
-import { matchesEvent, memberOf, type Sample, SECURITY_EVENTS } from "./security-events";
 
-export const EVENT_RULE = "aws:cloudwatch/eventRule:EventRule";
-const EVENT_TARGET = "aws:cloudwatch/eventTarget:EventTarget";
-const SENDER = "events.amazonaws.com";
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { type ParsedIamStatement, readResourcePolicyStatements, statementCoversAction } from "../identity/iam";
+import { isAwsManagedKey, resolveKmsKeyReference } from "../keys/kms-keys";
+import {
+  getResourceRegion,
+  getStackAccountIds,
+  parseAccountId,
+  parseArnRegion,
+  parseProviderInput,
+} from "../stack/accounts";
+import { LAMBDA_FUNCTION, SNS_TOPIC } from "../stack/aws-types";
+import { findClusterResource } from "../stack/cluster";
+import { readAccessAndDeletionFacts } from "../stack/environment";
+import { appendToMapList, memoizePerStack, type PropertyPath, type ResourceView, type StackView } from "../stack/stack";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  type MaybeUnknown,
+  parseBooleanValue,
+  type ResourceValue,
+  UNKNOWN,
+} from "../stack/value";
+import { getEventField, matchesEventPattern, type SampleEvent, SECURITY_EVENTS } from "./security-events";
+
+export const EVENTBRIDGE_RULE_TYPE = "aws:cloudwatch/eventRule:EventRule";
+const EVENTBRIDGE_TARGET_TYPE = "aws:cloudwatch/eventTarget:EventTarget";
+const EVENTBRIDGE_PRINCIPAL = "events.amazonaws.com";
 /**
  * The region of AWS's main partition that receives the events for root user sign-ins and for calls to global services.
  */
 const GLOBAL_REGION = "us-east-1";
 /** The state in which an EventBridge rule also receives read-only API calls. */
-const WITH_READS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
+const STATE_WITH_READ_EVENTS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 
-export const securityAlarms = stackRule({
+export const securityEventsRaiseAlarmPolicy = defineStackPolicy({
   id: "MON-07",
   name: "security-events-must-raise-an-alarm",
   since: "0.2.0",
   statement: "Alarms are raised for the root user, disabled keys, changed groups, sign-ins without MFA, and threats",
   severity: "high",
   remediation: "Add an aws.cloudwatch.EventRule that matches the event and sends it to a topic with a subscription.",
-  judge: (stack) => {
-    const cluster = clusterOf(stack);
+  evaluate: (stack) => {
+    const cluster = findClusterResource(stack);
     if (cluster === undefined) return [];
     const checks = SECURITY_EVENTS.map(({ when, events }) => ({
       what: when,
-      check: worst(events.map((event) => alarmOn(stack, event))),
+      check: pickWorstCheck(events.map((event) => checkEventRaisesAlarm(stack, event))),
     }));
-    return judged(cluster.urn, silences(checks, "when"));
+    return toPolicyResults(cluster.urn, summarizeMissingAlarms(checks, "when"));
   },
 });
 
 /** Returns the worst of several check results: a failure, else an undecided result, else a pass. */
-export function worst(checks: readonly Check[]): Check {
+export function pickWorstCheck(checks: readonly CheckResult[]): CheckResult {
   const order = ["fail", "inconclusive", "pass"];
   return checks.toSorted((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome))[0] ?? PASS;
 }
@@ -51,34 +73,37 @@ export function worst(checks: readonly Check[]): Check {
  * Merges the results of alarm checks into one result for each reason why no alarm is raised. Its message lists every
  * event with that reason, after the introductory words in `when`.
  */
-export function silences(checks: readonly { readonly what: string; readonly check: Check }[], when: string) {
+export function summarizeMissingAlarms(
+  checks: readonly { readonly what: string; readonly check: CheckResult }[],
+  when: string,
+) {
   const reasons = new Set(checks.map(({ check }) => `${check.outcome} ${check.message}`));
-  return [...reasons].flatMap((reason): readonly Check[] => {
+  return [...reasons].flatMap((reason): readonly CheckResult[] => {
     const same = checks.filter(({ check }) => `${check.outcome} ${check.message}` === reason);
     const { outcome = "pass", message = "" } = same[0]?.check ?? {};
-    const what = `${when} ${same.map((one) => one.what).join(", ")}${message === "" ? "" : `: ${message}`}`;
+    const what = `${when} ${same.map((entry) => entry.what).join(", ")}${message === "" ? "" : `: ${message}`}`;
     if (outcome === "pass") return [PASS];
     return [
       outcome === "fail"
         ? fail(`no alarm is raised ${what}`)
-        : inconclusive(`it is not known whether an alarm is raised ${what}`),
+        : undecided(`it is not known whether an alarm is raised ${what}`),
     ];
   });
 }
 
-interface EventRule {
+interface ParsedEventRule {
   readonly rule: ResourceView;
-  readonly pattern: Value;
+  readonly pattern: ResourceValue;
 }
 
 /**
  * Returns the EventBridge rules on the default event bus, where AWS sends its own events, with their parsed patterns.
  */
-const eventRules = oncePerStack((stack): readonly EventRule[] =>
-  stack.ofType(EVENT_RULE).flatMap((rule) => {
-    const pattern = at(rule.props, "eventPattern");
-    const isDefault = /(?:^|\/)default$/.test(String(at(rule.props, "eventBusName") ?? "default"));
-    return pattern === undefined || !isDefault ? [] : [{ rule, pattern: decoded(pattern) ?? UNKNOWN }];
+const listDefaultBusRules = memoizePerStack((stack): readonly ParsedEventRule[] =>
+  stack.ofType(EVENTBRIDGE_RULE_TYPE).flatMap((rule) => {
+    const pattern = getAtPath(rule.props, "eventPattern");
+    const isDefault = /(?:^|\/)default$/.test(String(getAtPath(rule.props, "eventBusName") ?? "default"));
+    return pattern === undefined || !isDefault ? [] : [{ rule, pattern: parseProviderInput(pattern) ?? UNKNOWN }];
   }),
 );
 
@@ -86,73 +111,82 @@ const eventRules = oncePerStack((stack): readonly EventRule[] =>
  * Returns the EventBridge rules whose pattern may match a sample event. For many events that differ only in one detail,
  * call it once with `OWN_ACCOUNT_VALUE` in the place of that detail.
  */
-export function rulesFor(stack: StackView, event: Sample): readonly EventRule[] {
-  return eventRules(stack).filter(({ pattern }) => matchesEvent(pattern, event) !== false);
+export function listMatchingEventRules(stack: StackView, event: SampleEvent): readonly ParsedEventRule[] {
+  return listDefaultBusRules(stack).filter(({ pattern }) => matchesEventPattern(pattern, event) !== false);
 }
 
 /**
  * Checks that an event raises an alarm through at least one EventBridge rule. If none does, it returns the result of
  * the rule that comes closest, or a failure with an empty message if no rule gives a result.
  */
-export function alarmOn(stack: StackView, event: Sample, rules = eventRules(stack)): Check {
-  const checks: Check[] = [];
-  for (const one of rules) {
-    checks.push(...alarmOfRule(stack, one, event));
+export function checkEventRaisesAlarm(
+  stack: StackView,
+  event: SampleEvent,
+  rules = listDefaultBusRules(stack),
+): CheckResult {
+  const checks: CheckResult[] = [];
+  for (const eventRule of rules) {
+    checks.push(...checkRuleRaisesAlarm(stack, eventRule, event));
     if (checks.some(({ outcome }) => outcome === "pass")) return PASS;
   }
-  return nearest(checks, fail(""));
+  return pickCheckClosestToPass(checks, fail(""));
 }
 
 /**
  * Returns the best of several alternative check results: a pass, else an undecided result, else a failure. Returns
  * `otherwise` for an empty list.
  */
-export function nearest(checks: readonly Check[], otherwise: Check): Check {
-  const of = (outcome: Check["outcome"]) => checks.find((check) => check.outcome === outcome);
-  return of("pass") ?? of("inconclusive") ?? of("fail") ?? otherwise;
+export function pickCheckClosestToPass(checks: readonly CheckResult[], otherwise: CheckResult): CheckResult {
+  const findWithOutcome = (outcome: CheckResult["outcome"]) => checks.find((check) => check.outcome === outcome);
+  return findWithOutcome("pass") ?? findWithOutcome("inconclusive") ?? findWithOutcome("fail") ?? otherwise;
 }
 
 /**
  * Checks whether one EventBridge rule turns an event into an alarm. Returns no result if the rule does not match the
  * event.
  */
-function alarmOfRule(stack: StackView, { rule, pattern }: EventRule, event: Sample): readonly Check[] {
+function checkRuleRaisesAlarm(
+  stack: StackView,
+  { rule, pattern }: ParsedEventRule,
+  event: SampleEvent,
+): readonly CheckResult[] {
   const { name, props } = rule;
-  const matches = matchesEvent(pattern, event);
+  const matches = matchesEventPattern(pattern, event);
   if (matches === false) return [];
-  const enabled = isOn(rule);
+  const enabled = isRuleOrScheduleEnabled(rule);
   if (enabled === false) return [fail(`event rule ${name} is off`)];
-  if (matches === UNKNOWN) return [inconclusive(`what event rule ${name} sees is not known`)];
-  if (enabled === UNKNOWN) return [inconclusive(`whether event rule ${name} is on is not known`)];
+  if (matches === UNKNOWN) return [undecided(`what event rule ${name} sees is not known`)];
+  if (enabled === UNKNOWN) return [undecided(`whether event rule ${name} is on is not known`)];
   // EventBridge recognizes a read-only API call by the start of its name.
-  const isRead = /^(?:Describe|Get|List)/.test(String(memberOf(memberOf(event, "detail"), "eventName")));
-  if (isRead && at(props, "state") !== WITH_READS)
-    return [fail(`event rule ${name} does not see calls that only read: its state must be ${WITH_READS}`)];
-  const targets = targetsOf(stack, rule);
+  const isRead = /^(?:Describe|Get|List)/.test(String(getEventField(getEventField(event, "detail"), "eventName")));
+  if (isRead && getAtPath(props, "state") !== STATE_WITH_READ_EVENTS)
+    return [fail(`event rule ${name} does not see calls that only read: its state must be ${STATE_WITH_READ_EVENTS}`)];
+  const targets = listEventRuleTargets(stack, rule);
   if (targets.length === 0) return [fail(`event rule ${name} has no target`)];
-  if (!comesTo(stack, rule, event))
+  if (!arrivesInRuleRegion(stack, rule, event))
     return [fail(`AWS sends the event in ${GLOBAL_REGION} only, and no rule there forwards it to event rule ${name}`)];
   return targets
-    .filter((target) => !isOwnBus(stack, target))
+    .filter((target) => !isOwnEventBus(stack, target))
     .map((target) => {
-      const refusal = refusalOf(stack, target);
-      return refusal === undefined ? reachesSomebody(stack, target, ["arn"]) : fail(refusal);
+      const denial = describePublishDenial(stack, target);
+      return denial === undefined ? checkNotificationTarget(stack, target, ["arn"]) : fail(denial);
     });
 }
 
 /** Returns whether an EventBridge rule or a schedule is enabled, which it is by default. */
-export function isOn({ props }: ResourceView): Known<boolean> {
-  const state = at(props, "state");
+export function isRuleOrScheduleEnabled({ props }: ResourceView): MaybeUnknown<boolean> {
+  const state = getAtPath(props, "state");
   // `isEnabled` is deprecated in favor of `state`, but the AWS provider still accepts it.
-  if (state === undefined && at(props, "isEnabled") === false) return false;
+  if (state === undefined && getAtPath(props, "isEnabled") === false) return false;
   if (state === "DISABLED") return false;
-  return isHidden(state) ? UNKNOWN : true;
+  return isUnknownOrSecret(state) ? UNKNOWN : true;
 }
 
 /** Indexes the stack's EventBridge targets by the name and region of their rule. */
-const targetsByName = oncePerStack((stack) => {
+const indexTargetsByRule = memoizePerStack((stack) => {
   const targets = new Map<string, ResourceView[]>();
-  for (const target of stack.ofType(EVENT_TARGET)) push(targets, keyOf(target, "rule"), target);
+  for (const target of stack.ofType(EVENTBRIDGE_TARGET_TYPE))
+    appendToMapList(targets, toRuleKey(target, "rule"), target);
   return targets;
 });
 
@@ -160,18 +194,24 @@ const targetsByName = oncePerStack((stack) => {
  * Returns a map key for an EventBridge rule: the value of the property `name`, and the region, because each region may
  * have a rule of the same name.
  */
-function keyOf({ props }: ResourceView, name: string): string {
-  return `${String(at(props, name))} ${String(at(props, "region"))}`;
+function toRuleKey({ props }: ResourceView, name: string): string {
+  return `${String(getAtPath(props, name))} ${String(getAtPath(props, "region"))}`;
 }
 
 /**
  * Returns the targets of an EventBridge rule, found by the rule's name and region, or else by a reference to the rule.
  */
-export function targetsOf(stack: StackView, rule: ResourceView): readonly ResourceView[] {
-  const named = typeof at(rule.props, "name") === "string" ? targetsByName(stack).get(keyOf(rule, "name")) : undefined;
-  const { resources } = stack.referrers(rule, EVENT_TARGET, "rule");
+export function listEventRuleTargets(stack: StackView, rule: ResourceView): readonly ResourceView[] {
+  const named =
+    typeof getAtPath(rule.props, "name") === "string"
+      ? indexTargetsByRule(stack).get(toRuleKey(rule, "name"))
+      : undefined;
+  const { resources } = stack.referrers(rule, EVENTBRIDGE_TARGET_TYPE, "rule");
   return (
-    named ?? resources.filter(({ props }) => isHidden(at(props, "rule")) || at(props, "rule") === rule.props["id"])
+    named ??
+    resources.filter(
+      ({ props }) => isUnknownOrSecret(getAtPath(props, "rule")) || getAtPath(props, "rule") === rule.props["id"],
+    )
   );
 }
 
@@ -179,16 +219,18 @@ export function targetsOf(stack: StackView, rule: ResourceView): readonly Resour
  * Returns whether an event arrives in the region of an EventBridge rule, directly or forwarded from us-east-1. If the
  * rule's region is not known, the event is assumed to arrive.
  */
-function comesTo(stack: StackView, rule: ResourceView, event: Sample): boolean {
-  const region = regionOf(stack, rule);
-  const isGlobal = ["aws.signin", "aws.iam"].includes(String(memberOf(event, "source")));
+function arrivesInRuleRegion(stack: StackView, rule: ResourceView, event: SampleEvent): boolean {
+  const region = getResourceRegion(stack, rule);
+  const isGlobal = ["aws.signin", "aws.iam"].includes(String(getEventField(event, "source")));
   if (!isGlobal || region === undefined || region === GLOBAL_REGION || /^(?:us-gov|cn)-/.test(region)) return true;
-  return eventRules(stack).some(
+  return listDefaultBusRules(stack).some(
     ({ rule: other, pattern }) =>
-      regionOf(stack, other) === GLOBAL_REGION &&
-      isOn(other) !== false &&
-      matchesEvent(pattern, event) === true &&
-      targetsOf(stack, other).some((target) => isOwnBus(stack, target) && regionIn(at(target.props, "arn")) === region),
+      getResourceRegion(stack, other) === GLOBAL_REGION &&
+      isRuleOrScheduleEnabled(other) !== false &&
+      matchesEventPattern(pattern, event) === true &&
+      listEventRuleTargets(stack, other).some(
+        (target) => isOwnEventBus(stack, target) && parseArnRegion(getAtPath(target.props, "arn")) === region,
+      ),
   );
 }
 
@@ -196,64 +238,73 @@ function comesTo(stack: StackView, rule: ResourceView, event: Sample): boolean {
  * Returns whether an EventBridge target is an event bus in one of the stack's accounts. Such a target raises no alarm
  * itself: it forwards the event to another region, where a rule has to raise it.
  */
-function isOwnBus(stack: StackView, { props }: ResourceView): boolean {
-  const arn = at(props, "arn");
-  return typeof arn === "string" && arn.includes(":event-bus/") && accountsOf(stack).has(accountOf(arn) ?? "");
+function isOwnEventBus(stack: StackView, { props }: ResourceView): boolean {
+  const arn = getAtPath(props, "arn");
+  return (
+    typeof arn === "string" && arn.includes(":event-bus/") && getStackAccountIds(stack).has(parseAccountId(arn) ?? "")
+  );
 }
 
 /**
  * Returns why EventBridge cannot publish to a target's SNS topic, or undefined if nothing is known to prevent it.
  * EventBridge needs permission from both the topic and its KMS key, and no event reports that it was denied.
  */
-function refusalOf(stack: StackView, target: ResourceView): string | undefined {
-  const [topic] = stack.refer(target, ["arn"], TOPIC).resources;
+function describePublishDenial(stack: StackView, target: ResourceView): string | undefined {
+  const [topic] = stack.refer(target, ["arn"], SNS_TOPIC).resources;
   // A target with an IAM role is not checked, because EventBridge then calls like any other principal of the account.
-  if (topic === undefined || at(target.props, "roleArn") !== undefined) return undefined;
-  if (!mayAllowEventBridge(stack, topic, "sns:Publish")) return `topic ${topic.name} does not let ${SENDER} publish`;
-  const key = at(topic.props, "kmsMasterKeyId");
-  const keys = keysAt(stack, { on: topic, path: ["kmsMasterKeyId"] }).resources;
+  if (topic === undefined || getAtPath(target.props, "roleArn") !== undefined) return undefined;
+  if (!mayAllowEventBridge(stack, topic, "sns:Publish"))
+    return `topic ${topic.name} does not let ${EVENTBRIDGE_PRINCIPAL} publish`;
+  const key = getAtPath(topic.props, "kmsMasterKeyId");
+  const keys = resolveKmsKeyReference(stack, { on: topic, path: ["kmsMasterKeyId"] }).resources;
   if (key === undefined) return undefined;
   const mayEncrypt =
-    !isAwsKey(key) && keys.every((keyResource) => mayAllowEventBridge(stack, keyResource, "kms:GenerateDataKey"));
-  return mayEncrypt ? undefined : `the key of topic ${topic.name} does not let ${SENDER} encrypt`;
+    !isAwsManagedKey(key) &&
+    keys.every((keyResource) => mayAllowEventBridge(stack, keyResource, "kms:GenerateDataKey"));
+  return mayEncrypt ? undefined : `the key of topic ${topic.name} does not let ${EVENTBRIDGE_PRINCIPAL} encrypt`;
 }
 
 /** Returns whether the resource policy of a topic or KMS key allows EventBridge an action, or is not known. */
 function mayAllowEventBridge(stack: StackView, resource: ResourceView, action: string): boolean {
-  const statements = policyOn(stack, resource);
-  const allowsAction = (statement: Statement) =>
+  const statements = readResourcePolicyStatements(stack, resource);
+  const allowsAction = (statement: ParsedIamStatement) =>
     statement.effect === "Allow" &&
-    covers(statement, action) &&
+    statementCoversAction(statement, action) &&
     // The principal "*" counts only without conditions, because a topic's default policy limits it to the account's
     // principals, which excludes AWS services.
-    statement.principals.some(({ name }) => name === SENDER || (name === "*" && statement.conditions.length === 0));
+    statement.principals.some(
+      ({ name }) => name === EVENTBRIDGE_PRINCIPAL || (name === "*" && statement.conditions.length === 0),
+    );
   return statements === "unknown" || (statements !== "absent" && statements.some(allowsAction));
 }
 
 /** Checks that the property at `path` names a Lambda function, or an SNS topic that has a subscriber. */
-export function reachesSomebody(stack: StackView, on: ResourceView, path: Path): Check {
-  const [place] = stack.refer(on, path, TOPIC, FUNCTION).resources;
-  if (place === undefined) return inconclusive(`what ${on.name} sends to is not in the stack`);
-  return place.type === TOPIC ? hasListener(stack, place) : PASS;
+export function checkNotificationTarget(stack: StackView, on: ResourceView, path: PropertyPath): CheckResult {
+  const [recipient] = stack.refer(on, path, SNS_TOPIC, LAMBDA_FUNCTION).resources;
+  if (recipient === undefined) return undecided(`what ${on.name} sends to is not in the stack`);
+  return recipient.type === SNS_TOPIC ? checkTopicHasSubscriber(stack, recipient) : PASS;
 }
 
 /**
  * Checks that an SNS topic has a subscription without a filter policy. A disposable environment needs no subscriber.
  */
-export function hasListener(stack: StackView, topic: ResourceView): Check {
+export function checkTopicHasSubscriber(stack: StackView, topic: ResourceView): CheckResult {
   const { resources, unknown } = stack.referrers(topic, "aws:sns/topicSubscription:TopicSubscription", "topic");
-  if (resources.some(({ props }) => (at(props, "filterPolicy") ?? "") === "")) return PASS;
+  if (resources.some(({ props }) => (getAtPath(props, "filterPolicy") ?? "") === "")) return PASS;
   if (resources.length > 0)
-    return inconclusive(`what subscriptions of topic ${topic.name} leave out is not known (filterPolicy)`);
-  if (unknown) return inconclusive(`who subscribes to topic ${topic.name} is not known`);
-  return must(environmentFacts(stack)?.disposable === true, `nobody subscribes to topic ${topic.name}`);
+    return undecided(`what subscriptions of topic ${topic.name} leave out is not known (filterPolicy)`);
+  if (unknown) return undecided(`who subscribes to topic ${topic.name} is not known`);
+  return requireThat(
+    readAccessAndDeletionFacts(stack)?.disposable === true,
+    `nobody subscribes to topic ${topic.name}`,
+  );
 }
 
 /** Checks that a CloudWatch alarm has enabled actions that notify a subscriber or a Lambda function. */
-export function actionsOf(stack: StackView, alarm: ResourceView): Check {
-  const enabled = flag(at(alarm.props, "actionsEnabled"));
+export function checkAlarmActions(stack: StackView, alarm: ResourceView): CheckResult {
+  const enabled = parseBooleanValue(getAtPath(alarm.props, "actionsEnabled"));
   if (enabled === false) return fail(`the actions of alarm ${alarm.name} are off`);
-  return at(alarm.props, "alarmActions") === undefined
+  return getAtPath(alarm.props, "alarmActions") === undefined
     ? fail(`alarm ${alarm.name} has no action`)
-    : reachesSomebody(stack, alarm, ["alarmActions"]);
+    : checkNotificationTarget(stack, alarm, ["alarmActions"]);
 }

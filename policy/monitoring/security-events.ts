@@ -1,58 +1,74 @@
 /**
  * Defines samples of the AWS security events that must raise an alarm, and matches EventBridge patterns against them.
  */
-import { allOf, anyOf, isHidden, isObject, type Known, UNKNOWN, type Value } from "../stack/value";
+import {
+  areAllTrue,
+  isAnyTrue,
+  isObjectValue,
+  isUnknownOrSecret,
+  type MaybeUnknown,
+  type ResourceValue,
+  UNKNOWN,
+} from "../stack/value";
 
 /**
  * A placeholder in a sample event for a value that is specific to the account, such as its ID or region. It matches
  * whichever value an event pattern names there, because the pattern is assumed to name the right one.
  */
-export const OWN: unique symbol = Symbol("own");
+export const OWN_ACCOUNT_VALUE: unique symbol = Symbol("own");
 
 /** A sample EventBridge event, or a part of one, in which `OWN_ACCOUNT_VALUE` may take the place of a value. */
-export type Sample = Value | typeof OWN | readonly Sample[] | { readonly [key: string]: Sample };
+export type SampleEvent =
+  | ResourceValue
+  | typeof OWN_ACCOUNT_VALUE
+  | readonly SampleEvent[]
+  | { readonly [key: string]: SampleEvent };
 
 /**
  * Returns whether an EventBridge event pattern matches a sample event. Returns `UNKNOWN` if the pattern is not known,
  * or uses a filter that is not implemented here, such as suffix, wildcard or cidr.
  */
-export function matchesEvent(pattern: Value, event: Sample | undefined): Known<boolean> {
-  if (!isObject(pattern)) return isHidden(pattern) ? UNKNOWN : false;
-  return allOf(
-    Object.entries(pattern).map(([key, wanted]) => {
-      const list = Array.isArray(wanted) ? (wanted as readonly Value[]) : undefined;
-      if (key === "$or" && list !== undefined) return anyOf(list.map((branch) => matchesEvent(branch, event)));
-      const found = memberOf(event, key);
-      return list === undefined ? matchesEvent(wanted, found) : anyOf(list.map((one) => matchesValue(one, found)));
+export function matchesEventPattern(pattern: ResourceValue, event: SampleEvent | undefined): MaybeUnknown<boolean> {
+  if (!isObjectValue(pattern)) return isUnknownOrSecret(pattern) ? UNKNOWN : false;
+  return areAllTrue(
+    Object.entries(pattern).map(([key, expected]) => {
+      const list = Array.isArray(expected) ? (expected as readonly ResourceValue[]) : undefined;
+      if (key === "$or" && list !== undefined)
+        return isAnyTrue(list.map((branch) => matchesEventPattern(branch, event)));
+      const actual = getEventField(event, key);
+      return list === undefined
+        ? matchesEventPattern(expected, actual)
+        : isAnyTrue(list.map((alternative) => matchesValue(alternative, actual)));
     }),
   );
 }
 
 /** Returns a field of a sample event, or undefined if the event has no such field. */
-export function memberOf(event: Sample | undefined, key: string): Sample | undefined {
+export function getEventField(event: SampleEvent | undefined, key: string): SampleEvent | undefined {
   if (typeof event !== "object" || event === null || !Object.hasOwn(event, key)) return undefined;
-  return (event as Readonly<Record<string, Sample>>)[key];
+  return (event as Readonly<Record<string, SampleEvent>>)[key];
 }
 
 /** Returns whether one entry of an event pattern's list, a literal value or a filter, matches the event's value. */
-function matchesValue(wanted: Value, found: Sample | undefined): Known<boolean> {
-  if (isHidden(wanted)) return UNKNOWN;
-  if (!isObject(wanted)) return found === OWN || found === wanted;
-  const [firstEntry, ...others] = Object.entries(wanted);
+function matchesValue(expected: ResourceValue, actual: SampleEvent | undefined): MaybeUnknown<boolean> {
+  if (isUnknownOrSecret(expected)) return UNKNOWN;
+  if (!isObjectValue(expected)) return actual === OWN_ACCOUNT_VALUE || actual === expected;
+  const [firstEntry, ...others] = Object.entries(expected);
   const name = firstEntry?.[0] ?? "";
   const value = firstEntry?.[1] ?? null;
-  if (name === "exists") return value === (found !== undefined);
-  if (found === undefined) return false;
-  if (found === OWN) return true;
+  if (name === "exists") return value === (actual !== undefined);
+  if (actual === undefined) return false;
+  if (actual === OWN_ACCOUNT_VALUE) return true;
   if (others.length > 0) return UNKNOWN;
-  if (name === "prefix" && typeof value === "string") return String(found).startsWith(value);
-  if (name === "anything-but" && !isObject(value)) {
-    const refused: readonly Value[] = Array.isArray(value) ? value : [value];
-    return refused.some((one) => isHidden(one)) ? UNKNOWN : !refused.some((one) => one === found);
+  if (name === "prefix" && typeof value === "string") return String(actual).startsWith(value);
+  if (name === "anything-but" && !isObjectValue(value)) {
+    const excluded: readonly ResourceValue[] = Array.isArray(value) ? value : [value];
+    return excluded.some((item) => isUnknownOrSecret(item)) ? UNKNOWN : !excluded.some((item) => item === actual);
   }
-  const [operator, limit, ...more] = name === "numeric" && Array.isArray(value) ? (value as readonly Value[]) : [];
+  const [operator, limit, ...more] =
+    name === "numeric" && Array.isArray(value) ? (value as readonly ResourceValue[]) : [];
   if (typeof limit !== "number" || more.length > 0 || !String(operator).startsWith(">")) return UNKNOWN;
-  return Number(found) > limit || (operator === ">=" && found === limit);
+  return Number(actual) > limit || (operator === ">=" && actual === limit);
 }
 
 /** A security incident that must raise an alarm, with samples of the events that AWS sends for it. */
@@ -60,56 +76,70 @@ export interface SecurityEvent {
   /** The description of the incident in messages, such as "the root user makes a call". */
   readonly when: string;
   /** The sample events for the incident, each of which must raise an alarm. */
-  readonly events: readonly Sample[];
+  readonly events: readonly SampleEvent[];
 }
 
-type Fields = Readonly<Record<string, Sample>>;
+type Fields = Readonly<Record<string, SampleEvent>>;
 
 /** Wraps a service's own record in the envelope of an EventBridge event. */
-function buildEvent(source: string, type: string, detail: Fields): Sample {
-  return { source, "detail-type": type, account: OWN, region: OWN, detail };
+function buildEvent(source: string, type: string, detail: Fields): SampleEvent {
+  return { source, "detail-type": type, account: OWN_ACCOUNT_VALUE, region: OWN_ACCOUNT_VALUE, detail };
 }
 
-const ACCOUNT: Fields = { accountId: OWN, principalId: "AIDAEXAMPLE" };
+const ACCOUNT_FIELDS: Fields = { accountId: OWN_ACCOUNT_VALUE, principalId: "AIDAEXAMPLE" };
 /** The CloudTrail identity of an arbitrary assumed role, which no EventBridge rule could have excluded on purpose. */
-const SOMEBODY: Fields = {
-  ...ACCOUNT,
+const ASSUMED_ROLE_IDENTITY: Fields = {
+  ...ACCOUNT_FIELDS,
   type: "AssumedRole",
   arn: "arn:aws:sts::000000000000:assumed-role/somebody/session",
   sessionContext: {
-    sessionIssuer: { ...ACCOUNT, type: "Role", userName: "somebody", arn: "arn:aws:iam::000000000000:role/somebody" },
+    sessionIssuer: {
+      ...ACCOUNT_FIELDS,
+      type: "Role",
+      userName: "somebody",
+      arn: "arn:aws:iam::000000000000:role/somebody",
+    },
     attributes: { mfaAuthenticated: "false" },
   },
 };
-const USER: Fields = {
-  ...ACCOUNT,
+const IAM_USER_IDENTITY: Fields = {
+  ...ACCOUNT_FIELDS,
   type: "IAMUser",
   userName: "somebody",
   arn: "arn:aws:iam::000000000000:user/somebody",
 };
-const ROOT: Fields = { ...ACCOUNT, type: "Root", arn: "arn:aws:iam::000000000000:root" };
+const ROOT_USER_IDENTITY: Fields = { ...ACCOUNT_FIELDS, type: "Root", arn: "arn:aws:iam::000000000000:root" };
 
 /** Builds the CloudTrail record of an API call or sign-in. */
-const record = (service: string, eventName: string, userIdentity: Fields, more: Fields): Fields => ({
+const buildCloudTrailRecord = (service: string, eventName: string, userIdentity: Fields, more: Fields): Fields => ({
   eventSource: `${service}.amazonaws.com`,
   eventName,
-  awsRegion: OWN,
-  recipientAccountId: OWN,
+  awsRegion: OWN_ACCOUNT_VALUE,
+  recipientAccountId: OWN_ACCOUNT_VALUE,
   userIdentity,
   ...more,
 });
 
-function call(service: string, eventName: string, userIdentity = SOMEBODY, more: Fields = {}): Sample {
+function buildApiCallEvent(
+  service: string,
+  eventName: string,
+  userIdentity = ASSUMED_ROLE_IDENTITY,
+  more: Fields = {},
+): SampleEvent {
   const readOnly = /^(?:Describe|Get|List|Decrypt)/.test(eventName);
-  const detail = record(service, eventName, userIdentity, { eventType: "AwsApiCall", readOnly, ...more });
+  const detail = buildCloudTrailRecord(service, eventName, userIdentity, {
+    eventType: "AwsApiCall",
+    readOnly,
+    ...more,
+  });
   return buildEvent(`aws.${service}`, "AWS API Call via CloudTrail", detail);
 }
 
-function signIn(userIdentity: Fields, mfa: "Yes" | "No"): Sample {
+function buildSignInEvent(userIdentity: Fields, mfa: "Yes" | "No"): SampleEvent {
   return buildEvent(
     "aws.signin",
     "AWS Console Sign In via CloudTrail",
-    record("signin", "ConsoleLogin", userIdentity, {
+    buildCloudTrailRecord("signin", "ConsoleLogin", userIdentity, {
       eventType: "AwsConsoleSignIn",
       readOnly: false,
       additionalEventData: { MFAUsed: mfa, MobileVersion: "No" },
@@ -129,18 +159,18 @@ const SECURITY_GROUP_CALLS = [
 ];
 
 export const SECURITY_EVENTS: readonly SecurityEvent[] = [
-  { when: "the root user signs in", events: [signIn(ROOT, "Yes")] },
-  { when: "the root user makes a call", events: [call("iam", "CreateUser", ROOT)] },
-  { when: "a KMS key is disabled", events: [call("kms", "DisableKey")] },
-  { when: "a KMS key is scheduled for deletion", events: [call("kms", "ScheduleKeyDeletion")] },
-  { when: "a security group changes", events: SECURITY_GROUP_CALLS.map((name) => call("ec2", name)) },
-  { when: "an IAM user signs in to the console without MFA", events: [signIn(USER, "No")] },
+  { when: "the root user signs in", events: [buildSignInEvent(ROOT_USER_IDENTITY, "Yes")] },
+  { when: "the root user makes a call", events: [buildApiCallEvent("iam", "CreateUser", ROOT_USER_IDENTITY)] },
+  { when: "a KMS key is disabled", events: [buildApiCallEvent("kms", "DisableKey")] },
+  { when: "a KMS key is scheduled for deletion", events: [buildApiCallEvent("kms", "ScheduleKeyDeletion")] },
+  { when: "a security group changes", events: SECURITY_GROUP_CALLS.map((name) => buildApiCallEvent("ec2", name)) },
+  { when: "an IAM user signs in to the console without MFA", events: [buildSignInEvent(IAM_USER_IDENTITY, "No")] },
   {
     when: "GuardDuty finds a threat",
     events: [
       buildEvent("aws.guardduty", "GuardDuty Finding", {
-        accountId: OWN,
-        region: OWN,
+        accountId: OWN_ACCOUNT_VALUE,
+        region: OWN_ACCOUNT_VALUE,
         type: "UnauthorizedAccess:EC2/MaliciousIPCaller.Custom",
         severity: 8,
         service: { archived: false },
@@ -153,8 +183,8 @@ export const SECURITY_EVENTS: readonly SecurityEvent[] = [
  * Builds sample events for reading a secret: one by an assumed role, and one by an IAM user, whose record has no
  * session. Both readers are arbitrary, so no EventBridge rule could have excluded them on purpose.
  */
-export function readsOf(secretId: string | typeof OWN): readonly Sample[] {
-  return [SOMEBODY, USER].map((reader) =>
-    call("secretsmanager", "GetSecretValue", reader, { requestParameters: { secretId } }),
+export function buildSecretReadEvents(secretId: string | typeof OWN_ACCOUNT_VALUE): readonly SampleEvent[] {
+  return [ASSUMED_ROLE_IDENTITY, IAM_USER_IDENTITY].map((reader) =>
+    buildApiCallEvent("secretsmanager", "GetSecretValue", reader, { requestParameters: { secretId } }),
   );
 }

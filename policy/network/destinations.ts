@@ -2,30 +2,33 @@
  * Compares each entry of `network.destinations` in the stack file with the resources, such as databases, that use its
  * security group.
  */
+
+import { fail, type PolicyResult, toPolicyResults, undecided } from "../definition";
 import {
   findServicePort,
-  listAllServices,
-  listDestinationPeers,
-  listServiceInterfaces,
+  listDestinationRoles,
+  listDestinationServiceInterfaces,
+  listManagedServiceInterfaces,
   SUBNET_GROUP_TYPES,
 } from "../reachability/managed-services";
-import { fail, inconclusive, type Judgement, judged } from "../rule";
-import type { PortMatrix } from "../stack/environment";
-import { isInTier } from "../stack/existing-vpc";
+import type { DeclaredPortMatrix } from "../stack/environment";
+import { isSubnetInTier } from "../stack/existing-vpc";
 import type { StackView } from "../stack/stack";
-import { interfacesOf } from "./interfaces";
+import { listNetworkInterfaces } from "./interfaces";
 
 /**
  * Reports the managed services in the database subnets that have no security group of a declared destination, because
  * no pod can reach them.
  */
-export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
+export function evaluateDatabaseSubnetResources(stack: StackView): readonly PolicyResult[] {
   const message =
     "is in the database subnets without a destination's security group; attach cluster.network.destinations[NAME].securityGroupId";
-  return listAllServices(stack).flatMap(({ resources: [resource], subnets, groups }) => {
-    const isInside = subnets.resources.some((subnet) => isInTier(subnet, "database"));
-    if (resource === undefined || !isInside || listDestinationPeers(groups?.resources).length > 0) return [];
-    return judged(resource.urn, [groups?.unknown ? inconclusive("its security groups are not known") : fail(message)]);
+  return listManagedServiceInterfaces(stack).flatMap(({ resources: [resource], subnets, groups }) => {
+    const isInside = subnets.resources.some((subnet) => isSubnetInTier(subnet, "database"));
+    if (resource === undefined || !isInside || listDestinationRoles(groups?.resources).length > 0) return [];
+    return toPolicyResults(resource.urn, [
+      groups?.unknown ? undecided("its security groups are not known") : fail(message),
+    ]);
   });
 }
 
@@ -33,40 +36,46 @@ export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
  * Reports database and cache subnet groups without subnets. AWS would reject them only during `up`, after the cluster
  * has been created.
  */
-export function checkSubnetGroups(stack: StackView): readonly Judgement[] {
+export function reportEmptySubnetGroups(stack: StackView): readonly PolicyResult[] {
   const message =
     'has no subnets; databaseSubnetIds is empty until network.destinations has one with "subnets: database"';
   return stack
     .ofType(...SUBNET_GROUP_TYPES)
     .filter(({ props: { subnetIds } }) => Array.isArray(subnetIds) && subnetIds.length === 0)
-    .flatMap(({ urn }) => judged(urn, [fail(message)]));
+    .flatMap(({ urn }) => toPolicyResults(urn, [fail(message)]));
 }
 
 /**
  * Checks that the resources with a destination's security group are in its subnets and listen on its ports, and that it
  * declares no unused port. Network policies allow only those subnets and ports, so pods can't reach anything else.
  */
-export function checkDestinations(stack: StackView, { destinations = [], segments }: PortMatrix): readonly Judgement[] {
-  const interfaces = [...interfacesOf(stack), ...listServiceInterfaces(stack)];
+export function evaluateDeclaredDestinations(
+  stack: StackView,
+  { destinations = [], segments }: DeclaredPortMatrix,
+): readonly PolicyResult[] {
+  const interfaces = [...listNetworkInterfaces(stack), ...listDestinationServiceInterfaces(stack)];
   return destinations.flatMap(({ name, peer, protocol, ports }, index) => {
     const key = `network.destinations[${index}]`;
-    const segment = segments.get(peer);
+    const tier = segments.get(peer);
     const members = interfaces.flatMap(({ resources: [resource], groups, subnets }) => {
-      const peers = listDestinationPeers(groups?.resources);
+      const peers = listDestinationRoles(groups?.resources);
       return resource === undefined || !peers.includes(peer)
         ? []
         : { resource, subnets, peers, port: findServicePort(resource) };
     });
-    const listened = members.map(({ port }) => port);
-    const unused = listened.includes(undefined) ? [] : ports.filter((port) => !listened.includes(port));
+    const listeningPorts = members.map(({ port }) => port);
+    const unused = listeningPorts.includes(undefined) ? [] : ports.filter((port) => !listeningPorts.includes(port));
     return members.flatMap(({ resource, subnets, peers, port }, position) => {
-      const outside = subnets.resources.find((subnet) => !isInTier(subnet, segment));
+      const outside = subnets.resources.find((subnet) => !isSubnetInTier(subnet, tier));
       const isOpen = destinations.some(
-        (one) => peers.includes(one.peer) && one.protocol === "tcp" && one.ports.some((open) => open === port),
+        (destination) =>
+          peers.includes(destination.peer) &&
+          destination.protocol === "tcp" &&
+          destination.ports.some((open) => open === port),
       );
       const problems = [
         outside !== undefined &&
-          `is in subnet ${outside.name}, but ${name} is in the ${segment} subnets; move it, or change ${key}.subnets`,
+          `is in subnet ${outside.name}, but ${name} is in the ${tier} subnets; move it, or change ${key}.subnets`,
         port !== undefined &&
           !isOpen &&
           `listens on ${port}/tcp, which the security group of ${name} blocks; add it to ${key}.ports`,
@@ -75,7 +84,7 @@ export function checkDestinations(stack: StackView, { destinations = [], segment
           `nothing in ${name} listens on ${unused.join(", ")}/${protocol}; remove it from ${key}.ports`,
       ];
       const failures = problems.filter((problem) => problem !== false).map((problem) => fail(problem));
-      return judged(resource.urn, failures);
+      return toPolicyResults(resource.urn, failures);
     });
   });
 }

@@ -2,30 +2,40 @@
  * Checks that the VPC has endpoints for the AWS services that nodes need, and that each endpoint has a restrictive
  * policy.
  */
+
 import {
-  allowStatements,
+  type CheckResult,
+  defineStackPolicy,
+  defineStackPolicyForEach,
+  evaluateEach,
+  fail,
+  PASS,
+  requireThat,
+  undecided,
+} from "../definition";
+import {
+  appliesToAnyPrincipal,
   matchesEveryAction,
   matchesEveryResource,
   matchesWholeService,
-  namesEverybody,
-  type Statement,
+  type ParsedIamStatement,
+  parseAllowStatements,
 } from "../identity/iam";
-import { type Check, eachRule, fail, inconclusive, judgeEach, must, PASS, stackRule } from "../rule";
 import { VPC, VPC_ENDPOINT } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, flag, isHidden } from "../stack/value";
-import { partInterfaces } from "./interfaces";
-import { routesOf } from "./routes";
+import { getAtPath, isUnknownOrSecret, parseBooleanValue } from "../stack/value";
+import { listClusterPartInterfaces } from "./interfaces";
+import { indexRouteTables } from "./routes";
 
 /** The AWS services that always need a VPC endpoint. Nodes read image layers from S3, and backups are written there. */
-const ALWAYS = ["s3"];
+const ALWAYS_REQUIRED_SERVICES = ["s3"];
 /**
  * The AWS services that need a VPC endpoint if nodes have no internet egress, such as a NAT gateway, because the
  * components of every cluster call them.
  */
-const WITHOUT_NAT = [...ALWAYS, "ec2", "sts"];
+const SERVICES_REQUIRED_WITHOUT_NAT = [...ALWAYS_REQUIRED_SERVICES, "ec2", "sts"];
 
-export const serviceEndpoints = stackRule({
+export const vpcHasServiceEndpointsPolicy = defineStackPolicy({
   id: "INF-21",
   name: "services-must-be-reached-by-endpoints",
   since: "0.2.0",
@@ -33,22 +43,26 @@ export const serviceEndpoints = stackRule({
   severity: "medium",
   references: ["AWS FSBP EC2.10"],
   remediation: "Add an aws.ec2.VpcEndpoint for the service, an interface endpoint with privateDnsEnabled: true.",
-  judge: (stack) => {
-    const nodes = partInterfaces(stack).filter(({ part }) => part === "control plane nodes" || part === "workers");
+  evaluate: (stack) => {
+    const nodes = listClusterPartInterfaces(stack).filter(
+      ({ part }) => part === "control plane nodes" || part === "workers",
+    );
     const subnets = [...new Set(nodes.flatMap((node) => node.subnets.resources))];
-    const services = subnets.every((subnet) => routesOf(stack).hasEgress(subnet)) ? ALWAYS : WITHOUT_NAT;
+    const services = subnets.every((subnet) => indexRouteTables(stack).hasEgress(subnet))
+      ? ALWAYS_REQUIRED_SERVICES
+      : SERVICES_REQUIRED_WITHOUT_NAT;
     const vpcs = new Set(subnets.flatMap((subnet) => stack.refer(subnet, ["vpcId"], VPC).resources));
     const own = [...vpcs].filter(({ isExisting }) => !isExisting);
-    return judgeEach(own, (vpc) => services.map((service) => checkService(stack, vpc, service)));
+    return evaluateEach(own, (vpc) => services.map((service) => checkService(stack, vpc, service)));
   },
 });
 
-function checkService(stack: StackView, vpc: ResourceView, service: string): Check {
+function checkService(stack: StackView, vpc: ResourceView, service: string): CheckResult {
   const { resources, unknown } = stack.referrers(vpc, VPC_ENDPOINT, "vpcId");
-  const answers = resources.map((endpoint) => leadsTo(endpoint, service));
+  const answers = resources.map((endpoint) => servesService(endpoint, service));
   if (answers.includes(true)) return PASS;
   return unknown || answers.includes(undefined)
-    ? inconclusive(`it is not known whether an endpoint leads to ${service}`)
+    ? undecided(`it is not known whether an endpoint leads to ${service}`)
     : fail(`has no endpoint of ${service}, so calls to it leave the VPC`);
 }
 
@@ -56,23 +70,24 @@ function checkService(stack: StackView, vpc: ResourceView, service: string): Che
  * Returns whether a VPC endpoint serves an AWS service, or undefined if that is not known. An interface endpoint counts
  * only with private DNS, because otherwise it has names that no client asks for.
  */
-function leadsTo({ props }: ResourceView, service: string): boolean | undefined {
-  const name = at(props, "serviceName");
-  if (isHidden(name)) return undefined;
+function servesService({ props }: ResourceView, service: string): boolean | undefined {
+  const name = getAtPath(props, "serviceName");
+  if (isUnknownOrSecret(name)) return undefined;
   if (typeof name !== "string" || !name.endsWith(`.${service}`)) return false;
-  const dns = at(props, "vpcEndpointType") !== "Interface" || flag(at(props, "privateDnsEnabled"));
-  return isHidden(dns) ? undefined : dns === true;
+  const dns =
+    getAtPath(props, "vpcEndpointType") !== "Interface" || parseBooleanValue(getAtPath(props, "privateDnsEnabled"));
+  return isUnknownOrSecret(dns) ? undefined : dns === true;
 }
 
 /** Matches the names of endpoint services that other AWS customers offer. Their endpoints accept no endpoint policy. */
-const WITHOUT_POLICY = /^com\.amazonaws\.vpce\./;
+const CUSTOMER_SERVICE_NAME_PATTERN = /^com\.amazonaws\.vpce\./;
 /**
  * Matches the IAM condition keys that limit who calls, or whose resources are reached. Other conditions, such as those
  * on the transport, still let every account through a VPC endpoint.
  */
-const NARROWING = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))/;
+const NARROWING_KEY_PATTERN = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))/;
 
-export const endpointPolicies = eachRule({
+export const vpcEndpointAccessRestrictedPolicy = defineStackPolicyForEach({
   id: "INF-21",
   name: "endpoint-must-have-a-narrow-policy",
   since: "0.2.0",
@@ -81,31 +96,31 @@ export const endpointPolicies = eachRule({
   remediation: "Name actions and resources in its policy, or conditions on the accounts of principal and resource.",
   types: [VPC_ENDPOINT],
   check: (endpoint, stack) => {
-    if (WITHOUT_POLICY.test(String(at(endpoint.props, "serviceName")))) return undefined;
+    if (CUSTOMER_SERVICE_NAME_PATTERN.test(String(getAtPath(endpoint.props, "serviceName")))) return undefined;
     const separate = stack.referrers(endpoint, "aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "vpcEndpointId");
     // A separate VpcEndpointPolicy resource takes precedence, because it replaces the endpoint's inline policy.
-    return [checkPolicy(separate.resources[0] ?? endpoint)];
+    return [checkEndpointPolicy(separate.resources[0] ?? endpoint)];
   },
 });
 
-function checkPolicy({ props }: ResourceView): Check {
-  const document = at(props, "policy");
+function checkEndpointPolicy({ props }: ResourceView): CheckResult {
+  const document = getAtPath(props, "policy");
   if (document === undefined || document === "") return fail("has no policy, so it lets everybody do everything");
-  const statements = allowStatements(document);
-  if (statements === undefined) return inconclusive("its policy is not known or not a policy document");
-  return must(!statements.some(allowsEverything), "its policy lets everybody do everything");
+  const statements = parseAllowStatements(document);
+  if (statements === undefined) return undecided("its policy is not known or not a policy document");
+  return requireThat(!statements.some(allowsEverything), "its policy lets everybody do everything");
 }
 
 /**
  * Returns whether a statement of an endpoint policy allows every principal all actions of a service on every resource.
  */
-function allowsEverything(statement: Statement): boolean {
+function allowsEverything(statement: ParsedIamStatement): boolean {
   const { principals, actions, allBut, resources, allResourcesBut, conditions } = statement;
   const isNarrowed = conditions.some(
     ({ operator, key, values }) =>
-      NARROWING.test(key) && !operator.includes("not") && !values.some((value) => /^[*?]+$/.test(value)),
+      NARROWING_KEY_PATTERN.test(key) && !operator.includes("not") && !values.some((value) => /^[*?]+$/.test(value)),
   );
-  const isForEveryPrincipal = principals.length === 0 || namesEverybody(statement);
+  const isForEveryPrincipal = principals.length === 0 || appliesToAnyPrincipal(statement);
   const isForEveryAction =
     allBut || actions.some((action) => matchesEveryAction(action) || matchesWholeService(action));
   const isForEveryResource = allResourcesBut || resources.some(matchesEveryResource);

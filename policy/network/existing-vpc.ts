@@ -1,17 +1,17 @@
 /** Checks that a stack in an existing VPC leaves that VPC as its owner configured it. */
-import { type Check, fail, inconclusive, judged, PASS, stackRule } from "../rule";
+import { type CheckResult, defineStackPolicy, fail, PASS, toPolicyResults, undecided } from "../definition";
 import { SUBNET, VPC } from "../stack/aws-types";
-import { environmentOf, policyFactsOf } from "../stack/environment";
+import { findEnvironmentComponent, readPolicyFacts } from "../stack/environment";
 import type { ResourceView } from "../stack/stack";
-import { isHidden, listOf } from "../stack/value";
+import { isUnknownOrSecret, toValueList } from "../stack/value";
 
-const TAG = "aws:ec2/tag:Tag";
+const EC2_TAG_TYPE = "aws:ec2/tag:Tag";
 
 /** The resource types that can change a VPC, each with the properties that hold the ID of what it changes. */
-const TARGETS: Readonly<Record<string, readonly string[]>> = {
+const TARGET_PROPERTIES_BY_TYPE: Readonly<Record<string, readonly string[]>> = {
   [VPC]: ["id"],
   [SUBNET]: ["vpcId"],
-  [TAG]: ["resourceId"],
+  [EC2_TAG_TYPE]: ["resourceId"],
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": ["defaultNetworkAclId"],
   "aws:ec2/defaultRouteTable:DefaultRouteTable": ["defaultRouteTableId"],
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup": ["vpcId"],
@@ -44,18 +44,18 @@ const TARGETS: Readonly<Record<string, readonly string[]>> = {
  * Matches the IDs of a VPC and of its parts, such as subnets. Other IDs are ignored, because a tag resource may also be
  * for a volume or an image.
  */
-const NETWORK_ID = /^(?:vpc|subnet|rtb|acl|igw|eigw|nat|vgw|vpce|dopt)-/;
+const NETWORK_ID_PATTERN = /^(?:vpc|subnet|rtb|acl|igw|eigw|nat|vgw|vpce|dopt)-/;
 
-export const existingVpcUnchanged = stackRule({
+export const existingVpcUnchangedPolicy = defineStackPolicy({
   id: "ACC-11",
   name: "existing-vpc-must-not-be-changed",
   since: "0.3.0",
   statement: "A stack in an existing VPC changes none of its subnets, routes, network ACLs, gateways, defaults or tags",
   severity: "high",
   remediation: "Remove the resource, and request the change from the owner of the VPC.",
-  judge: (stack) => {
-    const environment = environmentOf(stack);
-    const vpcId = policyFactsOf(stack).existingVpc?.id;
+  evaluate: (stack) => {
+    const environment = findEnvironmentComponent(stack);
+    const vpcId = readPolicyFacts(stack).existingVpc?.id;
     if (environment === undefined || vpcId === undefined) return [];
     // Every output of a VPC that the stack creates counts as the stack's own, because the outputs include the IDs of
     // its default resources. The existing VPC doesn't count, even if the stack imports it.
@@ -65,10 +65,12 @@ export const existingVpcUnchanged = stackRule({
         .flatMap(({ urn, type, props }) => [urn, ...(type === VPC ? Object.values(props) : [props["id"]])]),
     );
     return [
-      ...judged(environment.urn, [PASS]),
+      ...toPolicyResults(environment.urn, [PASS]),
       ...stack.resources.flatMap((resource) => {
-        const checks = TARGETS[resource.type]?.map((property) => checkTarget(resource, property, own));
-        return checks === undefined ? [] : judged(resource.urn, checks);
+        const checks = TARGET_PROPERTIES_BY_TYPE[resource.type]?.map((property) =>
+          checkTarget(resource, property, own),
+        );
+        return checks === undefined ? [] : toPolicyResults(resource.urn, checks);
       }),
     ];
   },
@@ -82,13 +84,13 @@ function checkTarget(
   { props, propertyDependencies }: ResourceView,
   property: string,
   own: ReadonlySet<unknown>,
-): Check {
-  const values = listOf(props[property]);
-  if (values.some((id) => typeof id === "string" && NETWORK_ID.test(id) && !own.has(id)))
+): CheckResult {
+  const values = toValueList(props[property]);
+  if (values.some((id) => typeof id === "string" && NETWORK_ID_PATTERN.test(id) && !own.has(id)))
     return fail(`${property} names a part of a VPC that the stack doesn't own`);
-  if (property === "id" || !values.some(isHidden)) return PASS;
+  if (property === "id" || !values.some(isUnknownOrSecret)) return PASS;
   const sources = propertyDependencies[property] ?? [];
   return sources.length > 0 && sources.every((urn) => own.has(urn))
     ? PASS
-    : inconclusive(`${property} is not known, so it may name a part of the existing VPC`);
+    : undecided(`${property} is not known, so it may name a part of the existing VPC`);
 }

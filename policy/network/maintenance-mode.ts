@@ -1,21 +1,22 @@
 /** Checks the firewall that protects a control plane node while it is in Talos' maintenance mode. */
-import { items, type MachineConfig, within } from "../machine-config/machine-config";
-import { carriersOf } from "../machine-config/machine-config-judgement";
-import { cidrOf } from "../reachability/network";
-import { type Check, judged, must, stackRule } from "../rule";
-import { FUNCTION, SUBNET, VPC } from "../stack/aws-types";
-import { policyFactsOf } from "../stack/environment";
-import { type StackView, tagOf } from "../stack/stack";
-import { blockContains, blocksIn, parseBlock } from "./block";
-import { interfacesOf } from "./interfaces";
-import { roleOf } from "./security-group-rules";
+
+import { type CheckResult, defineStackPolicy, requireThat, toPolicyResults } from "../definition";
+import { getNestedField, listItemFields, type MachineConfig } from "../machine-config/machine-config";
+import { listMachineConfigsByResource } from "../machine-config/machine-config-evaluation";
+import { readResourceCidrBlocks } from "../reachability/network";
+import { LAMBDA_FUNCTION, SUBNET, VPC } from "../stack/aws-types";
+import { readPolicyFacts } from "../stack/environment";
+import { getResourceTag, type StackView } from "../stack/stack";
+import { blockContains, parseCidrBlock, parseCidrBlocks } from "./cidr-block";
+import { listNetworkInterfaces } from "./interfaces";
+import { readRoleTag } from "./security-group-rules";
 
 /**
  * Requires that only the provisioning subnets can reach a control plane node in maintenance mode. Such a node accepts a
  * configuration from any client, which then controls the console output that the reconcile function trusts. Security
  * groups can't tell it from a configured node, so the firewall in its user data has to protect it.
  */
-export const maintenanceMode = stackRule({
+export const maintenanceModeOnlyProvisioningPolicy = defineStackPolicy({
   id: "INF-03",
   name: "maintenance-mode-must-admit-only-provisioning",
   since: "0.2.0",
@@ -24,17 +25,19 @@ export const maintenanceMode = stackRule({
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation:
     "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there. If a subnet of your own is in their block, move them with network.provisioningCidr.",
-  judge: (stack) => {
+  evaluate: (stack) => {
     const nodes = new Map(
-      stack.resources.filter((one) => roleOf(one) === "control-plane").map((one) => [one.urn, one]),
+      stack.resources.filter((item) => readRoleTag(item) === "control-plane").map((item) => [item.urn, item]),
     );
-    return carriersOf(stack)
+    return listMachineConfigsByResource(stack)
       .filter(({ urn }) => nodes.has(urn))
       .flatMap(({ urn, configs }) => {
         // User data that is missing, unreadable or open by default is left to `host-firewall-must-block-by-default`.
-        const boot = configs.flatMap((one) => ("config" in one && one.config.role === undefined ? one.config : []));
-        const isKept = nodes.get(urn)?.ignoreChanges?.includes("userDataBase64") === true;
-        return boot.flatMap((config) => judged(urn, checkSources(stack, config, isKept)));
+        const boot = configs.flatMap((item) => ("config" in item && item.config.role === undefined ? item.config : []));
+        const keepsOldUserData = nodes.get(urn)?.ignoreChanges?.includes("userDataBase64") === true;
+        return boot.flatMap((config) =>
+          toPolicyResults(urn, checkBootFirewallSources(stack, config, keepsOldUserData)),
+        );
       });
   },
 });
@@ -46,31 +49,42 @@ export const maintenanceMode = stackRule({
  * An instance that must not be replaced (`keepsOldUserData`) may keep the user data of an earlier release, which admits
  * the entire management tier. That is accepted, because rejecting it would block every update of its stack.
  */
-function checkSources(stack: StackView, config: MachineConfig, isKept: boolean): readonly Check[] {
+function checkBootFirewallSources(
+  stack: StackView,
+  config: MachineConfig,
+  keepsOldUserData: boolean,
+): readonly CheckResult[] {
   const shared = new Set(
-    interfacesOf(stack)
-      .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && roleOf(one) === "provisioning"))
+    listNetworkInterfaces(stack)
+      .filter(
+        ({ resources }) =>
+          !resources.some((resource) => resource.type === LAMBDA_FUNCTION && readRoleTag(resource) === "provisioning"),
+      )
       .flatMap(({ subnets }) => subnets.resources),
   );
   // In an existing VPC only the declared provisioning subnets are allowed, because the rest has hosts that the stack
   // doesn't show.
-  const declared = policyFactsOf(stack).existingVpc?.provisioningCidrs;
-  const own = declared === undefined ? stack.ofType(VPC).flatMap(cidrOf) : (blocksIn(declared) ?? []);
-  const foreign = stack
+  const declared = readPolicyFacts(stack).existingVpc?.provisioningCidrs;
+  const allowedBlocks =
+    declared === undefined ? stack.ofType(VPC).flatMap(readResourceCidrBlocks) : (parseCidrBlocks(declared) ?? []);
+  const forbiddenBlocks = stack
     .ofType(SUBNET)
-    .filter((subnet) => !isKept || tagOf(subnet, "palisade:segment") !== "management")
-    .filter((subnet) => shared.has(subnet) || roleOf(subnet) !== "provisioning")
-    .flatMap(cidrOf);
+    .filter((subnet) => !keepsOldUserData || getResourceTag(subnet, "palisade:segment") !== "management")
+    .filter((subnet) => shared.has(subnet) || readRoleTag(subnet) !== "provisioning")
+    .flatMap(readResourceCidrBlocks);
   return config
     .all("NetworkRuleConfig")
-    .flatMap((rule) => items(within(rule, "ingress")))
+    .flatMap((rule) => listItemFields(getNestedField(rule, "ingress")))
     .map((source) => {
-      const { field, value } = within(source, "subnet");
-      const block = parseBlock(value);
+      const { field, value } = getNestedField(source, "subnet");
+      const block = parseCidrBlock(value);
       const isOnlyProvisioning =
         block !== undefined &&
-        own.some((outer) => blockContains(outer, block)) &&
-        !foreign.some((other) => blockContains(block, other) || blockContains(other, block));
-      return must(isOnlyProvisioning, `${field} must admit only subnets that the provisioning function has to itself`);
+        allowedBlocks.some((outer) => blockContains(outer, block)) &&
+        !forbiddenBlocks.some((other) => blockContains(block, other) || blockContains(other, block));
+      return requireThat(
+        isOnlyProvisioning,
+        `${field} must admit only subnets that the provisioning function has to itself`,
+      );
     });
 }

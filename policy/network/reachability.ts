@@ -3,25 +3,38 @@
  * the ports of Talos, etcd or the kubelet.
  */
 
-import type { Network } from "../reachability/network";
-import { type Difference, networkOf, type Proof, proofOf } from "../reachability/proof";
 import {
-  culprit,
-  obstacle,
-  openersOf,
-  type Pair,
-  pairsOf,
-  type Step,
-  stepsBetween,
-  stepText,
-} from "../reachability/survey";
-import { overlaps, ports, type Traffic, trafficText } from "../reachability/traffic";
-import { type Check, fail, inconclusive, type Judgement, judged, PASS, stackRule } from "../rule";
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  type PolicyResult,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import {
+  describePathStep,
+  findBlockingStep,
+  findReachableHostPairs,
+  type HostPair,
+  listStepsThatOpenPath,
+  type NetworkPathStep,
+  pickStepToChange,
+  traceStepsBetweenHosts,
+} from "../reachability/host-pairs";
+import type { NetworkModel } from "../reachability/network";
+import {
+  analyzeReachability,
+  buildNetworkModel,
+  type PortMatrixDifference,
+  type ReachabilityAnalysis,
+} from "../reachability/port-matrix-comparison";
+import { describeTrafficSet, portRangeToTraffic, type TrafficSet, trafficOverlaps } from "../reachability/traffic";
 import { SECURITY_GROUP } from "../stack/aws-types";
-import { push, type ResourceView } from "../stack/stack";
-import { checkDatabaseSubnets, checkDestinations, checkSubnetGroups } from "./destinations";
+import { appendToMapList, type ResourceView } from "../stack/stack";
+import { evaluateDatabaseSubnetResources, evaluateDeclaredDestinations, reportEmptySubnetGroups } from "./destinations";
 
-export const reachability = stackRule({
+export const networkMatchesPortMatrixPolicy = defineStackPolicy({
   id: "INF-08",
   name: "reachability-must-equal-the-port-matrix",
   since: "0.2.0",
@@ -30,20 +43,22 @@ export const reachability = stackRule({
   references: ["NSA Kubernetes Hardening Guide: Network separation and hardening"],
   remediation:
     "Remove what opens the flow, or repair what blocks it; declare what pods connect to in network.destinations.",
-  judge: (stack) => {
-    const proof = proofOf(stack);
-    const { environment, matrix } = proof;
+  evaluate: (stack) => {
+    const analysis = analyzeReachability(stack);
+    const { environment, matrix } = analysis;
     // The policy doesn't apply to a stack without Palisade's component, which has no port matrix, or without network
     // interfaces.
-    if (environment === undefined || proof.network.spots.length === 0) return [];
+    if (environment === undefined || analysis.network.spots.length === 0) return [];
     if (matrix === undefined)
-      return judged(environment.urn, [inconclusive("the environment does not say its port matrix, or not all of it")]);
+      return toPolicyResults(environment.urn, [
+        undecided("the environment does not say its port matrix, or not all of it"),
+      ]);
     return [
-      ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): Judgement => ({ urn, ...PASS })),
-      ...checkSubnetGroups(stack),
-      ...checkDatabaseSubnets(stack),
-      ...checkDestinations(stack, matrix),
-      ...proof.differences.map((difference) => judgeDifference(proof, environment, difference)),
+      ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): PolicyResult => ({ urn, ...PASS })),
+      ...reportEmptySubnetGroups(stack),
+      ...evaluateDatabaseSubnetResources(stack),
+      ...evaluateDeclaredDestinations(stack, matrix),
+      ...analysis.differences.map((difference) => evaluateDifference(analysis, environment, difference)),
     ];
   },
 });
@@ -52,49 +67,56 @@ export const reachability = stackRule({
  * Turns a difference between the network and the port matrix into a finding on the resource that opens or blocks the
  * flow. The message names the ports, because unlike other property values they are no secret.
  */
-function judgeDifference({ network }: Proof, environment: ResourceView, difference: Difference): Judgement {
+function evaluateDifference(
+  { network }: ReachabilityAnalysis,
+  environment: ResourceView,
+  difference: PortMatrixDifference,
+): PolicyResult {
   const { kind, from, to, traffic, certain, pair, shown } = difference;
-  const steps = stepsBetween(network, pair, shown, kind === "missing");
-  const say = (check: Check, step: Step | undefined): Judgement => ({
+  const steps = traceStepsBetweenHosts(network, pair, shown, kind === "missing");
+  const toResult = (check: CheckResult, step: NetworkPathStep | undefined): PolicyResult => ({
     urn: (step?.by ?? step?.on ?? environment).urn,
     ...check,
   });
-  const flow = `${to} on ${trafficText(traffic)}`;
-  const stopped = obstacle(steps);
-  const because = stopped === undefined ? "" : `, because of ${stepText(stopped)}`;
+  const flow = `${to} on ${describeTrafficSet(traffic)}`;
+  const blockingStep = findBlockingStep(steps);
+  const because = blockingStep === undefined ? "" : `, because of ${describePathStep(blockingStep)}`;
   if (kind === "missing") {
     const check = certain
       ? fail(`${from} does not reach ${flow}, which the port matrix has${because}`)
-      : inconclusive(`it is not known whether ${from} reaches ${flow}, as the port matrix has it${because}`);
-    return say(check, stopped);
+      : undecided(`it is not known whether ${from} reaches ${flow}, as the port matrix has it${because}`);
+    return toResult(check, blockingStep);
   }
   if (!certain) {
-    const why = stopped === undefined ? "" : `: ${stepText(stopped)}`;
-    return say(inconclusive(`${from} may reach ${flow}, which the port matrix does not have${why}`), stopped);
+    const why = blockingStep === undefined ? "" : `: ${describePathStep(blockingStep)}`;
+    return toResult(undecided(`${from} may reach ${flow}, which the port matrix does not have${why}`), blockingStep);
   }
-  const opened = openersOf(steps);
+  const opened = listStepsThatOpenPath(steps);
   const names = opened.map(({ by }) => by?.name).join(", ");
-  return say(fail(`${from} reaches ${flow}, which the port matrix does not have, by ${names}`), culprit(opened));
+  return toResult(
+    fail(`${from} reaches ${flow}, which the port matrix does not have, by ${names}`),
+    pickStepToChange(opened),
+  );
 }
 
 /** The ports that the internet must never reach, each with its name for messages. */
-const GUARDED: readonly (readonly [title: string, traffic: Traffic])[] = [
-  ["50000/tcp (Talos API)", ports("tcp", 50000, 50000)],
-  ["50001/tcp (trustd)", ports("tcp", 50001, 50001)],
-  ["2379-2380/tcp (etcd)", ports("tcp", 2379, 2380)],
-  ["10250/tcp (kubelet)", ports("tcp", 10250, 10250)],
+const RESTRICTED_PORTS: readonly (readonly [title: string, traffic: TrafficSet])[] = [
+  ["50000/tcp (Talos API)", portRangeToTraffic("tcp", 50000, 50000)],
+  ["50001/tcp (trustd)", portRangeToTraffic("tcp", 50001, 50001)],
+  ["2379-2380/tcp (etcd)", portRangeToTraffic("tcp", 2379, 2380)],
+  ["10250/tcp (kubelet)", portRangeToTraffic("tcp", 10250, 10250)],
 ];
 /**
  * The prefix length from which a public CIDR block counts as deliberately allowed, and not as the internet. The
  * policies for the individual ports evaluate those blocks.
  */
-const CHOSEN_PREFIX = 24;
+const DELIBERATE_PREFIX_LENGTH = 24;
 
 /**
  * Requires that the internet cannot reach the Talos API, trustd, etcd or a kubelet. It needs no port matrix, so it
  * applies to every stack, whichever networks the stack file lists.
  */
-export const internetReachability = stackRule({
+export const internetCannotReachClusterPortsPolicy = defineStackPolicy({
   id: "INF-03",
   name: "guarded-ports-must-not-be-reachable-from-the-internet",
   since: "0.2.0",
@@ -102,33 +124,38 @@ export const internetReachability = stackRule({
   severity: "critical",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
   remediation: "Remove the rule, route, public address or listener that the finding names.",
-  judge: (stack) => {
-    const network = networkOf(stack);
+  evaluate: (stack) => {
+    const network = buildNetworkModel(stack);
     const callers = network.outside.filter(
       ({ isPublic, far, address }) =>
-        isPublic && far.service === undefined && (network.addresses.blockOf(address)?.prefix ?? 0) < CHOSEN_PREFIX,
+        isPublic &&
+        far.service === undefined &&
+        (network.addresses.blockOf(address)?.prefix ?? 0) < DELIBERATE_PREFIX_LENGTH,
     );
-    const ways = new Map<ResourceView, Pair[]>();
-    for (const pair of pairsOf(network, callers, network.spots))
-      for (const owner of "place" in pair.to ? pair.to.place.owners : []) push(ways, owner, pair);
+    const pairsByResource = new Map<ResourceView, HostPair[]>();
+    for (const pair of findReachableHostPairs(network, callers, network.spots))
+      for (const owner of "place" in pair.to ? pair.to.place.owners : []) appendToMapList(pairsByResource, owner, pair);
     const owners = new Set(network.spots.flatMap(({ place }) => place.owners));
     return [...owners].flatMap((owner) => {
-      const own = ways.get(owner) ?? [];
-      return judged(owner.urn, [PASS, ...GUARDED.map(([title, traffic]) => checkPort(network, own, title, traffic))]);
+      const resourcePairs = pairsByResource.get(owner) ?? [];
+      return toPolicyResults(owner.urn, [
+        PASS,
+        ...RESTRICTED_PORTS.map(([title, traffic]) => checkPort(network, resourcePairs, title, traffic)),
+      ]);
     });
   },
 });
 
 /** Checks that no path from the internet reaches a port. Only one path is reported, however many exist. */
-function checkPort(network: Network, pairs: readonly Pair[], title: string, traffic: Traffic): Check {
-  const open = pairs.find(({ outcome }) => overlaps(outcome.can.sure, traffic));
+function checkPort(network: NetworkModel, pairs: readonly HostPair[], title: string, traffic: TrafficSet): CheckResult {
+  const open = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.sure, traffic));
   if (open !== undefined) {
-    const names = openersOf(stepsBetween(network, open, traffic)).map(({ by }) => by?.name);
+    const names = listStepsThatOpenPath(traceStepsBetweenHosts(network, open, traffic)).map(({ by }) => by?.name);
     return fail(`the internet reaches ${title} by ${names.join(", ")}`);
   }
-  const perhaps = pairs.find(({ outcome }) => overlaps(outcome.can.maybe, traffic));
-  if (perhaps === undefined) return PASS;
-  const unclearStep = obstacle(stepsBetween(network, perhaps, traffic));
-  const explanation = unclearStep === undefined ? "" : `: ${stepText(unclearStep)}`;
-  return inconclusive(`the internet may reach ${title}${explanation}`);
+  const possiblyOpen = pairs.find(({ outcome }) => trafficOverlaps(outcome.can.maybe, traffic));
+  if (possiblyOpen === undefined) return PASS;
+  const unclearStep = findBlockingStep(traceStepsBetweenHosts(network, possiblyOpen, traffic));
+  const explanation = unclearStep === undefined ? "" : `: ${describePathStep(unclearStep)}`;
+  return undecided(`the internet may reach ${title}${explanation}`);
 }

@@ -1,23 +1,30 @@
 /** Finds where a subnet's packets go, from its route table and the most specific route that contains the address. */
-import type { Addresses, Kind } from "../reachability/addresses";
+import type { AddressClassIndex, AddressClassifier } from "../reachability/addresses";
 import { PREFIX_LIST, VPC } from "../stack/aws-types";
-import { policyFactsOf } from "../stack/environment";
-import { isInTier } from "../stack/existing-vpc";
-import { cached, oncePerStack, type Path, push, type ResourceView, type StackView } from "../stack/stack";
-import { at, elements, isHidden, isSet, type Value } from "../stack/value";
-import { type Block, blocksIn, EVERY_ADDRESS } from "./block";
-import { listedBlocks } from "./security-group-rules";
+import { readPolicyFacts } from "../stack/environment";
+import { isSubnetInTier } from "../stack/existing-vpc";
+import {
+  appendToMapList,
+  getOrCompute,
+  memoizePerStack,
+  type PropertyPath,
+  type ResourceView,
+  type StackView,
+} from "../stack/stack";
+import { getAtPath, isNonEmptyValue, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
+import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlocks } from "./cidr-block";
+import { readPrefixListBlocks } from "./security-group-rules";
 
-export const ROUTE_TABLE = "aws:ec2/routeTable:RouteTable";
-const DEFAULT_TABLE = "aws:ec2/defaultRouteTable:DefaultRouteTable";
-const TABLE_TYPES = [ROUTE_TABLE, DEFAULT_TABLE] as const;
-export const ROUTE_TABLE_ASSOCIATION = "aws:ec2/routeTableAssociation:RouteTableAssociation";
-const MAIN_ASSOCIATION = "aws:ec2/mainRouteTableAssociation:MainRouteTableAssociation";
-const ROUTE = "aws:ec2/route:Route";
-const INTERNET_GATEWAY = "aws:ec2/internetGateway:InternetGateway";
-const VPN_GATEWAY = "aws:ec2/vpnGateway:VpnGateway";
-export const NAT_GATEWAY = "aws:ec2/natGateway:NatGateway";
-const GATEWAY_TYPES = [INTERNET_GATEWAY, VPN_GATEWAY, NAT_GATEWAY] as const;
+export const ROUTE_TABLE_TYPE = "aws:ec2/routeTable:RouteTable";
+const DEFAULT_ROUTE_TABLE_TYPE = "aws:ec2/defaultRouteTable:DefaultRouteTable";
+const TABLE_TYPES = [ROUTE_TABLE_TYPE, DEFAULT_ROUTE_TABLE_TYPE] as const;
+export const ROUTE_TABLE_ASSOCIATION_TYPE = "aws:ec2/routeTableAssociation:RouteTableAssociation";
+const MAIN_ASSOCIATION_TYPE = "aws:ec2/mainRouteTableAssociation:MainRouteTableAssociation";
+const ROUTE_TYPE = "aws:ec2/route:Route";
+const INTERNET_GATEWAY_TYPE = "aws:ec2/internetGateway:InternetGateway";
+const VPN_GATEWAY_TYPE = "aws:ec2/vpnGateway:VpnGateway";
+export const NAT_GATEWAY_TYPE = "aws:ec2/natGateway:NatGateway";
+const GATEWAY_TYPES = [INTERNET_GATEWAY_TYPE, VPN_GATEWAY_TYPE, NAT_GATEWAY_TYPE] as const;
 
 /**
  * The kind of target that a route leads to.
@@ -27,11 +34,11 @@ const GATEWAY_TYPES = [INTERNET_GATEWAY, VPN_GATEWAY, NAT_GATEWAY] as const;
  * - "anywhere": whatever the owner of an existing VPC has configured.
  * - "unknown": a target that is not known, or somebody else's appliance.
  */
-export type Exit = "internet" | "nat" | "network" | "local" | "anywhere" | "nowhere" | "unknown";
+export type RouteTargetKind = "internet" | "nat" | "network" | "local" | "anywhere" | "nowhere" | "unknown";
 
 /** The next hop of a packet that leaves a subnet. */
-export interface Hop {
-  readonly exit: Exit;
+export interface NextHop {
+  readonly exit: RouteTargetKind;
   /** The route resource, or the route table that has the route inline. Undefined if there is neither. */
   readonly route: ResourceView | undefined;
   /** The internet, VPN or NAT gateway that the route leads to, if it is in the stack. */
@@ -45,13 +52,13 @@ export interface Hop {
   readonly isAssumed?: boolean;
 }
 
-interface Route extends Hop {
+interface Route extends NextHop {
   /** The route's destination CIDR blocks, or undefined if they are not known. */
-  readonly blocks: readonly Block[] | undefined;
+  readonly blocks: readonly CidrBlock[] | undefined;
 }
 
 /** The properties with which a route names its target, and the kind of target that each stands for. */
-const GATEWAYS: Readonly<Record<string, Exit>> = {
+const TARGET_KIND_BY_PROPERTY: Readonly<Record<string, RouteTargetKind>> = {
   gatewayId: "internet",
   natGatewayId: "nat",
   transitGatewayId: "network",
@@ -61,43 +68,45 @@ const GATEWAYS: Readonly<Record<string, Exit>> = {
  * The property name and target kind for a route to any other target, such as an appliance, whose owner decides where
  * packets go.
  */
-const ELSEWHERE = ["", "unknown"] as const;
+const OTHER_TARGET = ["", "unknown"] as const;
 
 /** The next hop of a subnet in an existing VPC whose route table has not been read. */
-const ASSUMED: Hop = { exit: "anywhere", route: undefined, gateway: undefined, by: "", isAssumed: true };
+const ASSUMED_HOP: NextHop = { exit: "anywhere", route: undefined, gateway: undefined, by: "", isAssumed: true };
 
 /** The route tables of a subnet. `hidden` is true if a table that the stack does not show may apply. */
-interface Tables {
+interface SubnetRouteTables {
   readonly tables: readonly ResourceView[];
   readonly hidden: boolean;
 }
 
 /** The route tables of a stack, indexed to answer where a subnet's packets go. */
-export class Routes {
+export class RouteTableIndex {
   private readonly stack: StackView;
   private readonly byTable = new Map<ResourceView, Route[]>();
   /** The routes whose route table is not known, so that they may be part of any table. */
   private readonly anywhere: Route[] = [];
   private readonly defaultTables = new Map<ResourceView, ResourceView>();
-  private readonly bySubnet = new Map<ResourceView, Tables>();
-  private readonly hops = new Map<ResourceView, Map<Kind, readonly Hop[]>>();
+  private readonly bySubnet = new Map<ResourceView, SubnetRouteTables>();
+  private readonly hops = new Map<ResourceView, Map<AddressClassIndex, readonly NextHop[]>>();
 
   constructor(stack: StackView) {
     this.stack = stack;
-    for (const table of stack.ofType(DEFAULT_TABLE)) {
+    for (const table of stack.ofType(DEFAULT_ROUTE_TABLE_TYPE)) {
       const vpc = this.vpcOfDefault(table, "defaultRouteTableId");
       if (vpc !== undefined) this.defaultTables.set(vpc, table);
     }
     for (const table of stack.ofType(...TABLE_TYPES)) {
-      const inline = elements(at(table.props, "routes"));
+      const inline = toListOrHidden(getAtPath(table.props, "routes"));
       const unknown = { exit: "unknown", route: table, gateway: undefined, by: "routes", blocks: undefined } as const;
-      const routes = isHidden(inline) ? [unknown] : inline.map((_, index) => this.read(table, ["routes", index]));
+      const routes = isUnknownOrSecret(inline)
+        ? [unknown]
+        : inline.map((_, index) => this.read(table, ["routes", index]));
       this.byTable.set(table, routes);
     }
-    for (const route of stack.ofType(ROUTE)) {
+    for (const route of stack.ofType(ROUTE_TYPE)) {
       const table = this.tableOf(route);
-      if (table !== undefined) push(this.byTable, table, this.read(route, []));
-      else if (isHidden(route.props["routeTableId"])) this.anywhere.push(this.read(route, []));
+      if (table !== undefined) appendToMapList(this.byTable, table, this.read(route, []));
+      else if (isUnknownOrSecret(route.props["routeTableId"])) this.anywhere.push(this.read(route, []));
     }
   }
 
@@ -123,22 +132,23 @@ export class Routes {
   }
 
   /** Parses the route at `path` in a route table, or a separate route resource if the path is empty. */
-  private read(from: ResourceView, path: Path): Route {
-    const value = (key: string) => at(from.props, ...path, key);
+  private read(from: ResourceView, path: PropertyPath): Route {
+    const value = (key: string) => getAtPath(from.props, ...path, key);
     const list = value("destinationPrefixListId");
-    const [by, exit] = Object.entries(GATEWAYS).find(([key]) => isSet(value(key))) ?? ELSEWHERE;
+    const [by, exit] =
+      Object.entries(TARGET_KIND_BY_PROPERTY).find(([key]) => isNonEmptyValue(value(key))) ?? OTHER_TARGET;
     const [gateway] = by === "" ? [] : this.stack.refer(from, [...path, by], ...GATEWAY_TYPES).resources;
-    const texts = ["destinationCidrBlock", "cidrBlock"].map(value).filter(isSet);
+    const texts = ["destinationCidrBlock", "cidrBlock"].map(value).filter(isNonEmptyValue);
     const lists = this.stack.refer(from, [...path, "destinationPrefixListId"], PREFIX_LIST).resources;
-    const isCentral = by === "transitGatewayId" && texts.includes(EVERY_ADDRESS.text);
-    const target = by === "gatewayId" ? gatewayExit(value(by), gateway, from) : exit;
+    const isCentral = by === "transitGatewayId" && texts.includes(ALL_IPV4_ADDRESSES.text);
+    const target = by === "gatewayId" ? classifyGateway(value(by), gateway, from) : exit;
     return {
       exit: from.isExisting && value("state") === "blackhole" ? "nowhere" : target,
       route: from,
       gateway,
       by,
-      isAssumed: isCentral && policyFactsOf(this.stack).hasCentralEgress === true,
-      blocks: isSet(list) ? listedBlocks(this.stack, lists[0]) : blocksIn(texts),
+      isAssumed: isCentral && readPolicyFacts(this.stack).hasCentralEgress === true,
+      blocks: isNonEmptyValue(list) ? readPrefixListBlocks(this.stack, lists[0]) : parseCidrBlocks(texts),
     };
   }
 
@@ -148,16 +158,16 @@ export class Routes {
   }
 
   /** Returns the known destination CIDR blocks of all routes. */
-  blocks(): readonly Block[] {
+  blocks(): readonly CidrBlock[] {
     return [...this.byTable.values(), this.anywhere].flat().flatMap(({ blocks }) => blocks ?? []);
   }
 
   /** Returns the route table that is associated with a subnet, or else the main route table of its VPC. */
-  private tablesOf(subnet: ResourceView): Tables {
-    return cached(this.bySubnet, subnet, () => {
+  private tablesOf(subnet: ResourceView): SubnetRouteTables {
+    return getOrCompute(this.bySubnet, subnet, () => {
       const [vpc] = this.stack.refer(subnet, ["vpcId"], VPC).resources;
-      const own = this.associated(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId");
-      const main = own ?? (vpc && this.associated(vpc, MAIN_ASSOCIATION, "vpcId"));
+      const own = this.associated(subnet, ROUTE_TABLE_ASSOCIATION_TYPE, "subnetId");
+      const main = own ?? (vpc && this.associated(vpc, MAIN_ASSOCIATION_TYPE, "vpcId"));
       const standard = vpc && this.defaultTables.get(vpc);
       return main ?? { tables: standard === undefined ? [] : [standard], hidden: standard === undefined };
     });
@@ -167,7 +177,7 @@ export class Routes {
    * Returns the route tables that associations of `type` give to a subnet or VPC, or undefined if it has no
    * association.
    */
-  private associated(target: ResourceView, type: string, property: string): Tables | undefined {
+  private associated(target: ResourceView, type: string, property: string): SubnetRouteTables | undefined {
     const { resources, unknown } = this.stack.referrers(target, type, property);
     if (resources.length === 0) return unknown ? { tables: [], hidden: true } : undefined;
     const tables = resources.map((association) => this.tableOf(association));
@@ -179,12 +189,14 @@ export class Routes {
    * been read.
    */
   isAssumed(subnet: ResourceView | undefined): boolean {
-    return subnet?.isExisting === true && this.associated(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId") === undefined;
+    return (
+      subnet?.isExisting === true && this.associated(subnet, ROUTE_TABLE_ASSOCIATION_TYPE, "subnetId") === undefined
+    );
   }
 
   /** Returns whether a subnet has a route to an internet gateway, or undefined if the stack does not show that. */
   leadsToInternet(subnet: ResourceView): boolean | undefined {
-    if (this.isAssumed(subnet)) return isInTier(subnet, "public");
+    if (this.isAssumed(subnet)) return isSubnetInTier(subnet, "public");
     const { tables, hidden } = this.tablesOf(subnet);
     const routes = tables.flatMap((table) => this.byTable.get(table) ?? []);
     if (routes.some(({ exit }) => exit === "internet")) return true;
@@ -195,35 +207,39 @@ export class Routes {
   /** Returns whether the stack shows that a subnet has a default route to a NAT gateway or to central egress. */
   hasEgress(subnet: ResourceView): boolean {
     const { tables, hidden } = this.tablesOf(subnet);
-    const isWayOut = ({ exit, isAssumed, blocks }: Route) =>
+    const isEgressRoute = ({ exit, isAssumed, blocks }: Route) =>
       (exit === "nat" || isAssumed === true) && blocks?.some(({ prefix }) => prefix === 0) === true;
-    return !hidden && tables.length > 0 && tables.every((table) => this.byTable.get(table)?.some(isWayOut) === true);
+    return (
+      !hidden && tables.length > 0 && tables.every((table) => this.byTable.get(table)?.some(isEgressRoute) === true)
+    );
   }
 
   /**
    * Returns the next hops that a subnet's packets to an address outside the VPC may take. There is exactly one if all
    * of the subnet's routes are known.
    */
-  from(subnet: ResourceView | undefined, addresses: Addresses, to: Kind): readonly Hop[] {
-    const unknown: Hop = { exit: "unknown", route: subnet, gateway: undefined, by: "" };
+  from(subnet: ResourceView | undefined, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
+    const unknown: NextHop = { exit: "unknown", route: subnet, gateway: undefined, by: "" };
     if (subnet === undefined) return [unknown];
     if (this.isAssumed(subnet))
-      return [isInTier(subnet, "public") && addresses.isPublic(to) ? { ...ASSUMED, exit: "internet" } : ASSUMED];
+      return [
+        isSubnetInTier(subnet, "public") && addresses.isPublic(to) ? { ...ASSUMED_HOP, exit: "internet" } : ASSUMED_HOP,
+      ];
     const { tables, hidden } = this.tablesOf(subnet);
     const hops = tables.flatMap((table) => this.hopsOf(table, addresses, to));
     return hidden ? [...hops, unknown] : hops;
   }
 
-  private hopsOf(table: ResourceView, addresses: Addresses, to: Kind): readonly Hop[] {
-    const known = cached(this.hops, table, () => new Map());
-    return cached(known, to, () => this.narrowest(table, addresses, to));
+  private hopsOf(table: ResourceView, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
+    const known = getOrCompute(this.hops, table, () => new Map());
+    return getOrCompute(known, to, () => this.narrowest(table, addresses, to));
   }
 
   /**
    * Returns the most specific route of a table for an address, followed by the routes that may apply because their
    * destination or their table is not known.
    */
-  private narrowest(table: ResourceView, addresses: Addresses, to: Kind): readonly Hop[] {
+  private narrowest(table: ResourceView, addresses: AddressClassifier, to: AddressClassIndex): readonly NextHop[] {
     let best: Route = { exit: "nowhere", route: table, gateway: undefined, by: "", blocks: [] };
     let narrowest = -1;
     const routes = [...(this.byTable.get(table) ?? []), ...this.anywhere];
@@ -234,8 +250,8 @@ export class Routes {
         narrowest = block.prefix;
       }
     }
-    const perhaps = routes.filter((route) => route.blocks === undefined || this.anywhere.includes(route));
-    return [best, ...perhaps.filter((route) => route !== best)];
+    const possibleRoutes = routes.filter((route) => route.blocks === undefined || this.anywhere.includes(route));
+    return [best, ...possibleRoutes.filter((route) => route !== best)];
   }
 
   /** Returns whether a subnet's route table has a route to a gateway endpoint, or undefined if that is not known. */
@@ -248,14 +264,18 @@ export class Routes {
   }
 }
 
-export const routesOf = oncePerStack((stack) => new Routes(stack));
+export const indexRouteTables = memoizePerStack((stack) => new RouteTableIndex(stack));
 
 /**
  * Returns the kind of target that a route's `gatewayId` names, which may be an internet gateway or a VPN gateway. For a
  * gateway outside the stack, the prefix of its ID shows the kind.
  */
-function gatewayExit(value: Value | undefined, gateway: ResourceView | undefined, table: ResourceView): Exit {
-  if (gateway !== undefined) return gateway.type === VPN_GATEWAY ? "network" : "internet";
+function classifyGateway(
+  value: ResourceValue | undefined,
+  gateway: ResourceView | undefined,
+  table: ResourceView,
+): RouteTargetKind {
+  if (gateway !== undefined) return gateway.type === VPN_GATEWAY_TYPE ? "network" : "internet";
   if (typeof value !== "string") return "unknown";
   if (value === "local") return table.isExisting ? "local" : "nowhere";
   if (value.startsWith("igw-")) return "internet";

@@ -2,31 +2,44 @@
  * Defines the policies that apply to every security group, and those that limit who may reach the ports of Talos,
  * Kubernetes and etcd.
  */
-import { opens, opensEverything, ports, portsIn, type Traffic } from "../reachability/traffic";
-import {
-  type Change,
-  type Check,
-  eachRule,
-  fail,
-  type GivenFacts,
-  inconclusive,
-  judged,
-  judgedIf,
-  must,
-  PASS,
-  resourceRule,
-  type StackRule,
-  stackRule,
-} from "../rule";
-import { DEFAULT_SECURITY_GROUP, SECURITY_GROUP, SECURITY_GROUP_TYPES, VPC } from "../stack/aws-types";
-import { type EnvironmentFacts, environmentFacts, policyFactsOf } from "../stack/environment";
-import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
-import { at, elements, isHidden, type Value } from "../stack/value";
-import { type Block, blockContains, isPrivateBlock } from "./block";
-import { groupRole, hasWorkers } from "./interfaces";
-import { type GroupRule, groupRules, type Peer, roleOf, SEPARATE_RULE_TYPES } from "./security-group-rules";
 
-export const listedPorts = stackRule({
+import {
+  type CheckResult,
+  defineResourcePolicy,
+  defineStackPolicy,
+  defineStackPolicyForEach,
+  fail,
+  PASS,
+  type PolicyMetadataArgs,
+  type PropertyChange,
+  requireThat,
+  type StackScopedPolicy,
+  toPolicyResults,
+  toResultsIfApplicable,
+  undecided,
+} from "../definition";
+import {
+  allowsAlmostAllPorts,
+  allowsAnyPortOf,
+  countPorts,
+  portRangeToTraffic,
+  type TrafficSet,
+} from "../reachability/traffic";
+import { DEFAULT_SECURITY_GROUP, SECURITY_GROUP, SECURITY_GROUP_TYPES, VPC } from "../stack/aws-types";
+import { type AccessAndDeletionFacts, readAccessAndDeletionFacts, readPolicyFacts } from "../stack/environment";
+import { appendToMapList, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
+import { getAtPath, isUnknownOrSecret, type ResourceValue, toListOrHidden } from "../stack/value";
+import { blockContains, type CidrBlock, isPrivateBlock } from "./cidr-block";
+import { inferSecurityGroupRole, isUsedByWorkers } from "./interfaces";
+import {
+  listSecurityGroupRules,
+  type ParsedRulePeer,
+  type ParsedSecurityGroupRule,
+  readRoleTag,
+  STANDALONE_RULE_TYPES,
+} from "./security-group-rules";
+
+export const ingressListsPortsPolicy = defineStackPolicy({
   id: "INF-09",
   name: "ingress-must-list-its-ports",
   since: "0.2.0",
@@ -34,20 +47,24 @@ export const listedPorts = stackRule({
   severity: "high",
   references: ["AWS FSBP EC2.13", "AWS FSBP EC2.14", "AWS FSBP EC2.19"],
   remediation: "Replace the rule by one for each port that is needed.",
-  judge: (stack) => ofDirection(stack, "ingress").flatMap((rule) => judged(rule.resource.urn, checkIngress(rule))),
+  evaluate: (stack) =>
+    listRulesOfDirection(stack, "ingress").flatMap((rule) => toPolicyResults(rule.resource.urn, checkIngress(rule))),
 });
 
-function ofDirection(stack: StackView, wanted: GroupRule["direction"]): readonly GroupRule[] {
-  return groupRules(stack).filter(({ direction }) => direction === wanted);
+function listRulesOfDirection(
+  stack: StackView,
+  wanted: ParsedSecurityGroupRule["direction"],
+): readonly ParsedSecurityGroupRule[] {
+  return listSecurityGroupRules(stack).filter(({ direction }) => direction === wanted);
 }
 
-function checkIngress({ ports, peers }: GroupRule): readonly Check[] {
-  const everything = opensEverything(ports);
+function checkIngress({ ports, peers }: ParsedSecurityGroupRule): readonly CheckResult[] {
+  const everything = allowsAlmostAllPorts(ports);
   if (everything === false) return [PASS];
-  if (everything === undefined) return [inconclusive("protocol or ports are not known")];
+  if (everything === undefined) return [undecided("protocol or ports are not known")];
   return peers.map((peer) => {
-    if (peer.kind === "unknown") return inconclusive("admits every protocol or port, and its source is not known");
-    return must(
+    if (peer.kind === "unknown") return undecided("admits every protocol or port, and its source is not known");
+    return requireThat(
       peer.kind === "group" && peer.self,
       "admits every protocol or port from outside its own security group; list the ports that are needed",
     );
@@ -58,59 +75,62 @@ function checkIngress({ ports, peers }: GroupRule): readonly Check[] {
  * The shortest prefix length, by IP version, at which a public CIDR block counts as a specific network. A wider block
  * counts as the internet.
  */
-const WIDEST_PREFIX = { 4: 16, 6: 32 } as const;
+const MIN_NETWORK_PREFIX_LENGTH = { 4: 16, 6: 32 } as const;
 
 /**
  * Requires egress rules to name their ports, and only a single port for the internet. A security group without egress
  * rules allows nothing out, because the provider removes the allow-all rule that AWS adds to a new group.
  */
-export const outgoingTraffic = stackRule({
+export const egressListsPortsPolicy = defineStackPolicy({
   id: "INF-10",
   name: "outgoing-traffic-must-be-listed",
   since: "0.2.0",
   statement: "Egress rules name their ports, and a single one for any address",
   severity: "medium",
   remediation: "Name each port that is needed; to any address a single port at a time, such as 443/tcp.",
-  judge: (stack) => ofDirection(stack, "egress").flatMap((rule) => judged(rule.resource.urn, checkEgress(rule))),
+  evaluate: (stack) =>
+    listRulesOfDirection(stack, "egress").flatMap((rule) => toPolicyResults(rule.resource.urn, checkEgress(rule))),
 });
 
-function checkEgress({ ports, peers }: GroupRule): readonly Check[] {
-  const everything = opensEverything(ports);
-  if (everything === undefined) return [inconclusive("protocol or ports are not known")];
+function checkEgress({ ports, peers }: ParsedSecurityGroupRule): readonly CheckResult[] {
+  const everything = allowsAlmostAllPorts(ports);
+  if (everything === undefined) return [undecided("protocol or ports are not known")];
   // A protocol without ports, including ICMP, doesn't count as a single port, because it can carry a tunnel.
-  const isOnePort = portsIn(ports.maybe) === 1;
-  const much = everything ? "every protocol or port" : "more than one port";
+  const isOnePort = countPorts(ports.maybe) === 1;
+  const extent = everything ? "every protocol or port" : "more than one port";
   return peers.map((peer) => {
     if (isOnePort || (peer.kind === "group" && (peer.self || !everything))) return PASS;
-    if (peer.kind === "unknown") return inconclusive(`lets out ${much}, and its destination is not known`);
+    if (peer.kind === "unknown") return undecided(`lets out ${extent}, and its destination is not known`);
     if (everything) return fail("lets out every protocol or port; list the ports that are needed");
     const isInternet =
-      peer.kind === "block" && peer.block.prefix < WIDEST_PREFIX[peer.block.version] && !isPrivateBlock(peer.block);
-    return must(!isInternet, "lets out more than one port to any address; name a single port of TCP or UDP");
+      peer.kind === "block" &&
+      peer.block.prefix < MIN_NETWORK_PREFIX_LENGTH[peer.block.version] &&
+      !isPrivateBlock(peer.block);
+    return requireThat(!isInternet, "lets out more than one port to any address; name a single port of TCP or UDP");
   });
 }
 
 /** Matches the characters that EC2 rejects in the description of a security group rule. */
-const NOT_IN_DESCRIPTIONS = /[^a-zA-Z0-9 ._\-:/()#,@[\]+=&;{}!$*]/g;
-const LONGEST_DESCRIPTION = 255;
+const INVALID_DESCRIPTION_CHARACTERS = /[^a-zA-Z0-9 ._\-:/()#,@[\]+=&;{}!$*]/g;
+const MAX_DESCRIPTION_LENGTH = 255;
 /** Matches the default description that Pulumi and Terraform write. It names the tool and not the rule's purpose. */
-const WRITTEN_BY_PROVIDERS = /^managed by (?:pulumi|terraform)$/i;
+const DEFAULT_DESCRIPTION_PATTERN = /^managed by (?:pulumi|terraform)$/i;
 
-export const descriptions = resourceRule({
+export const securityGroupRulesDescribedPolicy = defineResourcePolicy({
   id: "INF-11",
   name: "security-group-rules-must-have-a-description",
   since: "0.2.0",
   statement: "Every security group and every rule says what it is for",
   severity: "low",
   remediation: "Say in description what it is for. AWS replaces a group whose description changes.",
-  types: [...SECURITY_GROUP_TYPES, ...SEPARATE_RULE_TYPES],
+  types: [...SECURITY_GROUP_TYPES, ...STANDALONE_RULE_TYPES],
   check: (resource) =>
-    describedParts(resource).map(([path, description]) => {
-      if (isHidden(description)) return inconclusive(`${path} is not known`);
+    listDescriptions(resource).map(([path, description]) => {
+      if (isUnknownOrSecret(description)) return undecided(`${path} is not known`);
       const text = typeof description === "string" ? description.trim() : "";
-      return must(!(text === "" || WRITTEN_BY_PROVIDERS.test(text)), `${path} must say what it is for`);
+      return requireThat(!(text === "" || DEFAULT_DESCRIPTION_PATTERN.test(text)), `${path} must say what it is for`);
     }),
-  remediate: named,
+  remediate: remediateDescription,
 });
 
 /**
@@ -118,27 +138,34 @@ export const descriptions = resourceRule({
  * left alone, because AWS replaces a group for a new description, and rewriting an inline rule drops traffic for a
  * moment.
  */
-function named({ type, name, props }: ResourceView): readonly Change[] {
-  if (!SEPARATE_RULE_TYPES.includes(type) || isHidden(at(props, "description"))) return [];
-  return [{ path: ["description"], value: name.replaceAll(NOT_IN_DESCRIPTIONS, " ").slice(0, LONGEST_DESCRIPTION) }];
+function remediateDescription({ type, name, props }: ResourceView): readonly PropertyChange[] {
+  if (!STANDALONE_RULE_TYPES.includes(type) || isUnknownOrSecret(getAtPath(props, "description"))) return [];
+  return [
+    {
+      path: ["description"],
+      value: name.replaceAll(INVALID_DESCRIPTION_CHARACTERS, " ").slice(0, MAX_DESCRIPTION_LENGTH),
+    },
+  ];
 }
 
 /**
  * Returns the path and value of each description in a security group or rule. A default security group's own
  * description is left out, because AWS writes it and it can't be changed.
  */
-function describedParts({ type, props }: ResourceView): readonly (readonly [string, Value | undefined])[] {
-  const own = ["description", at(props, "description")] as const;
-  if (SEPARATE_RULE_TYPES.includes(type)) return [own];
-  const inline = ["ingress", "egress"].flatMap((direction): readonly (readonly [string, Value | undefined])[] => {
-    const rules = elements(at(props, direction));
-    if (isHidden(rules)) return [[direction, rules]];
-    return rules.map((rule, index) => [`${direction}.${index}.description`, at(rule, "description")]);
-  });
+function listDescriptions({ type, props }: ResourceView): readonly (readonly [string, ResourceValue | undefined])[] {
+  const own = ["description", getAtPath(props, "description")] as const;
+  if (STANDALONE_RULE_TYPES.includes(type)) return [own];
+  const inline = ["ingress", "egress"].flatMap(
+    (direction): readonly (readonly [string, ResourceValue | undefined])[] => {
+      const rules = toListOrHidden(getAtPath(props, direction));
+      if (isUnknownOrSecret(rules)) return [[direction, rules]];
+      return rules.map((rule, index) => [`${direction}.${index}.description`, getAtPath(rule, "description")]);
+    },
+  );
   return type === SECURITY_GROUP ? [own, ...inline] : inline;
 }
 
-export const defaultSecurityGroup = eachRule({
+export const defaultSecurityGroupEmptyPolicy = defineStackPolicyForEach({
   id: "INF-12",
   name: "default-security-group-must-be-empty",
   since: "0.2.0",
@@ -150,10 +177,10 @@ export const defaultSecurityGroup = eachRule({
   check: (vpc, stack) => {
     const { resources, unknown } = stack.referrers(vpc, DEFAULT_SECURITY_GROUP, "vpcId");
     const [group] = resources;
-    if (group !== undefined) return defaultRules(stack, group, vpc);
+    if (group !== undefined) return checkDefaultGroupRules(stack, group, vpc);
     return [
       unknown
-        ? inconclusive("it is not known which VPC a default security group of the stack belongs to")
+        ? undecided("it is not known which VPC a default security group of the stack belongs to")
         : fail("its default security group is not managed, so it keeps the rules that AWS gave it"),
     ];
   },
@@ -163,34 +190,34 @@ export const defaultSecurityGroup = eachRule({
  * Indexes security group rules by their group. A rule whose group is not in the stack is indexed by the group ID that
  * it names, or by the VPC whose `defaultSecurityGroupId` output it uses.
  */
-const rulesByOwner = oncePerStack((stack) => {
-  const rules = new Map<unknown, GroupRule[]>();
-  for (const rule of groupRules(stack)) {
+const indexRulesByOwner = memoizePerStack((stack) => {
+  const rules = new Map<unknown, ParsedSecurityGroupRule[]>();
+  for (const rule of listSecurityGroupRules(stack)) {
     const id = rule.resource.props["securityGroupId"];
     const groupIdOrVpc =
       typeof id === "string" ? id : stack.refer(rule.resource, ["securityGroupId"], VPC).resources[0];
-    push(rules, rule.group ?? groupIdOrVpc, rule);
+    appendToMapList(rules, rule.group ?? groupIdOrVpc, rule);
   }
   return rules;
 });
 
 /** Returns a finding for each rule of a VPC's default security group, which must have none. */
-function defaultRules(stack: StackView, group: ResourceView, vpc: ResourceView): readonly Check[] {
+function checkDefaultGroupRules(stack: StackView, group: ResourceView, vpc: ResourceView): readonly CheckResult[] {
   const owners = [group, vpc, vpc.props["defaultSecurityGroupId"] ?? group.urn];
   return owners
-    .flatMap((owner) => rulesByOwner(stack).get(owner) ?? [])
+    .flatMap((owner) => indexRulesByOwner(stack).get(owner) ?? [])
     .map(({ resource, direction }) =>
-      resource === group && isHidden(at(group.props, direction))
-        ? inconclusive(`it is not known whether its default security group has an ${direction} rule`)
+      resource === group && isUnknownOrSecret(getAtPath(group.props, direction))
+        ? undecided(`it is not known whether its default security group has an ${direction} rule`)
         : fail(`its default security group has an ${direction} rule; leave it empty`),
     );
 }
 
 /** A port, or range of ports, that only certain sources may reach. */
-export interface GuardedPort {
+export interface RestrictedPort {
   /** The name of the port in messages, such as "50000/tcp (Talos API)". */
   readonly title: string;
-  readonly traffic: Traffic;
+  readonly traffic: TrafficSet;
   /** The description of the allowed sources in messages, such as "control plane nodes". */
   readonly allowed: string;
   /** The roles whose security groups may be the source of a rule that opens the port. */
@@ -203,14 +230,14 @@ export interface GuardedPort {
   /** The role that a security group must have to open the port. If it is undefined, any group may open the port. */
   readonly destination?: string;
   /** Returns the CIDR blocks that a rule may open the port to. Without this function, no CIDR block is allowed. */
-  readonly blocks?: (facts: EnvironmentFacts, rule: GroupRule) => readonly Block[];
+  readonly blocks?: (facts: AccessAndDeletionFacts, rule: ParsedSecurityGroupRule) => readonly CidrBlock[];
 }
 
 /**
  * The roles whose security groups may reach the Kubernetes API. Control plane nodes reach each other's API through
  * KubePrism, and the management Lambda functions monitor it.
  */
-export const KUBERNETES_API_CALLERS = [
+export const KUBERNETES_API_CALLER_ROLES = [
   "admin",
   "api-load-balancer",
   "api-public-load-balancer",
@@ -224,85 +251,88 @@ export const KUBERNETES_API_CALLERS = [
  * than one organization uses for egress, and a private /16 is an entire site. The stack file's validation has the same
  * limit, but this policy does not rely on it.
  */
-const WIDEST_LISTED = 16;
+const MIN_LISTED_PREFIX_LENGTH = 16;
 
-type PortFacts = Pick<GivenFacts, "id" | "name" | "since" | "severity" | "references">;
+type PortPolicyMetadata = Pick<PolicyMetadataArgs, "id" | "name" | "since" | "severity" | "references">;
 
 /** Defines a policy that limits who may reach a port. It gives a result for each ingress rule that opens the port. */
-function portRule(facts: PortFacts & GuardedPort): StackRule {
-  const { title, traffic, allowed, roles, isScraped, destination, blocks, ...own } = facts;
+function definePortPolicy(definition: PortPolicyMetadata & RestrictedPort): StackScopedPolicy {
+  const { title, traffic, allowed, roles, isScraped, destination, blocks, ...metadata } = definition;
   const where = destination === undefined ? "" : `, on the group of role ${destination}`;
   const orListedNetwork = blocks === undefined ? "" : ", or a network that the configuration lists below access";
-  return stackRule({
-    ...own,
+  return defineStackPolicy({
+    ...metadata,
     statement: `Only ${allowed} may reach ${title}`,
     remediation: `Remove the rule, or make its source the security group of ${roles.join(" or ")}${where}${orListedNetwork}.`,
-    judge: (stack) => groupRules(stack).flatMap((rule) => judgedIf(rule.resource, portChecks(stack, rule, facts))),
+    evaluate: (stack) =>
+      listSecurityGroupRules(stack).flatMap((rule) =>
+        toResultsIfApplicable(rule.resource, checkRestrictedPortSources(stack, rule, definition)),
+      ),
   });
 }
 
-export const talosApi = portRule({
+export const talosApiAdminsOnlyPolicy = definePortPolicy({
   id: "INF-03",
   name: "talos-api-must-admit-administrators-only",
   since: "0.2.0",
   severity: "critical",
   references: ["AWS FSBP EC2.18"],
   title: "50000/tcp (Talos API)",
-  traffic: ports("tcp", 50000, 50000),
+  traffic: portRangeToTraffic("tcp", 50000, 50000),
   allowed: "administrators and management functions",
   roles: ["admin", "management-function"],
   blocks: ({ adminBlocks }) => adminBlocks,
 });
 
-export const kubernetesApi = portRule({
+export const kubernetesApiIngressRestrictedPolicy = definePortPolicy({
   id: "INF-04",
   name: "kubernetes-api-must-admit-the-cluster-and-administrators-only",
   since: "0.2.0",
   severity: "critical",
   references: ["AWS FSBP EC2.18"],
   title: "6443/tcp (Kubernetes API)",
-  traffic: ports("tcp", 6443, 6443),
+  traffic: portRangeToTraffic("tcp", 6443, 6443),
   allowed: "nodes, administrators, load balancers and listed networks",
-  roles: KUBERNETES_API_CALLERS,
+  roles: KUBERNETES_API_CALLER_ROLES,
   // The API allowlist applies only to the internet-facing load balancer, because no security group behind it needs an
   // internet client as a source.
   blocks: ({ adminBlocks, apiClientBlocks }, rule) =>
-    roleOf(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
+    readRoleTag(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
 });
 
-export const etcd = portRule({
+export const etcdControlPlaneOnlyPolicy = definePortPolicy({
   id: "INF-05",
   name: "etcd-must-admit-control-planes-only",
   since: "0.2.0",
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: etcd"],
   title: "2379-2380/tcp (etcd)",
-  traffic: ports("tcp", 2379, 2380),
+  traffic: portRangeToTraffic("tcp", 2379, 2380),
   allowed: "control plane nodes",
   roles: ["control-plane"],
   destination: "control-plane",
 });
 
-export const kubelet = portRule({
+export const kubeletControlPlaneOnlyPolicy = definePortPolicy({
   id: "INF-06",
   name: "kubelet-must-admit-control-planes-only",
   since: "0.2.0",
   severity: "high",
   title: "10250/tcp (kubelet)",
-  traffic: ports("tcp", 10250, 10250),
+  traffic: portRangeToTraffic("tcp", 10250, 10250),
   allowed: "control plane nodes",
   roles: ["control-plane"],
   isScraped: true,
 });
 
 /** Requires that only the cluster's nodes can reach trustd, the Talos service that signs their certificates. */
-export const trustd = portRule({
+export const trustdNodesOnlyPolicy = definePortPolicy({
   id: "INF-07",
   name: "trustd-must-admit-nodes-only",
   since: "0.2.0",
   severity: "high",
   title: "50001/tcp (trustd)",
-  traffic: ports("tcp", 50001, 50001),
+  traffic: portRangeToTraffic("tcp", 50001, 50001),
   allowed: "nodes of the cluster",
   roles: ["control-plane", "worker"],
   destination: "control-plane",
@@ -312,52 +342,65 @@ export const trustd = portRule({
  * Checks each source that an ingress rule admits to a restricted port. Returns undefined if the rule does not open that
  * port.
  */
-export function portChecks(stack: StackView, rule: GroupRule, port: GuardedPort): readonly Check[] | undefined {
-  const open = rule.direction === "ingress" && opens(rule.ports, port.traffic);
+export function checkRestrictedPortSources(
+  stack: StackView,
+  rule: ParsedSecurityGroupRule,
+  port: RestrictedPort,
+): readonly CheckResult[] | undefined {
+  const open = rule.direction === "ingress" && allowsAnyPortOf(rule.ports, port.traffic);
   if (open === false) return undefined;
-  if (open === undefined) return [inconclusive(`protocol or ports are not known, so ${port.title} may be open`)];
+  if (open === undefined) return [undecided(`protocol or ports are not known, so ${port.title} may be open`)];
   return rule.peers.map((peer) => checkPeer(stack, port, rule, peer));
 }
 
-function checkPeer(stack: StackView, port: GuardedPort, rule: GroupRule, peer: Peer): Check {
-  const say = (outcome: typeof fail, who: string) =>
+function checkPeer(
+  stack: StackView,
+  port: RestrictedPort,
+  rule: ParsedSecurityGroupRule,
+  peer: ParsedRulePeer,
+): CheckResult {
+  const reportSource = (outcome: typeof fail, who: string) =>
     outcome(`opens ${port.title} to ${who}; only ${port.allowed} may reach it`);
   switch (peer.kind) {
     case "unknown":
-      return say(inconclusive, "a source that is not known");
+      return reportSource(undecided, "a source that is not known");
     case "prefix-list":
-      return say(fail, "a prefix list, whose networks change elsewhere");
+      return reportSource(fail, "a prefix list, whose networks change elsewhere");
     case "external-group":
-      return say(inconclusive, "a security group that is not in the stack");
+      return reportSource(undecided, "a security group that is not in the stack");
     case "group": {
-      const role = groupRole(stack, peer.group);
+      const role = inferSecurityGroupRole(stack, peer.group);
       // An untagged group that admits itself and has no workers counts as the usual rule between control plane nodes,
       // in a stack whose groups have no role.
-      const isOwn = peer.self && role === undefined && !hasWorkers(stack, peer.group);
+      const isOwn = peer.self && role === undefined && !isUsedByWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
-      if (role === "worker" && port.isScraped && policyFactsOf(stack).hasScraper === true) return PASS;
-      if (role === undefined || !port.roles.includes(role)) return say(fail, groupText(role));
-      if (port.destination === undefined || groupRole(stack, rule.group) === port.destination) return PASS;
+      if (role === "worker" && port.isScraped && readPolicyFacts(stack).hasScraper === true) return PASS;
+      if (role === undefined || !port.roles.includes(role)) return reportSource(fail, describeGroupRole(role));
+      if (port.destination === undefined || inferSecurityGroupRole(stack, rule.group) === port.destination) return PASS;
       return rule.group === undefined
-        ? inconclusive(`opens ${port.title} on a security group that is not in the stack or not known`)
-        : fail(`opens ${port.title} on ${groupText(groupRole(stack, rule.group))}, where nothing may listen to it`);
+        ? undecided(`opens ${port.title} on a security group that is not in the stack or not known`)
+        : fail(
+            `opens ${port.title} on ${describeGroupRole(inferSecurityGroupRole(stack, rule.group))}, where nothing may listen to it`,
+          );
     }
     case "block": {
       const { block } = peer;
-      if (block.prefix === 0) return say(fail, `every IPv${block.version} address`);
+      if (block.prefix === 0) return reportSource(fail, `every IPv${block.version} address`);
       const kind = `${isPrivateBlock(block) ? "a private" : "a public"} IPv${block.version} block`;
-      if (block.version === 6) return say(fail, kind);
-      if (block.prefix < WIDEST_LISTED) return say(fail, `${kind} wider than /${WIDEST_LISTED}`);
-      if (port.blocks === undefined) return say(fail, kind);
-      const facts = environmentFacts(stack);
-      if (facts === undefined) return say(inconclusive, `${kind}, and the stack does not say which networks are meant`);
+      if (block.version === 6) return reportSource(fail, kind);
+      if (block.prefix < MIN_LISTED_PREFIX_LENGTH)
+        return reportSource(fail, `${kind} wider than /${MIN_LISTED_PREFIX_LENGTH}`);
+      if (port.blocks === undefined) return reportSource(fail, kind);
+      const facts = readAccessAndDeletionFacts(stack);
+      if (facts === undefined)
+        return reportSource(undecided, `${kind}, and the stack does not say which networks are meant`);
       return port.blocks(facts, rule).some((allowed) => blockContains(allowed, block))
         ? PASS
-        : say(fail, `${kind} outside the listed networks`);
+        : reportSource(fail, `${kind} outside the listed networks`);
     }
   }
 }
 
-function groupText(role: string | undefined): string {
+function describeGroupRole(role: string | undefined): string {
   return role === undefined ? "a security group without a role" : `the security group of role ${role}`;
 }

@@ -3,24 +3,24 @@
  * nested or disjoint, so the narrowest block that contains an address determines all the others that contain it. There
  * is therefore one class for each block, and one address can stand for its entire class.
  */
-import { type Block, blockContains, EVERY_ADDRESS, parseBlock } from "../network/block";
-import { cached } from "../stack/stack";
+import { ALL_IPV4_ADDRESSES, blockContains, type CidrBlock, parseCidrBlock } from "../network/cidr-block";
+import { getOrCompute } from "../stack/stack";
 
 /** The index of an address class: the IP addresses that have the same narrowest CIDR block among those in the stack. */
-export type Kind = number;
+export type AddressClassIndex = number;
 
 /** The consecutive address classes in a CIDR block, from `from` up to but not including `end`. */
-export interface Kinds {
-  readonly from: Kind;
-  readonly end: Kind;
+export interface AddressClassRange {
+  readonly from: AddressClassIndex;
+  readonly end: AddressClassIndex;
 }
 
-const blocksOf = (texts: readonly string[]) => texts.flatMap((text) => parseBlock(text) ?? []);
+const parseKnownBlocks = (texts: readonly string[]) => texts.flatMap((text) => parseCidrBlock(text) ?? []);
 
 /**
  * The ranges that the internet doesn't route: private, shared, link-local, loopback, multicast and reserved networks.
  */
-const NOT_PUBLIC = blocksOf([
+const NON_PUBLIC_BLOCKS = parseKnownBlocks([
   "0.0.0.0/8",
   "10.0.0.0/8",
   "100.64.0.0/10",
@@ -36,37 +36,42 @@ const NOT_PUBLIC = blocksOf([
 ]);
 
 /** Divides IP addresses into classes, by the narrowest of a set of CIDR blocks that contains each address. */
-export class Addresses {
+export class AddressClassifier {
   /** The CIDR block of each address class, sorted so that a block comes before the blocks that it contains. */
-  private readonly blocks: readonly Block[];
-  private readonly kinds = new Map<string, Kinds>();
-  private readonly publicKinds: readonly boolean[];
+  private readonly blocks: readonly CidrBlock[];
+  private readonly rangesByBlock = new Map<string, AddressClassRange>();
+  private readonly isPublicByClass: readonly boolean[];
   /**
    * For each address class, whether it has any address. It has none if narrower blocks fill its CIDR block completely.
    */
-  private readonly inhabited: readonly boolean[];
+  private readonly hasAddressesByClass: readonly boolean[];
 
   /** Creates the address classes from `blocks`, which must have every CIDR block that the stack mentions. */
-  constructor(blocks: Iterable<Block>) {
+  constructor(blocks: Iterable<CidrBlock>) {
     const found = new Map(
-      [EVERY_ADDRESS, ...blocksOf(["::/0"]), ...NOT_PUBLIC, ...blocks].map((block) => [block.text, block]),
+      [ALL_IPV4_ADDRESSES, ...parseKnownBlocks(["::/0"]), ...NON_PUBLIC_BLOCKS, ...blocks].map((block) => [
+        block.text,
+        block,
+      ]),
     );
     this.blocks = [...found.values()].sort(
       (a, b) => a.version - b.version || Number(a.start - b.start) || a.prefix - b.prefix,
     );
-    this.inhabited = this.number();
-    this.publicKinds = this.blocks.map((_, kind) => !NOT_PUBLIC.some((block) => this.has(block, kind)));
+    this.hasAddressesByClass = this.assignClassRanges();
+    this.isPublicByClass = this.blocks.map(
+      (_, addressClass) => !NON_PUBLIC_BLOCKS.some((block) => this.has(block, addressClass)),
+    );
   }
 
   /** Records the range of address classes in each CIDR block, and returns for each class whether it has any address. */
-  private number(): readonly boolean[] {
+  private assignClassRanges(): readonly boolean[] {
     const taken = this.blocks.map(() => 0n);
     const open: number[] = [];
-    const closeUntil = (next: Block | undefined, index: number) => {
+    const closeUntil = (next: CidrBlock | undefined, index: number) => {
       for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
         const block = this.blocks[last];
         if (block === undefined || (next !== undefined && blockContains(block, next))) return;
-        this.kinds.set(block.text, { from: last, end: index });
+        this.rangesByBlock.set(block.text, { from: last, end: index });
         open.pop();
       }
     };
@@ -84,31 +89,33 @@ export class Addresses {
    * Returns the range of address classes in a CIDR block. For a block that the constructor didn't get, it returns the
    * class of the narrowest known block that contains it.
    */
-  of(block: Block): Kinds {
-    return cached(this.kinds, block.text, () => {
-      const kind = this.blocks.findLastIndex((candidate) => blockContains(candidate, block));
-      return { from: kind, end: kind + 1 };
+  of(block: CidrBlock): AddressClassRange {
+    return getOrCompute(this.rangesByBlock, block.text, () => {
+      const addressClass = this.blocks.findLastIndex((candidate) => blockContains(candidate, block));
+      return { from: addressClass, end: addressClass + 1 };
     });
   }
 
   /** Returns whether a CIDR block contains the addresses of a class. */
-  has(block: Block, kind: Kind): boolean {
+  has(block: CidrBlock, addressClass: AddressClassIndex): boolean {
     const { from, end } = this.of(block);
-    return from <= kind && kind < end;
+    return from <= addressClass && addressClass < end;
   }
 
   /** Returns the address classes in a CIDR block that have at least one address. */
-  in(block: Block): readonly Kind[] {
+  in(block: CidrBlock): readonly AddressClassIndex[] {
     const { from, end } = this.of(block);
-    return Array.from({ length: end - from }, (_, index) => from + index).filter((kind) => this.inhabited[kind]);
+    return Array.from({ length: end - from }, (_, index) => from + index).filter(
+      (addressClass) => this.hasAddressesByClass[addressClass],
+    );
   }
 
-  isPublic(kind: Kind): boolean {
-    return this.publicKinds[kind] === true;
+  isPublic(addressClass: AddressClassIndex): boolean {
+    return this.isPublicByClass[addressClass] === true;
   }
 
   /** Returns the narrowest CIDR block that contains the addresses of a class. */
-  blockOf(kind: Kind): Block | undefined {
-    return this.blocks[kind];
+  blockOf(addressClass: AddressClassIndex): CidrBlock | undefined {
+    return this.blocks[addressClass];
   }
 }

@@ -2,22 +2,28 @@
  * Finds the network interfaces that AWS creates for managed services, such as databases, caches, file systems and
  * brokers.
  */
-import type { Interfaces } from "../network/interfaces";
-import { roleOf } from "../network/security-group-rules";
+import type { ResourceNetworkInterfaces } from "../network/interfaces";
+import { readRoleTag } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, SUBNET } from "../stack/aws-types";
-import { oncePerStack, type Path, type Reference, type ResourceView, type StackView } from "../stack/stack";
-import { at } from "../stack/value";
+import {
+  memoizePerStack,
+  type PropertyPath,
+  type ResolvedReference,
+  type ResourceView,
+  type StackView,
+} from "../stack/stack";
+import { getAtPath } from "../stack/value";
 
 /**
  * The prefix of a declared destination's name, both as a peer in the port matrix and as the role of its security group.
  */
-export const DESTINATION_PREFIX = "destination:";
+export const DESTINATION_ROLE_PREFIX = "destination:";
 
 /** The properties in which a managed service's resource names its security groups and subnets, and its default port. */
-interface Service {
-  readonly groups: Path;
+interface ManagedService {
+  readonly groups: PropertyPath;
   /** The path of the property that names the subnets, or a subnet group of the type `subnetGroup` that lists them. */
-  readonly subnets: Path;
+  readonly subnets: PropertyPath;
   readonly subnetGroup?: string;
   /**
    * The service's default port, or "engine" if the database engine decides it. It is absent for a service that listens
@@ -26,13 +32,13 @@ interface Service {
   readonly port?: number | "engine";
 }
 
-const RDS: Service = {
+const RDS: ManagedService = {
   groups: ["vpcSecurityGroupIds"],
   subnets: ["dbSubnetGroupName"],
   subnetGroup: "aws:rds/subnetGroup:SubnetGroup",
   port: "engine",
 };
-const ELASTICACHE: Service = {
+const ELASTICACHE: ManagedService = {
   groups: ["securityGroupIds"],
   subnets: ["subnetGroupName"],
   subnetGroup: "aws:elasticache/subnetGroup:SubnetGroup",
@@ -40,7 +46,7 @@ const ELASTICACHE: Service = {
 };
 
 // biome-ignore format: one type per line, as a table
-const SERVICES: Readonly<Record<string, Service>> = {
+const MANAGED_SERVICES: Readonly<Record<string, ManagedService>> = {
   "aws:rds/instance:Instance": RDS,
   "aws:rds/cluster:Cluster": RDS,
   "aws:rds/proxy:Proxy": { groups: ["vpcSecurityGroupIds"], subnets: ["vpcSubnetIds"] },
@@ -57,7 +63,7 @@ const SERVICES: Readonly<Record<string, Service>> = {
 };
 
 export const SUBNET_GROUP_TYPES: readonly string[] = [
-  ...new Set(Object.values(SERVICES).flatMap(({ subnetGroup }) => subnetGroup ?? [])),
+  ...new Set(Object.values(MANAGED_SERVICES).flatMap(({ subnetGroup }) => subnetGroup ?? [])),
 ];
 
 const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
@@ -70,25 +76,25 @@ const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
 ];
 
 /** Returns the port matrix names of the declared destinations that any of the given security groups belongs to. */
-export function listDestinationPeers(groups: readonly ResourceView[] = []): readonly string[] {
-  return groups.flatMap((group) => roleOf(group) ?? []).filter((role) => role.startsWith(DESTINATION_PREFIX));
+export function listDestinationRoles(groups: readonly ResourceView[] = []): readonly string[] {
+  return groups.flatMap((group) => readRoleTag(group) ?? []).filter((role) => role.startsWith(DESTINATION_ROLE_PREFIX));
 }
 
 /**
  * Returns the network interfaces of the managed services that have a declared destination's security group. Other
  * services are left out, because the port matrix doesn't cover them.
  */
-export function listServiceInterfaces(stack: StackView): readonly Interfaces[] {
-  return listAllServices(stack).filter(({ groups }) => listDestinationPeers(groups?.resources).length > 0);
+export function listDestinationServiceInterfaces(stack: StackView): readonly ResourceNetworkInterfaces[] {
+  return listManagedServiceInterfaces(stack).filter(({ groups }) => listDestinationRoles(groups?.resources).length > 0);
 }
 
 /** Returns the network interfaces of all managed services in a stack, such as databases, caches and brokers. */
-export const listAllServices = oncePerStack((stack): readonly Interfaces[] =>
-  Object.entries(SERVICES).flatMap(([type, service]) =>
-    stack.ofType(type).flatMap((resource): readonly Interfaces[] => {
+export const listManagedServiceInterfaces = memoizePerStack((stack): readonly ResourceNetworkInterfaces[] =>
+  Object.entries(MANAGED_SERVICES).flatMap(([type, service]) =>
+    stack.ofType(type).flatMap((resource): readonly ResourceNetworkInterfaces[] => {
       const groups = stack.refer(resource, service.groups, ...SECURITY_GROUP_TYPES);
       const subnets = findSubnets(stack, resource, service);
-      const publicAddress = at(resource.props, "publiclyAccessible") === true;
+      const publicAddress = getAtPath(resource.props, "publiclyAccessible") === true;
       return [
         { kind: "endpoint", resources: [resource], subnets, groups, addresses: [], publicAddress, several: false },
       ];
@@ -96,7 +102,11 @@ export const listAllServices = oncePerStack((stack): readonly Interfaces[] =>
   ),
 );
 
-function findSubnets(stack: StackView, resource: ResourceView, { subnets, subnetGroup }: Service): Reference {
+function findSubnets(
+  stack: StackView,
+  resource: ResourceView,
+  { subnets, subnetGroup }: ManagedService,
+): ResolvedReference {
   if (subnetGroup === undefined) return stack.refer(resource, subnets, SUBNET);
   const named = stack.refer(resource, subnets, subnetGroup);
   const [group] = named.resources;
@@ -105,9 +115,9 @@ function findSubnets(stack: StackView, resource: ResourceView, { subnets, subnet
 
 /** Returns the port that a managed service listens on, or undefined if it has several or the port is not known. */
 export function findServicePort({ type, props }: ResourceView): number | undefined {
-  const standard = SERVICES[type]?.port;
+  const defaultPort = MANAGED_SERVICES[type]?.port;
   const { port, engine } = props;
-  if (standard === undefined) return undefined;
+  if (defaultPort === undefined) return undefined;
   if (port !== undefined) return typeof port === "number" ? port : undefined;
-  return standard === "engine" ? ENGINE_PORTS.find(([name]) => name.test(String(engine)))?.[1] : standard;
+  return defaultPort === "engine" ? ENGINE_PORTS.find(([name]) => name.test(String(engine)))?.[1] : defaultPort;
 }

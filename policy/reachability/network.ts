@@ -2,12 +2,12 @@
  * Builds a model of a stack's network: everything that carries or blocks packets, and the hosts between which they
  * travel. IPv6 is ignored.
  */
-import { type Block, blocksIn, EVERY_ADDRESS, parseBlock } from "../network/block";
-import { type Interfaces, interfacesOf } from "../network/interfaces";
-import { type Routes, routesOf } from "../network/routes";
-import { roleOf } from "../network/security-group-rules";
+import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlock, parseCidrBlocks } from "../network/cidr-block";
+import { listNetworkInterfaces, type ResourceNetworkInterfaces } from "../network/interfaces";
+import { indexRouteTables, type RouteTableIndex } from "../network/routes";
+import { readRoleTag } from "../network/security-group-rules";
 import {
-  CLIENT_VPN,
+  CLIENT_VPN_ENDPOINT,
   DEFAULT_SECURITY_GROUP,
   SECURITY_GROUP,
   SUBNET,
@@ -15,22 +15,26 @@ import {
   VPC_ENDPOINT,
   VPN_AUTHORIZATION,
 } from "../stack/aws-types";
-import type { PortMatrix } from "../stack/environment";
-import { isInTier } from "../stack/existing-vpc";
-import { cached, type ResourceView, type StackView, tagOf } from "../stack/stack";
-import { at, listOf } from "../stack/value";
-import { Addresses, type Kind } from "./addresses";
-import { type Forward, forwardsOf, singleTargets } from "./balancers";
-import { listDestinationPeers, listServiceInterfaces } from "./managed-services";
-import { NetworkAcls } from "./network-acls";
-import { type Far, type Guarded, SecurityGroups } from "./security-groups";
+import type { DeclaredPortMatrix } from "../stack/environment";
+import { isSubnetInTier } from "../stack/existing-vpc";
+import { getOrCompute, getResourceTag, type ResourceView, type StackView } from "../stack/stack";
+import { getAtPath, toValueList } from "../stack/value";
+import { type AddressClassIndex, AddressClassifier } from "./addresses";
+import {
+  type ListenerForwardingRoute,
+  listIndividuallyRegisteredTargets,
+  listListenerForwardingRoutes,
+} from "./balancers";
+import { listDestinationRoles, listDestinationServiceInterfaces } from "./managed-services";
+import { NetworkAclIndex } from "./network-acls";
+import { type AttachedSecurityGroups, type RemoteHost, SecurityGroupIndex } from "./security-groups";
 
 /**
  * Network interfaces that the network treats alike, because they are in one subnet and have the same security groups.
  */
-export interface Place
-  extends Guarded,
-    Pick<Interfaces, "kind" | "resources" | "addresses" | "publicAddress" | "several"> {
+export interface NetworkInterfaceGroup
+  extends AttachedSecurityGroups,
+    Pick<ResourceNetworkInterfaces, "kind" | "resources" | "addresses" | "publicAddress" | "several"> {
   /**
    * The interfaces' role in the port matrix, such as "worker". If they have none, it is the name of their security
    * group or resource.
@@ -49,74 +53,77 @@ export interface Place
  * A host inside the stack, where a network path can start or end: a group of network interfaces with one class of the
  * addresses that they may have.
  */
-export interface Spot {
-  readonly place: Place;
-  readonly address: Kind;
-  readonly far: Far;
+export interface InternalHost {
+  readonly place: NetworkInterfaceGroup;
+  readonly address: AddressClassIndex;
+  readonly far: RemoteHost;
 }
 
 /** A host outside the stack, which stands for one class of addresses. */
-export interface Outsider {
+export interface ExternalHost {
   /**
    * The host's name in messages: the name of its network in the port matrix, "internet", "other-hosts" in an existing
    * VPC, "other-networks", or the AWS service behind a gateway endpoint.
    */
   readonly name: string;
-  readonly address: Kind;
+  readonly address: AddressClassIndex;
   readonly isPublic: boolean;
-  readonly far: Far;
+  readonly far: RemoteHost;
   /** The subnet of an existing VPC that contains the host's address, if any. */
   readonly subnet?: ResourceView | undefined;
 }
 
 /** A Client VPN authorization rule, which lets the VPN's clients connect to a network. */
-export interface Authorization {
+export interface VpnAuthorizationRule {
   readonly resource: ResourceView;
   readonly vpns: readonly ResourceView[];
   /** The network that the rule authorizes, or undefined if it is not known. */
-  readonly block: Block | undefined;
+  readonly block: CidrBlock | undefined;
 }
 
 /** The port matrix role of VPN clients, whichever security group the VPN endpoint has. */
-const PEOPLE = "admin";
+const VPN_CLIENT_ROLE = "admin";
 const NO_GROUPS: ReadonlySet<string> = new Set();
 
 /**
  * A stack's network as the reachability analysis needs it: security groups, network ACLs, routes, load balancers, and
  * the hosts inside and outside the stack.
  */
-export class Network {
+export class NetworkModel {
   readonly stack: StackView;
-  readonly groups: SecurityGroups;
-  readonly acls: NetworkAcls;
-  readonly routes: Routes;
-  readonly addresses: Addresses;
-  readonly forwards: readonly Forward[];
-  readonly authorizations: readonly Authorization[];
-  readonly spots: readonly Spot[];
-  readonly outside: readonly Outsider[];
+  readonly groups: SecurityGroupIndex;
+  readonly acls: NetworkAclIndex;
+  readonly routes: RouteTableIndex;
+  readonly addresses: AddressClassifier;
+  readonly forwards: readonly ListenerForwardingRoute[];
+  readonly authorizations: readonly VpnAuthorizationRule[];
+  readonly spots: readonly InternalHost[];
+  readonly outside: readonly ExternalHost[];
   /** The IP addresses that are assigned to one specific network interface, so that no other interface can get them. */
-  private readonly fixed: ReadonlySet<string>;
+  private readonly fixedAddresses: ReadonlySet<string>;
 
   /**
    * Builds the model of a stack's network. The port matrix, if given, names the external networks and gives the subnets
    * of network interfaces that don't exist yet.
    */
-  constructor(stack: StackView, matrix?: PortMatrix) {
+  constructor(stack: StackView, matrix?: DeclaredPortMatrix) {
     this.stack = stack;
-    this.groups = new SecurityGroups(stack);
-    this.acls = new NetworkAcls(stack);
-    this.routes = routesOf(stack);
+    this.groups = new SecurityGroupIndex(stack);
+    this.acls = new NetworkAclIndex(stack);
+    this.routes = indexRouteTables(stack);
     this.authorizations = stack.ofType(VPN_AUTHORIZATION).map((resource) => ({
       resource,
-      vpns: stack.refer(resource, ["clientVpnEndpointId"], CLIENT_VPN).resources,
-      block: parseBlock(String(at(resource.props, "targetNetworkCidr"))),
+      vpns: stack.refer(resource, ["clientVpnEndpointId"], CLIENT_VPN_ENDPOINT).resources,
+      block: parseCidrBlock(String(getAtPath(resource.props, "targetNetworkCidr"))),
     }));
-    const made = [...interfacesOf(stack), ...listServiceInterfaces(stack)];
-    const interfaces = [...made, ...(matrix === undefined ? [] : plannedInterfaces(stack, matrix, made))];
-    const inside = stack.ofType(VPC, SUBNET).flatMap(cidrOf);
-    const networks = matrix?.networks ?? new Map<string, readonly Block[]>();
-    this.addresses = new Addresses([
+    const stackInterfaces = [...listNetworkInterfaces(stack), ...listDestinationServiceInterfaces(stack)];
+    const interfaces = [
+      ...stackInterfaces,
+      ...(matrix === undefined ? [] : listFutureInterfaces(stack, matrix, stackInterfaces)),
+    ];
+    const inside = stack.ofType(VPC, SUBNET).flatMap(readResourceCidrBlocks);
+    const networks = matrix?.networks ?? new Map<string, readonly CidrBlock[]>();
+    this.addresses = new AddressClassifier([
       ...this.groups.blocks(),
       ...this.acls.blocks(),
       ...this.routes.blocks(),
@@ -126,20 +133,20 @@ export class Network {
       ...[...networks.values()].flat(),
     ]);
     this.groups.bind(this.addresses);
-    this.fixed = new Set(interfaces.flatMap(({ addresses }) => addresses.map(({ text }) => text)));
-    this.forwards = forwardsOf(stack, this.fixed);
-    this.spots = placesOf(stack, interfaces, matrix).flatMap((place) => this.spotsOf(place));
+    this.fixedAddresses = new Set(interfaces.flatMap(({ addresses }) => addresses.map(({ text }) => text)));
+    this.forwards = listListenerForwardingRoutes(stack, this.fixedAddresses);
+    this.spots = groupSimilarInterfaces(stack, interfaces, matrix).flatMap((place) => this.listInternalHosts(place));
     // A stack without network interfaces needs no external hosts, because they would have nothing to reach.
-    this.outside = this.spots.length === 0 ? [] : this.outsideOf(inside, networks);
+    this.outside = this.spots.length === 0 ? [] : this.listExternalHosts(inside, networks);
   }
 
   /** Returns one host for each address class that a group of network interfaces may have. */
-  private spotsOf(place: Place): readonly Spot[] {
+  private listInternalHosts(place: NetworkInterfaceGroup): readonly InternalHost[] {
     const groups = new Set((place.groups ?? []).map(({ urn }) => urn));
     const own = place.addresses.map((address) => this.addresses.of(address).from);
-    const others = (place.subnet === undefined ? [] : cidrOf(place.subnet))
+    const others = (place.subnet === undefined ? [] : readResourceCidrBlocks(place.subnet))
       .flatMap((block) => this.addresses.in(block))
-      .filter((kind) => !this.fixed.has(this.addresses.blockOf(kind)?.text ?? ""));
+      .filter((kind) => !this.fixedAddresses.has(this.addresses.blockOf(kind)?.text ?? ""));
     return [...new Set(own.length > 0 ? own : others)].map((address) => ({
       place,
       address,
@@ -151,9 +158,12 @@ export class Network {
    * Returns the hosts outside the stack: one for each external address class, and those of the AWS services behind
    * gateway endpoints. An address class that is in several networks gets the name of the first.
    */
-  private outsideOf(inside: readonly Block[], networks: ReadonlyMap<string, readonly Block[]>): readonly Outsider[] {
+  private listExternalHosts(
+    inside: readonly CidrBlock[],
+    networks: ReadonlyMap<string, readonly CidrBlock[]>,
+  ): readonly ExternalHost[] {
     const { addresses, stack } = this;
-    const listKinds = (blocks: readonly Block[]) => blocks.flatMap((block) => addresses.in(block));
+    const listKinds = (blocks: readonly CidrBlock[]) => blocks.flatMap((block) => addresses.in(block));
     const existing = stack.existing.filter(({ type }) => type === VPC || type === SUBNET);
     // In an existing VPC no address is excluded, because any of them may be somebody else's host, even in the cluster's
     // own subnets.
@@ -161,9 +171,9 @@ export class Network {
     const subnets = new Map(
       existing
         .filter(({ type }) => type === SUBNET)
-        .flatMap((subnet) => listKinds(cidrOf(subnet)).map((kind) => [kind, subnet] as const)),
+        .flatMap((subnet) => listKinds(readResourceCidrBlocks(subnet)).map((kind) => [kind, subnet] as const)),
     );
-    const outsider = (name: string, address: Kind): Outsider => ({
+    const toExternalHost = (name: string, address: AddressClassIndex): ExternalHost => ({
       name,
       address,
       isPublic: addresses.isPublic(address),
@@ -172,14 +182,14 @@ export class Network {
     });
     const candidates = [
       ...[...networks].flatMap(([name, blocks]) =>
-        blocks.flatMap((block) => addresses.in(block).map((kind) => outsider(name, kind))),
+        blocks.flatMap((block) => addresses.in(block).map((kind) => toExternalHost(name, kind))),
       ),
-      ...listKinds(existing.flatMap(cidrOf)).map((kind) => outsider("other-hosts", kind)),
+      ...listKinds(existing.flatMap(readResourceCidrBlocks)).map((kind) => toExternalHost("other-hosts", kind)),
       ...addresses
-        .in(EVERY_ADDRESS)
-        .map((kind) => outsider(addresses.isPublic(kind) ? "internet" : "other-networks", kind)),
+        .in(ALL_IPV4_ADDRESSES)
+        .map((kind) => toExternalHost(addresses.isPublic(kind) ? "internet" : "other-networks", kind)),
     ];
-    const callers: Outsider[] = [];
+    const callers: ExternalHost[] = [];
     for (const candidate of candidates) {
       if (taken.has(candidate.address)) continue;
       taken.add(candidate.address);
@@ -190,9 +200,9 @@ export class Network {
     if (unnamed === undefined) return callers;
     const services = this.stack
       .ofType(VPC_ENDPOINT)
-      .filter(({ props }) => (at(props, "vpcEndpointType") ?? "Gateway") === "Gateway")
-      .flatMap((service): readonly Outsider[] => {
-        const name = String(at(service.props, "serviceName") ?? service.name).replace(/^.*\./, "");
+      .filter(({ props }) => (getAtPath(props, "vpcEndpointType") ?? "Gateway") === "Gateway")
+      .flatMap((service): readonly ExternalHost[] => {
+        const name = String(getAtPath(service.props, "serviceName") ?? service.name).replace(/^.*\./, "");
         const known = listKinds(listServiceBlocks(service));
         return (known.length > 0 ? known : [unnamed.address]).map((address) => ({
           ...unnamed,
@@ -206,8 +216,8 @@ export class Network {
 }
 
 /** Returns the CIDR block of a VPC or subnet as a list, which is empty if the block is not known. */
-export function cidrOf({ props }: ResourceView): readonly Block[] {
-  const block = parseBlock(String(props["cidrBlock"]));
+export function readResourceCidrBlocks({ props }: ResourceView): readonly CidrBlock[] {
+  const block = parseCidrBlock(String(props["cidrBlock"]));
   return block === undefined ? [] : [block];
 }
 
@@ -215,28 +225,28 @@ export function cidrOf({ props }: ResourceView): readonly Block[] {
  * Returns the CIDR blocks of the AWS service behind an existing VPC's endpoint, because that VPC's network ACLs may
  * name the addresses of S3.
  */
-function listServiceBlocks({ isExisting, props }: ResourceView): readonly Block[] {
-  return isExisting ? (blocksIn(listOf(props["cidrBlocks"])) ?? []) : [];
+function listServiceBlocks({ isExisting, props }: ResourceView): readonly CidrBlock[] {
+  return isExisting ? (parseCidrBlocks(toValueList(props["cidrBlocks"])) ?? []) : [];
 }
 
 /**
  * Returns placeholder network interfaces for the security groups that nothing uses yet. They are in the subnet tier
  * that the port matrix gives for the group's role.
  */
-function plannedInterfaces(
+function listFutureInterfaces(
   stack: StackView,
-  { segments }: PortMatrix,
-  made: readonly Interfaces[],
-): readonly Interfaces[] {
-  const used = new Set(made.flatMap(({ groups }) => groups?.resources ?? []));
-  return stack.ofType(SECURITY_GROUP).flatMap((group): readonly Interfaces[] => {
-    const segment = segments.get(roleOf(group) ?? "");
-    if (segment === undefined || used.has(group)) return [];
+  { segments }: DeclaredPortMatrix,
+  stackInterfaces: readonly ResourceNetworkInterfaces[],
+): readonly ResourceNetworkInterfaces[] {
+  const used = new Set(stackInterfaces.flatMap(({ groups }) => groups?.resources ?? []));
+  return stack.ofType(SECURITY_GROUP).flatMap((group): readonly ResourceNetworkInterfaces[] => {
+    const tier = segments.get(readRoleTag(group) ?? "");
+    if (tier === undefined || used.has(group)) return [];
     const reference = { external: false, externalIds: [], unknown: false };
-    const subnets = stack.ofType(SUBNET).filter((subnet) => isInTier(subnet, segment));
+    const subnets = stack.ofType(SUBNET).filter((subnet) => isSubnetInTier(subnet, tier));
     return [
       {
-        kind: listDestinationPeers([group]).length > 0 ? "endpoint" : "caller",
+        kind: listDestinationRoles([group]).length > 0 ? "endpoint" : "caller",
         resources: [group],
         subnets: { ...reference, resources: subnets },
         groups: { ...reference, resources: [group] },
@@ -253,44 +263,55 @@ function plannedInterfaces(
  * address. Only interfaces of the kind "node" are merged across resources, and only if they are not registered
  * individually with a load balancer.
  */
-function placesOf(
+function groupSimilarInterfaces(
   stack: StackView,
-  interfaces: readonly Interfaces[],
-  matrix: PortMatrix | undefined,
-): readonly Place[] {
-  const roles = new Set(stack.ofType(SECURITY_GROUP).map(roleOf));
-  const single = singleTargets(stack);
-  const places = new Map<string, { readonly place: Place; readonly parts: Interfaces[] }>();
-  for (const one of interfaces) {
-    const { kind, resources, addresses, publicAddress } = one;
+  interfaces: readonly ResourceNetworkInterfaces[],
+  matrix: DeclaredPortMatrix | undefined,
+): readonly NetworkInterfaceGroup[] {
+  const roles = new Set(stack.ofType(SECURITY_GROUP).map(readRoleTag));
+  const single = listIndividuallyRegisteredTargets(stack);
+  const groupsByKey = new Map<
+    string,
+    { readonly place: NetworkInterfaceGroup; readonly parts: ResourceNetworkInterfaces[] }
+  >();
+  for (const resourceInterfaces of interfaces) {
+    const { kind, resources, addresses, publicAddress } = resourceInterfaces;
     const isSingle =
       kind !== "node" || [...resources, ...addresses.map(({ text }) => text)].some((own) => single.has(own));
-    for (const subnet of subnetsOf(one)) {
+    for (const subnet of listPossibleSubnets(resourceInterfaces)) {
       const vpc = subnet === undefined ? undefined : stack.refer(subnet, ["vpcId"], VPC).resources[0];
-      const guarded = guardOf(stack, one, vpc);
-      const tagged = roleName(roles, resources, guarded.groups);
+      const attachedGroups = findAttachedGroups(stack, resourceInterfaces, vpc);
+      const tagged = findInterfaceRole(roles, resources, attachedGroups.groups);
       // An interface outside the subnet tier of its role doesn't get that role, because it uses the security group for
       // something else.
-      const segment = matrix?.segments.get(tagged);
-      const isMisplaced = segment !== undefined && !isInTier(subnet, segment);
+      const tier = matrix?.segments.get(tagged);
+      const isMisplaced = tier !== undefined && !isSubnetInTier(subnet, tier);
       const role = isMisplaced ? (resources[0]?.name ?? tagged) : tagged;
       const name = kind === "vpn-clients" ? kind : role;
-      const matrixRole = kind === "vpn-clients" ? PEOPLE : role;
+      const matrixRole = kind === "vpn-clients" ? VPN_CLIENT_ROLE : role;
       const key = JSON.stringify([
         name,
         matrixRole,
         isSingle ? resources[0]?.urn : "",
         subnet?.urn,
         String(publicAddress),
-        guarded.groups?.map(({ urn }) => urn).sort(),
-        guarded.moreGroups,
+        attachedGroups.groups?.map(({ urn }) => urn).sort(),
+        attachedGroups.moreGroups,
       ]);
-      const { subnets: _, ...facts } = one;
-      const place: Place = { ...facts, ...guarded, name, role: matrixRole, subnet, vpc, owners: [] };
-      cached(places, key, () => ({ place, parts: [] })).parts.push(one);
+      const { subnets: _, ...facts } = resourceInterfaces;
+      const place: NetworkInterfaceGroup = {
+        ...facts,
+        ...attachedGroups,
+        name,
+        role: matrixRole,
+        subnet,
+        vpc,
+        owners: [],
+      };
+      getOrCompute(groupsByKey, key, () => ({ place, parts: [] })).parts.push(resourceInterfaces);
     }
   }
-  return [...places.values()].map(({ place, parts }) => ({
+  return [...groupsByKey.values()].map(({ place, parts }) => ({
     ...place,
     owners: parts.flatMap(({ resources }) => resources.slice(0, 1)),
     resources: parts.flatMap(({ resources }) => resources),
@@ -301,7 +322,7 @@ function placesOf(
 }
 
 /** Returns the subnets of network interfaces, with undefined standing for a subnet that the stack does not show. */
-function subnetsOf({ subnets }: Interfaces): readonly (ResourceView | undefined)[] {
+function listPossibleSubnets({ subnets }: ResourceNetworkInterfaces): readonly (ResourceView | undefined)[] {
   const { resources, external, unknown } = subnets;
   return external || unknown || resources.length === 0 ? [...resources, undefined] : resources;
 }
@@ -310,29 +331,33 @@ function subnetsOf({ subnets }: Interfaces): readonly (ResourceView | undefined)
  * Returns the security groups that apply to network interfaces. An interface that names none gets the VPC's default
  * group.
  */
-function guardOf(stack: StackView, { groups }: Interfaces, vpc: ResourceView | undefined): Guarded {
+function findAttachedGroups(
+  stack: StackView,
+  { groups }: ResourceNetworkInterfaces,
+  vpc: ResourceView | undefined,
+): AttachedSecurityGroups {
   if (groups === undefined) return { groups, moreGroups: false };
   const moreGroups = groups.external || groups.unknown;
   if (groups.resources.length > 0 || moreGroups) return { groups: groups.resources, moreGroups };
-  const standard = vpc === undefined ? [] : stack.referrers(vpc, DEFAULT_SECURITY_GROUP, "vpcId").resources;
+  const defaultGroups = vpc === undefined ? [] : stack.referrers(vpc, DEFAULT_SECURITY_GROUP, "vpcId").resources;
   // A default security group that the stack doesn't manage has unknown rules: it starts by admitting itself and
   // allowing all egress, and other stacks can add to that.
-  return { groups: standard, moreGroups: standard.length === 0 };
+  return { groups: defaultGroups, moreGroups: defaultGroups.length === 0 };
 }
 
 /**
  * Returns the role of network interfaces: their resource's role tag if a security group has the same role, else their
  * declared destination, else the role or name of their first security group, else their resource's name.
  */
-function roleName(
+function findInterfaceRole(
   roles: ReadonlySet<string | undefined>,
   resources: readonly ResourceView[],
   groups: readonly ResourceView[] | undefined,
 ): string {
   const own = resources
-    .map((one) => tagOf(one, "palisade:role"))
+    .map((resource) => getResourceTag(resource, "palisade:role"))
     .find((role) => typeof role === "string" && roles.has(role));
   if (typeof own === "string") return own;
   const [group] = groups ?? [];
-  return listDestinationPeers(groups)[0] ?? roleOf(group) ?? group?.name ?? resources[0]?.name ?? "";
+  return listDestinationRoles(groups)[0] ?? readRoleTag(group) ?? group?.name ?? resources[0]?.name ?? "";
 }

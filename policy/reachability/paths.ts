@@ -2,39 +2,45 @@
  * Builds the network paths between two hosts. A path lists the filters, such as security groups, network ACLs and
  * routes, that requests and their replies must pass.
  */
-import type { Hop } from "../network/routes";
-import { FUNCTION, SUBNET } from "../stack/aws-types";
+import type { NextHop } from "../network/routes";
+import { LAMBDA_FUNCTION, SUBNET } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
-import { type Known, UNKNOWN } from "../stack/value";
-import type { Kind } from "./addresses";
-import type { Forward } from "./balancers";
-import { cidrOf, type Network, type Outsider, type Place, type Spot } from "./network";
-import type { Far } from "./security-groups";
+import { type MaybeUnknown, UNKNOWN } from "../stack/value";
+import type { AddressClassIndex } from "./addresses";
+import type { ListenerForwardingRoute } from "./balancers";
 import {
-  assume,
-  CLIENT_PORTS,
-  CLOSED,
-  either,
-  fixed,
-  type Gate,
-  isEmpty,
-  NODE_PORTS,
-  OPEN,
-  type Opener,
-  type Passage,
-  type Path,
-  summed,
-  UNDECIDED,
+  type ExternalHost,
+  type InternalHost,
+  type NetworkInterfaceGroup,
+  type NetworkModel,
+  readResourceCidrBlocks,
+} from "./network";
+import type { RemoteHost } from "./security-groups";
+import {
+  type AllowedTraffic,
+  buildAllOrNothingFilter,
+  buildAssumedOpenFilter,
+  buildFilterFromRules,
+  CLIENT_EPHEMERAL_PORTS,
+  EVERYTHING_ALLOWED,
+  EVERYTHING_POSSIBLY_ALLOWED,
+  isTrafficEmpty,
+  LINUX_EPHEMERAL_PORTS,
+  type NetworkPath,
+  NOTHING_ALLOWED,
+  type TrafficFilter,
+  type TrafficFilterRule,
+  unionAllowedTraffic,
 } from "./traffic";
 
-export const TRANSIT_ATTACHMENT = "aws:ec2transitgateway/vpcAttachment:VpcAttachment";
-const INTERNET_GATEWAYS = [
+export const TRANSIT_GATEWAY_ATTACHMENT_TYPE = "aws:ec2transitgateway/vpcAttachment:VpcAttachment";
+const INTERNET_GATEWAY_TYPES = [
   "aws:ec2/internetGateway:InternetGateway",
   "aws:ec2/internetGatewayAttachment:InternetGatewayAttachment",
 ];
 /** The resource types that bring packets from other networks into a VPC, each with the property that names the VPC. */
-const ENTRANCES = [
-  [TRANSIT_ATTACHMENT, "vpcId"],
+const VPC_ENTRANCES = [
+  [TRANSIT_GATEWAY_ATTACHMENT_TYPE, "vpcId"],
   ["aws:ec2/vpnGateway:VpnGateway", "vpcId"],
   ["aws:ec2/vpnGatewayAttachment:VpnGatewayAttachment", "vpcId"],
   ["aws:ec2/vpcPeeringConnection:VpcPeeringConnection", "vpcId"],
@@ -42,7 +48,7 @@ const ENTRANCES = [
 ] as const;
 
 /** The name in messages of the gateway for each kind of route target. It is empty if there is no gateway to name. */
-const EXITS: Readonly<Record<Hop["exit"], string>> = {
+const GATEWAY_NAMES: Readonly<Record<NextHop["exit"], string>> = {
   internet: "internet gateway",
   nat: "NAT gateway",
   network: "VPN gateway",
@@ -51,61 +57,85 @@ const EXITS: Readonly<Record<Hop["exit"], string>> = {
   nowhere: "",
   unknown: "route that is not known",
 };
-const NETWORK_EXITS: Readonly<Record<string, string>> = {
+const GATEWAY_NAMES_BY_PROPERTY: Readonly<Record<string, string>> = {
   transitGatewayId: "transit gateway",
   vpcPeeringConnectionId: "VPC peering",
 };
 
 /** Returns the name in messages of the gateway that a route leads to, such as "NAT gateway". */
-function viaOf({ exit, by }: Hop): string {
-  return NETWORK_EXITS[by] ?? EXITS[exit];
+function describeGateway({ exit, by }: NextHop): string {
+  return GATEWAY_NAMES_BY_PROPERTY[by] ?? GATEWAY_NAMES[exit];
 }
 
 /** A request that a load balancer forwards to a target. */
-interface Errand {
-  readonly targets: Gate;
+interface ForwardedRequest {
+  readonly targets: TrafficFilter;
   /** The original client, if the target sees the client's address instead of the load balancer's. */
-  readonly client?: Far;
+  readonly client?: RemoteHost;
 }
 
 /** Builds the network path between two network interfaces of the stack. */
-export function insidePath(network: Network, from: Spot, to: Spot, errand?: Errand): Path {
+export function buildInternalPath(
+  network: NetworkModel,
+  from: InternalHost,
+  to: InternalHost,
+  forwardedRequest?: ForwardedRequest,
+): NetworkPath {
   const { groups } = network;
   const { place: caller } = from;
   const { place: called } = to;
   // A packet that a load balancer forwards matches both rules for the load balancer's security group and rules for the
   // client's address.
-  const seen = errand?.client === undefined ? from.far : { ...from.far, address: errand.client.address };
-  const border = cross(network, { ...from, subnet: caller.subnet }, { ...to, subnet: called.subnet }, seen.address);
+  const seen =
+    forwardedRequest?.client === undefined ? from.far : { ...from.far, address: forwardedRequest.client.address };
+  const border = listCrossSubnetFilters(
+    network,
+    { ...from, subnet: caller.subnet },
+    { ...to, subnet: called.subnet },
+    seen.address,
+  );
   return {
     via: [],
     requests: [
-      ...leaving(network, from, to.address),
+      ...listVpnAuthorizationFilters(network, from, to.address),
       groups.gate(caller, "egress", to.far),
-      ...(caller.kind === "balancer" ? [errand?.targets ?? forwarding(network, from, to)] : []),
+      ...(caller.kind === "balancer" ? [forwardedRequest?.targets ?? buildTargetFilter(network, from, to)] : []),
       ...border.requests,
       groups.gate(called, "ingress", seen),
-      ...listening(network, to),
+      ...listListenerFilters(network, to),
     ],
     answers: border.answers,
-    clientPorts: clientPortsOf(caller),
+    clientPorts: getEphemeralPorts(caller),
   };
 }
 
-type Host = Pick<Outsider, "subnet" | "address">;
+type Host = Pick<ExternalHost, "subnet" | "address">;
 
 /**
  * Returns the network ACLs and routes that packets pass between two subnets of a VPC. `seen` is the source address as
  * the destination's network ACL sees it.
  */
-function cross(network: Network, from: Host, to: Host, seen: Kind = from.address): Pick<Path, "requests" | "answers"> {
+function listCrossSubnetFilters(
+  network: NetworkModel,
+  from: Host,
+  to: Host,
+  seen: AddressClassIndex = from.address,
+): Pick<NetworkPath, "requests" | "answers"> {
   // Network ACLs don't apply to packets that stay inside one subnet.
   if (from.subnet !== undefined && from.subnet === to.subnet) return { requests: [], answers: [] };
-  const acl = ({ subnet }: Host, direction: "ingress" | "egress", far: Kind) =>
+  const acl = ({ subnet }: Host, direction: "ingress" | "egress", far: AddressClassIndex) =>
     network.acls.gate(subnet, direction, network.addresses, far);
   return {
-    requests: [acl(from, "egress", to.address), ...routeLocally(network, from, to.address), acl(to, "ingress", seen)],
-    answers: [acl(to, "egress", seen), ...routeLocally(network, to, from.address), acl(from, "ingress", to.address)],
+    requests: [
+      acl(from, "egress", to.address),
+      ...listLocalRouteFilters(network, from, to.address),
+      acl(to, "ingress", seen),
+    ],
+    answers: [
+      acl(to, "egress", seen),
+      ...listLocalRouteFilters(network, to, from.address),
+      acl(from, "ingress", to.address),
+    ],
   };
 }
 
@@ -113,88 +143,114 @@ function cross(network: Network, from: Host, to: Host, seen: Kind = from.address
  * Returns the route filter for traffic between the subnets of an existing VPC, whose owner may send that traffic
  * through a firewall. The stack's own VPC needs no such filter.
  */
-function routeLocally({ routes, addresses }: Network, { subnet }: Host, to: Kind): readonly Gate[] {
+function listLocalRouteFilters(
+  { routes, addresses }: NetworkModel,
+  { subnet }: Host,
+  to: AddressClassIndex,
+): readonly TrafficFilter[] {
   if (subnet?.isExisting !== true) return [];
   // Only the first route counts. Any further one is to a prefix list that could not be read, and such a route doesn't
   // replace the local route.
   return routes
     .from(subnet, addresses, to)
     .slice(0, 1)
-    .map((hop) => routeGate(hop, subnet, leads(hop, false), to));
+    .map((hop) => buildRouteFilter(hop, subnet, carriesPackets(hop, false), to));
 }
 
 /**
  * Returns the ephemeral ports that a client connects from. Nodes use the range of Linux. Lambda functions, load
  * balancers and VPN clients use a wider range (AWS documentation: "Ephemeral ports").
  */
-function clientPortsOf({ kind, resources }: Place) {
-  return kind === "node" || (kind === "caller" && resources[0]?.type !== FUNCTION) ? NODE_PORTS : CLIENT_PORTS;
+function getEphemeralPorts({ kind, resources }: NetworkInterfaceGroup) {
+  return kind === "node" || (kind === "caller" && resources[0]?.type !== LAMBDA_FUNCTION)
+    ? LINUX_EPHEMERAL_PORTS
+    : CLIENT_EPHEMERAL_PORTS;
 }
 
 /**
  * Returns the filter for a Client VPN's authorization rules, which limit the networks that its clients may reach.
  * Returns no filter for any other source.
  */
-function leaving(network: Network, { place }: Spot, to: Kind): readonly Gate[] {
+function listVpnAuthorizationFilters(
+  network: NetworkModel,
+  { place }: InternalHost,
+  to: AddressClassIndex,
+): readonly TrafficFilter[] {
   if (place.kind !== "vpn-clients") return [];
-  const openers = network.authorizations.flatMap(({ resource, vpns, block }): readonly Opener[] => {
+  const openers = network.authorizations.flatMap(({ resource, vpns, block }): readonly TrafficFilterRule[] => {
     if (!vpns.some((vpn) => place.resources.includes(vpn))) return [];
-    if (block === undefined) return [{ resource, passes: UNDECIDED }];
-    return network.addresses.has(block, to) ? [{ resource, passes: OPEN }] : [];
+    if (block === undefined) return [{ resource, passes: EVERYTHING_POSSIBLY_ALLOWED }];
+    return network.addresses.has(block, to) ? [{ resource, passes: EVERYTHING_ALLOWED }] : [];
   });
-  return [summed("authorization rules of VPN", place.resources[0], openers)];
+  return [buildFilterFromRules("authorization rules of VPN", place.resources[0], openers)];
 }
 
 /**
  * Returns the filter for a load balancer's listeners, because it receives packets only on their ports. Returns no
  * filter for any other destination.
  */
-function listening(network: Network, { place }: Spot): readonly Gate[] {
+function listListenerFilters(network: NetworkModel, { place }: InternalHost): readonly TrafficFilter[] {
   if (place.kind !== "balancer") return [];
   const openers = network.forwards
     .filter(({ balancer }) => place.resources.includes(balancer))
     .map(({ listener, listens }) => ({ resource: listener, passes: listens }));
-  return [summed("listeners of load balancer", place.resources[0], openers)];
+  return [buildFilterFromRules("listeners of load balancer", place.resources[0], openers)];
 }
 
 /**
  * Returns the filter for a load balancer's outgoing traffic, which goes only to its targets, as forwarded requests or
  * health checks.
  */
-function forwarding(network: Network, { place }: Spot, to: Spot): Gate {
+function buildTargetFilter(network: NetworkModel, { place }: InternalHost, to: InternalHost): TrafficFilter {
   const own = network.forwards.flatMap(({ balancer, targets }) =>
     targets !== undefined && place.resources.includes(balancer) ? [targets] : [],
   );
   const openers = own.map((targets) => ({
     resource: targets.resource,
-    passes: either(targets.to(to.place), targets.checks(to.place)),
+    passes: unionAllowedTraffic(targets.to(to.place), targets.checks(to.place)),
   }));
-  const serves = own.reduce<Passage>((all, targets) => either(all, targets.to(to.place)), CLOSED);
-  return { ...summed("targets of load balancer", place.resources[0], openers), serves };
+  const serves = own.reduce<AllowedTraffic>(
+    (all, targets) => unionAllowedTraffic(all, targets.to(to.place)),
+    NOTHING_ALLOWED,
+  );
+  return { ...buildFilterFromRules("targets of load balancer", place.resources[0], openers), serves };
 }
 
 /**
  * Builds the paths on which a load balancer forwards a client's request to a target. There is none if the host is not a
  * target, and there are two if it is not known whether the target sees the client's address.
  */
-export function forwardedPaths(network: Network, client: Far, balancer: Spot, { targets }: Forward, target: Spot) {
+export function buildLoadBalancerPaths(
+  network: NetworkModel,
+  client: RemoteHost,
+  balancer: InternalHost,
+  { targets }: ListenerForwardingRoute,
+  target: InternalHost,
+) {
   if (targets === undefined || target.place === balancer.place) return [];
   const passes = targets.to(target.place);
-  if (isEmpty(passes.maybe)) return [];
-  const gate: Gate = { what: "targets of load balancer", resource: targets.resource, passes, openers: [] };
-  const errands: readonly Errand[] = [
-    ...(targets.preserves === true ? [] : [{ targets: gate }]),
-    ...(targets.preserves === false ? [] : [{ targets: gate, client }]),
+  if (isTrafficEmpty(passes.maybe)) return [];
+  const trafficFilter: TrafficFilter = {
+    what: "targets of load balancer",
+    resource: targets.resource,
+    passes,
+    openers: [],
+  };
+  const forwardedRequests: readonly ForwardedRequest[] = [
+    ...(targets.preserves === true ? [] : [{ targets: trafficFilter }]),
+    ...(targets.preserves === false ? [] : [{ targets: trafficFilter, client }]),
   ];
   const via = [`load balancer ${balancer.place.resources[0]?.name}`];
-  return errands.map((errand): Path => ({ ...insidePath(network, balancer, target, errand), via }));
+  return forwardedRequests.map(
+    (forwardedRequest): NetworkPath => ({ ...buildInternalPath(network, balancer, target, forwardedRequest), via }),
+  );
 }
 
 /** The filters that a transit gateway attachment adds to a network path. */
-interface Transit {
+interface TransitFilters {
   /** The filters on the way to the transit gateway. `into` has those on the way from it. */
-  readonly out: readonly Gate[];
-  readonly into: readonly Gate[];
+  readonly out: readonly TrafficFilter[];
+  readonly into: readonly TrafficFilter[];
   /**
    * True if the attachment is in the interface's own subnet, so that packets from the transit gateway bypass its
    * network ACL.
@@ -202,7 +258,7 @@ interface Transit {
   readonly shared: boolean;
 }
 
-const NO_TRANSIT: Transit = { out: [], into: [], shared: false };
+const NO_TRANSIT: TransitFilters = { out: [], into: [], shared: false };
 
 /**
  * Returns the filters that a transit gateway attachment adds for an interface. The network ACL of the attachment's
@@ -210,50 +266,58 @@ const NO_TRANSIT: Transit = { out: [], into: [], shared: false };
  * interface's subnet, no rule applies to packets from the transit gateway (AWS documentation: "Network ACLs for transit
  * gateways"). An attachment that another stack created adds no filter.
  */
-function transitOf({ acls, addresses, stack }: Network, { subnet, vpc }: Pick<Place, "subnet" | "vpc">, address: Kind) {
-  const attachments = vpc === undefined ? [] : stack.referrers(vpc, TRANSIT_ATTACHMENT, "vpcId").resources;
-  const attached = attachments.flatMap((one) => stack.refer(one, ["subnetIds"], SUBNET).resources);
-  const zoneOf = (one: ResourceView | undefined) => one?.props["availabilityZone"];
+function buildTransitFilters(
+  { acls, addresses, stack }: NetworkModel,
+  { subnet, vpc }: Pick<NetworkInterfaceGroup, "subnet" | "vpc">,
+  address: AddressClassIndex,
+) {
+  const attachments = vpc === undefined ? [] : stack.referrers(vpc, TRANSIT_GATEWAY_ATTACHMENT_TYPE, "vpcId").resources;
+  const attached = attachments.flatMap((resource) => stack.refer(resource, ["subnetIds"], SUBNET).resources);
+  const getZone = (resource: ResourceView | undefined) => resource?.props["availabilityZone"];
   // Packets use the transit gateway attachment in their own zone, and are dropped if that zone has none.
-  const same = attached.filter((one) => one === subnet || zoneOf(one) === zoneOf(subnet));
-  if (same.length === 0 && attached.length > 0) {
-    const isKnown = [subnet, ...attached].every((one) => typeof zoneOf(one) === "string");
-    const gate = fixed(
+  const inSameZone = attached.filter((resource) => resource === subnet || getZone(resource) === getZone(subnet));
+  if (inSameZone.length === 0 && attached.length > 0) {
+    const isKnown = [subnet, ...attached].every((resource) => typeof getZone(resource) === "string");
+    const trafficFilter = buildAllOrNothingFilter(
       "attachment to the transit gateway",
       subnet,
       isKnown ? false : UNKNOWN,
       "there is none in its zone",
     );
-    return { out: [gate], into: [gate], shared: false };
+    return { out: [trafficFilter], into: [trafficFilter], shared: false };
   }
-  const shared = same.some((one) => one === subnet);
+  const shared = inSameZone.some((resource) => resource === subnet);
   return {
-    out: same.map((one) => acls.gate(one, "ingress", addresses, address)),
-    into: shared ? [] : same.map((one) => acls.gate(one, "egress", addresses, address)),
+    out: inSameZone.map((resource) => acls.gate(resource, "ingress", addresses, address)),
+    into: shared ? [] : inSameZone.map((resource) => acls.gate(resource, "egress", addresses, address)),
     shared,
   };
 }
 
 /** Builds the paths from a network interface to a host outside the stack, one for each route that may be taken. */
-export function outwardPaths(network: Network, from: Spot, to: Outsider): readonly Path[] {
+export function buildOutboundPaths(
+  network: NetworkModel,
+  from: InternalHost,
+  to: ExternalHost,
+): readonly NetworkPath[] {
   const { groups, acls, addresses, routes } = network;
   const { place } = from;
   if (to.subnet !== undefined) {
-    const { requests, answers } = cross(network, { ...from, subnet: place.subnet }, to);
+    const { requests, answers } = listCrossSubnetFilters(network, { ...from, subnet: place.subnet }, to);
     const group = groups.gate(place, "egress", to.far);
-    return [{ via: [], requests: [group, ...requests], answers, clientPorts: clientPortsOf(place) }];
+    return [{ via: [], requests: [group, ...requests], answers, clientPorts: getEphemeralPorts(place) }];
   }
-  return routes.from(place.subnet, addresses, to.address).map((hop): Path => {
-    const transit = hop.by === "transitGatewayId" ? transitOf(network, place, from.address) : NO_TRANSIT;
-    const nat = hop.exit === "nat" ? translated(network, from, to, hop) : { requests: [], answers: [] };
+  return routes.from(place.subnet, addresses, to.address).map((hop): NetworkPath => {
+    const transit = hop.by === "transitGatewayId" ? buildTransitFilters(network, place, from.address) : NO_TRANSIT;
+    const nat = hop.exit === "nat" ? listNatFilters(network, from, to, hop) : { requests: [], answers: [] };
     return {
-      via: hop.exit === "nowhere" || viaOf(hop) === "" ? [] : [viaOf(hop)],
+      via: hop.exit === "nowhere" || describeGateway(hop) === "" ? [] : [describeGateway(hop)],
       requests: [
-        ...leaving(network, from, to.address),
+        ...listVpnAuthorizationFilters(network, from, to.address),
         groups.gate(place, "egress", to.far),
         acls.gate(place.subnet, "egress", addresses, to.address),
-        routeGate(hop, place.subnet, leads(hop, to.isPublic), to.address),
-        ...(hop.exit === "internet" ? [publicAddress(place)] : []),
+        buildRouteFilter(hop, place.subnet, carriesPackets(hop, to.isPublic), to.address),
+        ...(hop.exit === "internet" ? [buildPublicAddressFilter(place)] : []),
         ...nat.requests,
         ...transit.out,
       ],
@@ -262,7 +326,7 @@ export function outwardPaths(network: Network, from: Spot, to: Outsider): readon
         ...transit.into,
         ...nat.answers,
       ],
-      clientPorts: clientPortsOf(place),
+      clientPorts: getEphemeralPorts(place),
     };
   });
 }
@@ -271,21 +335,31 @@ export function outwardPaths(network: Network, from: Spot, to: Outsider): readon
  * Returns the filter for a subnet's route to a remote address. `isOpen` is whether the route's target carries the
  * packets.
  */
-function routeGate(hop: Hop, subnet: ResourceView | undefined, isOpen: Known<boolean>, far: Kind): Gate {
+function buildRouteFilter(
+  hop: NextHop,
+  subnet: ResourceView | undefined,
+  isOpen: MaybeUnknown<boolean>,
+  far: AddressClassIndex,
+): TrafficFilter {
   const what = "routes of subnet";
   const isBlackhole = hop.route?.isExisting === true && hop.by !== "";
   if (hop.exit === "nowhere")
-    return { ...fixed(what, subnet, false, isBlackhole ? "the route is a blackhole" : "none leads there"), far };
+    return {
+      ...buildAllOrNothingFilter(what, subnet, false, isBlackhole ? "the route is a blackhole" : "none leads there"),
+      far,
+    };
   const assumedPart = hop.exit === "network" ? "network behind the transit gateway of subnet" : what;
-  const gate =
+  const trafficFilter =
     hop.isAssumed && isOpen === true
-      ? assume(assumedPart, subnet)
-      : { ...fixed(what, subnet, isOpen, `the route leads to ${viaOf(hop)}`), far };
-  return hop.route === undefined ? gate : { ...gate, openers: [{ resource: hop.route, passes: gate.passes }] };
+      ? buildAssumedOpenFilter(assumedPart, subnet)
+      : { ...buildAllOrNothingFilter(what, subnet, isOpen, `the route leads to ${describeGateway(hop)}`), far };
+  return hop.route === undefined
+    ? trafficFilter
+    : { ...trafficFilter, openers: [{ resource: hop.route, passes: trafficFilter.passes }] };
 }
 
 /** Returns whether a route's target carries packets to an address, which depends on whether that address is public. */
-function leads({ exit, isAssumed }: Hop, isPublic: boolean): Known<boolean> {
+function carriesPackets({ exit, isAssumed }: NextHop, isPublic: boolean): MaybeUnknown<boolean> {
   if (isAssumed || exit === "local") return true;
   if (exit === "internet") return isPublic;
   if (exit === "network") return isPublic ? UNKNOWN : true;
@@ -297,19 +371,27 @@ function leads({ exit, isAssumed }: Hop, isPublic: boolean): Known<boolean> {
  * Returns the filters that a NAT gateway adds to a path. The network ACL of its subnet applies to each packet twice: as
  * the client sends it, and as the NAT gateway sends it on.
  */
-function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop): Pick<Path, "requests" | "answers"> {
+function listNatFilters(
+  network: NetworkModel,
+  from: InternalHost,
+  to: ExternalHost,
+  { gateway }: NextHop,
+): Pick<NetworkPath, "requests" | "answers"> {
   const { acls, addresses, routes, stack } = network;
   const [subnet] = gateway === undefined ? [] : stack.refer(gateway, ["subnetId"], SUBNET).resources;
   if (gateway === undefined || subnet === undefined)
-    return { requests: [fixed("NAT gateway", gateway, UNKNOWN, "the stack does not show its subnet")], answers: [] };
+    return {
+      requests: [buildAllOrNothingFilter("NAT gateway", gateway, UNKNOWN, "the stack does not show its subnet")],
+      answers: [],
+    };
   const isOpen = gateway.props["connectivityType"] !== "private";
   const hops = routes.from(subnet, addresses, to.address);
-  const [own = from.address] = cidrOf(subnet).flatMap((block) => addresses.in(block));
+  const [own = from.address] = readResourceCidrBlocks(subnet).flatMap((block) => addresses.in(block));
   const isTransit = hops.some(({ by }) => by === "transitGatewayId");
-  const transit = isTransit ? transitOf(network, { subnet, vpc: from.place.vpc }, own) : NO_TRANSIT;
-  const next = hops.map((hop): Known<boolean> => {
+  const transit = isTransit ? buildTransitFilters(network, { subnet, vpc: from.place.vpc }, own) : NO_TRANSIT;
+  const next = hops.map((hop): MaybeUnknown<boolean> => {
     if (hop.exit === "internet") return isOpen && to.isPublic;
-    return hop.exit === "nat" ? false : leads(hop, to.isPublic);
+    return hop.exit === "nat" ? false : carriesPackets(hop, to.isPublic);
   });
   const [first = false] = next;
   const onward = next.every((answer) => answer === first) ? first : UNKNOWN;
@@ -318,7 +400,12 @@ function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop
     requests: [
       ...(crosses ? [acls.gate(subnet, "ingress", addresses, from.address)] : []),
       {
-        ...fixed("routes of the NAT gateway's subnet", subnet, onward, "none leads there from the NAT gateway"),
+        ...buildAllOrNothingFilter(
+          "routes of the NAT gateway's subnet",
+          subnet,
+          onward,
+          "none leads there from the NAT gateway",
+        ),
         far: to.address,
       },
       acls.gate(subnet, "egress", addresses, to.address),
@@ -327,7 +414,7 @@ function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop
     answers: [
       // Replies to a NAT gateway arrive on the source ports that the gateway chose, and not on the client's.
       ...[...transit.into, ...(transit.shared ? [] : [acls.gate(subnet, "ingress", addresses, to.address)])].map(
-        (gate) => ({ ...gate, clientPorts: CLIENT_PORTS }),
+        (trafficFilter) => ({ ...trafficFilter, clientPorts: CLIENT_EPHEMERAL_PORTS }),
       ),
       ...(crosses ? [acls.gate(subnet, "egress", addresses, from.address)] : []),
     ],
@@ -335,46 +422,46 @@ function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop
 }
 
 /** Returns a filter that is open only if the network interface has a public IP address. */
-function publicAddress({ resources, publicAddress: has }: Place): Gate {
+function buildPublicAddressFilter({ resources, publicAddress: has }: NetworkInterfaceGroup): TrafficFilter {
   const reason = has === UNKNOWN ? "it is not known whether it has one" : "it has none";
-  return fixed("public address", resources[0], has, reason);
+  return buildAllOrNothingFilter("public address", resources[0], has, reason);
 }
 
 /**
  * Builds the paths from a host outside the stack to a network interface, one for each route that the replies may take.
  */
-export function inwardPaths(network: Network, from: Outsider, to: Spot): readonly Path[] {
+export function buildInboundPaths(network: NetworkModel, from: ExternalHost, to: InternalHost): readonly NetworkPath[] {
   const { groups, acls, addresses, routes } = network;
   const { place } = to;
   if (from.subnet !== undefined) {
-    const { requests, answers } = cross(network, from, { ...to, subnet: place.subnet });
-    const last = [groups.gate(place, "ingress", from.far), ...listening(network, to)];
-    return [{ via: [], requests: [...requests, ...last], answers, clientPorts: CLIENT_PORTS }];
+    const { requests, answers } = listCrossSubnetFilters(network, from, { ...to, subnet: place.subnet });
+    const last = [groups.gate(place, "ingress", from.far), ...listListenerFilters(network, to)];
+    return [{ via: [], requests: [...requests, ...last], answers, clientPorts: CLIENT_EPHEMERAL_PORTS }];
   }
-  return routes.from(place.subnet, addresses, from.address).map((hop): Path => {
+  return routes.from(place.subnet, addresses, from.address).map((hop): NetworkPath => {
     // Replies to packets from the internet gateway must go back through it. A route to a NAT gateway can't carry them,
     // because it handles only connections that its clients opened.
-    const returns = hop.exit === "nat" ? false : leads(hop, from.isPublic);
+    const returns = hop.exit === "nat" ? false : carriesPackets(hop, from.isPublic);
     // A packet from another private network arrives through the transit gateway attachment even if no route leads back.
     const isTransit = hop.by === "transitGatewayId" || (!from.isPublic && hop.exit !== "network");
-    const transit = isTransit ? transitOf(network, place, to.address) : NO_TRANSIT;
+    const transit = isTransit ? buildTransitFilters(network, place, to.address) : NO_TRANSIT;
     const isFromInternetGateway = from.isPublic && hop.exit !== "network" && hop.exit !== "anywhere";
-    const gatewayName = isFromInternetGateway ? EXITS.internet : viaOf(hop);
+    const gatewayName = isFromInternetGateway ? GATEWAY_NAMES.internet : describeGateway(hop);
     return {
       via: gatewayName === "" ? [] : [gatewayName],
       requests: [
-        ...arriving(network, place, from.isPublic, hop),
+        ...listVpcEntryFilters(network, place, from.isPublic, hop),
         ...transit.into,
         ...(transit.shared ? [] : [acls.gate(place.subnet, "ingress", addresses, from.address)]),
         groups.gate(place, "ingress", from.far),
-        ...listening(network, to),
+        ...listListenerFilters(network, to),
       ],
       answers: [
-        routeGate(hop, place.subnet, returns, from.address),
+        buildRouteFilter(hop, place.subnet, returns, from.address),
         acls.gate(place.subnet, "egress", addresses, from.address),
         ...transit.out,
       ],
-      clientPorts: CLIENT_PORTS,
+      clientPorts: CLIENT_EPHEMERAL_PORTS,
     };
   });
 }
@@ -383,7 +470,12 @@ export function inwardPaths(network: Network, from: Outsider, to: Spot): readonl
  * Returns the filters that decide whether a packet from outside can enter the VPC at all, such as an internet gateway
  * and a public address. `hop` is the route back to the sender.
  */
-function arriving({ stack, routes }: Network, place: Place, isPublic: boolean, hop: Hop): readonly Gate[] {
+function listVpcEntryFilters(
+  { stack, routes }: NetworkModel,
+  place: NetworkInterfaceGroup,
+  isPublic: boolean,
+  hop: NextHop,
+): readonly TrafficFilter[] {
   const { exit, isAssumed } = hop;
   // A network that somebody else manages adds no filter, because it may forward anything, even from the internet to a
   // private address.
@@ -391,39 +483,53 @@ function arriving({ stack, routes }: Network, place: Place, isPublic: boolean, h
   const { vpc } = place;
   const other = "gateway to other networks";
   if (exit === "network")
-    return isPublic ? [fixed(other, vpc, UNKNOWN, "the stack does not show whom it lets in")] : [];
+    return isPublic ? [buildAllOrNothingFilter(other, vpc, UNKNOWN, "the stack does not show whom it lets in")] : [];
   if (isPublic) {
     const isAttached =
       vpc === undefined
         ? UNKNOWN
-        : INTERNET_GATEWAYS.some((type) => stack.referrers(vpc, type, "vpcId").resources.length > 0);
+        : INTERNET_GATEWAY_TYPES.some((type) => stack.referrers(vpc, type, "vpcId").resources.length > 0);
     const gateway = exit === "internet" || isAttached;
-    return [fixed("internet gateway", vpc, gateway, "the VPC has none"), publicAddress(place)];
+    return [
+      buildAllOrNothingFilter("internet gateway", vpc, gateway, "the VPC has none"),
+      buildPublicAddressFilter(place),
+    ];
   }
   // A route to another network shows that the VPC has an entrance, because a route can only name an attached gateway.
   const hasEntrance =
     vpc === undefined ||
     routes.leadToNetworks ||
-    ENTRANCES.some(([type, property]) => stack.referrers(vpc, type, property).resources.length > 0);
-  return [fixed(other, vpc, hasEntrance ? UNKNOWN : false, hasEntrance ? "no route leads back" : "the VPC has none")];
+    VPC_ENTRANCES.some(([type, property]) => stack.referrers(vpc, type, property).resources.length > 0);
+  return [
+    buildAllOrNothingFilter(
+      other,
+      vpc,
+      hasEntrance ? UNKNOWN : false,
+      hasEntrance ? "no route leads back" : "the VPC has none",
+    ),
+  ];
 }
 
 /** Builds the path from a network interface to an AWS service, through the route of the service's gateway endpoint. */
-export function servicePath(network: Network, from: Spot, { address, far }: Outsider): Path {
+export function buildGatewayEndpointPath(
+  network: NetworkModel,
+  from: InternalHost,
+  { address, far }: ExternalHost,
+): NetworkPath {
   const { groups, acls, addresses, routes } = network;
   const { place } = from;
   const leadsThere = (far.service && routes.leadsTo(far.service, place.subnet)) ?? UNKNOWN;
   return {
     via: ["gateway endpoint"],
     requests: [
-      ...leaving(network, from, address),
+      ...listVpnAuthorizationFilters(network, from, address),
       groups.gate(place, "egress", far),
       acls.gate(place.subnet, "egress", addresses, address),
       routes.isAssumed(place.subnet)
-        ? assume("routes of subnet", place.subnet)
-        : fixed("routes of subnet", place.subnet, leadsThere, "none leads there"),
+        ? buildAssumedOpenFilter("routes of subnet", place.subnet)
+        : buildAllOrNothingFilter("routes of subnet", place.subnet, leadsThere, "none leads there"),
     ],
     answers: [acls.gate(place.subnet, "ingress", addresses, address)],
-    clientPorts: clientPortsOf(place),
+    clientPorts: getEphemeralPorts(place),
   };
 }

@@ -4,59 +4,59 @@
  * set operations work for all of them.
  */
 import type { ResourceView } from "../stack/stack";
-import { isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
-import type { Kind } from "./addresses";
+import { isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "../stack/value";
+import type { AddressClassIndex } from "./addresses";
 
 /**
  * A set of TCP ports, UDP ports and other protocols, stored as the ascending bounds of its ranges. Each pair of numbers
  * is one range, which includes the first number and excludes the second.
  */
-export type Traffic = readonly number[];
+export type TrafficSet = readonly number[];
 
 /**
  * The traffic that a rule or filter allows. `sure` passes for certain. `maybe` also has the traffic that passes if
  * every unknown value is as open as possible.
  */
-export interface Passage {
-  readonly sure: Traffic;
-  readonly maybe: Traffic;
+export interface AllowedTraffic {
+  readonly sure: TrafficSet;
+  readonly maybe: TrafficSet;
 }
 
-const PORTS = 65536;
+const PORT_COUNT = 65536;
 /** The position of UDP port 0 on the number line, after the TCP ports. */
-const UDP = PORTS;
+const UDP_OFFSET = PORT_COUNT;
 /** The position of protocol number 0 on the number line, after the UDP ports. */
-const OTHERS = 2 * PORTS;
-const END = OTHERS + 256;
+const OTHER_PROTOCOLS_OFFSET = 2 * PORT_COUNT;
+const END_OFFSET = OTHER_PROTOCOLS_OFFSET + 256;
 
-export const NONE: Traffic = [];
-export const ALL: Traffic = [0, END];
-export const EVERY_TCP: Traffic = [0, UDP];
+export const NO_TRAFFIC: TrafficSet = [];
+export const ALL_TRAFFIC: TrafficSet = [0, END_OFFSET];
+export const ALL_TCP_TRAFFIC: TrafficSet = [0, UDP_OFFSET];
 /** All protocols except TCP. Their packets count as delivered even if no reply gets back. */
-export const ONE_WAY: Traffic = [UDP, END];
+export const NON_TCP_TRAFFIC: TrafficSet = [UDP_OFFSET, END_OFFSET];
 
-export const CLOSED: Passage = { sure: NONE, maybe: NONE };
-export const OPEN: Passage = { sure: ALL, maybe: ALL };
-export const UNDECIDED: Passage = { sure: NONE, maybe: ALL };
+export const NOTHING_ALLOWED: AllowedTraffic = { sure: NO_TRAFFIC, maybe: NO_TRAFFIC };
+export const EVERYTHING_ALLOWED: AllowedTraffic = { sure: ALL_TRAFFIC, maybe: ALL_TRAFFIC };
+export const EVERYTHING_POSSIBLY_ALLOWED: AllowedTraffic = { sure: NO_TRAFFIC, maybe: ALL_TRAFFIC };
 
 /** Returns the traffic set for a range of TCP or UDP ports, including both `from` and `to`. */
-export function ports(protocol: "tcp" | "udp", from: number, to: number): Traffic {
-  const start = protocol === "tcp" ? 0 : UDP;
+export function portRangeToTraffic(protocol: "tcp" | "udp", from: number, to: number): TrafficSet {
+  const start = protocol === "tcp" ? 0 : UDP_OFFSET;
   return [start + from, start + to + 1];
 }
 
 /** Combines two traffic sets in one pass over their bounds. `isInResult` decides from membership in each set. */
-function combined(a: Traffic, b: Traffic, holds: (inA: boolean, inB: boolean) => boolean): Traffic {
+function combineTraffic(a: TrafficSet, b: TrafficSet, isInResult: (inA: boolean, inB: boolean) => boolean): TrafficSet {
   const bounds: number[] = [];
   let i = 0;
   let j = 0;
   let inside = false;
   while (i < a.length || j < b.length) {
-    const at = Math.min(a[i] ?? END + 1, b[j] ?? END + 1);
+    const at = Math.min(a[i] ?? END_OFFSET + 1, b[j] ?? END_OFFSET + 1);
     if (a[i] === at) i++;
     if (b[j] === at) j++;
     // A point is inside a traffic set if an odd number of the set's bounds has been passed.
-    if (holds(i % 2 === 1, j % 2 === 1) !== inside) {
+    if (isInResult(i % 2 === 1, j % 2 === 1) !== inside) {
       inside = !inside;
       bounds.push(at);
     }
@@ -64,50 +64,50 @@ function combined(a: Traffic, b: Traffic, holds: (inA: boolean, inB: boolean) =>
   return bounds;
 }
 
-export function union(a: Traffic, b: Traffic): Traffic {
-  if (a === b || b.length === 0 || a === ALL) return a;
-  if (a.length === 0 || b === ALL) return b;
-  return combined(a, b, (inA, inB) => inA || inB);
+export function unionTraffic(a: TrafficSet, b: TrafficSet): TrafficSet {
+  if (a === b || b.length === 0 || a === ALL_TRAFFIC) return a;
+  if (a.length === 0 || b === ALL_TRAFFIC) return b;
+  return combineTraffic(a, b, (inA, inB) => inA || inB);
 }
 
-export function intersection(a: Traffic, b: Traffic): Traffic {
-  if (a === b || b === ALL || a.length === 0) return a;
-  if (a === ALL || b.length === 0) return b;
-  return combined(a, b, (inA, inB) => inA && inB);
+export function intersectTraffic(a: TrafficSet, b: TrafficSet): TrafficSet {
+  if (a === b || b === ALL_TRAFFIC || a.length === 0) return a;
+  if (a === ALL_TRAFFIC || b.length === 0) return b;
+  return combineTraffic(a, b, (inA, inB) => inA && inB);
 }
 
 /** Returns the traffic that is in `a` but not in `b`. */
-export function difference(a: Traffic, b: Traffic): Traffic {
+export function subtractTraffic(a: TrafficSet, b: TrafficSet): TrafficSet {
   if (a.length === 0 || b.length === 0) return a;
-  return a === b || b === ALL ? NONE : combined(a, b, (inA, inB) => inA && !inB);
+  return a === b || b === ALL_TRAFFIC ? NO_TRAFFIC : combineTraffic(a, b, (inA, inB) => inA && !inB);
 }
 
-export function isEmpty(traffic: Traffic): boolean {
+export function isTrafficEmpty(traffic: TrafficSet): boolean {
   return traffic.length === 0;
 }
 
-export function overlaps(a: Traffic, b: Traffic): boolean {
-  return !isEmpty(intersection(a, b));
+export function trafficOverlaps(a: TrafficSet, b: TrafficSet): boolean {
+  return !isTrafficEmpty(intersectTraffic(a, b));
 }
 
 /** Returns whether all traffic of `inner` is also in `outer`. */
-export function covers(outer: Traffic, inner: Traffic): boolean {
-  return isEmpty(difference(inner, outer));
+export function trafficContains(outer: TrafficSet, inner: TrafficSet): boolean {
+  return isTrafficEmpty(subtractTraffic(inner, outer));
 }
 
 /** Returns the traffic that at least one of two rules or filters allows. */
-export function either(a: Passage, b: Passage): Passage {
-  return { sure: union(a.sure, b.sure), maybe: union(a.maybe, b.maybe) };
+export function unionAllowedTraffic(a: AllowedTraffic, b: AllowedTraffic): AllowedTraffic {
+  return { sure: unionTraffic(a.sure, b.sure), maybe: unionTraffic(a.maybe, b.maybe) };
 }
 
 /** Returns the traffic that both of two rules or filters allow. */
-export function both(a: Passage, b: Passage): Passage {
-  return { sure: intersection(a.sure, b.sure), maybe: intersection(a.maybe, b.maybe) };
+export function intersectAllowedTraffic(a: AllowedTraffic, b: AllowedTraffic): AllowedTraffic {
+  return { sure: intersectTraffic(a.sure, b.sure), maybe: intersectTraffic(a.maybe, b.maybe) };
 }
 
 /** Returns the same allowed traffic with all of it marked as possible, and none as certain. */
-export function uncertain({ maybe }: Passage): Passage {
-  return { sure: NONE, maybe };
+export function markTrafficUncertain({ maybe }: AllowedTraffic): AllowedTraffic {
+  return { sure: NO_TRAFFIC, maybe };
 }
 
 /** A range of ports in the form that messages use. `from` and `to` are absent for a protocol without ports. */
@@ -122,117 +122,126 @@ export interface PortRange {
 }
 
 /** Splits a traffic set into its port ranges: first TCP, then UDP, then other protocols. */
-export function rangesOf(traffic: Traffic): readonly PortRange[] {
+export function toPortRanges(traffic: TrafficSet): readonly PortRange[] {
   const within = (protocol: string, start: number, end: number): readonly PortRange[] => {
-    const part = intersection(traffic, [start, end]);
+    const part = intersectTraffic(traffic, [start, end]);
     return part.flatMap((from, index) =>
       index % 2 === 1 ? [] : [{ protocol, from: from - start, to: (part[index + 1] ?? end) - start - 1 }],
     );
   };
-  const others = within("", OTHERS, END).map(({ from = 0, to = 0 }): PortRange => {
+  const others = within("", OTHER_PROTOCOLS_OFFSET, END_OFFSET).map(({ from = 0, to = 0 }): PortRange => {
     if (from !== to) return { protocol: "other protocols" };
-    const name = Object.keys(PROTOCOLS).find((candidate) => PROTOCOLS[candidate] === from);
+    const name = Object.keys(PROTOCOL_NUMBERS).find((candidate) => PROTOCOL_NUMBERS[candidate] === from);
     return { protocol: name ?? `protocol ${from}` };
   });
-  return [...within("tcp", 0, UDP), ...within("udp", UDP, OTHERS), ...others];
+  return [...within("tcp", 0, UDP_OFFSET), ...within("udp", UDP_OFFSET, OTHER_PROTOCOLS_OFFSET), ...others];
 }
 
 /** Formats a port range for messages, such as "50000/tcp", "2379-2380/tcp", "every port/udp" or "icmp". */
-export function rangeText({ protocol, from, to }: PortRange): string {
+export function describePortRange({ protocol, from, to }: PortRange): string {
   if (from === undefined || to === undefined) return protocol;
   if (from === to) return `${from}/${protocol}`;
-  return from === 0 && to === PORTS - 1 ? `every port/${protocol}` : `${from}-${to}/${protocol}`;
+  return from === 0 && to === PORT_COUNT - 1 ? `every port/${protocol}` : `${from}-${to}/${protocol}`;
 }
 
 /** Formats a traffic set for messages, such as "443/tcp, 53/udp". */
-export function trafficText(traffic: Traffic): string {
-  return traffic.length === 2 && traffic[0] === 0 && traffic[1] === END
+export function describeTrafficSet(traffic: TrafficSet): string {
+  return traffic.length === 2 && traffic[0] === 0 && traffic[1] === END_OFFSET
     ? "every protocol and port"
-    : rangesOf(traffic).map(rangeText).join(", ");
+    : toPortRanges(traffic).map(describePortRange).join(", ");
 }
 
 /** The numbers of the IP protocols that AWS also accepts by name. */
-const PROTOCOLS: Readonly<Record<string, number>> = { icmp: 1, tcp: 6, udp: 17, icmpv6: 58 };
+const PROTOCOL_NUMBERS: Readonly<Record<string, number>> = { icmp: 1, tcp: 6, udp: 17, icmpv6: 58 };
 
 /**
  * Returns the traffic that a rule with this protocol and port range allows. A missing protocol counts as all protocols,
  * even though AWS would reject the rule, and missing ports count as all ports. The ICMP type and code are ignored.
  */
-export function passageOf(protocol: Value | undefined, from?: Value, to?: Value): Passage {
-  if (isHidden(protocol)) return UNDECIDED;
+export function parseAllowedTraffic(
+  protocol: ResourceValue | undefined,
+  from?: ResourceValue,
+  to?: ResourceValue,
+): AllowedTraffic {
+  if (isUnknownOrSecret(protocol)) return EVERYTHING_POSSIBLY_ALLOWED;
   const name = String(protocol ?? "all").toLowerCase();
-  if (name === "all" || name === "-1") return OPEN;
-  const number = PROTOCOLS[name] ?? Number(name);
-  if (number !== PROTOCOLS["tcp"] && number !== PROTOCOLS["udp"]) {
+  if (name === "all" || name === "-1") return EVERYTHING_ALLOWED;
+  const number = PROTOCOL_NUMBERS[name] ?? Number(name);
+  if (number !== PROTOCOL_NUMBERS["tcp"] && number !== PROTOCOL_NUMBERS["udp"]) {
     // An unrecognized protocol name converts to NaN, which fails both comparisons.
-    const isProtocolNumber = number >= 0 && number < END - OTHERS;
-    return isProtocolNumber ? known([OTHERS + number, OTHERS + number + 1]) : OTHER_PROTOCOL;
+    const isProtocolNumber = number >= 0 && number < END_OFFSET - OTHER_PROTOCOLS_OFFSET;
+    return isProtocolNumber
+      ? markTrafficCertain([OTHER_PROTOCOLS_OFFSET + number, OTHER_PROTOCOLS_OFFSET + number + 1])
+      : UNRECOGNIZED_PROTOCOL;
   }
-  const kind = number === PROTOCOLS["tcp"] ? "tcp" : "udp";
-  const every = known(ports(kind, 0, PORTS - 1));
-  if (isHidden(from) || isHidden(to)) return uncertain(every);
+  const kind = number === PROTOCOL_NUMBERS["tcp"] ? "tcp" : "udp";
+  const every = markTrafficCertain(portRangeToTraffic(kind, 0, PORT_COUNT - 1));
+  if (isUnknownOrSecret(from) || isUnknownOrSecret(to)) return markTrafficUncertain(every);
   const low = Number(from ?? 0);
-  const high = Number(to ?? PORTS - 1);
+  const high = Number(to ?? PORT_COUNT - 1);
   // A negative port number opens every port, because AWS reads -1 that way.
   return low >= 0 && high >= 0
-    ? known(ports(kind, Math.min(low, high), Math.min(Math.max(low, high), PORTS - 1)))
+    ? markTrafficCertain(portRangeToTraffic(kind, Math.min(low, high), Math.min(Math.max(low, high), PORT_COUNT - 1)))
     : every;
 }
 
 /** The traffic of a rule whose protocol is not recognized, which may be any protocol other than TCP and UDP. */
-const OTHER_PROTOCOL: Passage = { sure: NONE, maybe: [OTHERS, END] };
+const UNRECOGNIZED_PROTOCOL: AllowedTraffic = { sure: NO_TRAFFIC, maybe: [OTHER_PROTOCOLS_OFFSET, END_OFFSET] };
 
-function known(traffic: Traffic): Passage {
+function markTrafficCertain(traffic: TrafficSet): AllowedTraffic {
   return { sure: traffic, maybe: traffic };
 }
 
 /** Returns whether a rule or filter allows any port of `traffic`, or undefined if that is not known. */
-export function opens({ sure, maybe }: Passage, traffic: Traffic): boolean | undefined {
-  return overlaps(sure, traffic) || (overlaps(maybe, traffic) ? undefined : false);
+export function allowsAnyPortOf({ sure, maybe }: AllowedTraffic, traffic: TrafficSet): boolean | undefined {
+  return trafficOverlaps(sure, traffic) || (trafficOverlaps(maybe, traffic) ? undefined : false);
 }
 
 /** Returns the number of TCP and UDP ports in a traffic set. Protocols without ports are not counted. */
-export function portsIn(traffic: Traffic): number {
-  return intersection(traffic, [0, OTHERS]).reduce((sum, bound, index) => sum + (index % 2 === 1 ? bound : -bound), 0);
+export function countPorts(traffic: TrafficSet): number {
+  return intersectTraffic(traffic, [0, OTHER_PROTOCOLS_OFFSET]).reduce(
+    (sum, bound, index) => sum + (index % 2 === 1 ? bound : -bound),
+    0,
+  );
 }
 
 /** The number of ports above which a rule counts as opening all of them, whatever its first and last port are. */
-const EVERYTHING = 60_000;
+const ALMOST_ALL_PORTS_COUNT = 60_000;
 
 /** Returns whether a rule opens every protocol or almost every port, or undefined if that is not known. */
-export function opensEverything({ sure, maybe }: Passage): boolean | undefined {
-  return portsIn(sure) > EVERYTHING || (portsIn(maybe) > EVERYTHING ? undefined : false);
+export function allowsAlmostAllPorts({ sure, maybe }: AllowedTraffic): boolean | undefined {
+  return countPorts(sure) > ALMOST_ALL_PORTS_COUNT || (countPorts(maybe) > ALMOST_ALL_PORTS_COUNT ? undefined : false);
 }
 
 /** One rule, route or listener in a traffic filter, with the traffic that it allows or denies. */
-export interface Opener {
+export interface TrafficFilterRule {
   readonly resource: ResourceView;
-  readonly passes: Passage;
-  readonly refuses?: true;
+  readonly passes: AllowedTraffic;
+  readonly denies?: true;
 }
 
 /**
  * Something on a network path that lets only some traffic through, such as a security group, a network ACL or a route
  * table.
  */
-export interface Gate {
+export interface TrafficFilter {
   /** The kind of filter as messages name it, such as "egress rules of security group". */
   readonly what: string;
   /** The resource that the filter belongs to, or undefined if the stack shows none. */
   readonly resource: ResourceView | undefined;
-  readonly passes: Passage;
+  readonly passes: AllowedTraffic;
   /**
    * The part of `passes` that is useful to clients, if that is less. A port that is open only for health checks serves
    * no client.
    */
-  readonly serves?: Passage;
+  readonly serves?: AllowedTraffic;
   /** The filter's rules, routes or listeners that match the traffic, in the order in which they are evaluated. */
-  readonly openers: readonly Opener[];
+  readonly openers: readonly TrafficFilterRule[];
   /**
    * The destination ports of replies at this filter, if something on the path, such as a NAT gateway, connects in the
    * client's place.
    */
-  readonly clientPorts?: Traffic;
+  readonly clientPorts?: TrafficSet;
   /** The reason why the filter is closed or undecided, if none of its rules explains that. */
   readonly reason?: string;
   /** True if somebody else manages the filter, so that it is assumed to be open. */
@@ -240,24 +249,31 @@ export interface Gate {
   /**
    * The remote address that a network ACL rule or a route would have to name. Only those two kinds of filter set it.
    */
-  readonly far?: Kind;
+  readonly far?: AddressClassIndex;
 }
 
 /** A path from one host to another, as the filters that requests and replies must pass. */
-export interface Path {
+export interface NetworkPath {
   /** The gateways and load balancers that the path leads through, in order, such as "NAT gateway". */
   readonly via: readonly string[];
   /** The filters that requests pass. Their ports are those that the destination listens on. */
-  readonly requests: readonly Gate[];
+  readonly requests: readonly TrafficFilter[];
   /** The filters that replies pass. Their ports are the ephemeral ports that the client chose. */
-  readonly answers: readonly Gate[];
+  readonly answers: readonly TrafficFilter[];
   /** The ephemeral ports that clients on this path connect from. */
-  readonly clientPorts: Traffic;
+  readonly clientPorts: TrafficSet;
 }
 
 /** Creates a filter that allows whatever any of its rules allows. */
-export function summed(what: string, resource: ResourceView | undefined, openers: readonly Opener[]): Gate {
-  const passes = openers.reduce<Passage>((all, opener) => either(all, opener.passes), CLOSED);
+export function buildFilterFromRules(
+  what: string,
+  resource: ResourceView | undefined,
+  openers: readonly TrafficFilterRule[],
+): TrafficFilter {
+  const passes = openers.reduce<AllowedTraffic>(
+    (all, filterRule) => unionAllowedTraffic(all, filterRule.passes),
+    NOTHING_ALLOWED,
+  );
   return { what, resource, passes, openers };
 }
 
@@ -265,41 +281,52 @@ export function summed(what: string, resource: ResourceView | undefined, openers
  * Creates a filter that is open for all traffic, closed for all traffic, or undecided. `reason` is kept unless it is
  * open.
  */
-export function fixed(what: string, resource: ResourceView | undefined, isOpen: Known<boolean>, reason: string): Gate {
-  if (isOpen === true) return { what, resource, passes: OPEN, openers: [] };
-  const passes = isOpen === UNKNOWN ? uncertain(OPEN) : CLOSED;
+export function buildAllOrNothingFilter(
+  what: string,
+  resource: ResourceView | undefined,
+  isOpen: MaybeUnknown<boolean>,
+  reason: string,
+): TrafficFilter {
+  if (isOpen === true) return { what, resource, passes: EVERYTHING_ALLOWED, openers: [] };
+  const passes = isOpen === UNKNOWN ? markTrafficUncertain(EVERYTHING_ALLOWED) : NOTHING_ALLOWED;
   return { what, resource, passes, openers: [], reason };
 }
 
 /** Creates a filter that somebody else manages, and that is assumed to allow all traffic. */
-export function assume(what: string, resource: ResourceView | undefined): Gate {
-  return { what, resource, passes: OPEN, openers: [], isAssumed: true };
+export function buildAssumedOpenFilter(what: string, resource: ResourceView | undefined): TrafficFilter {
+  return { what, resource, passes: EVERYTHING_ALLOWED, openers: [], isAssumed: true };
 }
 
 /** The ephemeral ports that NAT gateways, load balancers and clients with any operating system connect from. */
-export const CLIENT_PORTS: Traffic = ports("tcp", 1024, 65535);
+export const CLIENT_EPHEMERAL_PORTS: TrafficSet = portRangeToTraffic("tcp", 1024, 65535);
 /**
  * The ephemeral ports of Linux, which nodes connect from. Talos reserves 50000 and 50001, so those are left out and a
  * network ACL may deny replies to them.
  */
-export const NODE_PORTS: Traffic = difference(ports("tcp", 32768, 60999), ports("tcp", 50000, 50001));
+export const LINUX_EPHEMERAL_PORTS: TrafficSet = subtractTraffic(
+  portRangeToTraffic("tcp", 32768, 60999),
+  portRangeToTraffic("tcp", 50000, 50001),
+);
 
 /** The traffic that gets through a network path, both in the worst case and for ordinary clients. */
-export interface Outcome {
+export interface ReachableTraffic {
   /** The traffic that a client can deliver, and for TCP get a reply to, if it chooses its source port freely. */
-  readonly can: Passage;
+  readonly can: AllowedTraffic;
   /** The traffic that works for every ordinary client, whichever of its ephemeral ports it connects from. */
-  readonly works: Passage;
+  readonly works: AllowedTraffic;
 }
 
-export const NO_WAY: Outcome = { can: CLOSED, works: CLOSED };
+export const NO_REACHABLE_TRAFFIC: ReachableTraffic = { can: NOTHING_ALLOWED, works: NOTHING_ALLOWED };
 
 /** Returns the traffic that passes all of the filters. If `serving` is true, ports for health checks don't count. */
-function through(gates: readonly Gate[], serving = false): Passage {
-  let passes = OPEN;
-  for (const gate of gates) {
-    passes = both(passes, serving ? (gate.serves ?? gate.passes) : gate.passes);
-    if (isEmpty(passes.maybe)) return CLOSED;
+function passThroughFilters(filters: readonly TrafficFilter[], serving = false): AllowedTraffic {
+  let passes = EVERYTHING_ALLOWED;
+  for (const trafficFilter of filters) {
+    passes = intersectAllowedTraffic(
+      passes,
+      serving ? (trafficFilter.serves ?? trafficFilter.passes) : trafficFilter.passes,
+    );
+    if (isTrafficEmpty(passes.maybe)) return NOTHING_ALLOWED;
   }
   return passes;
 }
@@ -308,26 +335,26 @@ function through(gates: readonly Gate[], serving = false): Passage {
  * Computes the traffic that gets through a path. TCP also needs its replies to pass in order to open a connection,
  * whereas a packet of any other protocol is delivered without a reply.
  */
-export function outcomeOf({ requests, answers, clientPorts }: Path): Outcome {
-  const sent = through(requests);
-  if (isEmpty(sent.maybe)) return NO_WAY;
-  const client = through(answers.filter((gate) => gate.clientPorts === undefined));
-  const others = answers.filter((gate) => gate.clientPorts !== undefined);
-  const served = requests.some(({ serves }) => serves !== undefined) ? through(requests, true) : sent;
+export function computeReachableTraffic({ requests, answers, clientPorts }: NetworkPath): ReachableTraffic {
+  const sent = passThroughFilters(requests);
+  if (isTrafficEmpty(sent.maybe)) return NO_REACHABLE_TRAFFIC;
+  const client = passThroughFilters(answers.filter((trafficFilter) => trafficFilter.clientPorts === undefined));
+  const others = answers.filter((trafficFilter) => trafficFilter.clientPorts !== undefined);
+  const served = requests.some(({ serves }) => serves !== undefined) ? passThroughFilters(requests, true) : sent;
   const answered = (
-    request: Passage,
-    which: keyof Passage,
-    suffices: (openForReplies: Traffic, ephemeralPorts: Traffic) => boolean,
+    request: AllowedTraffic,
+    which: keyof AllowedTraffic,
+    suffices: (openForReplies: TrafficSet, ephemeralPorts: TrafficSet) => boolean,
   ) => {
     const repliesPass =
       suffices(client[which], clientPorts) &&
-      others.every((gate) => suffices(gate.passes[which], gate.clientPorts ?? clientPorts));
-    return repliesPass ? request[which] : intersection(request[which], ONE_WAY);
+      others.every((trafficFilter) => suffices(trafficFilter.passes[which], trafficFilter.clientPorts ?? clientPorts));
+    return repliesPass ? request[which] : intersectTraffic(request[which], NON_TCP_TRAFFIC);
   };
-  const any = (back: Traffic) => overlaps(back, EVERY_TCP);
+  const any = (back: TrafficSet) => trafficOverlaps(back, ALL_TCP_TRAFFIC);
   return {
     can: { sure: answered(sent, "sure", any), maybe: answered(sent, "maybe", any) },
-    works: { sure: answered(served, "sure", covers), maybe: answered(served, "maybe", covers) },
+    works: { sure: answered(served, "sure", trafficContains), maybe: answered(served, "maybe", trafficContains) },
   };
 }
 
@@ -335,11 +362,14 @@ export function outcomeOf({ requests, answers, clientPorts }: Path): Outcome {
  * Combines the results of several paths of which packets take an unknown one. Only traffic that passes all of them is
  * certain, and traffic that passes any of them is possible.
  */
-export function oneOf(outcomes: readonly Outcome[]): Outcome {
-  const [first = NO_WAY, ...rest] = outcomes;
-  const join = (a: Passage, b: Passage): Passage => ({
-    sure: intersection(a.sure, b.sure),
-    maybe: union(a.maybe, b.maybe),
+export function combineAlternativePaths(outcomes: readonly ReachableTraffic[]): ReachableTraffic {
+  const [first = NO_REACHABLE_TRAFFIC, ...rest] = outcomes;
+  const join = (a: AllowedTraffic, b: AllowedTraffic): AllowedTraffic => ({
+    sure: intersectTraffic(a.sure, b.sure),
+    maybe: unionTraffic(a.maybe, b.maybe),
   });
-  return rest.reduce((all, one) => ({ can: join(all.can, one.can), works: join(all.works, one.works) }), first);
+  return rest.reduce(
+    (all, outcome) => ({ can: join(all.can, outcome.can), works: join(all.works, outcome.works) }),
+    first,
+  );
 }

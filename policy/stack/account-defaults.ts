@@ -2,12 +2,12 @@
  * Reads the account-wide AWS settings that the stack manages. Policies can't see settings that are managed elsewhere,
  * and so don't count them.
  */
-import { regionOf } from "./accounts";
+import { getResourceRegion } from "./accounts";
 import type { ResourceView, StackView } from "./stack";
-import { at } from "./value";
+import { getAtPath } from "./value";
 
 /** Returns whether the stack turns on the given setting of S3 Block Public Access for the whole account. */
-export function isBlockedInAccount(stack: StackView, setting: string): boolean {
+export function isS3PublicAccessBlockedInAccount(stack: StackView, setting: string): boolean {
   return stack
     .ofType("aws:s3/accountPublicAccessBlock:AccountPublicAccessBlock")
     .some(({ props }) => props[setting] === true);
@@ -19,11 +19,13 @@ export function isBlockedInAccount(stack: StackView, setting: string): boolean {
  */
 export function isEbsEncryptedByDefault(stack: StackView, resource: ResourceView): boolean {
   return findRegionalSettings(stack, resource, "aws:ebs/encryptionByDefault:EncryptionByDefault").some(
-    ({ props }) => (at(props, "enabled") ?? true) === true,
+    ({ props }) => (getAtPath(props, "enabled") ?? true) === true,
   );
 }
 
 /** Returns the stack's resources of a regional setting's `type` that are in the same region as `resource`. */
 export function findRegionalSettings(stack: StackView, resource: ResourceView, type: string): readonly ResourceView[] {
-  return stack.ofType(type).filter((setting) => regionOf(stack, setting) === regionOf(stack, resource));
+  return stack
+    .ofType(type)
+    .filter((setting) => getResourceRegion(stack, setting) === getResourceRegion(stack, resource));
 }

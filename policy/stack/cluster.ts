@@ -1,7 +1,7 @@
 /** Determines whether a stack has a Talos cluster, and which of its resources are nodes. */
-import { carriersOf } from "../machine-config/machine-config-judgement";
-import { environmentOf } from "./environment";
-import { oncePerStack, type ResourceView } from "./stack";
+import { listMachineConfigsByResource } from "../machine-config/machine-config-evaluation";
+import { findEnvironmentComponent } from "./environment";
+import { memoizePerStack, type ResourceView } from "./stack";
 
 export type NodeRole = "control-plane" | "worker";
 
@@ -9,11 +9,11 @@ export type NodeRole = "control-plane" | "worker";
  * Returns the node role of each resource that carries a machine configuration, by URN. The configuration that a node
  * boots with is more reliable than its tags.
  */
-export const rolesByConfig = oncePerStack(
+export const getNodeRolesByUrn = memoizePerStack(
   (stack): ReadonlyMap<string, NodeRole> =>
     new Map(
-      carriersOf(stack).flatMap(({ urn, configs }) => {
-        const [role] = configs.flatMap((one) => ("config" in one ? (one.config.role ?? []) : []));
+      listMachineConfigsByResource(stack).flatMap(({ urn, configs }) => {
+        const [role] = configs.flatMap((carried) => ("config" in carried ? (carried.config.role ?? []) : []));
         return role === undefined ? [] : [[urn, role] as const];
       }),
     ),
@@ -24,7 +24,7 @@ export const rolesByConfig = oncePerStack(
  * Palisade's Environment component, or else the first resource with a control plane node's machine configuration.
  * Returns undefined for a stack without a cluster, for which nothing is reported as missing.
  */
-export const clusterOf = oncePerStack((stack): ResourceView | undefined => {
-  const roles = rolesByConfig(stack);
-  return environmentOf(stack) ?? stack.resources.find(({ urn }) => roles.get(urn) === "control-plane");
+export const findClusterResource = memoizePerStack((stack): ResourceView | undefined => {
+  const roles = getNodeRolesByUrn(stack);
+  return findEnvironmentComponent(stack) ?? stack.resources.find(({ urn }) => roles.get(urn) === "control-plane");
 });

@@ -1,25 +1,25 @@
 /** Reads the facts that Palisade's program registers about an environment: settings that no single resource shows. */
 import { z } from "zod";
-import type { Contract } from "../machine-config/machine-config";
-import { type Block, blocksIn, parseBlock } from "../network/block";
-import { DEFAULT_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../requirements";
-import { oncePerStack, type ResourceView, type StackView } from "./stack";
+import type { TalosMinorVersion } from "../machine-config/machine-config";
+import { type CidrBlock, parseCidrBlock, parseCidrBlocks } from "../network/cidr-block";
+import { DEFAULT_REQUIREMENTS_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../requirements";
+import { memoizePerStack, type ResourceView, type StackView } from "./stack";
 
 /**
  * The type of the component that registers the policy facts. It registers them as outputs, because a stack policy never
  * receives a component's arguments.
  */
-export const ENVIRONMENT = "palisade:index:Environment";
+export const ENVIRONMENT_COMPONENT_TYPE = "palisade:index:Environment";
 
-const TEXTS = z.array(z.string()).readonly();
-const FLOW = z.tuple([z.string(), z.string(), z.enum(["tcp", "udp"]), z.number(), z.number()]).readonly();
+const stringListSchema = z.array(z.string()).readonly();
+const flowSchema = z.tuple([z.string(), z.string(), z.enum(["tcp", "udp"]), z.number(), z.number()]).readonly();
 
 /**
  * The schema of each policy fact. The program writes the facts (components/policy-facts.ts), and the policies read them
  * through this file. Each fact is validated separately, because an exported state may come from another release, and a
  * value may be unknown or secret.
  */
-const FACTS = {
+const POLICY_FACT_SCHEMAS = {
   environment: z.string(),
   /** The stack file's `requirements.version`. */
   requirements: z.enum(REQUIREMENTS_VERSIONS),
@@ -31,20 +31,22 @@ const FACTS = {
   existingVpc: z
     .object({
       id: z.string(),
-      subnets: z.array(z.object({ id: z.string(), cidr: z.string(), zone: z.string(), tiers: TEXTS })).readonly(),
-      provisioningCidrs: TEXTS,
+      subnets: z
+        .array(z.object({ id: z.string(), cidr: z.string(), zone: z.string(), tiers: stringListSchema }))
+        .readonly(),
+      provisioningCidrs: stringListSchema,
     })
     .optional(),
   /** True if the default route of the stack's own VPC leads to a transit gateway. */
   hasCentralEgress: z.boolean().optional(),
   /** True if the network has no route to the internet. */
   isolated: z.boolean(),
-  adminCidrs: TEXTS,
+  adminCidrs: stringListSchema,
   /** The networks that may call the Kubernetes API from the internet. */
-  apiAllowListCidrs: TEXTS,
+  apiAllowListCidrs: stringListSchema,
   disposable: z.boolean(),
   /** The repository prefixes from which applications may pull their images. */
-  imageSources: TEXTS,
+  imageSources: stringListSchema,
   deletionProtection: z.boolean(),
   /** The Talos version, such as "v1.13.0". */
   talosVersion: z.string(),
@@ -55,13 +57,13 @@ const FACTS = {
    * `gpuPools` lists the pools that have a GPU and such an AMI.
    */
   nodeImages: z.object({
-    official: TEXTS,
+    official: stringListSchema,
     hasCustomSchematic: z.boolean(),
     needsTpm: z.boolean(),
-    gpuPools: TEXTS.optional(),
+    gpuPools: stringListSchema.optional(),
   }),
   /** The single sign-on groups that the stack file lists as administrators, by their names in RBAC. */
-  administratorGroups: TEXTS,
+  administratorGroups: stringListSchema,
   /** Whether `account.permissionsBoundaryArn` is set, and `account.deployPermissions` as an IAM policy document. */
   deployRole: z.object({ hasBoundary: z.boolean(), policy: z.string().optional() }),
   apiEndpoint: z.string(),
@@ -70,9 +72,9 @@ const FACTS = {
      * The allowed flows, each as [from, to, protocol, first port, last port]. They are tuples to save space, because
      * every state of the stack contains them.
      */
-    flows: z.array(FLOW).min(1).readonly(),
+    flows: z.array(flowSchema).min(1).readonly(),
     /** The CIDR blocks of each network that the flows name. */
-    networks: z.record(z.string(), TEXTS).readonly(),
+    networks: z.record(z.string(), stringListSchema).readonly(),
     /** For each role, the tier tag of the subnets that its network interfaces are or will be in. */
     segments: z.record(z.string(), z.string()).readonly(),
     /**
@@ -92,7 +94,7 @@ const FACTS = {
       .optional(),
   }),
   /** The optional parts that are turned off, and whose absence no other policy reports. */
-  disabledParts: TEXTS.optional(),
+  disabledParts: stringListSchema.optional(),
   /** The overridden images, and the digest of an overridden etcd chart archive, by their keys in the stack file. */
   pins: z.record(z.string(), z.string()).optional(),
   /** The stack file's `applications.nodeAgents`. */
@@ -103,7 +105,9 @@ const FACTS = {
   /** True if the stack file sets `applications.scraper`. */
   hasScraper: z.boolean().optional(),
   /** The stack file's `applications.scraper`, if it lists components to scrape. */
-  componentScraper: z.object({ namespace: z.string(), serviceAccount: z.string(), components: TEXTS }).optional(),
+  componentScraper: z
+    .object({ namespace: z.string(), serviceAccount: z.string(), components: stringListSchema })
+    .optional(),
   /** The second AWS account to which the stack file copies the backups, with its KMS key and bucket. */
   backupCopy: z.object({ id: z.string(), keyArn: z.string(), bucket: z.object({ arn: z.string() }) }).optional(),
   /** Who manages the CloudTrail trail. With "existing", another stack does, so no policy can inspect the trail. */
@@ -111,28 +115,30 @@ const FACTS = {
   /**
    * The names of the machine configurations that the program creates. Each is visible to the policies in every preview.
    */
-  machineConfigNames: TEXTS,
+  machineConfigNames: stringListSchema,
 };
 
 /** The settings of an environment that the program registers for the policies. */
-export type PolicyFacts = { readonly [Fact in keyof typeof FACTS]: z.infer<(typeof FACTS)[Fact]> };
+export type EnvironmentPolicyFacts = {
+  readonly [Fact in keyof typeof POLICY_FACT_SCHEMAS]: z.infer<(typeof POLICY_FACT_SCHEMAS)[Fact]>;
+};
 
 /** Returns the stack's Environment component, or undefined for a stack that Palisade did not create. */
-export function environmentOf(stack: StackView): ResourceView | undefined {
-  return stack.ofType(ENVIRONMENT)[0];
+export function findEnvironmentComponent(stack: StackView): ResourceView | undefined {
+  return stack.ofType(ENVIRONMENT_COMPONENT_TYPE)[0];
 }
 
 /**
  * Returns the stack's policy facts that are known and valid. Returns none if the stack has several environments,
  * because its resources can't be attributed to one of them.
  */
-export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
-  const [environment, ...others] = stack.ofType(ENVIRONMENT);
+export const readPolicyFacts = memoizePerStack((stack): Partial<EnvironmentPolicyFacts> => {
+  const [environment, ...others] = stack.ofType(ENVIRONMENT_COMPONENT_TYPE);
   if (environment === undefined || others.length > 0) return {};
   return Object.fromEntries(
-    Object.entries(FACTS).flatMap(([fact, schema]) => {
-      const read = schema.safeParse(environment.props[fact]);
-      return read.data !== undefined ? [[fact, read.data]] : [];
+    Object.entries(POLICY_FACT_SCHEMAS).flatMap(([fact, schema]) => {
+      const parsed = schema.safeParse(environment.props[fact]);
+      return parsed.data !== undefined ? [[fact, parsed.data]] : [];
     }),
   );
 });
@@ -141,15 +147,15 @@ export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
  * Returns the requirements version that the stack pins. Returns the default for a state of an earlier release, and for
  * a stack without an environment. The newest pin applies, so that a second environment cannot lower it.
  */
-export function readPin(stack: StackView): RequirementsVersion {
-  const pins = stack.ofType(ENVIRONMENT).map(({ props }) => props["requirements"]);
-  return REQUIREMENTS_VERSIONS.findLast((version) => pins.includes(version)) ?? DEFAULT_PIN;
+export function readRequirementsPin(stack: StackView): RequirementsVersion {
+  const pins = stack.ofType(ENVIRONMENT_COMPONENT_TYPE).map(({ props }) => props["requirements"]);
+  return REQUIREMENTS_VERSIONS.findLast((version) => pins.includes(version)) ?? DEFAULT_REQUIREMENTS_PIN;
 }
 
 /** The policy facts about who may access an environment, and whether it may be deleted. */
-export interface EnvironmentFacts {
-  readonly adminBlocks: readonly Block[];
-  readonly apiClientBlocks: readonly Block[];
+export interface AccessAndDeletionFacts {
+  readonly adminBlocks: readonly CidrBlock[];
+  readonly apiClientBlocks: readonly CidrBlock[];
   /** True if losing the environment is acceptable. It is never true for production, whatever the stack file sets. */
   readonly disposable: boolean;
   /**
@@ -163,20 +169,26 @@ export interface EnvironmentFacts {
  * Returns the access and deletion facts of the environment. Returns undefined for a stack that Palisade did not create,
  * and if the admin networks, the API's allowlist or `disposable` are not known.
  */
-export const environmentFacts = oncePerStack((stack): EnvironmentFacts | undefined => {
-  const { adminCidrs, apiAllowListCidrs, disposable: stated, deletionProtection } = policyFactsOf(stack);
-  const adminBlocks = adminCidrs && blocksIn(adminCidrs);
-  const apiClientBlocks = apiAllowListCidrs && blocksIn(apiAllowListCidrs);
-  if (adminBlocks === undefined || apiClientBlocks === undefined || stated === undefined) return undefined;
-  const disposable = stated && !isProduction(environmentOf(stack)?.urn ?? "");
+export const readAccessAndDeletionFacts = memoizePerStack((stack): AccessAndDeletionFacts | undefined => {
+  const {
+    adminCidrs,
+    apiAllowListCidrs,
+    disposable: isDeclaredDisposable,
+    deletionProtection,
+  } = readPolicyFacts(stack);
+  const adminBlocks = adminCidrs && parseCidrBlocks(adminCidrs);
+  const apiClientBlocks = apiAllowListCidrs && parseCidrBlocks(apiAllowListCidrs);
+  if (adminBlocks === undefined || apiClientBlocks === undefined || isDeclaredDisposable === undefined)
+    return undefined;
+  const disposable = isDeclaredDisposable && !isInProductionStack(findEnvironmentComponent(stack)?.urn ?? "");
   return { adminBlocks, apiClientBlocks, disposable, deletable: disposable || deletionProtection === false };
 });
 
 /** The policy facts that are needed to evaluate machine configurations. */
-export interface ClusterFacts {
-  readonly contract?: Contract;
+export interface MachineConfigPolicyFacts {
+  readonly contract?: TalosMinorVersion;
   readonly apiName?: string;
-  readonly vpcBlock?: Block | undefined;
+  readonly vpcBlock?: CidrBlock | undefined;
   readonly isolated?: boolean | undefined;
   /** The stack file's `applications.scraper.components`. */
   readonly scraped?: readonly string[] | undefined;
@@ -185,39 +197,41 @@ export interface ClusterFacts {
 }
 
 /** The first minor version of Talos in which the Kubernetes settings have configuration documents of their own. */
-const DOCUMENTS_SINCE = 14;
+const FIRST_MINOR_WITH_KUBERNETES_DOCUMENTS = 14;
 
-function selectContract(talosMinor: number): Contract {
-  return talosMinor < DOCUMENTS_SINCE ? "1.13" : "1.14";
+function selectContract(talosMinor: number): TalosMinorVersion {
+  return talosMinor < FIRST_MINOR_WITH_KUBERNETES_DOCUMENTS ? "1.13" : "1.14";
 }
 
-export const clusterFacts = oncePerStack((stack): ClusterFacts => {
-  const { talosVersion = "", apiEndpoint = "", vpcCidr = "", machineConfigNames, isolated } = policyFactsOf(stack);
+export const readMachineConfigPolicyFacts = memoizePerStack((stack): MachineConfigPolicyFacts => {
+  const { talosVersion = "", apiEndpoint = "", vpcCidr = "", machineConfigNames, isolated } = readPolicyFacts(stack);
   const minor = /^v?1\.(\d+)\./.exec(talosVersion)?.[1];
-  const environment = environmentOf(stack);
+  const environment = findEnvironmentComponent(stack);
   return {
     ...(minor === undefined ? {} : { contract: selectContract(Number(minor)) }),
     ...(URL.canParse(apiEndpoint) ? { apiName: new URL(apiEndpoint).hostname } : {}),
-    vpcBlock: parseBlock(vpcCidr),
+    vpcBlock: parseCidrBlock(vpcCidr),
     isolated,
-    scraped: policyFactsOf(stack).componentScraper?.components,
+    scraped: readPolicyFacts(stack).componentScraper?.components,
     ...(machineConfigNames === undefined || environment === undefined
       ? {}
       : { shown: { urn: environment.urn, names: machineConfigNames } }),
   };
 });
 
-export interface PortMatrix {
-  readonly flows: PolicyFacts["portMatrix"]["flows"];
-  readonly networks: ReadonlyMap<string, readonly Block[]>;
+export interface DeclaredPortMatrix {
+  readonly flows: EnvironmentPolicyFacts["portMatrix"]["flows"];
+  readonly networks: ReadonlyMap<string, readonly CidrBlock[]>;
   readonly segments: ReadonlyMap<string, string>;
-  readonly destinations?: PolicyFacts["portMatrix"]["destinations"];
+  readonly destinations?: EnvironmentPolicyFacts["portMatrix"]["destinations"];
 }
 
 /** Returns the port matrix that the program registers, or undefined if there is none or a part of it is not known. */
-export function portMatrix(stack: StackView): PortMatrix | undefined {
-  const { portMatrix: matrix } = policyFactsOf(stack);
-  const networks = Object.entries(matrix?.networks ?? {}).map(([name, texts]) => [name, blocksIn(texts)] as const);
+export function readDeclaredPortMatrix(stack: StackView): DeclaredPortMatrix | undefined {
+  const { portMatrix: matrix } = readPolicyFacts(stack);
+  const networks = Object.entries(matrix?.networks ?? {}).map(
+    ([name, texts]) => [name, parseCidrBlocks(texts)] as const,
+  );
   if (matrix === undefined || networks.some(([, blocks]) => blocks === undefined)) return undefined;
   return {
     flows: matrix.flows,
@@ -227,12 +241,12 @@ export function portMatrix(stack: StackView): PortMatrix | undefined {
   };
 }
 
-const PRODUCTION = /(?:^|[-_.])(?:prod|prd|production|live)(?:$|[-_.\d])/i;
+const PRODUCTION_STACK_NAME = /(?:^|[-_.])(?:prod|prd|production|live)(?:$|[-_.\d])/i;
 
 /**
  * Returns whether a resource belongs to a production stack. The stack's name decides, because nothing else is known
  * before resources are created.
  */
-export function isProduction(urn: string): boolean {
-  return PRODUCTION.test(urn.split(":")[2] ?? "");
+export function isInProductionStack(urn: string): boolean {
+  return PRODUCTION_STACK_NAME.test(urn.split(":")[2] ?? "");
 }

@@ -2,106 +2,118 @@
  * Policies for resources of any AWS service: required tags, deletion protection, and types that policies can evaluate.
  */
 import {
-  type Check,
-  eachRule,
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicy,
+  defineStackPolicyForEach,
   fail,
-  inconclusive,
-  isNotTrue,
-  judged,
-  must,
+  isNotTrueValue,
   PASS,
-  property,
-  resourceRule,
-  stackRule,
-} from "../rule";
-import { decoded } from "./accounts";
-import { AWS_PROVIDER, BUCKET, KEY_TYPES, LOG_GROUP, SECRET, SECRET_VERSION, SUBNET, VPC } from "./aws-types";
-import { environmentFacts } from "./environment";
-import { oncePerStack, type ResourceView, type StackView } from "./stack";
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { parseProviderInput } from "./accounts";
+import {
+  AWS_PROVIDER,
+  KMS_KEY_TYPES,
+  LOG_GROUP,
+  S3_BUCKET,
+  SECRET_VERSION,
+  SECRETS_MANAGER_SECRET,
+  SUBNET,
+  VPC,
+} from "./aws-types";
+import { readAccessAndDeletionFacts } from "./environment";
+import { memoizePerStack, type ResourceView, type StackView } from "./stack";
 import { TAGGABLE_TYPES } from "./taggable-types";
-import { at, isHidden, isObject, type Known, UNKNOWN, type Value } from "./value";
+import { getAtPath, isObjectValue, isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "./value";
 
 /**
  * The required tags, each with a pattern of its accepted names. A name is compared without its prefix, in lower case,
  * and with its words joined.
  */
-const REQUIRED: readonly (readonly [what: string, spellings: RegExp])[] = [
+const REQUIRED_TAGS: readonly (readonly [what: string, spellings: RegExp])[] = [
   ["environment", /^(?:environment|env|stage)$/],
   ["owner", /^(?:owner|team|ownedby)$/],
   ["data class", /^(?:data(?:class|classification|sensitivity)|classification)$/],
   ["cost center", /^cost(?:cent(?:er|re)|code|allocation)?$/],
 ];
 
-export function isTaggable(type: string): boolean {
+export function isTaggableType(type: string): boolean {
   return TAGGABLE_TYPES.has(/^aws:([^:]+):/.exec(type)?.[1] ?? "");
 }
 
-export const tags = stackRule({
+export const requiredTagsPolicy = defineStackPolicy({
   id: "CMP-03",
   name: "resources-must-have-required-tags",
   since: "0.2.0",
   statement: "Every AWS resource that can have tags names its environment, owner, data class and cost center",
   severity: "low",
   remediation: "Set them in palisade:tags, and create your own resources with { provider: cluster.aws }.",
-  judge: (stack) =>
+  evaluate: (stack) =>
     stack.resources
-      .filter(({ type }) => isTaggable(type))
+      .filter(({ type }) => isTaggableType(type))
       // The token issuer's S3 objects are exempt, because an object can have only ten tags, fewer than an environment
       // may have. Their bucket has the tags instead.
       .filter(({ urn }) => !urn.includes("$palisade:aws:TokenIssuer$aws:s3/bucketObjectv2:"))
       .flatMap(({ urn, type, props, hasUnlistedProvider }) => {
         // The provider's default tags don't count for Auto Scaling groups, because the provider doesn't apply them
         // there.
-        const defaults = hasUnlistedProvider || type === "aws:autoscaling/group:Group" ? [] : defaultTags(stack);
-        return judged(urn, [checkTags([tagNames(props["tags"]), tagNames(props["tagsAll"]), defaults])]);
+        const defaults =
+          hasUnlistedProvider || type === "aws:autoscaling/group:Group" ? [] : listCommonDefaultTags(stack);
+        return toPolicyResults(urn, [
+          checkTags([listTagNames(props["tags"]), listTagNames(props["tagsAll"]), defaults]),
+        ]);
       }),
 });
 
-function checkTags(names: readonly Known<readonly string[]>[]): Check {
-  const missing = missingTags(names.flatMap((list) => (list === UNKNOWN ? [] : list)));
+function checkTags(names: readonly MaybeUnknown<readonly string[]>[]): CheckResult {
+  const missing = listMissingRequiredTags(names.flatMap((list) => (list === UNKNOWN ? [] : list)));
   if (missing.length === 0) return PASS;
-  return names.includes(UNKNOWN)
-    ? inconclusive("tags are not known")
-    : fail(`must have tags for ${missing.join(", ")}`);
+  return names.includes(UNKNOWN) ? undecided("tags are not known") : fail(`must have tags for ${missing.join(", ")}`);
 }
 
 /** Returns the required tags, such as "owner", that none of the given tag names provides. */
-export function missingTags(names: readonly string[]): readonly string[] {
+export function listMissingRequiredTags(names: readonly string[]): readonly string[] {
   const words = names.map((name) =>
     name
       .toLowerCase()
       .replace(/^.*[:/]/, "")
       .replaceAll(/[^a-z]/g, ""),
   );
-  return REQUIRED.filter(([, spelling]) => !words.some((word) => spelling.test(word))).map(([what]) => what);
+  return REQUIRED_TAGS.filter(([, namePattern]) => !words.some((word) => namePattern.test(word))).map(([tag]) => tag);
 }
 
 /**
  * Returns the names of a resource's tags. In a map, empty tags are left out. Auto Scaling groups have a list of blocks
  * instead of a map.
  */
-function tagNames(value: Value | undefined): Known<readonly string[]> {
-  if (isHidden(value)) return UNKNOWN;
-  if (Array.isArray(value)) return (value as readonly Value[]).map((tag) => String(at(tag, "key")));
-  return isObject(value) ? Object.keys(value).filter((name) => value[name] !== "") : [];
+function listTagNames(value: ResourceValue | undefined): MaybeUnknown<readonly string[]> {
+  if (isUnknownOrSecret(value)) return UNKNOWN;
+  if (Array.isArray(value)) return (value as readonly ResourceValue[]).map((tag) => String(getAtPath(tag, "key")));
+  return isObjectValue(value) ? Object.keys(value).filter((name) => value[name] !== "") : [];
 }
 
 /**
  * Returns the default tags that all AWS providers of the stack have in common, because the policy doesn't know which
  * provider creates a resource.
  */
-const defaultTags = oncePerStack((stack): Known<readonly string[]> => {
-  const all = stack.ofType(AWS_PROVIDER).map(({ props }) => tagNames(at(decoded(props["defaultTags"]), "tags")));
+const listCommonDefaultTags = memoizePerStack((stack): MaybeUnknown<readonly string[]> => {
+  const all = stack
+    .ofType(AWS_PROVIDER)
+    .map(({ props }) => listTagNames(getAtPath(parseProviderInput(props["defaultTags"]), "tags")));
   const [first = []] = all;
   if (first === UNKNOWN || all.includes(UNKNOWN)) return UNKNOWN;
   return first.filter((name) => all.every((names) => names !== UNKNOWN && names.includes(name)));
 });
 
 /** The types that cannot be recreated once they are deleted: keys, and resources that store data. */
-const STATEFUL = [
-  ...KEY_TYPES,
-  BUCKET,
-  SECRET,
+const STATEFUL_TYPES = [
+  ...KMS_KEY_TYPES,
+  S3_BUCKET,
+  SECRETS_MANAGER_SECRET,
   LOG_GROUP,
   "aws:dynamodb/table:Table",
   "aws:ebs/volume:Volume",
@@ -111,22 +123,27 @@ const STATEFUL = [
   "aws:backup/vault:Vault",
 ];
 
-export const deletionProtection = eachRule({
+export const statefulResourcesProtectedPolicy = defineStackPolicyForEach({
   id: "BCK-08",
   name: "stateful-resources-must-be-protected-from-deletion",
   since: "0.2.0",
   statement: "Keys, buckets, secrets and data stores are protected from deletion, unless the environment is disposable",
   severity: "high",
   remediation: "Set the resource option protect: true, and forceDestroy: false on buckets.",
-  types: STATEFUL,
+  types: STATEFUL_TYPES,
   check: (resource, stack) => {
     // An environment is exempt only if it is known to be disposable.
-    if (environmentFacts(stack)?.disposable === true) return undefined;
+    if (readAccessAndDeletionFacts(stack)?.disposable === true) return undefined;
     return [
-      protection(stack, resource),
-      property(resource, "forceDestroy", isNotTrue, "be false: it deletes what the bucket holds"),
+      checkProtectOption(stack, resource),
+      checkProperty(resource, "forceDestroy", isNotTrueValue, "be false: it deletes what the bucket holds"),
       // Secrets Manager keeps a deleted secret for a month, unless the recovery window is set otherwise.
-      property(resource, "recoveryWindowInDays", (days) => days !== 0, "not be 0: the secret would be gone at once"),
+      checkProperty(
+        resource,
+        "recoveryWindowInDays",
+        (days) => days !== 0,
+        "not be 0: the secret would be gone at once",
+      ),
     ];
   },
 });
@@ -135,17 +152,18 @@ export const deletionProtection = eachRule({
  * Checks that a resource has the option `protect`. A secret whose value the stack writes is exempt, because the next
  * run would write it again.
  */
-function protection(stack: StackView, resource: ResourceView): Check {
+function checkProtectOption(stack: StackView, resource: ResourceView): CheckResult {
   const isWritten =
-    resource.type === SECRET && stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
-  return must(resource.protect || isWritten, "must have the resource option protect");
+    resource.type === SECRETS_MANAGER_SECRET &&
+    stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
+  return requireThat(resource.protect || isWritten, "must have the resource option protect");
 }
 
-const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
+const OPAQUE_TYPE_MESSAGE = "creates or changes resources in a form that no policy can evaluate";
 /** The message for a resource that opens a network path which the reachability analysis doesn't follow. */
-const WAY_IN = "allows ingress by a path that no policy can evaluate";
+const UNEVALUATED_INGRESS_MESSAGE = "allows ingress by a path that no policy can evaluate";
 
-const IPV6 = "has IPv6 addresses, which no policy follows";
+const IPV6_MESSAGE = "has IPv6 addresses, which no policy follows";
 
 /**
  * Matches the types whose effects no policy can evaluate:
@@ -153,13 +171,13 @@ const IPV6 = "has IPv6 addresses, which no policy follows";
  * - fleets and launch configurations, in which policies don't look for security groups and roles
  * - default VPCs and subnets, whose contents AWS chose
  */
-const UNREAD =
+const OPAQUE_TYPES =
   /^(?:aws-native|command|pulumi-(?:nodejs|python)):|^aws:(?:cloudformation\/|ec2\/(?:defaultSubnet|defaultVpc|fleet|launchConfiguration):)/;
-const WAYS_IN =
+const UNEVALUATED_INGRESS_TYPES =
   /^aws:(?:apigateway(?:v2)?\/vpcLink|ec2\/(?:networkInterfaceSecurityGroupAttachment|vpcEndpointService|vpcIpv4CidrBlockAssociation|vpnGatewayRoutePropagation)|ec2transitgateway\/instanceConnectEndpoint|elb\/loadBalancer|globalaccelerator\/endpointGroup|ram\/resourceAssociation):/;
 
 /** Reports each resource that policies cannot evaluate once, so that the other policies don't have to repeat it. */
-export const unreadResources = resourceRule({
+export const onlyEvaluableResourcesPolicy = defineResourcePolicy({
   id: "INF-03",
   name: "resources-must-be-in-a-form-that-rules-read",
   since: "0.2.0",
@@ -167,11 +185,11 @@ export const unreadResources = resourceRule({
   severity: "high",
   remediation: "Declare it with the AWS provider's own type; or review what it does, and suppress the finding.",
   check: ({ type, props }) => {
-    if (UNREAD.test(type)) return [inconclusive(ELSEWHERE)];
+    if (OPAQUE_TYPES.test(type)) return [undecided(OPAQUE_TYPE_MESSAGE)];
     const hasIpv6 =
       (type === VPC || type === SUBNET) &&
       ["ipv6CidrBlock", "assignGeneratedIpv6CidrBlock"].some((name) => (props[name] ?? false) !== false);
-    if (hasIpv6) return [inconclusive(IPV6)];
-    return WAYS_IN.test(type) ? [inconclusive(WAY_IN)] : undefined;
+    if (hasIpv6) return [undecided(IPV6_MESSAGE)];
+    return UNEVALUATED_INGRESS_TYPES.test(type) ? [undecided(UNEVALUATED_INGRESS_MESSAGE)] : undefined;
   },
 });

@@ -3,26 +3,31 @@
  * subnets by ID, and the views let policies follow those references as in a VPC of the stack's own.
  */
 import { SUBNET, VPC, VPC_ENDPOINT } from "./aws-types";
-import { environmentOf, policyFactsOf } from "./environment";
-import { type ResourceView, StackView, tagOf } from "./stack";
-import type { Properties } from "./value";
+import { findEnvironmentComponent, readPolicyFacts } from "./environment";
+import { getResourceTag, type ResourceView, StackView } from "./stack";
+import type { ResourceProperties } from "./value";
 
 const EXISTING_NETWORK = "palisade:aws:ExistingNetwork";
 
 /**
  * Builds the stack view that policies evaluate, including the existing VPC and subnets that the stack file declares.
  */
-export function viewStack(resources: readonly ResourceView[]): StackView {
+export function buildStackView(resources: readonly ResourceView[]): StackView {
   const stack = new StackView(resources);
-  const declared = listDeclared(stack);
+  const declared = listExistingVpcViews(stack);
   return declared.length === 0 ? stack : new StackView(resources, declared);
 }
 
 /** Creates the view of one part of an existing VPC. `name` is also its ID. */
-export function viewExisting(stack: StackView, type: string, name: string, props: Properties): ResourceView {
+export function createExistingResourceView(
+  stack: StackView,
+  type: string,
+  name: string,
+  props: ResourceProperties,
+): ResourceView {
   return {
     urn: `urn:existing::${type}::${name}`,
-    parent: environmentOf(stack)?.urn,
+    parent: findEnvironmentComponent(stack)?.urn,
     type,
     name,
     props: { id: name, ...props },
@@ -36,22 +41,27 @@ export function viewExisting(stack: StackView, type: string, name: string, props
  * Returns views of the existing VPC, its subnets and its S3 endpoint. Route tables and network ACLs are left out,
  * because policies treat the routes and ACLs of these subnets as assumptions.
  */
-function listDeclared(stack: StackView): readonly ResourceView[] {
-  const { existingVpc, vpcCidr = null } = policyFactsOf(stack);
+function listExistingVpcViews(stack: StackView): readonly ResourceView[] {
+  const { existingVpc, vpcCidr = null } = readPolicyFacts(stack);
   if (existingVpc === undefined) return [];
   const { id: vpcId, subnets } = existingVpc;
   const prefixListId = stack.ofType(EXISTING_NETWORK)[0]?.props["s3PrefixListId"] ?? null;
   return [
-    viewExisting(stack, VPC, vpcId, { cidrBlock: vpcCidr }),
+    createExistingResourceView(stack, VPC, vpcId, { cidrBlock: vpcCidr }),
     ...subnets.map(({ id, cidr, zone, tiers }) =>
-      viewExisting(stack, SUBNET, id, { vpcId, cidrBlock: cidr, availabilityZone: zone, tags: tagTiers(tiers) }),
+      createExistingResourceView(stack, SUBNET, id, {
+        vpcId,
+        cidrBlock: cidr,
+        availabilityZone: zone,
+        tags: toTierTags(tiers),
+      }),
     ),
-    viewExisting(stack, VPC_ENDPOINT, "s3", { vpcId, serviceName: "com.amazonaws.s3", prefixListId }),
+    createExistingResourceView(stack, VPC_ENDPOINT, "s3", { vpcId, serviceName: "com.amazonaws.s3", prefixListId }),
   ];
 }
 
 /** Returns the tags that Palisade would give a subnet of its own in these tiers. */
-function tagTiers(tiers: readonly string[]): Properties {
+function toTierTags(tiers: readonly string[]): ResourceProperties {
   return tiers.includes("provisioning")
     ? { "palisade:segment": "management", "palisade:role": "provisioning" }
     : { "palisade:segment": tiers.join(" ") };
@@ -60,8 +70,8 @@ function tagTiers(tiers: readonly string[]): Properties {
 /**
  * Returns whether a subnet belongs to a tier, according to its tag. A subnet of an existing VPC may serve two tiers.
  */
-export function isInTier(subnet: ResourceView | undefined, tier: string | undefined): boolean {
-  const tiers = tagOf(subnet, "palisade:segment");
+export function isSubnetInTier(subnet: ResourceView | undefined, tier: string | undefined): boolean {
+  const tiers = getResourceTag(subnet, "palisade:segment");
   if (subnet?.isExisting !== true || typeof tiers !== "string") return tiers === tier;
-  return tiers.split(" ").some((one) => one === tier);
+  return tiers.split(" ").some((candidate) => candidate === tier);
 }

@@ -4,7 +4,7 @@
  * The allowed repository prefixes, each with the images that come from it. Anybody can publish in a public registry, so
  * only individual organizations are listed.
  */
-export const REGISTRIES: ReadonlyMap<string, string> = new Map([
+export const ALLOWED_IMAGE_SOURCES: ReadonlyMap<string, string> = new Map([
   ["registry.k8s.io/", "Kubernetes' own components"],
   ["gcr.io/etcd-development/", "etcd, as its authors publish it"],
   ["ghcr.io/siderolabs/", "Talos and its extensions"],
@@ -25,7 +25,7 @@ export const REGISTRIES: ReadonlyMap<string, string> = new Map([
 
 const DIGEST = /@sha256:[0-9a-f]{64}$/;
 
-export function hasDigest(image: string): boolean {
+export function hasImageDigest(image: string): boolean {
   return DIGEST.test(image);
 }
 
@@ -33,7 +33,7 @@ export function hasDigest(image: string): boolean {
  * Returns the full repository of an image, such as "docker.io/library/nginx" for "nginx:1.27". The first path element
  * is the registry if it looks like a host name.
  */
-export function repositoryOf(image: string): string {
+export function getImageRepository(image: string): string {
   const name = image.replace(/@.*$/, "").replace(/:[^:/]*$/, "");
   const [first = "", ...rest] = name.split("/");
   if (rest.length > 0 && (/[.:]/.test(first) || first === "localhost")) {
@@ -43,16 +43,16 @@ export function repositoryOf(image: string): string {
 }
 
 /** The registries in which anybody can publish. */
-const PUBLIC = ["docker.io", "gcr.io", "ghcr.io", "public.ecr.aws", "quay.io", "registry.gitlab.com"];
+const PUBLIC_REGISTRIES = ["docker.io", "gcr.io", "ghcr.io", "public.ecr.aws", "quay.io", "registry.gitlab.com"];
 
 /**
  * Returns whether an image comes from an allowed source. With `allowPrivateRegistries`, any registry that is not in
  * `PUBLIC_REGISTRIES` is allowed too. This is for cases such as a stack that Palisade did not create, whose own
  * registries nobody has listed.
  */
-export function isListed(image: string, elsewhere: boolean): boolean {
-  const repository = repositoryOf(image);
+export function isFromAllowedImageSource(image: string, allowPrivateRegistries: boolean): boolean {
+  const repository = getImageRepository(image);
   const host = repository.slice(0, repository.indexOf("/"));
-  const hasAllowedPrefix = [...REGISTRIES.keys()].some((prefix) => repository.startsWith(prefix));
-  return hasAllowedPrefix || (elsewhere && !PUBLIC.includes(host));
+  const hasAllowedPrefix = [...ALLOWED_IMAGE_SOURCES.keys()].some((prefix) => repository.startsWith(prefix));
+  return hasAllowedPrefix || (allowPrivateRegistries && !PUBLIC_REGISTRIES.includes(host));
 }

@@ -2,29 +2,29 @@
  * Policies for EC2 instances and launch templates: instance metadata, images, volumes, and replacement after a change.
  */
 
-import { customerKey } from "../keys/kms-keys";
-import { templatePaths } from "../network/interfaces";
 import {
-  type Check,
-  eachRule,
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicy,
+  defineStackPolicyForEach,
+  evaluateEach,
   fail,
-  inconclusive,
-  isTrue,
-  judgeEach,
-  must,
+  isTrueValue,
   PASS,
-  property,
-  resourceRule,
-  stackRule,
-} from "../rule";
+  requireThat,
+  undecided,
+} from "../definition";
+import { checkCustomerManagedKey } from "../keys/kms-keys";
+import { listLaunchTemplatePaths } from "../network/interfaces";
 import { findRegionalSettings, isEbsEncryptedByDefault } from "./account-defaults";
-import { INSTANCE, LAUNCH_TEMPLATE, SCALING_GROUP } from "./aws-types";
-import { eachOf, type Path, type ResourceView, type StackView } from "./stack";
-import { at, isHidden, isSet, type Value } from "./value";
+import { AUTO_SCALING_GROUP, EC2_INSTANCE, LAUNCH_TEMPLATE } from "./aws-types";
+import { listElementPaths, type PropertyPath, type ResourceView, type StackView } from "./stack";
+import { getAtPath, isNonEmptyValue, isUnknownOrSecret, type ResourceValue } from "./value";
 
 const METADATA_DEFAULTS = "aws:ec2/instanceMetadataDefaults:InstanceMetadataDefaults";
 
-export const instanceMetadata = resourceRule({
+export const imdsV2RequiredPolicy = defineResourcePolicy({
   id: "INF-16",
   name: "instance-metadata-must-need-a-session",
   since: "0.2.0",
@@ -32,16 +32,18 @@ export const instanceMetadata = resourceRule({
   severity: "high",
   references: ["AWS FSBP EC2.8", "AWS FSBP AutoScaling.3", "AWS FSBP AutoScaling.4"],
   remediation: 'Set metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: 1 }.',
-  types: [INSTANCE, LAUNCH_TEMPLATE, METADATA_DEFAULTS],
+  types: [EC2_INSTANCE, LAUNCH_TEMPLATE, METADATA_DEFAULTS],
   check: (resource) => {
     if (resource.type === METADATA_DEFAULTS)
-      return [property(resource, "httpTokens", (tokens) => tokens !== "optional", "not be optional for the region")];
-    if (at(resource.props, "metadataOptions", "httpEndpoint") === "disabled") return [PASS];
+      return [
+        checkProperty(resource, "httpTokens", (tokens) => tokens !== "optional", "not be optional for the region"),
+      ];
+    if (getAtPath(resource.props, "metadataOptions", "httpEndpoint") === "disabled") return [PASS];
     return [
-      property(resource, ["metadataOptions", "httpTokens"], (tokens) => tokens === "required", "be required"),
+      checkProperty(resource, ["metadataOptions", "httpTokens"], (tokens) => tokens === "required", "be required"),
       // The hop limit must be explicit, because otherwise the AMI or the account sets it, and either may allow 2 or
       // more.
-      property(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
+      checkProperty(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
     ];
   },
   // The region's metadata defaults are not remediated, because they also apply to instances of other stacks, which a
@@ -55,82 +57,85 @@ export const instanceMetadata = resourceRule({
         ],
 });
 
-const IN_PLACE = "changes instances in place; build an AMI and replace them";
+const IN_PLACE_CHANGE_MESSAGE = "changes instances in place; build an AMI and replace them";
 /**
  * The types that exist to sign in to instances or to change them while they run, each with the message of its finding.
  */
-const TOOLS: Readonly<Record<string, string>> = {
+const IN_PLACE_CHANGE_TYPES: Readonly<Record<string, string>> = {
   "aws:ec2/keyPair:KeyPair": "is an SSH key for instances; remove it",
-  "aws:ssm/association:Association": IN_PLACE,
-  "aws:ssm/maintenanceWindowTask:MaintenanceWindowTask": IN_PLACE,
-  "aws:ssm/patchGroup:PatchGroup": IN_PLACE,
+  "aws:ssm/association:Association": IN_PLACE_CHANGE_MESSAGE,
+  "aws:ssm/maintenanceWindowTask:MaintenanceWindowTask": IN_PLACE_CHANGE_MESSAGE,
+  "aws:ssm/patchGroup:PatchGroup": IN_PLACE_CHANGE_MESSAGE,
 };
 
-export const manualChanges = resourceRule({
+export const noInPlaceInstanceChangesPolicy = defineResourcePolicy({
   id: "INF-22",
   name: "instances-must-not-be-changed-in-place",
   since: "0.2.0",
   statement: "Instances have no SSH key, and nothing patches or configures them while they run",
   severity: "high",
   remediation: "Leave keyName out, and roll out changes as a new image or configuration that replaces the instance.",
-  types: [INSTANCE, LAUNCH_TEMPLATE, ...Object.keys(TOOLS)],
+  types: [EC2_INSTANCE, LAUNCH_TEMPLATE, ...Object.keys(IN_PLACE_CHANGE_TYPES)],
   check: (resource) => {
-    const tool = TOOLS[resource.type];
-    if (tool !== undefined) return [fail(tool)];
-    return [property(resource, "keyName", (name) => !isSet(name), "be left out: nobody signs in to it by SSH")];
+    const message = IN_PLACE_CHANGE_TYPES[resource.type];
+    if (message !== undefined) return [fail(message)];
+    return [
+      checkProperty(resource, "keyName", (name) => !isNonEmptyValue(name), "be left out: nobody signs in to it by SSH"),
+    ];
   },
 });
 
 /** Matches an SSM parameter reference without a fixed version, which EC2 resolves again at each launch. */
-const PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
+const UNPINNED_SSM_PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
 
 /**
  * Requires a fixed AMI. Any AMI ID passes, because a stack doesn't show how the program found it (with `getAmi` by
  * owner and name, or as the newest image), and a new image changes the ID.
  */
-export const pinnedImages = eachRule({
+export const amiPinnedPolicy = defineStackPolicyForEach({
   id: "INF-22",
   name: "image-must-be-pinned",
   since: "0.2.0",
   statement: "Instances and templates name one image by its id",
   severity: "medium",
   remediation: "Name the image by its id, or look it up by its owner and exact name.",
-  types: [INSTANCE, LAUNCH_TEMPLATE],
-  check: (one, stack) => {
-    if (one.type === LAUNCH_TEMPLATE) return [checkImage(stack, one, "imageId")];
+  types: [EC2_INSTANCE, LAUNCH_TEMPLATE],
+  check: (resource, stack) => {
+    if (resource.type === LAUNCH_TEMPLATE) return [checkImage(stack, resource, "imageId")];
     // An instance without its own AMI uses the AMI of its launch template.
-    const isFromTemplate = at(one.props, "ami") === undefined && at(one.props, "launchTemplate") !== undefined;
-    return isFromTemplate ? undefined : [checkImage(stack, one, "ami")];
+    const isFromTemplate =
+      getAtPath(resource.props, "ami") === undefined && getAtPath(resource.props, "launchTemplate") !== undefined;
+    return isFromTemplate ? undefined : [checkImage(stack, resource, "ami")];
   },
 });
 
-function checkImage(stack: StackView, resource: ResourceView, name: string): Check {
-  const image = at(resource.props, name);
-  if (isHidden(image)) {
-    const made = stack.refer(resource, [name], "aws:ec2/ami:Ami", "aws:ec2/amiCopy:AmiCopy").resources;
-    return made.length === 0 ? inconclusive(`${name} is not known`) : PASS;
+function checkImage(stack: StackView, resource: ResourceView, name: string): CheckResult {
+  const image = getAtPath(resource.props, name);
+  if (isUnknownOrSecret(image)) {
+    const stackImages = stack.refer(resource, [name], "aws:ec2/ami:Ami", "aws:ec2/amiCopy:AmiCopy").resources;
+    return stackImages.length === 0 ? undecided(`${name} is not known`) : PASS;
   }
   if (typeof image !== "string" || image === "") return fail(`${name} must name an image`);
-  return must(!PARAMETER.test(image), `${name} must not be looked up at each launch`);
+  return requireThat(!UNPINNED_SSM_PARAMETER.test(image), `${name} must not be looked up at each launch`);
 }
 
-export const nodeReplacement = stackRule({
+export const changedNodesReplacedPolicy = defineStackPolicy({
   id: "CMP-08",
   name: "changed-nodes-must-be-replaced",
   since: "0.2.0",
   statement: "Changing user data or a launch template replaces the instances that have the old one",
   severity: "medium",
   remediation: "Set userDataReplaceOnChange; give scaling groups the template's latestVersion and an instanceRefresh.",
-  judge: (stack) => [
-    ...judgeEach(stack.ofType(INSTANCE), (instance) => {
-      const hasUserData = ["userData", "userDataBase64"].some((name) => at(instance.props, name) !== undefined);
-      const wanted = "be true: a running instance doesn't read changed user data";
-      return [hasUserData ? property(instance, "userDataReplaceOnChange", isTrue, wanted) : PASS];
+  evaluate: (stack) => [
+    ...evaluateEach(stack.ofType(EC2_INSTANCE), (instance) => {
+      const hasUserData = ["userData", "userDataBase64"].some((name) => getAtPath(instance.props, name) !== undefined);
+      const requirement = "be true: a running instance doesn't read changed user data";
+      return [hasUserData ? checkProperty(instance, "userDataReplaceOnChange", isTrueValue, requirement) : PASS];
     }),
-    ...judgeEach(stack.ofType(SCALING_GROUP), (group) => [
-      ...templatePaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
-      must(
-        at(group.props, "instanceRefresh") !== undefined,
+    ...evaluateEach(stack.ofType(AUTO_SCALING_GROUP), (group) => [
+      ...listLaunchTemplatePaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
+      requireThat(
+        getAtPath(group.props, "instanceRefresh") !== undefined,
         "must have an instanceRefresh: without it only new instances get a changed template",
       ),
     ]),
@@ -141,9 +146,13 @@ export const nodeReplacement = stackRule({
  * Checks that a group names its launch template's version by number. An unknown version passes if it comes from a
  * launch template of the stack, whose version outputs are numbers.
  */
-function checkVersion(stack: StackView, group: ResourceView, path: Path): Check {
-  if (isHidden(at(group.props, ...path)) && stack.refer(group, path, LAUNCH_TEMPLATE).resources.length > 0) return PASS;
-  return property(
+function checkVersion(stack: StackView, group: ResourceView, path: PropertyPath): CheckResult {
+  if (
+    isUnknownOrSecret(getAtPath(group.props, ...path)) &&
+    stack.refer(group, path, LAUNCH_TEMPLATE).resources.length > 0
+  )
+    return PASS;
+  return checkProperty(
     group,
     path,
     (version) => /^\d+$/.test(String(version)),
@@ -151,13 +160,15 @@ function checkVersion(stack: StackView, group: ResourceView, path: Path): Check 
   );
 }
 
-const NO_ROOT = fail("names no root volume, so the image decides whether it is encrypted and with which key");
+const NO_ROOT_VOLUME_FAILURE = fail(
+  "names no root volume, so the image decides whether it is encrypted and with which key",
+);
 /**
  * The names of the root device in Talos and Amazon Linux images. A mapping with any other name adds a second volume.
  */
-const ROOT_DEVICES: readonly (Value | undefined)[] = ["/dev/xvda", "/dev/sda1"];
+const ROOT_DEVICES: readonly (ResourceValue | undefined)[] = ["/dev/xvda", "/dev/sda1"];
 
-export const volumeEncryption = stackRule({
+export const ebsVolumesUseCustomerKeyPolicy = defineStackPolicy({
   id: "INF-17",
   name: "volumes-must-be-encrypted-with-own-key",
   since: "0.2.0",
@@ -165,37 +176,39 @@ export const volumeEncryption = stackRule({
   severity: "high",
   references: ["AWS FSBP EC2.3", "AWS FSBP EC2.7"],
   remediation: "Set encrypted: true and kmsKeyId to the environment's volumes key, for the root device too.",
-  judge: (stack) => [
-    ...judgeEach(stack.ofType(INSTANCE), (instance) => {
-      const hasRoot = at(instance.props, "rootBlockDevice") !== undefined;
+  evaluate: (stack) => [
+    ...evaluateEach(stack.ofType(EC2_INSTANCE), (instance) => {
+      const hasRoot = getAtPath(instance.props, "rootBlockDevice") !== undefined;
       return [
         ...(hasRoot ? checkVolume(stack, instance, ["rootBlockDevice"]) : checkUnnamedRoot(stack, instance)),
-        ...eachOf(instance, "ebsBlockDevices").flatMap((path) => checkVolume(stack, instance, path)),
+        ...listElementPaths(instance, "ebsBlockDevices").flatMap((path) => checkVolume(stack, instance, path)),
       ];
     }),
-    ...judgeEach(stack.ofType(LAUNCH_TEMPLATE), (template) => {
+    ...evaluateEach(stack.ofType(LAUNCH_TEMPLATE), (template) => {
       // A mapping without an EBS volume is skipped, because it removes a device, or names instance storage, which is
       // deleted with the instance.
-      const volumes = eachOf(template, "blockDeviceMappings").filter(
-        (path) => at(template.props, ...path, "ebs") !== undefined,
+      const volumes = listElementPaths(template, "blockDeviceMappings").filter(
+        (path) => getAtPath(template.props, ...path, "ebs") !== undefined,
       );
-      const names = volumes.map((path) => at(template.props, ...path, "deviceName"));
-      const hasRoot = names.some((name) => isHidden(name) || ROOT_DEVICES.includes(name));
+      const names = volumes.map((path) => getAtPath(template.props, ...path, "deviceName"));
+      const hasRoot = names.some((name) => isUnknownOrSecret(name) || ROOT_DEVICES.includes(name));
       return [
         ...volumes.flatMap((path) => checkVolume(stack, template, [...path, "ebs"])),
         ...(hasRoot ? [] : checkUnnamedRoot(stack, template)),
       ];
     }),
-    ...judgeEach(stack.ofType("aws:ebs/volume:Volume"), (volume) => checkVolume(stack, volume, [])),
+    ...evaluateEach(stack.ofType("aws:ebs/volume:Volume"), (volume) => checkVolume(stack, volume, [])),
   ],
 });
 
-function checkVolume(stack: StackView, resource: ResourceView, path: Path): readonly Check[] {
+function checkVolume(stack: StackView, resource: ResourceView, path: PropertyPath): readonly CheckResult[] {
   const key = [...path, "kmsKeyId"];
-  const inherited = !isSet(at(resource.props, ...key)) ? checkDefaultKey(stack, resource) : undefined;
+  const inherited = !isNonEmptyValue(getAtPath(resource.props, ...key)) ? checkDefaultKey(stack, resource) : undefined;
   return [
-    isEbsEncryptedByDefault(stack, resource) ? PASS : property(resource, [...path, "encrypted"], isTrue, "be true"),
-    inherited ?? customerKey(stack, { on: resource, path: key }, key.join(".")),
+    isEbsEncryptedByDefault(stack, resource)
+      ? PASS
+      : checkProperty(resource, [...path, "encrypted"], isTrueValue, "be true"),
+    inherited ?? checkCustomerManagedKey(stack, { on: resource, path: key }, key.join(".")),
   ];
 }
 
@@ -203,16 +216,18 @@ function checkVolume(stack: StackView, resource: ResourceView, path: Path): read
  * Checks a root volume that the resource doesn't configure. It passes only through the region's default encryption and
  * default key.
  */
-function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly Check[] {
-  if (!isEbsEncryptedByDefault(stack, resource)) return [NO_ROOT];
-  return [checkDefaultKey(stack, resource) ?? NO_ROOT];
+function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly CheckResult[] {
+  if (!isEbsEncryptedByDefault(stack, resource)) return [NO_ROOT_VOLUME_FAILURE];
+  return [checkDefaultKey(stack, resource) ?? NO_ROOT_VOLUME_FAILURE];
 }
 
 /**
  * Checks that the region's default EBS key is customer-managed. Returns undefined if the stack sets no default key for
  * that region.
  */
-function checkDefaultKey(stack: StackView, resource: ResourceView): Check | undefined {
+function checkDefaultKey(stack: StackView, resource: ResourceView): CheckResult | undefined {
   const [on] = findRegionalSettings(stack, resource, "aws:ebs/defaultKmsKey:DefaultKmsKey");
-  return on === undefined ? undefined : customerKey(stack, { on, path: ["keyArn"] }, "the default key of EBS");
+  return on === undefined
+    ? undefined
+    : checkCustomerManagedKey(stack, { on, path: ["keyArn"] }, "the default key of EBS");
 }

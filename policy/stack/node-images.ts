@@ -2,19 +2,32 @@
  * Policies for the Talos release and the AMIs of nodes. They read the facts that the program registers, because a
  * resource shows only an AMI's ID.
  */
-import { type Check, type GivenFacts, judgedIf, must, type StackRule, stackRule } from "../rule";
-import { spellCommand, spellDocs } from "../spelling";
-import { environmentOf, type PolicyFacts, policyFactsOf } from "./environment";
+import {
+  type CheckResult,
+  defineStackPolicy,
+  type PolicyMetadataArgs,
+  requireThat,
+  type StackScopedPolicy,
+  toResultsIfApplicable,
+} from "../definition";
+import { formatCliCommand, formatDocsPath } from "../spelling";
+import { type EnvironmentPolicyFacts, findEnvironmentComponent, readPolicyFacts } from "./environment";
 
 /**
  * Defines a stack policy that checks the environment's policy facts, and reports on the Environment component. `check`
  * returns undefined if a fact is missing, as in the state of an earlier release.
  */
-export function createFactRule({ check, ...rule }: GivenFacts & { readonly check: CheckFacts }): StackRule {
-  return stackRule({ ...rule, judge: (stack) => judgedIf(environmentOf(stack), check(policyFactsOf(stack))) });
+export function defineEnvironmentFactsPolicy({
+  check,
+  ...metadata
+}: PolicyMetadataArgs & { readonly check: PolicyFactsCheck }): StackScopedPolicy {
+  return defineStackPolicy({
+    ...metadata,
+    evaluate: (stack) => toResultsIfApplicable(findEnvironmentComponent(stack), check(readPolicyFacts(stack))),
+  });
 }
 
-type CheckFacts = (facts: Partial<PolicyFacts>) => readonly Check[] | undefined;
+type PolicyFactsCheck = (facts: Partial<EnvironmentPolicyFacts>) => readonly CheckResult[] | undefined;
 
 /**
  * The Talos bugs that stop a cluster, each with the patch release that fixes it. The sources are Talos'
@@ -25,7 +38,7 @@ const KNOWN_BUGS = [
   { minor: "v1.13", fixedIn: 9, effect: "nodes with many firewall rules never finish booting" },
 ];
 
-export const talosBugs = createFactRule({
+export const noKnownTalosBugsPolicy = defineEnvironmentFactsPolicy({
   id: "K8S-20",
   name: "talos-release-must-not-have-known-bugs",
   since: "0.2.0",
@@ -36,22 +49,22 @@ export const talosBugs = createFactRule({
   check: ({ talosVersion }) => {
     if (talosVersion === undefined) return undefined;
     return KNOWN_BUGS.filter(({ minor }) => talosVersion.startsWith(`${minor}.`)).map(({ minor, fixedIn, effect }) =>
-      must(Number(talosVersion.split(".")[2]) >= fixedIn, `before Talos ${minor}.${fixedIn}, ${effect}`),
+      requireThat(Number(talosVersion.split(".")[2]) >= fixedIn, `before Talos ${minor}.${fixedIn}, ${effect}`),
     );
   },
 });
 
-export const imageSchematic = createFactRule({
+export const schematicMatchesAmiPolicy = defineEnvironmentFactsPolicy({
   id: "K8S-20",
   name: "schematic-must-match-the-image",
   since: "0.2.0",
   statement: "A stack with the official AMI names no other schematic, whose extensions its nodes would lack",
   severity: "low",
   level: "advisory",
-  remediation: `Remove talos.schematic: it changes no node. For system extensions, run ${spellCommand("ami")} with --schematic and --pin (${spellDocs("docs/guides/nodes.md")}).`,
+  remediation: `Remove talos.schematic: it changes no node. For system extensions, run ${formatCliCommand("ami")} with --schematic and --pin (${formatDocsPath("docs/guides/nodes.md")}).`,
   check: ({ nodeImages }) =>
     nodeImages && [
-      must(
+      requireThat(
         !(nodeImages.hasCustomSchematic && nodeImages.official.includes("talos.image")),
         "talos.image is an official AMI, which is not built from talos.schematic",
       ),
@@ -62,29 +75,35 @@ export const imageSchematic = createFactRule({
  * Rejects disk keys that are sealed with a TPM on an official Talos AMI. Talos' hack/cloud-image-uploader/aws.go
  * registers those AMIs without TpmSupport.
  */
-export const imageTpm = createFactRule({
+export const amiSupportsTpmDiskKeyPolicy = defineEnvironmentFactsPolicy({
   id: "K8S-18",
   name: "image-must-support-the-disk-key",
   since: "0.2.0",
   statement: "Nodes that seal their disk keys with a TPM do not use the official AMI, which has none",
   severity: "high",
-  remediation: `Set encryption.diskKey to node-id, or run ${spellCommand("ami")} with --pin for an AMI with NitroTPM and Secure Boot (${spellDocs("docs/guides/nodes.md")}).`,
+  remediation: `Set encryption.diskKey to node-id, or run ${formatCliCommand("ami")} with --pin for an AMI with NitroTPM and Secure Boot (${formatDocsPath("docs/guides/nodes.md")}).`,
   check: ({ nodeImages }) =>
     nodeImages?.official.map((key) =>
-      must(!nodeImages.needsTpm, `${key} is an official AMI without NitroTPM, so its nodes cannot encrypt their disks`),
+      requireThat(
+        !nodeImages.needsTpm,
+        `${key} is an official AMI without NitroTPM, so its nodes cannot encrypt their disks`,
+      ),
     ),
 });
 
-export const imageGpu = createFactRule({
+export const amiHasGpuDriversPolicy = defineEnvironmentFactsPolicy({
   id: "K8S-20",
   name: "image-must-have-drivers-for-the-gpu",
   since: "0.2.0",
   statement: "Pools with a GPU or another accelerator do not use an AMI that has no driver for it",
   severity: "medium",
   level: "advisory",
-  remediation: `Run ${spellCommand("ami")} with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (${spellDocs("docs/guides/nodes.md")}).`,
+  remediation: `Run ${formatCliCommand("ami")} with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (${formatDocsPath("docs/guides/nodes.md")}).`,
   check: ({ nodeImages }) =>
     nodeImages?.gpuPools?.map((pool) =>
-      must(false, `pool ${pool} has a GPU or another accelerator, but its AMI has no driver, so pods cannot use it`),
+      requireThat(
+        false,
+        `pool ${pool} has a GPU or another accelerator, but its AMI has no driver, so pods cannot use it`,
+      ),
     ),
 });

@@ -1,7 +1,7 @@
-import { fail } from "../rule";
-import { createFactRule } from "./node-images";
+import { fail } from "../definition";
+import { defineEnvironmentFactsPolicy } from "./node-images";
 
-export const optionalParts = createFactRule({
+export const optionalPartsEnabledPolicy = defineEnvironmentFactsPolicy({
   id: "CMP-11",
   name: "optional-parts-must-be-enabled",
   since: "0.4.0",

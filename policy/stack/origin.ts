@@ -1,10 +1,10 @@
 /** Determines whether Palisade or the team's own code created a resource. */
-import { ENVIRONMENT, environmentOf } from "./environment";
+import { ENVIRONMENT_COMPONENT_TYPE, findEnvironmentComponent } from "./environment";
 import type { ResourceView, StackView } from "./stack";
 
 /** Returns whether `deploy()` created the resource, so that users can change it only through the stack file. */
 export function isFromStackFile(urn: string): boolean {
-  return (urn.split("::")[2]?.split("$") ?? []).includes(ENVIRONMENT);
+  return (urn.split("::")[2]?.split("$") ?? []).includes(ENVIRONMENT_COMPONENT_TYPE);
 }
 
 /**
@@ -12,5 +12,5 @@ export function isFromStackFile(urn: string): boolean {
  * Palisade environment, where any resource may be a part of the cluster.
  */
 export function isAddedByTeam(stack: StackView, { urn }: Pick<ResourceView, "urn">): boolean {
-  return environmentOf(stack) !== undefined && !isFromStackFile(urn);
+  return findEnvironmentComponent(stack) !== undefined && !isFromStackFile(urn);
 }

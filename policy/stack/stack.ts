@@ -1,12 +1,21 @@
 /** The view of a stack that policies evaluate, whether it comes from the engine, a state file or an offline preview. */
-import { at, elements, isHidden, listOf, listStrings, type Properties, UNKNOWN, type Value } from "./value";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  listNestedStrings,
+  type ResourceProperties,
+  type ResourceValue,
+  toListOrHidden,
+  toValueList,
+  UNKNOWN,
+} from "./value";
 
 /** A resource as policies read it. */
 export interface ResourceView {
   readonly urn: string;
   readonly type: string;
   readonly name: string;
-  readonly props: Properties;
+  readonly props: ResourceProperties;
   readonly protect: boolean;
   /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
@@ -34,31 +43,31 @@ export interface ResourceView {
 }
 
 /** The keys and list indexes that lead to a value in a resource's properties. */
-export type Path = readonly (string | number)[];
+export type PropertyPath = readonly (string | number)[];
 
 /**
  * The location of a value: a resource, and a path in its properties. It is used to resolve references, and in messages.
  */
-export interface ValuePlace {
+export interface PropertyLocation {
   readonly on: ResourceView;
-  readonly path: Path;
+  readonly path: PropertyPath;
 }
 
-export function valueAt({ on, path }: ValuePlace): Value | undefined {
-  return at(on.props, ...path);
+export function getValueAtLocation({ on, path }: PropertyLocation): ResourceValue | undefined {
+  return getAtPath(on.props, ...path);
 }
 
 /**
  * Returns the path of each element of a list property. If the list is unknown or secret, returns only the path of the
  * list itself.
  */
-export function eachOf({ props }: ResourceView, name: string): readonly Path[] {
-  const list = elements(at(props, name));
-  return isHidden(list) ? [[name]] : list.map((_, index) => [name, index]);
+export function listElementPaths({ props }: ResourceView, name: string): readonly PropertyPath[] {
+  const list = toListOrHidden(getAtPath(props, name));
+  return isUnknownOrSecret(list) ? [[name]] : list.map((_, index) => [name, index]);
 }
 
 /** The resources that a property's value refers to. */
-export interface Reference {
+export interface ResolvedReference {
   readonly resources: readonly ResourceView[];
   /** True if a known value matches no resource of the requested types in this stack. */
   readonly external: boolean;
@@ -69,15 +78,15 @@ export interface Reference {
 }
 
 /** The resources that refer to a given resource, in the stack's order. */
-export interface Referrers {
+export interface ReferringResources {
   readonly resources: readonly ResourceView[];
   /** True if a resource of the searched type has an unknown reference, which may be to the given resource. */
   readonly unknown: boolean;
 }
 
 /** The outputs by which other resources refer to a resource, in the order in which they are tried. */
-const IDENTITIES = ["id", "arn", "name", "keyId", "bucket"] as const;
-const NOBODY: readonly ResourceView[] = [];
+const IDENTIFYING_OUTPUTS = ["id", "arn", "name", "keyId", "bucket"] as const;
+const NO_RESOURCES: readonly ResourceView[] = [];
 
 /** The resources of a stack, with lookups by type, by identifier and by reference. */
 export class StackView {
@@ -94,9 +103,9 @@ export class StackView {
     this.existing = existing;
     this.byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
     for (const resource of [...existing, ...resources]) {
-      push(this.byType, resource.type, resource);
-      const identities = cached(this.byIdentity, resource.type, () => new Map());
-      for (const key of IDENTITIES) {
+      appendToMapList(this.byType, resource.type, resource);
+      const identities = getOrCompute(this.byIdentity, resource.type, () => new Map());
+      for (const key of IDENTIFYING_OUTPUTS) {
         const value = resource.props[key];
         if (typeof value === "string" && !identities.has(value)) identities.set(value, resource);
       }
@@ -105,8 +114,8 @@ export class StackView {
 
   ofType(...types: readonly string[]): readonly ResourceView[] {
     const [type, ...others] = types;
-    if (type !== undefined && others.length === 0) return this.byType.get(type) ?? NOBODY;
-    return types.flatMap((one) => this.byType.get(one) ?? NOBODY);
+    if (type !== undefined && others.length === 0) return this.byType.get(type) ?? NO_RESOURCES;
+    return types.flatMap((candidate) => this.byType.get(candidate) ?? NO_RESOURCES);
   }
 
   /**
@@ -117,14 +126,14 @@ export class StackView {
    * fewer dependencies than hidden values, or if a value could come from a dependency of another type (for example, a
    * VPC also outputs the ID of its default security group).
    */
-  refer(from: ResourceView, path: Path, ...types: readonly string[]): Reference {
-    const value = at(from.props, ...path);
-    const values = listOf(value);
+  refer(from: ResourceView, path: PropertyPath, ...types: readonly string[]): ResolvedReference {
+    const value = getAtPath(from.props, ...path);
+    const values = toValueList(value);
     const resources = new Set<ResourceView>();
     const externalIds = new Set<string>();
     let external = false;
     for (const item of values) {
-      if (isHidden(item)) continue;
+      if (isUnknownOrSecret(item)) continue;
       const found = typeof item === "string" ? this.identified(item, types) : undefined;
       if (found !== undefined) resources.add(found);
       else {
@@ -132,8 +141,9 @@ export class StackView {
         if (typeof item === "string") externalIds.add(item);
       }
     }
-    const hidden = values.filter(isHidden).length;
-    if (hidden === 0) return { resources: [...resources], external, externalIds: [...externalIds], unknown: false };
+    const hiddenCount = values.filter(isUnknownOrSecret).length;
+    if (hiddenCount === 0)
+      return { resources: [...resources], external, externalIds: [...externalIds], unknown: false };
     const property = String(path[0]);
     const dependencies = (from.propertyDependencies[property] ?? []).flatMap((urn) => this.byUrn.get(urn) ?? []);
     const candidates = dependencies.filter((resource) => types.includes(resource.type) && !resources.has(resource));
@@ -142,10 +152,10 @@ export class StackView {
     // property.
     const others = dependencies.filter(
       ({ type, props }) =>
-        !types.includes(type) && !listStrings(from.props[property]).some((text) => text === props["id"]),
+        !types.includes(type) && !listNestedStrings(from.props[property]).some((text) => text === props["id"]),
     ).length;
-    const hiddenElsewhere = hiddenIn(from.props[property]) - hidden;
-    const unknown = hidden > candidates.length || others > hiddenElsewhere;
+    const hiddenElsewhere = countHiddenValues(from.props[property]) - hiddenCount;
+    const unknown = hiddenCount > candidates.length || others > hiddenElsewhere;
     return { resources: [...resources], external, externalIds: [...externalIds], unknown };
   }
 
@@ -153,15 +163,16 @@ export class StackView {
    * Returns the resources of `type` whose value at `path` refers to `target`. It uses an index, because a search for
    * each target would take quadratic time.
    */
-  referrers(target: ResourceView, type: string, ...path: Path): Referrers {
+  referrers(target: ResourceView, type: string, ...path: PropertyPath): ReferringResources {
     const key = [target.type, type, ...path].join(" ");
-    const index = cached(this.referring, key, () => {
+    const index = getOrCompute(this.referring, key, () => {
       const references = this.ofType(type).map((from) => ({ from, ...this.refer(from, path, target.type) }));
       const to = new Map<ResourceView, ResourceView[]>();
-      for (const { from, resources } of references) for (const resource of resources) push(to, resource, from);
+      for (const { from, resources } of references)
+        for (const resource of resources) appendToMapList(to, resource, from);
       return { to, unknown: references.some(({ unknown }) => unknown) };
     });
-    return { resources: index.to.get(target) ?? NOBODY, unknown: index.unknown };
+    return { resources: index.to.get(target) ?? NO_RESOURCES, unknown: index.unknown };
   }
 
   /** Returns the resource of one of `types` whose ID, ARN or name is `value`. */
@@ -175,37 +186,37 @@ export class StackView {
 }
 
 /** Appends an item to the list that a map has for a key, and creates that list if necessary. */
-export function push<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
-  cached(lists, key, () => []).push(item);
+export function appendToMapList<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
+  getOrCompute(lists, key, () => []).push(item);
 }
 
 /** Returns the cached value of a key. The value is computed and stored on the first call. */
-export function cached<Key, Result>(
-  known: Pick<Map<Key, Result>, "get" | "has"> & { set(key: Key, value: Result): unknown },
+export function getOrCompute<Key, Result>(
+  cache: Pick<Map<Key, Result>, "get" | "has"> & { set(key: Key, value: Result): unknown },
   key: Key,
   compute: () => NoInfer<Result>,
 ): Result {
-  if (!known.has(key)) known.set(key, compute());
-  return known.get(key) as Result;
+  if (!cache.has(key)) cache.set(key, compute());
+  return cache.get(key) as Result;
 }
 
 /** Memoizes a function of a stack, so that a value which many policies need is computed only once. */
-export function oncePerStack<Result>(compute: (stack: StackView) => Result): (stack: StackView) => Result {
-  const known = new WeakMap<StackView, Result>();
-  return (stack) => cached(known, stack, () => compute(stack));
+export function memoizePerStack<Result>(compute: (stack: StackView) => Result): (stack: StackView) => Result {
+  const cache = new WeakMap<StackView, Result>();
+  return (stack) => getOrCompute(cache, stack, () => compute(stack));
 }
 
 /** Counts the unknown values and hidden secrets in a value, at any depth. */
-function hiddenIn(value: Value | undefined): number {
-  if (isHidden(value)) return 1;
+function countHiddenValues(value: ResourceValue | undefined): number {
+  if (isUnknownOrSecret(value)) return 1;
   if (typeof value !== "object" || value === null) return 0;
-  return Object.values(value).reduce<number>((sum, item) => sum + hiddenIn(item), 0);
+  return Object.values(value).reduce<number>((sum, item) => sum + countHiddenValues(item), 0);
 }
 
 /** Returns the value of a resource's tag, `UNKNOWN` if it is unknown or secret, or undefined if the tag is missing. */
-export function tagOf(resource: ResourceView | undefined, name: string): string | typeof UNKNOWN | undefined {
-  const value = at(resource?.props, "tags", name);
-  if (isHidden(value)) return UNKNOWN;
+export function getResourceTag(resource: ResourceView | undefined, name: string): string | typeof UNKNOWN | undefined {
+  const value = getAtPath(resource?.props, "tags", name);
+  if (isUnknownOrSecret(value)) return UNKNOWN;
   return typeof value === "string" ? value : undefined;
 }
 
@@ -213,9 +224,9 @@ export function tagOf(resource: ResourceView | undefined, name: string): string 
  * Returns whether a property has a non-empty value. A value that is not known yet, such as an ID, counts as set if the
  * engine lists a dependency for the property. Without a dependency, the result is undefined.
  */
-export function isGiven(resource: ResourceView, property: string): boolean | undefined {
-  const value = at(resource.props, property);
-  if (!isHidden(value)) return value !== undefined && value !== "";
+export function isPropertySet(resource: ResourceView, property: string): boolean | undefined {
+  const value = getAtPath(resource.props, property);
+  if (!isUnknownOrSecret(value)) return value !== undefined && value !== "";
   return (resource.propertyDependencies[property] ?? []).length > 0 ? true : undefined;
 }
 
@@ -223,7 +234,7 @@ export function isGiven(resource: ResourceView, property: string): boolean | und
  * Returns the one type name that policies use for a resource. The AWS provider has several names for some types, such
  * as `aws.alb` for `aws.lb`, and the `V2` names of its previous release.
  */
-export function commonType(type: string): string {
+export function toCanonicalType(type: string): string {
   if (!type.startsWith("aws:")) return type;
   return type
     .replace(/^aws:(?:alb|applicationloadbalancing|elasticloadbalancingv2)\//, "aws:lb/")

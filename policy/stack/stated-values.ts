@@ -5,10 +5,22 @@
  * A known output takes precedence, so that drift and real defaults are evaluated. An unknown or secret output is
  * replaced by the input. An unknown or zero value that the program did not set counts as not set.
  */
-import { hasHidden, isHidden, isObject, type Properties, SECRET, UNKNOWN, type Value } from "./value";
+import {
+  containsUnknownOrSecret,
+  HIDDEN_SECRET,
+  isObjectValue,
+  isUnknownOrSecret,
+  type ResourceProperties,
+  type ResourceValue,
+  UNKNOWN,
+} from "./value";
 
 /** Returns the properties that stack policies evaluate: the outputs, with the inputs in place of hidden ones. */
-export function mergeStated(type: string, inputs: Properties, outputs: Properties): Properties {
+export function mergeInputsAndOutputs(
+  type: string,
+  inputs: ResourceProperties,
+  outputs: ResourceProperties,
+): ResourceProperties {
   // Only the inputs of a Kubernetes patch are evaluated, because its outputs are the whole object, which has another
   // owner.
   if (/^kubernetes:.+Patch$/.test(type) && Object.keys(inputs).length > 0) return inputs;
@@ -18,20 +30,24 @@ export function mergeStated(type: string, inputs: Properties, outputs: Propertie
   return { ...inputs, ...mergeObject(inputs, outputs, hasZeroValues) };
 }
 
-function merge(input: Value, output: Value, hasZeroValues: boolean): Value {
+function merge(input: ResourceValue, output: ResourceValue, hasZeroValues: boolean): ResourceValue {
   if (input === output || output === UNKNOWN) return input;
-  if (input === UNKNOWN && isZero(output)) return input;
-  if (output === SECRET) return input === UNKNOWN ? output : input;
+  if (input === UNKNOWN && isZeroValue(output)) return input;
+  if (output === HIDDEN_SECRET) return input === UNKNOWN ? output : input;
   if (Array.isArray(input) && Array.isArray(output)) return mergeList(input, output, hasZeroValues);
-  return isObject(input) && isObject(output) ? mergeObject(input, output, hasZeroValues) : output;
+  return isObjectValue(input) && isObjectValue(output) ? mergeObject(input, output, hasZeroValues) : output;
 }
 
-function mergeObject(inputs: Properties, outputs: Properties, hasZeroValues: boolean): Properties {
-  const merged: [string, Value][] = [];
+function mergeObject(
+  inputs: ResourceProperties,
+  outputs: ResourceProperties,
+  hasZeroValues: boolean,
+): ResourceProperties {
+  const merged: [string, ResourceValue][] = [];
   for (const [key, output] of Object.entries(outputs)) {
     const input = Object.hasOwn(inputs, key) ? (inputs[key] ?? null) : null;
     if (input !== null) merged.push([key, merge(input, output, hasZeroValues)]);
-    else if (output !== UNKNOWN && !(hasZeroValues && isZero(output))) merged.push([key, output]);
+    else if (output !== UNKNOWN && !(hasZeroValues && isZeroValue(output))) merged.push([key, output]);
   }
   return Object.fromEntries(merged);
 }
@@ -40,15 +56,19 @@ function mergeObject(inputs: Properties, outputs: Properties, hasZeroValues: boo
  * Merges two lists. Elements are paired by content, because providers reorder sets. An output that matches no input is
  * kept as it is.
  */
-function mergeList(inputs: readonly Value[], outputs: readonly Value[], hasZeroValues: boolean): readonly Value[] {
+function mergeList(
+  inputs: readonly ResourceValue[],
+  outputs: readonly ResourceValue[],
+  hasZeroValues: boolean,
+): readonly ResourceValue[] {
   const unpaired = [...inputs];
-  const pair = (output: Value): Value => {
+  const pair = (output: ResourceValue): ResourceValue => {
     const index = unpaired.findIndex((input) => matches(input, output));
     return index < 0 ? output : merge(unpaired.splice(index, 1)[0] ?? null, output, hasZeroValues);
   };
   // Known elements are paired first, then partly hidden ones, then fully hidden ones. The less is known of an element,
   // the more inputs it matches, so it has to take one that is left over.
-  const ranks = outputs.map((output) => Number(hasHidden(output)) + Number(isHidden(output)));
+  const ranks = outputs.map((output) => Number(containsUnknownOrSecret(output)) + Number(isUnknownOrSecret(output)));
   const merged = [0, 1, 2].reduce(
     (list, rank) => list.map((output, index) => (ranks[index] === rank ? pair(output) : output)),
     outputs,
@@ -59,19 +79,23 @@ function mergeList(inputs: readonly Value[], outputs: readonly Value[], hasZeroV
 }
 
 /** Returns whether the output has everything that the input sets. A hidden output matches any input. */
-function matches(input: Value, output: Value | undefined): boolean {
-  if (input === output || input === null || isHidden(output)) return true;
-  if (output === undefined || output === null) return input === false || isZero(input);
+function matches(input: ResourceValue, output: ResourceValue | undefined): boolean {
+  if (input === output || input === null || isUnknownOrSecret(output)) return true;
+  if (output === undefined || output === null) return input === false || isZeroValue(input);
   if (Array.isArray(input) && Array.isArray(output)) {
-    return input.length === output.length && input.every((one) => output.some((other) => matches(one, other)));
+    return input.length === output.length && input.every((element) => output.some((other) => matches(element, other)));
   }
-  return isObject(input) && isObject(output) && Object.entries(input).every(([key, one]) => matches(one, output[key]));
+  return (
+    isObjectValue(input) &&
+    isObjectValue(output) &&
+    Object.entries(input).every(([key, element]) => matches(element, output[key]))
+  );
 }
 
 /**
  * Returns whether a value is an empty string, 0, null, or an empty list or object. `false` doesn't count, because it
  * may be drift that turns off a protection which is on by default.
  */
-function isZero(value: Value): boolean {
+function isZeroValue(value: ResourceValue): boolean {
   return value === "" || value === 0 || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
 }

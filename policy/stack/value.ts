@@ -8,32 +8,32 @@ import { types } from "node:util";
 /** The marker for a value that is not known before its resource exists. */
 export const UNKNOWN: unique symbol = Symbol("unknown");
 /** The marker for a secret whose value is not shown. */
-export const SECRET: unique symbol = Symbol("secret");
+export const HIDDEN_SECRET: unique symbol = Symbol("secret");
 
 /** The value of a resource's property: JSON data, in which any part may be unknown or a hidden secret. */
-export type Value =
+export type ResourceValue =
   | null
   | boolean
   | number
   | string
   | typeof UNKNOWN
-  | typeof SECRET
-  | readonly Value[]
-  | { readonly [key: string]: Value };
+  | typeof HIDDEN_SECRET
+  | readonly ResourceValue[]
+  | { readonly [key: string]: ResourceValue };
 
-export type Properties = { readonly [key: string]: Value };
+export type ResourceProperties = { readonly [key: string]: ResourceValue };
 
 /** A value of type `T`, or `UNKNOWN` if the stack doesn't show it yet. */
-export type Known<T> = T | typeof UNKNOWN;
+export type MaybeUnknown<T> = T | typeof UNKNOWN;
 
 /** Returns true if any answer is true. Otherwise returns `UNKNOWN` if any answer is unknown, and else false. */
-export function anyOf(answers: readonly Known<boolean>[]): Known<boolean> {
+export function isAnyTrue(answers: readonly MaybeUnknown<boolean>[]): MaybeUnknown<boolean> {
   if (answers.includes(true)) return true;
   return answers.includes(UNKNOWN) ? UNKNOWN : false;
 }
 
 /** Returns false if any answer is false. Otherwise returns `UNKNOWN` if any answer is unknown, and else true. */
-export function allOf(answers: readonly Known<boolean>[]): Known<boolean> {
+export function areAllTrue(answers: readonly MaybeUnknown<boolean>[]): MaybeUnknown<boolean> {
   if (answers.includes(false)) return false;
   return answers.includes(UNKNOWN) ? UNKNOWN : true;
 }
@@ -52,45 +52,46 @@ const UNKNOWN_SENTINELS: ReadonlySet<string> = new Set([
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 const SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
 /** The text that Pulumi's CLI writes in place of a secret that it cannot decrypt. */
-const UNDECRYPTED = "[secret]";
+const UNDECRYPTED_PLACEHOLDER = "[secret]";
 
-export function isObject(value: Value | undefined): value is Properties {
+export function isObjectValue(value: ResourceValue | undefined): value is ResourceProperties {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Returns whether a value is hidden from policies, because it is unknown or is a secret that is not shown. */
-export function isHidden(value: Value | undefined): value is typeof UNKNOWN | typeof SECRET {
-  return value === UNKNOWN || value === SECRET;
+export function isUnknownOrSecret(value: ResourceValue | undefined): value is typeof UNKNOWN | typeof HIDDEN_SECRET {
+  return value === UNKNOWN || value === HIDDEN_SECRET;
 }
 
 /** Returns whether a value is or contains an unknown value or a hidden secret, at most `depth` levels down. */
-export function hasHidden(value: Value | undefined, depth = Number.POSITIVE_INFINITY): boolean {
-  if (isHidden(value)) return true;
+export function containsUnknownOrSecret(value: ResourceValue | undefined, depth = Number.POSITIVE_INFINITY): boolean {
+  if (isUnknownOrSecret(value)) return true;
   if (depth === 0 || typeof value !== "object" || value === null) return false;
-  return Object.values(value).some((child: Value) => hasHidden(child, depth - 1));
+  return Object.values(value).some((child: ResourceValue) => containsUnknownOrSecret(child, depth - 1));
 }
 
 /**
  * Converts a resource's properties to plain data with markers. `source` comes from a state file, or from the policy
  * SDK, whose proxies throw when an unknown value is read.
  */
-export function properties(source: unknown): Properties {
+export function toResourceProperties(source: unknown): ResourceProperties {
   const read = readValue(source);
-  return isObject(read) ? read : {};
+  return isObjectValue(read) ? read : {};
 }
 
-function readValue(value: unknown): Value {
+function readValue(value: unknown): ResourceValue {
   if (value === undefined || value === null) return null;
   if (typeof value === "string") {
     if (UNKNOWN_SENTINELS.has(value)) return UNKNOWN;
-    return value === UNDECRYPTED ? SECRET : value;
+    return value === UNDECRYPTED_PLACEHOLDER ? HIDDEN_SECRET : value;
   }
   if (typeof value === "boolean" || typeof value === "number") return value;
   if (typeof value !== "object") return null;
   // The SDK passes the contents of an asset as a promise, which a policy cannot await.
   if (value instanceof Promise) return UNKNOWN;
   const source = value as Readonly<Record<string, unknown>>;
-  if (Object.hasOwn(source, SIGNATURE_KEY) && source[SIGNATURE_KEY] === SECRET_SIGNATURE) return secretValue(source);
+  if (Object.hasOwn(source, SIGNATURE_KEY) && source[SIGNATURE_KEY] === SECRET_SIGNATURE)
+    return readSecretValue(source);
   return readMembers(source);
 }
 
@@ -98,18 +99,18 @@ function readValue(value: unknown): Value {
  * Converts the members of an object or array. Returns the source itself if no member has to be replaced, because
  * copying a large state would double its memory.
  */
-function readMembers(source: Readonly<Record<string, unknown>>): Value {
+function readMembers(source: Readonly<Record<string, unknown>>): ResourceValue {
   let isPlain = !types.isProxy(source);
-  const entries = Object.keys(source).map((key): [string, Value] => {
+  const entries = Object.keys(source).map((key): [string, ResourceValue] => {
     const read = readMember(source, key);
     if (isPlain && read !== source[key]) isPlain = false;
     return [key, read];
   });
-  if (isPlain) return source as Value;
+  if (isPlain) return source as ResourceValue;
   return Array.isArray(source) ? entries.map(([, read]) => read) : Object.fromEntries(entries);
 }
 
-function readMember(source: Readonly<Record<string, unknown>>, key: string): Value {
+function readMember(source: Readonly<Record<string, unknown>>, key: string): ResourceValue {
   try {
     return readValue(source[key]);
   } catch (error) {
@@ -123,21 +124,24 @@ function readMember(source: Readonly<Record<string, unknown>>, key: string): Val
  * Returns the value inside a secret, or `HIDDEN_SECRET` if it cannot be read. On the wire, a secret contains its value.
  * In an exported state, it contains the value as JSON, or only a ciphertext.
  */
-function secretValue(source: Readonly<Record<string, unknown>>): Value {
+function readSecretValue(source: Readonly<Record<string, unknown>>): ResourceValue {
   if ("value" in source) return readMember(source, "value");
   const { plaintext } = source;
   // A parse error is discarded, because its message would quote the secret.
-  const parsed = typeof plaintext === "string" ? parseJson(plaintext) : undefined;
-  return parsed === undefined ? SECRET : readValue(parsed);
+  const parsed = typeof plaintext === "string" ? tryParseJson(plaintext) : undefined;
+  return parsed === undefined ? HIDDEN_SECRET : readValue(parsed);
 }
 
 /**
  * Removes the unknown outputs that the program did not set. The provider computes these, and a preview reports all of
  * them as unknown. With them, a policy would be undecided until the first deployment.
  */
-export function withoutComputed(outputs: Properties, given: (property: string) => boolean): Properties {
+export function omitComputedOutputs(
+  outputs: ResourceProperties,
+  isSetByProgram: (property: string) => boolean,
+): ResourceProperties {
   const entries = Object.entries(outputs);
-  const kept = entries.filter(([property, value]) => value !== UNKNOWN || given(property));
+  const kept = entries.filter(([property, value]) => value !== UNKNOWN || isSetByProgram(property));
   return kept.length === entries.length ? outputs : Object.fromEntries(kept);
 }
 
@@ -145,53 +149,61 @@ export function withoutComputed(outputs: Properties, given: (property: string) =
  * Returns the value at a path of keys and indexes, or undefined if it is missing or null. If a value along the path is
  * unknown or a hidden secret, returns its marker.
  */
-export function at(value: Value | undefined, ...path: readonly (string | number)[]): Value | undefined {
-  let here = value;
+export function getAtPath(
+  value: ResourceValue | undefined,
+  ...path: readonly (string | number)[]
+): ResourceValue | undefined {
+  let current = value;
   for (const part of path) {
-    if (isHidden(here)) return here;
-    if (typeof part === "number") here = Array.isArray(here) ? (here as readonly Value[])[part] : undefined;
-    else here = isObject(here) && Object.hasOwn(here, part) ? here[part] : undefined;
+    if (isUnknownOrSecret(current)) return current;
+    if (typeof part === "number")
+      current = Array.isArray(current) ? (current as readonly ResourceValue[])[part] : undefined;
+    else current = isObjectValue(current) && Object.hasOwn(current, part) ? current[part] : undefined;
   }
-  return here === null ? undefined : here;
+  return current === null ? undefined : current;
 }
 
 /**
  * Returns the elements of a list, or the marker if the list is unknown or secret. A single value counts as a list of
  * one, because some provider versions write blocks that way.
  */
-export function elements(value: Value | undefined): readonly Value[] | typeof UNKNOWN | typeof SECRET {
+export function toListOrHidden(
+  value: ResourceValue | undefined,
+): readonly ResourceValue[] | typeof UNKNOWN | typeof HIDDEN_SECRET {
   if (value === undefined || value === null) return [];
-  if (isHidden(value)) return value;
-  return Array.isArray(value) ? (value as readonly Value[]) : [value];
+  if (isUnknownOrSecret(value)) return value;
+  return Array.isArray(value) ? (value as readonly ResourceValue[]) : [value];
 }
 
 /**
  * Returns the elements of a list, as `toListOrHidden` does. If the list is unknown or secret, its marker is the only
  * element.
  */
-export function listOf(value: Value | undefined): readonly Value[] {
-  const list = elements(value);
-  return isHidden(list) ? [list] : list;
+export function toValueList(value: ResourceValue | undefined): readonly ResourceValue[] {
+  const list = toListOrHidden(value);
+  return isUnknownOrSecret(list) ? [list] : list;
 }
 
 /**
  * Reads a boolean, which some properties store as a string. Returns the marker of a hidden value, and undefined for any
  * other value that is not a boolean.
  */
-export function flag(value: Value | undefined): boolean | undefined | typeof UNKNOWN | typeof SECRET {
-  if (isHidden(value)) return value;
+export function parseBooleanValue(
+  value: ResourceValue | undefined,
+): boolean | undefined | typeof UNKNOWN | typeof HIDDEN_SECRET {
+  if (isUnknownOrSecret(value)) return value;
   if (value === true || value === "true") return true;
   return value === false || value === "false" ? false : undefined;
 }
 
 /** Returns all strings in a value, at any depth. */
-export function listStrings(value: Value | undefined): readonly string[] {
+export function listNestedStrings(value: ResourceValue | undefined): readonly string[] {
   if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(listStrings) : [];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(listNestedStrings) : [];
 }
 
 /** Parses JSON, and returns undefined if the text is invalid. */
-export function parseJson(text: string): Value | undefined {
+export function tryParseJson(text: string): ResourceValue | undefined {
   try {
     return JSON.parse(text);
   } catch {
@@ -199,11 +211,11 @@ export function parseJson(text: string): Value | undefined {
   }
 }
 
-export function listItems(value: Value | undefined): readonly Value[] {
-  return Array.isArray(value) ? (value as readonly Value[]) : [];
+export function toArrayOrEmpty(value: ResourceValue | undefined): readonly ResourceValue[] {
+  return Array.isArray(value) ? (value as readonly ResourceValue[]) : [];
 }
 
 /** Returns whether a value is neither missing, null nor the empty string. An unknown value counts as set. */
-export function isSet(value: Value | undefined): boolean {
+export function isNonEmptyValue(value: ResourceValue | undefined): boolean {
   return (value ?? "") !== "";
 }

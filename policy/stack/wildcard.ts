@@ -1,14 +1,14 @@
 /** Matches patterns in which "*" stands for any characters, as in IAM, EventBridge and the suppressions file. */
 
 /** Returns whether a pattern with "*" wildcards matches the whole text. The match is case-sensitive. */
-export function matchesStars(pattern: string, text: string): boolean {
+export function matchesStarPattern(pattern: string, text: string): boolean {
   return matches(pattern, text, undefined);
 }
 
 /**
  * Returns whether a pattern matches a text as in IAM: case is ignored, "*" matches any characters, and "?" matches one.
  */
-export function matchesWildcard(pattern: string, text: string): boolean {
+export function matchesIamWildcard(pattern: string, text: string): boolean {
   return matches(pattern.toLowerCase(), text.toLowerCase(), "?");
 }
 
@@ -16,23 +16,26 @@ export function matchesWildcard(pattern: string, text: string): boolean {
  * Matches a pattern by walking through the pattern and the text. It uses no regular expression, because one that is
  * built from a pattern with many stars can backtrack almost endlessly.
  */
-function matches(pattern: string, text: string, one: "?" | undefined): boolean {
-  let place = 0;
-  let at = 0;
-  let star = -1;
-  let retry = 0;
-  while (at < text.length) {
-    if (pattern[place] === "*") {
-      star = place++;
-      retry = at;
-    } else if (place < pattern.length && (pattern[place] === one || pattern[place] === text[at])) {
-      place++;
-      at++;
-    } else if (star >= 0) {
-      place = star + 1;
-      at = ++retry;
+function matches(pattern: string, text: string, singleCharacterWildcard: "?" | undefined): boolean {
+  let patternIndex = 0;
+  let textIndex = 0;
+  let lastStarIndex = -1;
+  let retryTextIndex = 0;
+  while (textIndex < text.length) {
+    if (pattern[patternIndex] === "*") {
+      lastStarIndex = patternIndex++;
+      retryTextIndex = textIndex;
+    } else if (
+      patternIndex < pattern.length &&
+      (pattern[patternIndex] === singleCharacterWildcard || pattern[patternIndex] === text[textIndex])
+    ) {
+      patternIndex++;
+      textIndex++;
+    } else if (lastStarIndex >= 0) {
+      patternIndex = lastStarIndex + 1;
+      textIndex = ++retryTextIndex;
     } else return false;
   }
-  while (pattern[place] === "*") place++;
-  return place === pattern.length;
+  while (pattern[patternIndex] === "*") patternIndex++;
+  return patternIndex === pattern.length;
 }

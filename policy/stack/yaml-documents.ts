@@ -3,37 +3,37 @@
  * anywhere.
  */
 import { type Document, parseAllDocuments } from "yaml";
-import type { Value } from "./value";
+import type { ResourceValue } from "./value";
 
 /** The documents of a YAML text, or the reason why it could not be parsed. */
-export type YamlDocuments = { readonly documents: readonly Value[] } | { readonly problem: string };
+export type YamlParseResult = { readonly documents: readonly ResourceValue[] } | { readonly problem: string };
 
 /**
  * The longest text that is parsed. A machine configuration has tens of thousands of characters, and the parser takes a
  * second for a few million.
  */
-const LONGEST = 1024 * 1024;
+const MAX_YAML_CHARACTERS = 1024 * 1024;
 const UNREADABLE = { problem: "cannot be read as YAML" };
 
 /**
  * How YAML numbers are read. With `text`, they stay as they were written, because Talos reads arguments and kernel
  * parameters as text: "010" is not 8.
  */
-type Numbers = "text" | "parsed";
+type NumberHandling = "text" | "parsed";
 
 /** Parses all documents of a YAML text. An empty document becomes null. A returned problem never quotes the text. */
-export function yamlDocuments(text: string, numbers: Numbers = "text"): YamlDocuments {
-  if (text.length > LONGEST) return { problem: "is longer than is read" };
-  const read = splitDocuments(text).map((part) => readPart(part, numbers));
-  const wrong = read.find((part) => "problem" in part);
-  return wrong ?? { documents: read.flatMap((part) => ("documents" in part ? part.documents : [])) };
+export function parseYamlDocuments(text: string, numbers: NumberHandling = "text"): YamlParseResult {
+  if (text.length > MAX_YAML_CHARACTERS) return { problem: "is longer than is read" };
+  const parsedParts = splitYamlDocuments(text).map((part) => parseCached(part, numbers));
+  const firstProblem = parsedParts.find((part) => "problem" in part);
+  return firstProblem ?? { documents: parsedParts.flatMap((part) => ("documents" in part ? part.documents : [])) };
 }
 
 /**
  * Splits a YAML text before each "---" line, which ends a document wherever it appears. A text with directives is not
  * split, because a directive comes before the "---" but belongs to the next document.
  */
-export function splitDocuments(text: string): readonly string[] {
+export function splitYamlDocuments(text: string): readonly string[] {
   return /^%/m.test(text) ? [text] : text.split(/^(?=---(?:[ \t\r\n]|$))/m);
 }
 
@@ -41,17 +41,17 @@ export function splitDocuments(text: string): readonly string[] {
  * The cache of parsed documents. The nodes of a cluster share most of their documents, and parsing YAML takes most of
  * the time of evaluating them.
  */
-const before = new Map<string, YamlDocuments>();
-const KEPT = 5000;
+const parsedDocumentCache = new Map<string, YamlParseResult>();
+const MAX_CACHED_DOCUMENTS = 5000;
 
-function readPart(text: string, numbers: Numbers): YamlDocuments {
+function parseCached(text: string, numbers: NumberHandling): YamlParseResult {
   const key = `${numbers} ${text}`;
-  const known = before.get(key) ?? readDocuments(text, numbers);
-  if (before.size < KEPT) before.set(key, known);
-  return known;
+  const result = parsedDocumentCache.get(key) ?? parseUncached(text, numbers);
+  if (parsedDocumentCache.size < MAX_CACHED_DOCUMENTS) parsedDocumentCache.set(key, result);
+  return result;
 }
 
-function readDocuments(text: string, numbers: Numbers): YamlDocuments {
+function parseUncached(text: string, numbers: NumberHandling): YamlParseResult {
   try {
     const parsed = [
       ...parseAllDocuments(text, {
@@ -65,7 +65,7 @@ function readDocuments(text: string, numbers: Numbers): YamlDocuments {
       }),
     ] as readonly Document[];
     if (parsed.some(({ errors }) => errors.length > 0)) return UNREADABLE;
-    return { documents: parsed.map((document) => document.toJS() as Value) };
+    return { documents: parsed.map((document) => document.toJS() as ResourceValue) };
   } catch {
     // The parser throws if the text is nested too deeply, or if aliases would expand to gigabytes. Its message is
     // discarded, because it would quote the text.

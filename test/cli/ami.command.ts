@@ -10,27 +10,27 @@ import { EBS } from "@aws-sdk/client-ebs";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
-import { checkImages } from "../../cli/commands/doctor/machines";
+import { checkInstanceAmis } from "../../cli/commands/doctor/instances";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
-import { TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { OFFICIAL_TALOS_SCHEMATIC_ID } from "../../config/schema/contracts";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { decodeOperation, type Operation, readTags } from "../iam/operation";
 import { readSampleDisk, SIGNING_CERT } from "../rigs/ami/disk";
 import { type FactoryMock, startFactory } from "../rigs/ami/factory";
 import { awsVariables } from "../rigs/aws-api/aws-api";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../rigs/drills/moto";
-import { type Ended, run } from "../support/cli/command";
-import { authorizedTypes } from "../support/model/deploy-role/authorization-reference";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { type Document, simulate } from "../support/model/iam-evaluator";
+import { type CommandOutput, runCliCommand } from "../support/cli/command";
+import { listAuthorizedResourceTypes } from "../support/model/deploy-role/authorization-reference";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { type SimulatedPolicyDocument, simulatePolicySet } from "../support/model/iam-evaluator";
 
 jest.setTimeout(180_000);
 
 const [ACCOUNT, REGION, BLOCK, MIB] = ["111122223333", "eu-central-1", 512 * 1024, 1024 ** 2];
 const ECR = "siderolabs/ecr-credential-provider";
-const STACK = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8").replace(
+const STACK = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8").replace(
   'owner: "540036508848"',
   '# Reviewed by security.\n      owner: "540036508848" # Sidero Labs',
 );
@@ -103,8 +103,8 @@ const listArguments = (...args: string[]): string[] => [
   factory.url,
   ...args,
 ];
-const ami = (...args: string[]): Promise<Ended> => run(...listArguments(...args));
-const flatten = ({ stderr }: Ended): string => stderr.replace(/\s+/g, " ");
+const ami = (...args: string[]): Promise<CommandOutput> => runCliCommand(...listArguments(...args));
+const flatten = ({ stderr }: CommandOutput): string => stderr.replace(/\s+/g, " ");
 const findCalls = (name: string): readonly Operation[] => calls.filter((one) => one.name === name);
 const readParameters = (name: string): Record<string, string> =>
   Object.fromEntries(findCalls(name)[0]?.parameters ?? []);
@@ -218,7 +218,7 @@ it("encryption.diskKey tpm gets Secure Boot and NitroTPM, and a pool its own AMI
   factory.checksum = hash(PACKED).toString("hex");
   const ended = await ami("--pool", "general", "--pin");
   expect(flatten(ended)).toContain("matches the factory's checksum");
-  expect(factory.requests).toContain(`GET /image/${TALOS_IMAGE_SCHEMATIC}/v1.14.1/aws-amd64-secureboot.raw.gz`);
+  expect(factory.requests).toContain(`GET /image/${OFFICIAL_TALOS_SCHEMATIC_ID}/v1.14.1/aws-amd64-secureboot.raw.gz`);
   expect(readParameters("RegisterImage")).toMatchObject({
     BootMode: "uefi",
     TpmSupport: "v2.0",
@@ -234,14 +234,16 @@ it("encryption.diskKey tpm gets Secure Boot and NitroTPM, and a pool its own AMI
 it("upgrade finds the AMI of the next release and replaces the record, and doctor compares it", async () => {
   await create("--extension", "siderolabs/gvisor", "--pin");
   factory.image = gzipSync(replaceText("VERSION_ID=v1.14.1", "VERSION_ID=v1.14.2"), { level: 1 });
-  const upgrade = (...args: string[]) => run("upgrade", "staging", "--config", file, "--talos", "1.14.2", ...args);
+  const upgrade = (...args: string[]) =>
+    runCliCommand("upgrade", "staging", "--config", file, "--talos", "1.14.2", ...args);
   expect(flatten(await upgrade())).toContain("create it with npm run ami -- staging --talos v1.14.2");
   const next = await create("--talos", "v1.14.2");
   expect(flatten(await upgrade("--offline", "--image", next.id))).toContain("cannot be read without AWS");
   expect(await upgrade()).toMatchObject({ code: 0 });
   expect(load().config.talos).toMatchObject({ version: "v1.14.2", image: next });
 
-  const examine = async () => (await checkImages(load())).filter(({ message }) => message.startsWith("talos.image"));
+  const examine = async () =>
+    (await checkInstanceAmis(load())).filter(({ message }) => message.startsWith("talos.image"));
   const { Images: [image] = [] } = await ec2.describeImages({ ImageIds: [next.id] });
   const snapshot = image?.BlockDeviceMappings?.[0]?.Ebs?.SnapshotId ?? "";
   expect(await examine()).toEqual([
@@ -387,7 +389,7 @@ describe("cleans up", () => {
 
   it.each(["StartSnapshot", "PutSnapshotBlock", "RegisterImage"])("after Ctrl-C during %s", async (name) => {
     const scratch = mkdtempSync(join(folder, "tmp-"));
-    const child = spawn(process.execPath, [join(ROOT, "cli/start.mjs"), ...listArguments("--pin")], {
+    const child = spawn(process.execPath, [join(PALISADE_ROOT, "cli/start.mjs"), ...listArguments("--pin")], {
       env: { ...process.env, TMPDIR: scratch },
       stdio: "ignore",
     });
@@ -417,12 +419,12 @@ describe("IAM", () => {
 
   /** On each resource type of the action, with only the tag conditions that AWS' reference lists for it. */
   function listDenied(
-    identity: Document,
+    identity: SimulatedPolicyDocument,
     action: string,
     tags: Readonly<Record<string, string>>,
     only = /./,
   ): readonly string[] {
-    const types = authorizedTypes(action).filter(({ type }) => type in ARNS && only.test(type));
+    const types = listAuthorizedResourceTypes(action).filter(({ type }) => type in ARNS && only.test(type));
     expect(types).not.toEqual([]);
     return types.flatMap(({ type, keys }) => {
       const entries = ["aws:RequestTag", "aws:ResourceTag"]
@@ -436,19 +438,19 @@ describe("IAM", () => {
         resource: ARNS[type] ?? "",
         context,
       };
-      return simulate(request, { identity, resource: type === "key" ? KEY_POLICY : undefined }) === "allowed"
+      return simulatePolicySet(request, { identity, resource: type === "key" ? KEY_POLICY : undefined }) === "allowed"
         ? []
         : [`${action} on ${type}`];
     });
   }
-  const KEY_POLICY: Document = {
+  const KEY_POLICY: SimulatedPolicyDocument = {
     Statement: [
       { Effect: "Allow", Principal: { AWS: `arn:aws:iam::${ACCOUNT}:root` }, Action: "kms:*", Resource: "*" },
     ],
   };
 
   it("the printed policy allows every recorded request, and the deploy role may launch the result", async () => {
-    const policy: Document = JSON.parse((await ami("--print-policy")).stdout);
+    const policy: SimulatedPolicyDocument = JSON.parse((await ami("--print-policy")).stdout);
     expect([validateIdentityPolicy(policy), calls]).toEqual([[], []]);
     fault = (call) => (findCalls("RegisterImage").length > 0 ? deny("ec2:DescribeImages")(call) : undefined);
     await ami();
@@ -467,14 +469,16 @@ describe("IAM", () => {
     }
 
     const role = {
-      Statement: deployPolicies(load().config, TYPES, BACKEND).flatMap(({ document }) => document.Statement),
+      Statement: buildDeployRolePolicies(load().config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND).flatMap(
+        ({ document }) => document.Statement,
+      ),
     };
     expect(listDenied(role, "ec2:RunInstances", tags, /image|snapshot/)).toEqual([]);
     expect(listDenied(role, "ec2:RunInstances", {}, /snapshot/)).toHaveLength(1);
     // The policy of aws/ebs, from the KMS Developer Guide. Auto Scaling's role needs no permission of its own.
     const via = { "kms:CallerAccount": ACCOUNT, "kms:ViaService": `ec2.${REGION}.amazonaws.com` };
     const Action = ["kms:Decrypt", "kms:ReEncryptFrom", "kms:CreateGrant", "kms:DescribeKey"];
-    const resource: Document = {
+    const resource: SimulatedPolicyDocument = {
       Statement: [
         { Effect: "Allow", Principal: { AWS: "*" }, Action, Resource: "*", Condition: { StringEquals: via } },
       ],
@@ -488,7 +492,7 @@ describe("IAM", () => {
           resource: ARNS["key"] ?? "",
           context: via,
         };
-        expect(simulate(request, { identity, resource })).toBe("allowed");
+        expect(simulatePolicySet(request, { identity, resource })).toBe("allowed");
       }
     }
   });

@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { Backend } from "../../cli/commands/bootstrap/backend";
+import { S3StateBackend } from "../../cli/commands/bootstrap/backend";
 import { loadEnvironment } from "../../cli/lib/environment";
 
 const STATE = ".pulumi/stacks/palisade/staging.json";
@@ -7,8 +7,8 @@ const LOCK = ".pulumi/locks/organization/palisade/staging/1.json";
 const { config } = loadEnvironment({ environment: "staging", file: "test/support/stack/files/Pulumi.staging.yaml" });
 
 /** `objects`: the second of each key's last change. */
-function createBackend(objects: Readonly<Record<string, number>>): Backend {
-  const backend = new Backend(config);
+function createBackend(objects: Readonly<Record<string, number>>): S3StateBackend {
+  const backend = new S3StateBackend(config);
   const listed = Object.keys(objects)
     .sort()
     .map((Key) => ({ Key, LastModified: new Date((objects[Key] ?? 0) * 1000) }));

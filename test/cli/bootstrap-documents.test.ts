@@ -1,14 +1,18 @@
 /** Who may assume the deploy role, and decrypt the stack's secrets. moto evaluates neither policy. */
 import { join } from "node:path";
 import {
-  buildBucketStatements,
-  buildDecryptionLimit,
+  buildDenyDecryptStatement,
+  buildStateBucketStatements,
   buildTrustStatement,
-  isEquivalent,
-  type Statement,
-} from "../../cli/commands/bootstrap/documents";
+  type IamStatementJson,
+  isEquivalentIamJson,
+} from "../../cli/commands/bootstrap/iam-documents";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { type Document, decide, type Request } from "../support/model/iam-evaluator";
+import {
+  type SimulatedPolicyDocument,
+  type SimulatedRequest,
+  simulateSinglePolicy,
+} from "../support/model/iam-evaluator";
 
 const { config } = loadEnvironment({
   environment: "staging",
@@ -17,9 +21,18 @@ const { config } = loadEnvironment({
 const IAM = `arn:aws:iam::${config.account.id}:`;
 const SSO = "role/aws-reserved/sso.amazonaws.com/eu-west-1/AWSReservedSSO_";
 
-function evaluate(statements: readonly Statement[], action: string, caller: string, more: Request["context"]): string {
+function evaluate(
+  statements: readonly IamStatementJson[],
+  action: string,
+  caller: string,
+  more: SimulatedRequest["context"],
+): string {
   const context = { "aws:PrincipalArn": IAM + caller, ...more };
-  return decide({ Statement: statements } as Document, { principal: IAM + caller, action, context });
+  return simulateSinglePolicy({ Statement: statements } as SimulatedPolicyDocument, {
+    principal: IAM + caller,
+    action,
+    context,
+  });
 }
 
 it.each([
@@ -43,7 +56,7 @@ it.each([
 ])("the configuration key: %s, %s for %s is %s", (caller, action, stack, expected) => {
   const statements = [
     { Effect: "Allow", Principal: { AWS: `${IAM}root` }, Action: "kms:*" },
-    buildDecryptionLimit(config),
+    buildDenyDecryptStatement(config),
   ];
   expect(evaluate(statements, action, caller, { "kms:EncryptionContext:stack": stack })).toBe(expected);
 });
@@ -54,11 +67,16 @@ it.each([
   ["s3:GetObject", "false", "denied"],
   ["s3:DeleteObjectVersion", "true", "denied"],
 ])("the state bucket: %s with TLS %s is %s", (action, hasTls, expected) => {
-  const statements = [{ Effect: "Allow", Principal: "*", Action: "s3:*" }, ...buildBucketStatements(config, "state")];
+  const statements = [
+    { Effect: "Allow", Principal: "*", Action: "s3:*" },
+    ...buildStateBucketStatements(config, "state"),
+  ];
   expect(evaluate(statements, action, "role/admin", { "aws:SecureTransport": hasTls })).toBe(expected);
 });
 
 it("a document that AWS has reformatted is no change", () => {
-  expect(isEquivalent({ Action: ["a", "b"], Resource: ["*"] }, { Resource: "*", Action: ["b", "a"] })).toBe(true);
-  expect(isEquivalent({ Action: ["a", "b"] }, { Action: "a,b" })).toBe(false);
+  expect(isEquivalentIamJson({ Action: ["a", "b"], Resource: ["*"] }, { Resource: "*", Action: ["b", "a"] })).toBe(
+    true,
+  );
+  expect(isEquivalentIamJson({ Action: ["a", "b"] }, { Action: "a,b" })).toBe(false);
 });

@@ -1,29 +1,30 @@
 /** SIMULATED: IAM shows a deleted principal by its unique ID, and rejects a policy that has one. */
+
+import type { StateBackendStatus } from "../../cli/commands/bootstrap/backend-status";
+import { planIamSteps } from "../../cli/commands/bootstrap/iam";
 import {
   dropDeletedPrincipals,
-  parseDocument,
-  type Statement,
-  toDocument,
-} from "../../cli/commands/bootstrap/documents";
-import { planIam } from "../../cli/commands/bootstrap/iam";
-import type { BackendSurvey } from "../../cli/commands/bootstrap/survey";
-import { checkDeployRole } from "../../cli/commands/doctor/setup";
+  type IamStatementJson,
+  parseIamPolicyJson,
+  toIamPolicyJson,
+} from "../../cli/commands/bootstrap/iam-documents";
+import { checkDeployRoleIsCurrent } from "../../cli/commands/doctor/setup";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
-import { ownEnvironment } from "../support/stack/own-environments";
+import { loadTestEnvironment } from "../support/stack/test-environments";
 
-const { config } = ownEnvironment("staging");
+const { config } = loadTestEnvironment("staging");
 const IAM = `arn:aws:iam::${config.account.id}`;
 const [USER, ROLE, SUCCESSOR] = ["AIDAEXAMPLE", "AROAEXAMPLE", `${IAM}:role/successor`];
-const allow = (Principal: unknown): Statement => ({ Effect: "Allow", Action: "sts:AssumeRole", Principal });
+const allow = (Principal: unknown): IamStatementJson => ({ Effect: "Allow", Action: "sts:AssumeRole", Principal });
 const saved = { ...process.env };
 let aws: AwsApi;
-let trust: readonly Statement[];
+let trust: readonly IamStatementJson[];
 
 beforeAll(async () => {
   const answer = (action: string, inner = "") => nest(`${action}Response ${action}Result`, inner);
   aws = await AwsApi.start({
     "iam:GetRole": () => {
-      const document = nest("AssumeRolePolicyDocument", encodeURIComponent(JSON.stringify(toDocument(trust))));
+      const document = nest("AssumeRolePolicyDocument", encodeURIComponent(JSON.stringify(toIamPolicyJson(trust))));
       return answer("GetRole", nest("Role", nest("Arn", `${IAM}:role/palisade-staging-deploy`) + document));
     },
     "iam:ListAttachedRolePolicies": ({ action }) => answer(action, nest("IsTruncated", "false")),
@@ -31,7 +32,7 @@ beforeAll(async () => {
     "iam:UpdateAssumeRolePolicy": ({ action, parameters }) => {
       const text = parameters.get("PolicyDocument") ?? "";
       if (text.includes("EXAMPLE")) return reject(400, "MalformedPolicyDocument");
-      trust = parseDocument(text).Statement;
+      trust = parseIamPolicyJson(text).Statement;
       return answer(action);
     },
   });
@@ -43,7 +44,7 @@ afterAll(async () => {
   await aws.stop();
 });
 
-const plan = (...named: string[]) => planIam(config, () => [], { named, findDefault: async () => [] });
+const plan = (...named: string[]) => planIamSteps(config, () => [], { named, findDefault: async () => [] });
 
 it("adds the successor of a deleted user, and says whom it drops", async () => {
   trust = [allow({ AWS: USER })];
@@ -61,7 +62,9 @@ it("asks for a successor if nobody is left", async () => {
 
 it("doctor names them in a warning", async () => {
   trust = [allow({ AWS: [USER, ROLE, SUCCESSOR] })];
-  expect(await checkDeployRole(config, { stateKey: {}, configKey: {} } as BackendSurvey, () => [])).toEqual([
+  expect(
+    await checkDeployRoleIsCurrent(config, { stateKey: {}, configKey: {} } as StateBackendStatus, () => []),
+  ).toEqual([
     { status: "pass", message: "its policies are current" },
     { status: "warn", message: expect.stringContaining(`${USER}, ${ROLE}; run`) },
   ]);

@@ -4,9 +4,9 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { getCharts } from "../../cli/commands/charts/charts";
-import { type Chart, chartFile } from "../../model/add-ons/release";
-import { isIntact } from "../../operations/downloads";
+import { downloadMissingCharts } from "../../cli/commands/charts/charts";
+import { getLocalChartPath, type PinnedChart } from "../../model/add-ons/release";
+import { isChartIntact } from "../../operations/downloads";
 
 const ARCHIVE = "an archive";
 const digest = createHash("sha256").update(ARCHIVE).digest("hex");
@@ -35,7 +35,7 @@ afterEach(async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-const chart = (name: string, change: Partial<Chart> = {}): Chart => ({
+const chart = (name: string, change: Partial<PinnedChart> = {}): PinnedChart => ({
   name,
   version: "1.0.0",
   url: `${address}/${name}.tgz`,
@@ -45,42 +45,42 @@ const chart = (name: string, change: Partial<Chart> = {}): Chart => ({
 
 it("downloads missing archives, once", async () => {
   const [one, two] = [chart("one"), chart("two")];
-  await expect(getCharts([one], root)).resolves.toBe(0);
-  await expect(getCharts([one, two], root)).resolves.toBe(0);
+  await expect(downloadMissingCharts([one], root)).resolves.toBe(0);
+  await expect(downloadMissingCharts([one, two], root)).resolves.toBe(0);
   expect(asked).toEqual(["/one.tgz", "/two.tgz"]);
-  expect(readFileSync(join(root, chartFile(two)), "utf8")).toBe(ARCHIVE);
+  expect(readFileSync(join(root, getLocalChartPath(two)), "utf8")).toBe(ARCHIVE);
 });
 
 it("keeps only the pinned archive, and names every problem with what to do", async () => {
   const other = chart("other", { digest: "0".repeat(64) });
   const away = chart("away", { url: "http://127.0.0.1:1/away.tgz" });
   const [gone, good] = [chart("gone"), chart("good")];
-  const message = await getCharts([other, gone, away, good], root).catch((error: Error) => error.message);
+  const message = await downloadMissingCharts([other, gone, away, good], root).catch((error: Error) => error.message);
   expect(String(message).split("\n")).toEqual([
-    `charts: other 1.0.0: ${other.url} has the wrong SHA-256 (${digest}), so it was not saved; download it elsewhere, and save it as ${chartFile(other)}, or override a wrong pin in pins.charts`,
-    `charts: gone 1.0.0: ${gone.url} answered 404; download it elsewhere, and save it as ${chartFile(gone)}, or override a wrong pin in pins.charts`,
+    `charts: other 1.0.0: ${other.url} has the wrong SHA-256 (${digest}), so it was not saved; download it elsewhere, and save it as ${getLocalChartPath(other)}, or override a wrong pin in pins.charts`,
+    `charts: gone 1.0.0: ${gone.url} answered 404; download it elsewhere, and save it as ${getLocalChartPath(gone)}, or override a wrong pin in pins.charts`,
     expect.stringMatching(
       /^charts: away 1\.0\.0: http:\/\/127\.0\.0\.1:1\/away\.tgz cannot be downloaded \(.+\); download it elsewhere, and save it as /,
     ),
   ]);
-  expect(existsSync(join(root, chartFile(good)))).toBe(true);
+  expect(existsSync(join(root, getLocalChartPath(good)))).toBe(true);
   expect(readdirSync(join(root, ".palisade", "charts"))).toHaveLength(1);
 });
 
 it.each(["", "manifest.yaml", "templates/manifest.yaml"])("notices and repairs an altered file %s", async (name) => {
   const one = chart("one", name === "" ? {} : { isManifest: true });
-  await getCharts([one], root);
-  writeFileSync(join(root, chartFile(one), name), "altered");
-  expect(isIntact(one, root)).toBe(false);
-  await getCharts([one], root);
-  expect(isIntact(one, root)).toBe(true);
+  await downloadMissingCharts([one], root);
+  writeFileSync(join(root, getLocalChartPath(one), name), "altered");
+  expect(isChartIntact(one, root)).toBe(false);
+  await downloadMissingCharts([one], root);
+  expect(isChartIntact(one, root)).toBe(true);
 });
 
 it("rejects an added template, and an altered file that it cannot replace", async () => {
   const [one, gone] = [chart("one", { isManifest: true }), chart("gone")];
-  await getCharts([one], root);
-  writeFileSync(join(root, chartFile(one), "templates/added.yaml"), "");
-  await expect(getCharts([one], root)).rejects.toThrow("has files that are not pinned");
-  writeFileSync(join(root, chartFile(gone)), "altered");
-  await expect(getCharts([gone], root)).rejects.toThrow("the file on disk has the wrong SHA-256");
+  await downloadMissingCharts([one], root);
+  writeFileSync(join(root, getLocalChartPath(one), "templates/added.yaml"), "");
+  await expect(downloadMissingCharts([one], root)).rejects.toThrow("has files that are not pinned");
+  writeFileSync(join(root, getLocalChartPath(gone)), "altered");
+  await expect(downloadMissingCharts([gone], root)).rejects.toThrow("the file on disk has the wrong SHA-256");
 });

@@ -4,29 +4,43 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { evaluateManifests } from "../../cli/commands/admission/check-manifests";
-import { selectRules } from "../../cli/commands/admission/export-rules";
+import { selectAdmissionRules } from "../../cli/commands/admission/export-rules";
 import { readManifests } from "../../cli/commands/admission/manifests";
-import { readRules } from "../../cli/commands/admission/rules-file";
-import { stackOf } from "../../cli/evaluate/judge";
+import { readAdmissionRulesFile } from "../../cli/commands/admission/rules-file";
+import { getStackViewOfState } from "../../cli/evaluate/evaluator";
 import { checkConfig } from "../../config/read/check";
-import { gitOpsNamespaces } from "../../model/kubernetes/git-ops";
+import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planProblems } from "../../model/plan";
-import { kubernetesObjects } from "../../policy/kubernetes/kubernetes-objects";
-import { flat } from "../support/config/arbitrary";
-import { edited } from "../support/config/sample";
-import { planAdmission, toResources } from "../support/policy/admission-fixture";
-import { stateOf } from "../support/policy/fixture";
-import { container, deployment, object } from "../support/policy/kubernetes-fixture";
+import { collectKubernetesObjects } from "../../policy/kubernetes/kubernetes-objects";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createEditedSample } from "../support/config/sample";
+import { createAdmissionResources, toKubernetesResources } from "../support/policy/admission-fixture";
+import { createState } from "../support/policy/fixture";
+import {
+  createContainerSpec,
+  createDeploymentResource,
+  createObjectResource,
+} from "../support/policy/kubernetes-fixture";
 
 const repositories = [
   { namespace: "shop", url: "https://git.example.com/shop", postBuild: { substitute: { memory: "1Gi" } } },
 ];
-const values = flat(edited([["gitOps.repositories", repositories]]));
+const values = toFlatConfigMap(createEditedSample([["gitOps.repositories", repositories]]));
 const { config } = checkConfig({ environment: "staging", values, isSecret: () => false }, planProblems);
-const secret = object("v1", "Secret", "password", { stringData: { password: "hunter2" } }, { namespace: "shop" });
-const planned = toResources(gitOpsNamespaces(config, { requirements: "0.5.0" }).flatMap(({ objects }) => objects));
-const { objects } = kubernetesObjects(stackOf(stateOf(...planAdmission(), ...planned, secret)));
-const RULES = selectRules(config, objects, "shop");
+const secret = createObjectResource(
+  "v1",
+  "Secret",
+  "password",
+  { stringData: { password: "hunter2" } },
+  { namespace: "shop" },
+);
+const planned = toKubernetesResources(
+  planRepositoryNamespaces(config, { requirements: "0.5.0" }).flatMap(({ objects }) => objects),
+);
+const { objects } = collectKubernetesObjects(
+  getStackViewOfState(createState(...createAdmissionResources(), ...planned, secret)),
+);
+const RULES = selectAdmissionRules(config, objects, "shop");
 
 let folder: string;
 beforeEach(() => {
@@ -48,20 +62,22 @@ function check(files: Parameters<typeof write>[0]): readonly string[] {
   );
 }
 
-const GOOD = stringify(deployment().inputs);
+const GOOD = stringify(createDeploymentResource().inputs);
 const requesting = (memory: string): string =>
-  stringify(deployment({ containers: [container({ resources: { requests: { memory } } })] }).inputs);
+  stringify(
+    createDeploymentResource({ containers: [createContainerSpec({ resources: { requests: { memory } } })] }).inputs,
+  );
 const describeObject = (apiVersion: string, kind: string): string =>
   stringify({ apiVersion, kind, metadata: { name: "shop" } });
 
 test("the rules have no Secret, and survive their file", () => {
   write({ "rules.json": `\ufeff${JSON.stringify(RULES)}` });
   expect(JSON.stringify(RULES)).not.toContain("hunter2");
-  expect(readRules(join(folder, "rules.json"))).toEqual(JSON.parse(JSON.stringify(RULES)));
+  expect(readAdmissionRulesFile(join(folder, "rules.json"))).toEqual(JSON.parse(JSON.stringify(RULES)));
 });
 
 test("an unknown namespace gets the list of the known ones", () => {
-  expect(() => selectRules(config, objects, "shoop")).toThrow(/got "shoop"; use one of shop/);
+  expect(() => selectAdmissionRules(config, objects, "shoop")).toThrow(/got "shoop"; use one of shop/);
 });
 
 test.each([
@@ -70,7 +86,7 @@ test.each([
   ["kind: Pod", "is not JSON"],
 ])("the rules %s are rejected", (text, message) => {
   write({ "rules.json": text });
-  expect(() => readRules(join(folder, "rules.json"))).toThrow(message);
+  expect(() => readAdmissionRulesFile(join(folder, "rules.json"))).toThrow(message);
 });
 
 test("a denial has its file and line, in the namespace that Flux moves the object to", () => {

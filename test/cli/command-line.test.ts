@@ -1,10 +1,10 @@
 /** What a Pulumi user types. */
-import { commands } from "../../cli/commands/index";
-import { run } from "../support/cli/command";
+import { createCommandLine } from "../../cli/commands/index";
+import { runCliCommand } from "../support/cli/command";
 
 /** The arguments that the command's action would get. */
 async function parse(line: string): Promise<unknown> {
-  const program = commands().hook("preAction", (_, command) => Promise.reject(command.processedArgs));
+  const program = createCommandLine().hook("preAction", (_, command) => Promise.reject(command.processedArgs));
   return await program.parseAsync(line.split(" "), { from: "user" }).catch((args: unknown) => args);
 }
 
@@ -34,15 +34,16 @@ it.each([
   ["stack output", "shell -- ENVIRONMENT -- pulumi stack"],
   ["isolat", "Did you mean isolate?"],
 ])("rejects %s", async (line, part) => {
-  const { code, stderr } = await run(...line.split(" "));
+  const { code, stderr } = await runCliCommand(...line.split(" "));
   expect([code, stderr.replaceAll("\n", " ")]).toEqual([2, expect.stringContaining(part)]);
 });
 
 it("lists the daily commands, and all with --all", async () => {
-  const list = async (line: string) => (await run(...line.split(" "))).stdout.match(/(?<=^ {2})\w[\w-]+(?= {2})/gm);
+  const list = async (line: string) =>
+    (await runCliCommand(...line.split(" "))).stdout.match(/(?<=^ {2})\w[\w-]+(?= {2})/gm);
   const daily = "bootstrap doctor up upgrade diagnose destroy preview gate shell kubeconfig status help";
   expect((await list("--help"))?.join(" ")).toBe(daily);
-  const all = commands().commands.map((command) => command.name());
+  const all = createCommandLine().commands.map((command) => command.name());
   for (const line of ["--help --all", "--all -h", "help --all"])
     expect(await list(line)).toEqual(expect.arrayContaining(all));
   expect(await list("secrets --help")).toContain("check");

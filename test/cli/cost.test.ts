@@ -1,10 +1,10 @@
 /** The sum of a month: what is counted, and what is told to be missing. */
-import { costOf } from "../../cli/lib/cost/cost";
-import { costLine } from "../../cli/lib/render/cost";
-import type { DeploymentResource } from "../../cli/offline/deployment";
+import { estimateMonthlyCost } from "../../cli/lib/cost/cost";
+import { formatCostSummary } from "../../cli/lib/render/cost";
+import type { RecordedResource } from "../../cli/offline/deployment";
 import type { PropertyMap } from "../../model/state";
 
-function resource(type: string, inputs: PropertyMap, id = "id"): DeploymentResource {
+function resource(type: string, inputs: PropertyMap, id = "id"): RecordedResource {
   const urn = `urn:pulumi:test::palisade::${type}::${id}`;
   return { urn, custom: true, id, type, inputs, outputs: {}, dependencies: [], propertyDependencies: {} };
 }
@@ -13,7 +13,7 @@ const disk = { volumeType: "gp3", volumeSize: 100, iops: 4000, throughput: 250 }
 const NODE = resource("aws:ec2/instance:Instance", { instanceType: "m7i.xlarge", rootBlockDevice: disk });
 
 it("adds up instances, their disks, and disk speed beyond what is included", () => {
-  const { lines, monthly, unpriced } = costOf([NODE], "eu-central-1");
+  const { lines, monthly, unpriced } = estimateMonthlyCost([NODE], "eu-central-1");
   expect(lines.map(({ what, count, monthly: sum }) => [what, count, Number(sum.toFixed(2))])).toEqual([
     ["m7i.xlarge instances", 1, 176.29],
     ["GiB of gp3 disks", 100, 9.52],
@@ -27,7 +27,7 @@ it("adds up instances, their disks, and disk speed beyond what is included", () 
 it("counts a group's nodes by their launch template, endpoints by zone, and addresses of public load balancers", () => {
   const ebs = { volumeType: "gp3", volumeSize: 50, iops: 3000, throughput: 125 };
   const template = { instanceType: "t3.medium", monitoring: { enabled: true }, blockDeviceMappings: [{ ebs }] };
-  const { lines } = costOf(
+  const { lines } = estimateMonthlyCost(
     [
       resource("aws:ec2/launchTemplate:LaunchTemplate", template, "lt-1"),
       resource("aws:autoscaling/group:Group", {
@@ -52,24 +52,28 @@ it("counts a group's nodes by their launch template, endpoints by zone, and addr
 
 it("names resources without a known price, and leaves them out", () => {
   const rare = resource("aws:ec2/instance:Instance", { instanceType: "p5.48xlarge" });
-  const cost = costOf([rare, NODE], "eu-west-2");
+  const cost = estimateMonthlyCost([rare, NODE], "eu-west-2");
   expect(cost.unpriced).toEqual(["p5.48xlarge instances", "MiB/s of disks above 125"]);
-  expect(costLine(cost, "eu-west-2")).toContain(
+  expect(formatCostSummary(cost, "eu-west-2")).toContain(
     "without traffic, logs, requests and stored data; no price for p5.48xlarge instances",
   );
 });
 
 it("uses the nearest region's prices if it has none, and says so", () => {
   expect(
-    ["eu-south-1", "ap-east-1", "sa-east-1", "me-south-1", "us-west-2"].map((region) => costOf([], region).region),
+    ["eu-south-1", "ap-east-1", "sa-east-1", "me-south-1", "us-west-2"].map(
+      (region) => estimateMonthlyCost([], region).region,
+    ),
   ).toEqual(["eu-central-1", "ap-southeast-1", "us-east-1", "eu-central-1", "us-west-2"]);
-  expect(costLine(costOf([], "eu-south-1"), "eu-south-1")).toContain("for eu-central-1 (prices for eu-south-1");
+  expect(formatCostSummary(estimateMonthlyCost([], "eu-south-1"), "eu-south-1")).toContain(
+    "for eu-central-1 (prices for eu-south-1",
+  );
 });
 
 it("names the types of a team's resources, which it has no prices for", () => {
   const types = ["aws:rds/instance:Instance", "aws:rds/subnetGroup:SubnetGroup", "aws:ec2/vpc:Vpc"];
   expect(
-    costOf(
+    estimateMonthlyCost(
       types.map((type) => resource(type, {})),
       "eu-west-1",
     ).unpriced,

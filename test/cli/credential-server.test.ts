@@ -1,7 +1,7 @@
 /** The endpoint from which Pulumi gets the deploy role's sessions. test/e2e/package has the Pulumi CLI use it. */
 
-import { type CredentialServer, serveCredentials } from "../../cli/commands/up/credential-server";
-import type { Credentials } from "../../operations/aws-client";
+import { type CredentialServer, startCredentialServer } from "../../cli/commands/up/credential-server";
+import type { TemporaryCredentials } from "../../operations/aws-client";
 
 let server: CredentialServer;
 afterEach(() => {
@@ -9,7 +9,7 @@ afterEach(() => {
   jest.restoreAllMocks();
 });
 
-function createSession(accessKeyId: string, minutes: number): Credentials {
+function createSession(accessKeyId: string, minutes: number): TemporaryCredentials {
   return { accessKeyId, secretAccessKey: "s", sessionToken: "t", expiration: new Date(Date.now() + minutes * 60_000) };
 }
 
@@ -18,7 +18,7 @@ function request(authorization = server.variables["AWS_CONTAINER_AUTHORIZATION_T
 }
 
 it("answers only with its token, and never with an expired session", async () => {
-  server = await serveCredentials({
+  server = await startCredentialServer({
     first: createSession("first", -1),
     renew: async () => createSession("second", 60),
   });
@@ -30,7 +30,7 @@ it("renews ahead of time, and keeps the session with one warning while that fail
   const timer = jest.spyOn(globalThis, "setInterval");
   const written = jest.spyOn(process.stderr, "write").mockReturnValue(true);
   const renew = jest.fn().mockRejectedValue(new Error("sign in"));
-  server = await serveCredentials({ first: createSession("first", 25), renew });
+  server = await startCredentialServer({ first: createSession("first", 25), renew });
   const passMinute = async () => {
     timer.mock.calls[0]?.[0]();
     return await (await request()).json();

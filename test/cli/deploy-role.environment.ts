@@ -2,8 +2,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { run } from "../support/cli/command";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { runCliCommand } from "../support/cli/command";
 
 const KEY = "arn:aws:kms:eu-central-1:111122223333:key/11111111-2222-3333-4444-555555555555";
 const BACKEND = ["--state-bucket", "example-pulumi-state", "--state-key", KEY, "--config-key", KEY];
@@ -24,7 +24,7 @@ it("prints the role and its policies as JSON, and writes the same documents", as
   const above = mkdtempSync(join(tmpdir(), "palisade-deploy-role-"));
   try {
     const folder = join(above, "policies");
-    const { code, stdout, stderr } = await run("deploy-role", "prod", ...BACKEND, "--json", "--out", folder);
+    const { code, stdout, stderr } = await runCliCommand("deploy-role", "prod", ...BACKEND, "--json", "--out", folder);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const { trust, policies: attached, boundary, podBoundary } = JSON.parse(stdout) as Printed;
     expect(trust).toEqual({
@@ -40,7 +40,7 @@ it("prints the role and its policies as JSON, and writes the same documents", as
     for (const { name, document } of policies) {
       expect(JSON.parse(readFileSync(join(folder, `${name}.json`), "utf8"))).toEqual(document);
     }
-    const again = await run("deploy-role", "prod", ...BACKEND, "--out", folder);
+    const again = await runCliCommand("deploy-role", "prod", ...BACKEND, "--out", folder);
     expect(again.code).toBe(2);
     expect(again.stderr).toContain("is not empty");
   } finally {
@@ -49,8 +49,8 @@ it("prints the role and its policies as JSON, and writes the same documents", as
 });
 
 it("prints a summary in 80 columns without options for the documents", async () => {
-  const file = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
-  const { code, stdout } = await run("deploy-role", "staging", ...BACKEND, "--config", file);
+  const file = join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
+  const { code, stdout } = await runCliCommand("deploy-role", "staging", ...BACKEND, "--config", file);
   expect(code).toBe(0);
   expect(stdout).toContain("arn:aws:iam::111122223333:role/palisade-staging-deploy");
   expect(stdout).toContain("palisade-staging-deploy-state");
@@ -65,19 +65,19 @@ it.each([
   ["--config-key", `${KEY}/x`, "--config-key: must be the ARN of a KMS key"],
   ["--config-key", KEY.replace("arn:aws:", "arn:aws-us-gov:"), "in partition aws, got"],
 ])("refuses %s %s", async (option, value, message) => {
-  const { code, stdout, stderr } = await run("deploy-role", "staging", ...BACKEND, option, value);
+  const { code, stdout, stderr } = await runCliCommand("deploy-role", "staging", ...BACKEND, option, value);
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   expect(stderr).toContain(message);
 });
 
 it("reports a stack file's problems like every other command", async () => {
-  const { code, stderr } = await run("deploy-role", "nowhere", ...BACKEND);
+  const { code, stderr } = await runCliCommand("deploy-role", "nowhere", ...BACKEND);
   expect(code).toBe(2);
   expect(stderr).toContain("Pulumi.nowhere.yaml");
 });
 
 it("requires all of Pulumi's own places", async () => {
-  const { code, stderr } = await run("deploy-role", "staging", "--state-bucket", "example-pulumi-state");
+  const { code, stderr } = await runCliCommand("deploy-role", "staging", "--state-bucket", "example-pulumi-state");
   expect(code).toBe(2);
   expect(stderr).toContain("--state-key");
 });

@@ -2,16 +2,18 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { type DestroyOptions, destroy } from "../../cli/commands/destroy/destroy";
+import { type DestroyOptions, runDestroyCommand } from "../../cli/commands/destroy/destroy";
 import type { StateResource } from "../../model/state";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
 
 jest.mock("../../cli/lib/environment", () => ({
-  loadForOperation: () =>
-    jest.requireActual("../../cli/lib/environment").loadForOperation({ environment: "dev", file: given.file }),
+  loadEnvironmentLeniently: () =>
+    jest
+      .requireActual("../../cli/lib/environment")
+      .loadEnvironmentLeniently({ environment: "dev", file: scenario.file }),
 }));
 jest.mock("node:readline/promises", () => ({
-  createInterface: () => ({ question: async () => given.answer?.(), close: () => {} }),
+  createInterface: () => ({ question: async () => scenario.answer?.(), close: () => {} }),
 }));
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-destroy-"));
@@ -53,25 +55,28 @@ const DEFAULTS = {
   /** Undefined without a terminal. */
   answer: undefined as (() => string | Promise<string>) | undefined,
 };
-type Given = Partial<typeof DEFAULTS>;
-let given = DEFAULTS;
+type ScenarioOverrides = Partial<typeof DEFAULTS>;
+let scenario = DEFAULTS;
 let server: AwsApi;
 const { isTTY } = process.stdin;
 
 function listObjects({ parameters }: Call): Reply {
   const prefix = parameters.get("prefix") ?? "";
-  const exists = given.folders.some((name) => prefix.startsWith(`.pulumi/${name}/`));
-  return nest("ListBucketResult", exists ? nest("Contents", nest("Key", prefix) + nest("ETag", given.etag)) : "");
+  const exists = scenario.folders.some((name) => prefix.startsWith(`.pulumi/${name}/`));
+  return nest("ListBucketResult", exists ? nest("Contents", nest("Key", prefix) + nest("ETag", scenario.etag)) : "");
 }
 
 beforeAll(async () => {
   writeFileSync(join(folder, "pulumi"), PULUMI, { mode: 0o700 });
   server = await AwsApi.start({
     sts: () =>
-      nest("Response GetCallerIdentityResult Arn", `arn:aws:sts::${given.account}:assumed-role/palisade-dev-deploy/me`),
+      nest(
+        "Response GetCallerIdentityResult Arn",
+        `arn:aws:sts::${scenario.account}:assumed-role/palisade-dev-deploy/me`,
+      ),
     s3: listObjects,
-    "ec2:DescribeVolumes": () => nest("Response volumeSet", given.volumes),
-    "ec2:DescribeSnapshots": () => given.snapshots,
+    "ec2:DescribeVolumes": () => nest("Response volumeSet", scenario.volumes),
+    "ec2:DescribeSnapshots": () => scenario.snapshots,
   });
 });
 afterEach(() => jest.restoreAllMocks());
@@ -81,22 +86,30 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function run(change: Given): Promise<{ code: number; said: string; ran: string | undefined }> {
-  given = { ...DEFAULTS, ...change };
+async function run(change: ScenarioOverrides): Promise<{ code: number; said: string; ran: string | undefined }> {
+  scenario = { ...DEFAULTS, ...change };
   const ran = join(folder, "ran");
   rmSync(ran, { force: true });
-  const deployment = { resources: given.resources, pending_operations: given.pending };
+  const deployment = { resources: scenario.resources, pending_operations: scenario.pending };
   writeFileSync(join(folder, "state.json"), JSON.stringify({ version: 3, deployment }));
-  writeFileSync(join(folder, "after.json"), JSON.stringify({ version: 3, deployment: { resources: given.remaining } }));
+  writeFileSync(
+    join(folder, "after.json"),
+    JSON.stringify({ version: 3, deployment: { resources: scenario.remaining } }),
+  );
   const PATH = folder + delimiter + process.env["PATH"];
-  jest.replaceProperty(process, "env", { ...server.variables, PATH, CODE: `${given.code}`, PULUMI_OPTION_TARGET: "x" });
-  process.stdin.isTTY = given.answer !== undefined;
+  jest.replaceProperty(process, "env", {
+    ...server.variables,
+    PATH,
+    CODE: `${scenario.code}`,
+    PULUMI_OPTION_TARGET: "x",
+  });
+  process.stdin.isTTY = scenario.answer !== undefined;
   let said = "";
   jest.spyOn(process.stderr, "write").mockImplementation((text) => {
     said += String(text);
     return true;
   });
-  const code = await destroy("dev", given.options).catch(({ message }: Error) => {
+  const code = await runDestroyCommand("dev", scenario.options).catch(({ message }: Error) => {
     said += message;
     return 2;
   });
@@ -104,11 +117,11 @@ async function run(change: Given): Promise<{ code: number; said: string; ran: st
 }
 
 function deployMeanwhile(): string {
-  given.etag = "2";
+  scenario.etag = "2";
   return "dev";
 }
 
-it.each<[string, Given, RegExp]>([
+it.each<[string, ScenarioOverrides, RegExp]>([
   ["a protected stack file", { file: "test/support/stack/files/Pulumi.prod.yaml" }, /is protected.*removal.md/],
   ["an edit that is not deployed", { resources: [createEnvironment({ disposable: false })] }, /deployed as protected/],
   [
@@ -154,7 +167,7 @@ it.each<[string, Given, RegExp]>([
   expect(await run(change)).toEqual({ code: 2, said: expect.stringMatching(said), ran: undefined });
 });
 
-it.each<[string, Given, RegExp]>([
+it.each<[string, ScenarioOverrides, RegExp]>([
   ["the typed name", { options: {}, answer: () => "dev" }, /palisade-state-dev-111122223333 .* eu-west-1: snap-1 To/],
   ["half a deployment", { resources: [createEnvironment(), createBucket()] }, /no resources left/],
   ["a pending deletion", { pending: [{ type: "deleting", resource: createBucket() }] }, /no resources left/],

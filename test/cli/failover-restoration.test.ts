@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { readRestoration } from "../../cli/commands/failover/restoration";
-import { readDatabase } from "../../cli/commands/incidents/snapshot-files";
-import { readContents } from "../../operations/failover/contents";
-import { type Decrypter, newIdentity } from "../../pki/age";
-import { decryptedStream, encryptedStream } from "../../pki/age-stream";
-import { prod } from "../support/model/environments";
+import { readDataToRestore } from "../../cli/commands/failover/restoration";
+import { readEtcdDatabase } from "../../cli/commands/incidents/snapshot-files";
+import { readFailoverObjects } from "../../operations/failover/contents";
+import { type AgeDecrypter, generateAgeIdentity } from "../../pki/age";
+import { decryptAgeStream, encryptAgeStream } from "../../pki/age-stream";
+import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../cli/commands/incidents/snapshot-files");
 jest.mock("../../operations/failover/contents");
@@ -17,19 +17,19 @@ const folder = mkdtempSync(join(tmpdir(), "palisade-failover-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 async function read(isRightIdentity: boolean): Promise<unknown> {
-  const [right, wrong] = await Promise.all([newIdentity(), newIdentity()]);
+  const [right, wrong] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
   const secretsIdentity = join(folder, "secrets.txt");
   writeFileSync(secretsIdentity, (isRightIdentity ? right : wrong).file, { mode: 0o600 });
   const bundle = Readable.from([Buffer.from("secrets: { secretboxencryptionsecret: key }")]);
-  const secrets = (_: unknown, __: unknown, decrypter: Decrypter) =>
-    decryptedStream(encryptedStream(bundle, [right.recipient]), decrypter);
+  const secrets = (_: unknown, __: unknown, decrypter: AgeDecrypter) =>
+    decryptAgeStream(encryptAgeStream(bundle, [right.recipient]), decrypter);
   const manifest = { secrets: { recipients: [right.recipient] } };
   const source = { store: { secrets }, backup: { id: "1", taken: new Date() }, manifest };
-  jest.mocked(readDatabase).mockImplementation((_, __, use) => use({} as never, source as never));
-  jest.mocked(readContents).mockResolvedValue({ claims: [] } as never);
-  const primary = { config: prod, region: prod.account.region };
-  await readRestoration(prod, primary, {} as never, { secretsIdentity, profile: "reader" });
-  return jest.mocked(readContents).mock.lastCall?.[1];
+  jest.mocked(readEtcdDatabase).mockImplementation((_, __, use) => use({} as never, source as never));
+  jest.mocked(readFailoverObjects).mockResolvedValue({ claims: [] } as never);
+  const primary = { config: prodConfig, region: prodConfig.account.region };
+  await readDataToRestore(prodConfig, primary, {} as never, { secretsIdentity, profile: "reader" });
+  return jest.mocked(readFailoverObjects).mock.lastCall?.[1];
 }
 
 it("reads the backup's Secrets with the key in its bundle", async () => {

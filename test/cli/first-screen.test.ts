@@ -1,24 +1,24 @@
 /** The first screen stays one, however much there is to say. */
 
-import { renderFirstScreen } from "../../cli/commands/preview/first-screen";
-import type { Finding, RuleResult, Verdict } from "../../cli/evaluate/verdict";
-import { costOf } from "../../cli/lib/cost/cost";
-import { ownEnvironment } from "../support/stack/own-environments";
+import { renderPreviewSummary } from "../../cli/commands/preview/first-screen";
+import type { EvaluationFinding, PolicySummary, StackEvaluation } from "../../cli/evaluate/evaluation";
+import { estimateMonthlyCost } from "../../cli/lib/cost/cost";
+import { loadTestEnvironment } from "../support/stack/test-environments";
 
-const { plan } = ownEnvironment("staging");
+const { plan } = loadTestEnvironment("staging");
 const [group] = plan.workers;
 if (group === undefined) throw new Error("the plan has no workers");
 const pools = Array.from({ length: 20 }, (_, index) => ({ ...group, pool: `pool-${index}` }));
 
-function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly string[] {
+function rendered(passed: boolean, id: EvaluationFinding["id"] = "K8S-18"): readonly string[] {
   const level = passed ? "advisory" : "mandatory";
   const policies = Array.from({ length: 30 }, (_, index) => `policy-${index}-must-hold`);
   const checked = { checked: 9, passed: 0, failed: 9, inconclusive: 0, suppressed: 0 };
   const rules = policies.map(
-    (policy): RuleResult => ({ id: "K8S-18", policy, statement: "It holds", level, outcome: "fail", ...checked }),
+    (policy): PolicySummary => ({ id: "K8S-18", policy, statement: "It holds", level, outcome: "fail", ...checked }),
   );
   const findings = policies.flatMap((policy) =>
-    Array.from({ length: 9 }, (_, index): Finding => {
+    Array.from({ length: 9 }, (_, index): EvaluationFinding => {
       const urn = `urn:pulumi:test::palisade::type::resource-${index}`;
       const said = { message: "it does not", remediation: "Make it hold.", severity: "low" } as const;
       return { id, policy, level, outcome: "fail", urn, ...said };
@@ -27,7 +27,7 @@ function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly strin
   const none = { pass: 0, fail: 0, inconclusive: 0, assumed: 0, suppressed: 0, "not-applicable": 0, disabled: 0 };
   const types = Array.from({ length: 30 }, (_, index) => `aws:service/type${index}:Type${index}`);
   const notEvaluated = { types: [], generalChecksOnly: types, costs: [] };
-  const verdict: Verdict = {
+  const verdict: StackEvaluation = {
     passed,
     counts: { ...none, advice: 0, lowered: 0, deferred: 0, rules: 30 },
     requirements: "0.4.0",
@@ -37,13 +37,13 @@ function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly strin
     assumptions: [],
     warnings: [],
   };
-  return renderFirstScreen({
+  return renderPreviewSummary({
     plan: { ...plan, workers: pools },
     source: "Pulumi.staging.yaml",
     verdict,
     flows: [],
     proof: { matrix: undefined, differences: [] },
-    cost: costOf([], plan.account.region),
+    cost: estimateMonthlyCost([], plan.account.region),
     folder: ".palisade/staging",
   })
     .trimEnd()

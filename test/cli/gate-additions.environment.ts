@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge } from "../../cli/evaluate/judge";
-import { RULES } from "../../policy/catalogue";
-import { additionsRule } from "../../policy/stack/additions";
-import { readSuppressions } from "../../policy/suppressions";
-import { run } from "../support/cli/command";
-import { judgedResources } from "../support/stack/recorded-environment";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
+import { noUndeclaredAdditionsPolicy } from "../../policy/stack/additions";
+import { parseSuppressions } from "../../policy/suppressions";
+import { runCliCommand } from "../support/cli/command";
+import { getResourcesWithSecrets } from "../support/stack/recorded-environment";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-additions-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -16,7 +16,7 @@ const ADMIN = "arn:aws:iam::aws:policy/AdministratorAccess";
 
 /** Each group, table, ACL and role lists its members, and the workers' role also has `attached`. */
 async function refresh(...attached: string[]) {
-  const all = await judgedResources("staging");
+  const all = await getResourcesWithSecrets("staging");
   return all.map((resource) => {
     const list = (type: string, key: string, id: unknown = resource.id) =>
       all.filter((one) => one.type.endsWith(`:${type}`) && one.inputs[key] === id).map(({ inputs }) => inputs);
@@ -60,7 +60,7 @@ async function runGate(resources: readonly object[], logged?: readonly { readonl
   const events = (logged ?? []).map((one) => ({ resOutputsEvent: { metadata: { urn: one.urn, new: one } } }));
   writeFileSync(state, JSON.stringify({ version: 3, deployment: { resources } }));
   writeFileSync(log, events.map((event) => JSON.stringify(event)).join("\n"));
-  return await run("gate", "--state", state, ...(logged ? ["--refresh-log", log] : []));
+  return await runCliCommand("gate", "--state", state, ...(logged ? ["--refresh-log", log] : []));
 }
 
 it("fails for an attached policy, in the state or only in the log", async () => {
@@ -75,12 +75,12 @@ it("passes every policy if the log is clean, although the state is stale", async
 
 it("rejects an incomplete log, and a log without a state", async () => {
   expect(await runGate(await refresh(), [])).toMatchObject({ code: 2, stderr: expect.stringContaining("no result") });
-  expect((await run("gate", "staging", "--refresh-log", "log")).stderr).toContain("add --state");
+  expect((await runCliCommand("gate", "staging", "--refresh-log", "log")).stderr).toContain("add --state");
 });
 
 it("a suppression accepts one addition, and gets no warning where additions aren't evaluated", async () => {
   const state = { deployment: { resources: await refresh("arn:aws:iam::aws:policy/Other", ADMIN) } };
-  const { id, urn, digest } = judge(state, [additionsRule]).findings[0] ?? {};
+  const { id, urn, digest } = evaluateState(state, [noUndeclaredAdditionsPolicy]).findings[0] ?? {};
   const day = "2026-12-01";
   const entry = {
     id,
@@ -91,10 +91,9 @@ it("a suppression accepts one addition, and gets no warning where additions aren
     created: day,
     expires: "2027-03-01",
   };
-  const accepted = readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, day);
-  expect(judge(state, [additionsRule], accepted).findings.map((one) => one.suppression?.owner)).toEqual([
-    "a",
-    undefined,
-  ]);
-  expect(judge(state, [], accepted).warnings.join()).not.toContain("INF-25");
+  const accepted = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, day);
+  expect(
+    evaluateState(state, [noUndeclaredAdditionsPolicy], accepted).findings.map((one) => one.suppression?.owner),
+  ).toEqual(["a", undefined]);
+  expect(evaluateState(state, [], accepted).warnings.join()).not.toContain("INF-25");
 });

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Log } from "sarif";
-import { run } from "../support/cli/command";
-import { recordedResources } from "../support/stack/recorded-environment";
+import { runCliCommand } from "../support/cli/command";
+import { getRedactedResources } from "../support/stack/recorded-environment";
 
 let folder = "";
 beforeAll(() => {
@@ -20,7 +20,7 @@ const file = (name: string, text?: string): string => {
 
 describe("a state", () => {
   const opened = async () => {
-    const resources = await recordedResources("staging");
+    const resources = await getRedactedResources("staging");
     return JSON.stringify({
       version: 3,
       deployment: {
@@ -38,7 +38,7 @@ describe("a state", () => {
   };
 
   it("that violates a rule fails with the rule's name and no value", async () => {
-    const { code, stdout } = await run("gate", "--state", file("opened.json", await opened()));
+    const { code, stdout } = await runCliCommand("gate", "--state", file("opened.json", await opened()));
     expect(code).toBe(1);
     expect(stdout).toContain("INF-03 talos-api-must-admit-administrators-only: failed");
     expect(stdout).not.toContain("0.0.0.0/0");
@@ -48,18 +48,18 @@ describe("a state", () => {
   it("fails only for new findings if there is a baseline", async () => {
     const state = file("opened.json", await opened());
     const baseline = file("opened-baseline.json");
-    expect((await run("gate", "--state", state, "--format", "json", "--out", baseline)).code).toBe(1);
-    const again = await run("gate", "--state", state, "--baseline", baseline, "--format", "markdown");
+    expect((await runCliCommand("gate", "--state", state, "--format", "json", "--out", baseline)).code).toBe(1);
+    const again = await runCliCommand("gate", "--state", state, "--baseline", baseline, "--format", "markdown");
     expect(again.code).toBe(0);
     expect(again.stdout).toContain("### Palisade: staging passed with 1 known finding, compared only in part");
-    const { stdout } = await run("gate", "--state", state, "--baseline", baseline);
+    const { stdout } = await runCliCommand("gate", "--state", state, "--baseline", baseline);
     expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ policies passed, 1 failed/m);
   });
 
   it("without anything to judge doesn't pass, and every format says why", async () => {
     const reports = join(folder, "empty");
     const state = file("empty.json", '{"version":3,"deployment":{}}');
-    const { code, stdout } = await run("gate", "--state", state, "--reports", reports);
+    const { code, stdout } = await runCliCommand("gate", "--state", state, "--reports", reports);
     expect(code).toBe(1);
     expect(stdout).toContain("0 resources checked");
     expect(stdout).toContain("FAILED state: 0 policies passed, 1 failed");
@@ -68,7 +68,7 @@ describe("a state", () => {
     expect(read("xml")).toMatch(/<testsuites [^>]*failures="1"/);
     expect((JSON.parse(read("sarif")) as Log).runs[0]?.results).toHaveLength(1);
     // Nor is it known from a baseline that was as empty.
-    expect((await run("gate", "--state", state, "--baseline", join(reports, "state.json"))).code).toBe(1);
+    expect((await runCliCommand("gate", "--state", state, "--baseline", join(reports, "state.json"))).code).toBe(1);
   });
 });
 
@@ -107,7 +107,7 @@ describe("input that cannot be judged gives one line, exit code 2, and no files"
     const known = ["staging", "text", "blank", "null", "no-urn", "other", "missing.json", "."];
     const placed = args.map((arg) => (known.includes(arg) ? join(folder, arg) : arg));
     const out = file("never.txt");
-    const { code, stdout, stderr } = await run("gate", ...placed, "--out", out);
+    const { code, stdout, stderr } = await runCliCommand("gate", ...placed, "--out", out);
     expect([code, stdout]).toEqual([2, ""]);
     expect(stderr).toContain(message);
     expect(stderr.trimEnd()).not.toContain("\n");
@@ -115,7 +115,13 @@ describe("input that cannot be judged gives one line, exit code 2, and no files"
   });
 
   it("a report that cannot be written", async () => {
-    const { code, stderr } = await run("gate", "--state", file("none.json", '{"deployment":{}}'), "--out", folder);
+    const { code, stderr } = await runCliCommand(
+      "gate",
+      "--state",
+      file("none.json", '{"deployment":{}}'),
+      "--out",
+      folder,
+    );
     expect(code).toBe(2);
     expect(stderr).toMatch(
       /^--out: \S+ cannot be written \(E[A-Z]+\); name a file in a folder that you can write to, and run the command again\n$/,

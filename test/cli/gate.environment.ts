@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Log } from "sarif";
-import { ROOT } from "../../cli/lib/root";
-import { run } from "../support/cli/command";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { runCliCommand } from "../support/cli/command";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-gate-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -13,7 +13,9 @@ it("an environment passes, in a file, with the line of the stack file that each 
   const out = join(folder, "staging.sarif");
   // Unlike the sample, it gets advice to set a key. Locations are still in the project's stack file.
   const file = "test/support/stack/files/Pulumi.staging.yaml";
-  expect(await run("gate", "staging", "--config", join(ROOT, file), "--format", "sarif", "--out", out)).toEqual({
+  expect(
+    await runCliCommand("gate", "staging", "--config", join(PALISADE_ROOT, file), "--format", "sarif", "--out", out),
+  ).toEqual({
     code: 0,
     stdout: "",
     stderr: "",
@@ -24,7 +26,7 @@ it("an environment passes, in a file, with the line of the stack file that each 
   for (const place of places) {
     expect(place?.artifactLocation?.uri).toBe("Pulumi.staging.yaml");
   }
-  const lines = readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8").split("\n");
+  const lines = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8").split("\n");
   expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("    imageVerification:");
   expect(readdirSync(folder)).toEqual(["staging.sarif"]);
 });

@@ -2,12 +2,12 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { started } from "../support/cli/command";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { runCommandInChildProcess } from "../support/cli/command";
 
 /** In a process of its own: jest's loader cannot take the library, which has ES modules alone. */
 const PRINT_HELPS = `
-  const { allCommands: commands } = require("./dev/commands");
+  const { createCheckoutCommandLine: commands } = require("./dev/commands");
   const helps = {};
   const visit = (command, above) => {
     const name = [...above, command.name()];
@@ -21,7 +21,7 @@ const PRINT_HELPS = `
 
 function allHelps(): Readonly<Record<string, string>> {
   const args = ["--require", "./cli/loader.cjs", "--eval", PRINT_HELPS];
-  const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" });
+  const { stdout } = spawnSync(process.execPath, args, { cwd: PALISADE_ROOT, encoding: "utf8" });
   return JSON.parse(stdout) as Readonly<Record<string, string>>;
 }
 
@@ -55,12 +55,14 @@ it("lists every command under a task", () => {
 });
 
 it("prints the version of the package", () => {
-  const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { readonly version: string };
-  expect(started(["--version"])).toEqual({ code: 0, stdout: `${version}\n`, stderr: "" });
+  const { version } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
+    readonly version: string;
+  };
+  expect(runCommandInChildProcess(["--version"])).toEqual({ code: 0, stdout: `${version}\n`, stderr: "" });
 });
 
 it("every npm script has a help", () => {
-  const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
+  const { scripts } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
     readonly scripts: Readonly<Record<string, string>>;
   };
   // npm itself runs `prepare`.
@@ -69,7 +71,9 @@ it("every npm script has a help", () => {
 });
 
 it.each(Object.entries(ALIASES))("npm run %s is an alias of %s", (alias, name) => {
-  expect(readFileSync(join(ROOT, "package.json"), "utf8")).toContain(`"${alias}": "node cli/start.mjs ${alias}"`);
+  expect(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")).toContain(
+    `"${alias}": "node cli/start.mjs ${alias}"`,
+  );
   expect(helps[`palisade ${name}`]).toContain(`Usage: palisade ${name}|${alias} `);
 });
 
@@ -77,7 +81,7 @@ it("starts the same processes for a suite and its alias", () => {
   const code = `const { suite } = await import("./dev/checkout.mjs");
     console.log(JSON.stringify(${JSON.stringify(Object.entries(ALIASES))}.map((names) => names.map((name) => suite(name, [])))));`;
   const { stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", code], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
   });
   const pairs = JSON.parse(stdout) as readonly (readonly [unknown, unknown])[];
@@ -90,7 +94,7 @@ it.each([
   ["judge", ["guide", "-h"], "npm run test:talos -- guide"],
   ["test", ["--help"], "npm test -- test/pki"],
 ])("help of %s with %j is ours, not Jest's", async (command, args, part) => {
-  const { code, stdout, stderr } = started([command, ...args]);
+  const { code, stdout, stderr } = runCommandInChildProcess([command, ...args]);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   expect(stdout).toContain(part);
   expect(stdout).toContain("Exit codes:");

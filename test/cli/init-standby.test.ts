@@ -3,15 +3,20 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseDocument } from "yaml";
-import { init } from "../../cli/commands/init/init";
-import { findMarks } from "../../cli/commands/init/marks";
-import { initStandby, type StandbyOptions } from "../../cli/commands/init/standby";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { runInitCommand } from "../../cli/commands/init/init";
+import { type InitStandbyOptions, runInitStandbyCommand } from "../../cli/commands/init/standby";
+import { findUnverifiedValues } from "../../cli/commands/init/unverified-values";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readStackFile } from "../../config/read/stack-file";
-import { TALOS_IMAGE_OWNER } from "../../config/schema/contracts";
-import { RULES } from "../../policy/catalogue";
-import { dayOf, suppressionOf, suppressionsIn, unmatched } from "../../policy/suppressions";
+import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
+import { POLICIES } from "../../policy/catalogue";
+import {
+  findSuppression,
+  formatUtcDay,
+  listUnusedSuppressions,
+  readProjectSuppressions,
+} from "../../policy/suppressions";
 
 let folder: string;
 let printed: string;
@@ -41,8 +46,8 @@ function put(name: string, content: string | Buffer): void {
 
 /** `changes`: by path below `config`. A path without a namespace is Palisade's. */
 function writePrimary(source: string, changes: Readonly<Record<string, unknown>> = {}): void {
-  cpSync(join(ROOT, "examples/production/Pulumi.yaml"), join(folder, "Pulumi.yaml"));
-  const document = parseDocument(readFileSync(join(ROOT, source), "utf8").replaceAll("-staging-", "-prod-"));
+  cpSync(join(PALISADE_ROOT, "examples/production/Pulumi.yaml"), join(folder, "Pulumi.yaml"));
+  const document = parseDocument(readFileSync(join(PALISADE_ROOT, source), "utf8").replaceAll("-staging-", "-prod-"));
   for (const [path, value] of Object.entries(changes)) {
     const keys = ["config", ...(path.includes(":") ? path : `palisade:${path}`).split(".")];
     if (value === undefined) document.deleteIn(keys);
@@ -54,13 +59,13 @@ function writePrimary(source: string, changes: Readonly<Record<string, unknown>>
 const read = (name = "Pulumi.prod2.yaml"): string => readFileSync(join(folder, name), "utf8");
 const prose = (): string => printed.replace(/\s+/g, " ");
 
-async function derive(options: Partial<StandbyOptions> = {}) {
+async function derive(options: Partial<InitStandbyOptions> = {}) {
   const all = { environment: "prod2", standbyOf: "prod", yes: true, ...options };
-  expect(await initStandby(all, folder)).toBe(0);
-  return checkedEnvironment(readStackFile(folder, all.environment), folder);
+  expect(await runInitStandbyCommand(all, folder)).toBe(0);
+  return validateAndPlanEnvironment(readStackFile(folder, all.environment), folder);
 }
 
-async function expectRejection(options: Partial<StandbyOptions>, message: RegExp): Promise<void> {
+async function expectRejection(options: Partial<InitStandbyOptions>, message: RegExp): Promise<void> {
   const before = readdirSync(folder, { recursive: true });
   await expect(derive(options)).rejects.toThrow(message);
   expect(readdirSync(folder, { recursive: true })).toEqual(before);
@@ -77,12 +82,12 @@ it("moves the prod sample to its backup region, and names the primary's region o
     podBoundaryArn: "arn:aws:iam::444455556666:policy/palisade-prod2-pod-boundary",
   });
   expect(config.network).toMatchObject({ vpcCidr: "10.41.0.0/16", dnsZone: "prod2.palisade.internal" });
-  expect(config.talos.image).toEqual({ owner: TALOS_IMAGE_OWNER, name: "talos-v1.14.1-eu-west-1-amd64" });
+  expect(config.talos.image).toEqual({ owner: TALOS_AMI_OWNER_ACCOUNT_ID, name: "talos-v1.14.1-eu-west-1-amd64" });
   expect(config.access.clientVpn).toBeUndefined();
   expect(read().match(/eu-central-1/g)).toHaveLength(1);
   expect(read()).not.toMatch(/^secretsprovider|^encryptedkey|secure:/m);
   expect(read()).toContain("    # Ingress has nodes of its own");
-  expect(findMarks(read()).map(({ key }) => key)).toEqual([
+  expect(findUnverifiedValues(read()).map(({ key }) => key)).toEqual([
     "account.zones",
     "access.bastion.image.owner",
     "access.bastion.image.name",
@@ -94,7 +99,7 @@ it("moves the prod sample to its backup region, and names the primary's region o
 
 it.each(["dev", "prod"])("derives a standby of init's own %s, with its levels", async (standbyOf) => {
   put("package.json", "{}");
-  await init({ environment: standbyOf, account: "123456789012", region: "us-east-2", yes: true }, folder);
+  await runInitCommand({ environment: standbyOf, account: "123456789012", region: "us-east-2", yes: true }, folder);
   const { config } = await derive({ standbyOf, environment: `${standbyOf}2`, region: "us-west-2" });
   expect(config.account.backupRegions).toEqual(standbyOf === "prod" ? ["us-east-1"] : []);
   expect(read(`policy/config/${standbyOf}2.json`)).toBe(read(`policy/config/${standbyOf}.json`));
@@ -133,7 +138,9 @@ it("names each secret, and assumes it until bootstrap has run", async () => {
   expect(printed).toContain("--secret --path 'shop:smtp.login'\n");
   expect(read()).toContain("host: mail.example.com");
   put("Pulumi.prod2.yaml", `secretsprovider: awskms://alias/key\n${read()}`);
-  expect(() => checkedEnvironment(readStackFile(folder, "prod2"), folder)).toThrow("has no password for ghcr.io");
+  expect(() => validateAndPlanEnvironment(readStackFile(folder, "prod2"), folder)).toThrow(
+    "has no password for ghcr.io",
+  );
 });
 
 it("names the new region's ECR in values, and allows and verifies images of both", async () => {
@@ -192,7 +199,7 @@ it("prints the command that creates a custom AMI again", async () => {
   const contents = { version: "v1.14.1", architecture: "amd64", schematic, secureBoot: true, tpm: true };
   writePrimary(PRODUCTION, { "workers.1.image": { id: "ami-0123456789abcdef0", contents } });
   await derive();
-  expect(findMarks(read()).map(({ key }) => key)).toContain("workers[1].image.name");
+  expect(findUnverifiedValues(read()).map(({ key }) => key)).toContain("workers[1].image.name");
   expect(prose()).toContain(`prod2 --pool batch --schematic ${schematic} --tpm --pin`);
 });
 
@@ -265,7 +272,7 @@ it("overrides a value of Pulumi.yaml, and rejects one that it would have to remo
   expect((await derive()).config.account.region).toBe("eu-west-1");
 });
 
-it.each<[Partial<StandbyOptions>, RegExp]>([
+it.each<[Partial<InitStandbyOptions>, RegExp]>([
   [{ standbyOf: "prdo" }, /there is no such stack file; use one of prod/],
   [{ standbyOf: "../prod" }, /must be a name of 1 to 12 characters/],
   [{ environment: "prod" }, /Pulumi.prod.yaml exists already/],
@@ -290,16 +297,20 @@ it("gives a standby, and the standby of that, the primary's suppressions", async
   await derive();
   await derive({ environment: "prod3", standbyOf: "prod2" });
   const locate = (stack: string) => `urn:pulumi:${stack}::shop::aws:efs/fileSystem:FileSystem::images`;
-  const [finding, day] = [{ id: "INF-24", policy: "data-must-be-encrypted-at-rest" } as const, dayOf(new Date())];
+  const [finding, day] = [
+    { id: "INF-24", policy: "data-must-be-encrypted-at-rest" } as const,
+    formatUtcDay(new Date()),
+  ];
   const entry = { ...finding, reason: "moves to an encrypted one", owner: "shop", created: day, expires: day };
   const listAccepted = (stack: string) => {
     put("policy/suppressions.yaml", JSON.stringify({ suppressions: [{ ...entry, urn: locate(stack) }] }));
-    const suppressions = suppressionsIn(folder, RULES);
+    const suppressions = readProjectSuppressions(folder, POLICIES);
     const stacks = ["prod", "prod2", "prod3", "staging"];
-    return stacks.filter((one) => suppressionOf(suppressions, { ...finding, urn: locate(one) }) !== undefined);
+    return stacks.filter((one) => findSuppression(suppressions, { ...finding, urn: locate(one) }) !== undefined);
   };
   expect(listAccepted("prod2")).toEqual(["prod2", "prod3"]);
   expect(listAccepted("prod")).toEqual(["prod", "prod2", "prod3"]);
-  const countStale = (stack: string) => unmatched(suppressionsIn(folder, RULES), [locate(stack)], []).length;
+  const countStale = (stack: string) =>
+    listUnusedSuppressions(readProjectSuppressions(folder, POLICIES), [locate(stack)], []).length;
   expect([countStale("prod"), countStale("prod2")]).toEqual([1, 0]);
 });

@@ -13,15 +13,15 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { addWorkflows, init } from "../../cli/commands/init/init";
-import { findMarks, pinValues } from "../../cli/commands/init/marks";
+import { addMissingWorkflows, runInitCommand } from "../../cli/commands/init/init";
 import type { InitOptions } from "../../cli/commands/init/options";
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { findUnverifiedValues, replaceUnverifiedValues } from "../../cli/commands/init/unverified-values";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { readStackFile } from "../../config/read/stack-file";
-import { NEWEST_PIN } from "../../config/schema/requirements";
-import { decryptWith, encryptFor } from "../../pki/age";
-import { RULES } from "../../policy/catalogue";
-import { dayOf, readSuppressions } from "../../policy/suppressions";
+import { NEWEST_REQUIREMENTS_PIN } from "../../config/schema/requirements";
+import { decryptAgeFile, encryptTextWithAge } from "../../pki/age";
+import { POLICIES } from "../../policy/catalogue";
+import { formatUtcDay, parseSuppressions } from "../../policy/suppressions";
 
 let folder: string;
 beforeEach(() => {
@@ -44,23 +44,25 @@ const filesIn = () =>
     .sort();
 
 it.each(["dev", "prod"])("writes a stack file for %s in GovCloud", async (environment) => {
-  expect(await init({ ...DEV, environment, region: "us-gov-west-1" }, folder)).toBe(0);
-  const { account, talos } = checkedEnvironment(readStackFile(folder, environment)).config;
+  expect(await runInitCommand({ ...DEV, environment, region: "us-gov-west-1" }, folder)).toBe(0);
+  const { account, talos } = validateAndPlanEnvironment(readStackFile(folder, environment)).config;
   expect(account.podBoundaryArn).toMatch(/^arn:aws-us-gov:iam::/);
   expect(account.backupRegions).toEqual(environment === "prod" ? ["us-gov-east-1"] : []);
   expect(talos.image).toMatchObject({ owner: DEV.account });
-  const marks = findMarks(readFileSync(join(folder, `Pulumi.${environment}.yaml`), "utf8")).map(({ key }) => key);
+  const marks = findUnverifiedValues(readFileSync(join(folder, `Pulumi.${environment}.yaml`), "utf8")).map(
+    ({ key }) => key,
+  );
   expect(marks).toEqual(expect.arrayContaining(["talos.image.name", "access.bastion.image.owner"]));
 });
 
 it("writes pod and service networks outside 10.0.0.0/8", async () => {
-  await init(DEV, folder);
-  const { network } = checkedEnvironment(readStackFile(folder, "dev")).config;
+  await runInitCommand(DEV, folder);
+  const { network } = validateAndPlanEnvironment(readStackFile(folder, "dev")).config;
   expect(network).toMatchObject({ podCidr: "100.96.0.0/16", serviceCidr: "100.97.0.0/20" });
 });
 
 it("writes a whole project, without an accepted finding", async () => {
-  expect(await init(DEV, folder)).toBe(0);
+  expect(await runInitCommand(DEV, folder)).toBe(0);
   expect(filesIn()).toEqual([
     ".github/workflows/palisade-deploy.yml",
     ".github/workflows/palisade-drift.yml",
@@ -80,30 +82,30 @@ it("writes a whole project, without an accepted finding", async () => {
     "policy/package.json",
     "policy/suppressions.yaml",
   ]);
-  const accepted = readSuppressions(
+  const accepted = parseSuppressions(
     readFileSync(join(folder, "policy/suppressions.yaml"), "utf8"),
-    RULES,
-    dayOf(new Date()),
+    POLICIES,
+    formatUtcDay(new Date()),
   );
   expect(accepted.problems).toEqual([]);
   expect(accepted.entries).toEqual([]);
 });
 
 it("writes identities that only their owner can read, and that open what the stack file encrypts to", async () => {
-  await init(DEV, folder);
+  await runInitCommand(DEV, folder);
   const [, recipient = ""] = / recipients: \[(\w+)/.exec(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")) ?? [];
   const file = join(folder, "identities/dev/snapshots.txt");
   expect(statSync(file).mode & 0o077).toBe(0);
-  expect(await decryptWith(Buffer.from(await encryptFor("data", [recipient])), readFileSync(file, "utf8"))).toBe(
-    "data",
-  );
+  expect(
+    await decryptAgeFile(Buffer.from(await encryptTextWithAge("data", [recipient])), readFileSync(file, "utf8")),
+  ).toBe("data");
 });
 
 it("adds another environment to a project, and changes nothing else", async () => {
-  await init(DEV, folder);
+  await runInitCommand(DEV, folder);
   writeFileSync(join(folder, "index.ts"), "// ours\n");
   const before = filesIn();
-  expect(await init({ ...DEV, environment: "test", region: "us-west-2" }, folder)).toBe(0);
+  expect(await runInitCommand({ ...DEV, environment: "test", region: "us-west-2" }, folder)).toBe(0);
   expect(filesIn().filter((name) => !before.includes(name))).toEqual([
     "Pulumi.test.yaml",
     "identities/test/.gitignore",
@@ -118,12 +120,12 @@ describe("workflows", () => {
   const at = (name: string) => join(folder, ".github", "workflows", `palisade-${name}.yml`);
 
   it("stay edited or deleted when an environment is added, and --workflows adds only the missing ones", async () => {
-    await init(DEV, folder);
+    await runInitCommand(DEV, folder);
     writeFileSync(at("gate"), "# ours\n");
     rmSync(at("drift"));
-    await init({ ...DEV, environment: "test" }, folder);
+    await runInitCommand({ ...DEV, environment: "test" }, folder);
     expect(filesIn()).not.toContain(".github/workflows/palisade-drift.yml");
-    expect(addWorkflows(folder)).toBe(0);
+    expect(addMissingWorkflows(folder)).toBe(0);
     expect(readFileSync(at("drift"), "utf8")).toContain("name: Palisade drift");
     expect(readFileSync(at("gate"), "utf8")).toBe("# ours\n");
   });
@@ -132,26 +134,26 @@ describe("workflows", () => {
     const project = join(folder, "infra", "$& cluster");
     for (const made of [join(folder, ".git"), project]) mkdirSync(made, { recursive: true });
     writeFileSync(join(project, "package.json"), INSTALLED);
-    await init(DEV, project);
+    await runInitCommand(DEV, project);
     const gate = readFileSync(join(project, ".github/workflows/palisade-gate.yml"), "utf8");
     expect(gate).toContain('PROJECT: "infra/$& cluster"\n');
     expect(process.stdout.write).toHaveBeenCalledWith(expect.stringContaining("../../.github/workflows"));
     renameSync(join(project, ".github"), join(folder, ".github"));
-    addWorkflows(project);
+    addMissingWorkflows(project);
     expect(readdirSync(project)).not.toContain(".github");
   });
 
   it("need a project", () => {
-    expect(() => addWorkflows(folder)).toThrow("--workflows: there is no Pulumi.yaml here");
+    expect(() => addMissingWorkflows(folder)).toThrow("--workflows: there is no Pulumi.yaml here");
   });
 });
 
 it("keeps the package.json that npm install has written, and never writes one", async () => {
-  await init(DEV, folder);
+  await runInitCommand(DEV, folder);
   expect(readFileSync(join(folder, "package.json"), "utf8")).toBe(INSTALLED);
   rmSync(folder, { recursive: true });
   mkdirSync(folder);
-  await expect(init(DEV, folder)).rejects.toThrow(
+  await expect(runInitCommand(DEV, folder)).rejects.toThrow(
     "init: there is no package.json; install Palisade in this folder first",
   );
 });
@@ -159,19 +161,19 @@ it("keeps the package.json that npm install has written, and never writes one", 
 it("lists all files that are in the way, and writes nothing", async () => {
   mkdirSync(join(folder, "policy"));
   for (const name of ["index.ts", "policy/index.js"]) writeFileSync(join(folder, name), "");
-  await expect(init(DEV, folder)).rejects.toThrow(
+  await expect(runInitCommand(DEV, folder)).rejects.toThrow(
     "init: these files exist already, so nothing was written; move or delete them:\n  index.ts\n  policy/index.js",
   );
   expect(filesIn()).toEqual(["index.ts", "package.json", "policy/index.js"]);
 });
 
 it("never advises deleting an environment's stack file or its backup keys", async () => {
-  await init(DEV, folder);
-  await expect(init({ environment: "dev", yes: true }, folder)).rejects.toThrow(
+  await runInitCommand(DEV, folder);
+  await expect(runInitCommand({ environment: "dev", yes: true }, folder)).rejects.toThrow(
     /^init: Pulumi.dev.yaml exists already, so nothing was written; edit it .* preview/,
   );
   rmSync(join(folder, "Pulumi.dev.yaml"));
-  await expect(init(DEV, folder)).rejects.toThrow("Move the files in identities/ instead of deleting them");
+  await expect(runInitCommand(DEV, folder)).rejects.toThrow("Move the files in identities/ instead of deleting them");
 });
 
 it.each<[string, Partial<InitOptions>, string]>([
@@ -180,21 +182,21 @@ it.each<[string, Partial<InitOptions>, string]>([
   ["a region of China", { region: "cn-north-1" }, "--region: is in an AWS partition that Palisade does not support"],
   ["a name that no stack can have", { environment: "Dev" }, "must be in lower case"],
 ])("refuses %s before it writes anything", async (_, wrong, message) => {
-  await expect(init({ ...DEV, ...wrong }, folder)).rejects.toThrow(message);
+  await expect(runInitCommand({ ...DEV, ...wrong }, folder)).rejects.toThrow(message);
   expect(filesIn()).toEqual(["package.json"]);
 });
 
 it("writes a project for a region that it doesn't know, with a warning and unverified zones", async () => {
-  expect(await init({ ...DEV, environment: "prod", region: "eu-west-9" }, folder)).toBe(0);
+  expect(await runInitCommand({ ...DEV, environment: "prod", region: "eu-west-9" }, folder)).toBe(0);
   const printed = String(jest.mocked(process.stdout.write).mock.calls.at(-1)?.[0]).replaceAll(/\s+/g, " ");
   expect(printed).toContain("Warning: palisade:account.region: names a region that this release does not know");
-  expect(findMarks(readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8"))).toContainEqual(
+  expect(findUnverifiedValues(readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8"))).toContainEqual(
     expect.objectContaining({ key: "account.zones", value: ["eu-west-9a", "eu-west-9b", "eu-west-9c"] }),
   );
 });
 
 it("names missing answers if it may not ask", async () => {
-  await expect(init({ environment: "dev", yes: true }, folder)).rejects.toThrow(
+  await expect(runInitCommand({ environment: "dev", yes: true }, folder)).rejects.toThrow(
     "init: --yes asks no questions; add --account and --region",
   );
 });
@@ -208,8 +210,8 @@ it("gives each environment a VPC range of its own, and protects those for produc
     { environment: "shop", production: true },
   ]) {
     const options = { ...DEV, ...more };
-    await init(options, folder);
-    configs.push(checkedEnvironment(readStackFile(folder, options.environment)).config);
+    await runInitCommand(options, folder);
+    configs.push(validateAndPlanEnvironment(readStackFile(folder, options.environment)).config);
   }
   expect(
     configs.map((one) => [one.network.vpcCidr, one.controlPlane.count, one.protection.deletionProtection]),
@@ -222,9 +224,9 @@ it("gives each environment a VPC range of its own, and protects those for produc
 });
 
 it("marks what depends on the account, and pinning changes nothing but the value and its mark", async () => {
-  await init(DEV, folder);
+  await runInitCommand(DEV, folder);
   const text = `\uFEFF${readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8").replaceAll("\n", "\r\n")}`;
-  expect(findMarks(text).map(({ key }) => key)).toEqual([
+  expect(findUnverifiedValues(text).map(({ key }) => key)).toEqual([
     "account.id",
     "account.zones",
     "access.bastion.instanceType",
@@ -234,14 +236,14 @@ it("marks what depends on the account, and pinning changes nothing but the value
     "controlPlane.instanceType",
     "workers[0].instanceType",
   ]);
-  expect(pinValues(text, new Map([["account.zones", ["a]\nb: c"]]]))).toBe(
+  expect(replaceUnverifiedValues(text, new Map([["account.zones", ["a]\nb: c"]]]))).toBe(
     text.replace("[eu-west-1a] # unverified", '["a]\\nb: c"]'),
   );
 });
 
 it("pins the newest requirements", async () => {
-  await init(DEV, folder);
+  await runInitCommand(DEV, folder);
   expect(parse(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")).config["palisade:requirements"]).toEqual({
-    version: NEWEST_PIN,
+    version: NEWEST_REQUIREMENTS_PIN,
   });
 });

@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inputText } from "../../cli/lib/input-text";
+import { readFileOrStandardInput } from "../../cli/lib/input-text";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-input-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it.each(["utf8", "utf16le"] as const)("reads %s with a byte order mark", (encoding) => {
   writeFileSync(join(folder, encoding), '\uFEFF{"name":"é"}', encoding);
-  expect(inputText(join(folder, encoding), "")).toBe('{"name":"é"}');
+  expect(readFileOrStandardInput(join(folder, encoding), "")).toBe('{"name":"é"}');
 });

@@ -2,13 +2,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { Backend } from "../../cli/commands/bootstrap/backend";
-import { type LoadedEnvironment, loadEnvironment, loadForOperation } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { S3StateBackend } from "../../cli/commands/bootstrap/backend";
+import { type LoadedEnvironment, loadEnvironment, loadEnvironmentLeniently } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { ConfigError } from "../../config/error";
-import { deployRoleArns } from "../../model/arns";
+import { listDeployRoleArns } from "../../model/arns";
 
-const VALID = join(ROOT, "test/support/stack/files/Pulumi.staging.yaml");
+const VALID = join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml");
 const folder = mkdtempSync(join(tmpdir(), "palisade-invalid-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 afterEach(() => jest.restoreAllMocks());
@@ -20,13 +20,19 @@ function loadWith(key: string, value: unknown): LoadedEnvironment {
   writeFileSync(selection.file, String(stack));
   expect(() => loadEnvironment(selection)).toThrow(ConfigError);
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-  const loaded = loadForOperation(selection);
+  const loaded = loadEnvironmentLeniently(selection);
   expect(write).toHaveBeenCalledWith(expect.stringMatching(/^Warning: up will fail/));
   return loaded;
 }
 
 function readAccess({ config, plan }: LoadedEnvironment): unknown {
-  return [deployRoleArns(config), new Backend(config).url, plan.access, plan.reconcile, plan.talosAccess.name];
+  return [
+    listDeployRoleArns(config),
+    new S3StateBackend(config).url,
+    plan.access,
+    plan.reconcile,
+    plan.talosAccess.name,
+  ];
 }
 
 test.each([

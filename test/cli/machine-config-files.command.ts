@@ -4,13 +4,13 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
-import { allMachines } from "../../model/machine/plan";
+import { listAllMachinePlans } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { newBundle } from "../../pki/new-bundle";
-import { type Ended, run, started } from "../support/cli/command";
-import { secretPaths, secretsIn } from "../support/components/secret-texts";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { type CommandOutput, runCliCommand, runCommandInChildProcess } from "../support/cli/command";
+import { findBundleSecretsInText, listBundleSecretPaths } from "../support/components/secret-texts";
 import { at, copy, files, inFolder, modeOf, textOf, useFiles } from "./secrets-files";
 
 useFiles();
@@ -19,8 +19,8 @@ const OUT = ["--out", "out"];
 const PLAIN = ["--secrets", "bundle.yaml"];
 
 /** In the test's own folder, as a person is. */
-async function machineConfigs(...args: readonly string[]): Promise<Ended> {
-  return await run("machine-configs", ...args);
+async function machineConfigs(...args: readonly string[]): Promise<CommandOutput> {
+  return await runCliCommand("machine-configs", ...args);
 }
 
 function put(name: string, text: string): void {
@@ -35,7 +35,7 @@ describe("complete configurations", () => {
       const ended = await machineConfigs(environment, ...PLAIN, ...OUT);
       expect({ code: ended.code, stderr: ended.stderr }).toEqual({ code: 0, stderr: "" });
       const { machines } = loadEnvironment({ environment }).plan;
-      const nodes = allMachines(machines);
+      const nodes = listAllMachinePlans(machines);
       expect(inFolder()).toEqual(["bundle.yaml", "out"]);
       expect(readdirSync(join(files().folder, "out")).sort()).toEqual(nodes.map(({ name }) => `${name}.yaml`).sort());
       for (const node of nodes) {
@@ -46,7 +46,9 @@ describe("complete configurations", () => {
         expect(parseAllDocuments(text).flatMap(({ errors }) => errors)).toEqual([]);
       }
       expect(modeOf("out")).toBe(0o700);
-      expect(secretsIn(textOf("out/control-plane-a.yaml"), files().bundle)).toEqual(secretPaths(files().bundle));
+      expect(findBundleSecretsInText(textOf("out/control-plane-a.yaml"), files().bundle)).toEqual(
+        listBundleSecretPaths(files().bundle),
+      );
     },
   );
 
@@ -54,7 +56,7 @@ describe("complete configurations", () => {
   it("are readable by their owner under any umask", () => {
     copy("good.yaml", "bundle.yaml");
     const before = process.umask(0o777);
-    const ended = started(["machine-configs", "staging", ...PLAIN, ...OUT], files().folder);
+    const ended = runCommandInChildProcess(["machine-configs", "staging", ...PLAIN, ...OUT], files().folder);
     process.umask(before);
     expect({ code: ended.code, stderr: ended.stderr }).toEqual({ code: 0, stderr: "" });
     expect([modeOf("out"), modeOf("out/control-plane-a.yaml")]).toEqual([0o700, 0o600]);
@@ -69,7 +71,7 @@ describe("complete configurations", () => {
     const asUserData = /^worker-ingress\.yaml +- +\d+ +(\d+)$/m.exec(stdout)?.[1];
     expect(Number(asUserData)).toBeGreaterThan(1000);
     expect(Number(asUserData)).toBeLessThanOrEqual(16384);
-    expect(secretsIn(stdout, files().bundle)).toEqual([]);
+    expect(findBundleSecretsInText(stdout, files().bundle)).toEqual([]);
     expect(stdout).not.toContain("\u001b");
   });
 
@@ -87,7 +89,9 @@ describe("complete configurations", () => {
 
   it("come from another stack file if one is named, with a warning if others can read the bundle", async () => {
     copy("good.yaml", "bundle.yaml", 0o644);
-    const stack = parse(readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8")) as { config: Record<string, unknown> };
+    const stack = parse(readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8")) as {
+      config: Record<string, unknown>;
+    };
     stack.config["palisade:workers"] = [{ name: "only", instanceType: "m7i.large", size: 1, min: 1, max: 1 }];
     put("stack.yaml", stringify(stack));
     const ended = await machineConfigs("site", ...PLAIN, ...OUT, "--config", "stack.yaml");
@@ -220,7 +224,7 @@ const BAD: Readonly<Record<string, BadInput>> = {
 
 describe("a mistake gives exit code 2, one message and no files", () => {
   beforeAll(async () => {
-    const longAgo = await newBundle(new Date("2010-01-01T00:00:00Z"));
+    const longAgo = await generateSecretsBundle(new Date("2010-01-01T00:00:00Z"));
     writeFileSync(at("expired.yaml"), renderBundle(longAgo), { mode: 0o600 });
   });
 
@@ -232,7 +236,7 @@ describe("a mistake gives exit code 2, one message and no files", () => {
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toMatch(message);
     expect(stderr).not.toMatch(/^ +at /m);
-    expect(secretsIn(stderr, files().bundle)).toEqual([]);
+    expect(findBundleSecretsInText(stderr, files().bundle)).toEqual([]);
     expect(readdirSync(files().folder, { recursive: true }).map(String).sort()).toEqual(before);
   });
 });

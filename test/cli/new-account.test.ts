@@ -1,11 +1,11 @@
 /** What `doctor` concludes from Lambda's concurrency limit. */
-import { listNewAccountLimits } from "../../cli/commands/doctor/new-account";
+import { warnOfNewAccountLimits } from "../../cli/commands/doctor/new-account";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 
-const listLines = (concurrency: number | undefined, config: StackConfig = prod): readonly string[] =>
-  listNewAccountLimits(buildPlan(config), concurrency).map(({ status, message }) => `${status} ${message}`);
+const listLines = (concurrency: number | undefined, config: StackConfig = prodConfig): readonly string[] =>
+  warnOfNewAccountLimits(buildPlan(config), concurrency).map(({ status, message }) => `${status} ${message}`);
 
 it("names each limit of a new account with its fix", () => {
   expect(listLines(10)).toEqual([
@@ -17,10 +17,10 @@ it("names each limit of a new account with its fix", () => {
 });
 
 it.each([
-  ["512 MiB", prod.backups && { ...prod.backups, memoryMiB: 512 }],
+  ["512 MiB", prodConfig.backups && { ...prodConfig.backups, memoryMiB: 512 }],
   ["no backups", undefined],
 ])("doesn't warn of memory with %s", (_, backups) => {
-  expect(listLines(10, { ...prod, backups })).toEqual(listLines(10).filter((line) => !line.includes("MiB")));
+  expect(listLines(10, { ...prodConfig, backups })).toEqual(listLines(10).filter((line) => !line.includes("MiB")));
 });
 
 it.each([

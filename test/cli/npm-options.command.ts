@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-npm-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -17,7 +17,7 @@ function runScript(
   const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_|^INIT_CWD$/i.test(name)));
   const env = { ...own, ...variables, NPM_CONFIG_USERCONFIG: join(folder, "npmrc") };
   writeFileSync(env.NPM_CONFIG_USERCONFIG, settings);
-  return spawnSync("npm", ["run", "--silent", ...line.split(" ")], { cwd: ROOT, env, encoding: "utf8" });
+  return spawnSync("npm", ["run", "--silent", ...line.split(" ")], { cwd: PALISADE_ROOT, env, encoding: "utf8" });
 }
 
 const ON_LINUX = [

@@ -6,13 +6,13 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { packageFile, projectFiles } from "../../cli/commands/init/template";
-import { locateNpmrc, NPMRC, warnOfNpxDownloads } from "../../cli/lib/npmrc";
-import { ROOT } from "../../cli/lib/root";
+import { renderPackageJson, renderProjectFiles } from "../../cli/commands/init/template";
+import { locateNpmrc, NPMRC_FILE_CONTENT, warnOfNpxDownloads } from "../../cli/lib/npmrc";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-npx-"));
 const OTHER = { name: "palisade", version: "9.9.9", bin: { palisade: "run.sh" } };
-const PROJECT = { "package.json": packageFile("file:palisade-0.4.0.tgz"), ...projectFiles("") };
+const PROJECT = { "package.json": renderPackageJson("file:palisade-0.4.0.tgz"), ...renderProjectFiles("") };
 let requests: string[] = [];
 
 const registry = createServer(({ url = "", headers }, response) => {
@@ -82,27 +82,30 @@ it("stops in a workspace whose root has the setting", async () => {
     "package-lock.json": "{}",
     "cluster/package.json": PROJECT["package.json"],
   });
-  writeFileSync(locateNpmrc(join(root, "cluster")), NPMRC);
+  writeFileSync(locateNpmrc(join(root, "cluster")), NPMRC_FILE_CONTENT);
   expect(await runNpx(join(root, "cluster"), "palisade")).toEqual(STOPPED);
 });
 
 it("asks no registry in this repository, whose own package has the command", async () => {
   const clone = writeFiles({});
-  for (const file of ["package.json", ".npmrc"]) cpSync(join(ROOT, file), join(clone, file));
+  for (const file of ["package.json", ".npmrc"]) cpSync(join(PALISADE_ROOT, file), join(clone, file));
   await runNpx(clone, "palisade");
   expect(requests).toEqual([]);
 });
 
 it("has the setting in every example, because each is an npm project of its own", () => {
-  const examples = readdirSync(join(ROOT, "examples"), { withFileTypes: true }).filter((one) => one.isDirectory());
-  for (const { name } of examples) expect(readFileSync(join(ROOT, "examples", name, ".npmrc"), "utf8")).toBe(NPMRC);
+  const examples = readdirSync(join(PALISADE_ROOT, "examples"), { withFileTypes: true }).filter((one) =>
+    one.isDirectory(),
+  );
+  for (const { name } of examples)
+    expect(readFileSync(join(PALISADE_ROOT, "examples", name, ".npmrc"), "utf8")).toBe(NPMRC_FILE_CONTENT);
 });
 
 it.each([
   ["no .npmrc", {}, true],
   ["other settings", { ".npmrc": "fund=false\n; yes=false\n" }, true],
   ["the setting overridden", { ".npmrc": "yes=false\nyes=true\n" }, true],
-  ["the setting", { ".npmrc": NPMRC }, false],
+  ["the setting", { ".npmrc": NPMRC_FILE_CONTENT }, false],
   ["the setting, a BOM and CRLF", { ".npmrc": "\uFEFFyes = false\r\n" }, false],
 ])("with %s, warns an installed project only if npx would download", (_, files, warns) => {
   const project = writeFiles({ "package-lock.json": "{}", "node_modules/palisade/package.json": "{}", ...files });

@@ -1,30 +1,30 @@
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
-import { checkRegions } from "../../cli/commands/doctor/regions";
+import { checkRegionAccess } from "../../cli/commands/doctor/regions";
 import { mayContinueOnError, reportFailedParts } from "../../cli/commands/up/optional-parts";
-import { stopOnError, up } from "../../cli/commands/up/up";
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { overrideContinueOnError, runUpCommand } from "../../cli/commands/up/up";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsError } from "../../operations/aws-error";
-import { ownStackFile } from "../support/stack/own-environments";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 afterEach(() => jest.restoreAllMocks());
 
 test.each(["--exclude", "--exclude=**"])("up rejects %s", async (option) => {
-  await expect(up("absent", [option], {})).rejects.toThrow(`up: ${option.split("=")[0]} can`);
+  await expect(runUpCommand("absent", [option], {})).rejects.toThrow(`up: ${option.split("=")[0]} can`);
 });
 
 test("up rejects the variable for --exclude", async () => {
   jest.replaceProperty(process, "env", { ...process.env, PULUMI_OPTION_EXCLUDE: "**" });
-  await expect(up("absent", [], {})).rejects.toThrow("up: PULUMI_OPTION_EXCLUDE can");
+  await expect(runUpCommand("absent", [], {})).rejects.toThrow("up: PULUMI_OPTION_EXCLUDE can");
 });
 
 test("up accepts --continue-on-error, and overrides it with a warning where nodes exist", async () => {
-  await expect(up("absent", ["--continue-on-error"], {})).rejects.toThrow("Pulumi.absent.yaml");
+  await expect(runUpCommand("absent", ["--continue-on-error"], {})).rejects.toThrow("Pulumi.absent.yaml");
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
-  expect(stopOnError([])).toEqual([]);
-  expect(stopOnError(["--continue-on-error"])).toEqual(["--continue-on-error=false"]);
+  expect(overrideContinueOnError([])).toEqual([]);
+  expect(overrideContinueOnError(["--continue-on-error"])).toEqual(["--continue-on-error=false"]);
   jest.replaceProperty(process, "env", { ...process.env, PULUMI_CONTINUE_ON_ERROR: "true" });
-  expect(stopOnError([])).toEqual(["--continue-on-error=false"]);
+  expect(overrideContinueOnError([])).toEqual(["--continue-on-error=false"]);
   expect(write.mock.calls.join()).toContain("PULUMI_CONTINUE_ON_ERROR is ignored");
 });
 
@@ -63,7 +63,7 @@ describe("a part that fails", () => {
 });
 
 test("doctor names the switch for each region that the organization denies", async () => {
-  const { config, plan } = checkedEnvironment(ownStackFile("prod"));
+  const { config, plan } = validateAndPlanEnvironment(readTestStackFile("prod"));
   const denial = {
     $metadata: {},
     name: "AccessDeniedException",
@@ -73,11 +73,13 @@ test("doctor names the switch for each region that the organization denies", asy
     if ((await this.config.region()) === plan.account.region) return;
     throw new AwsError("logs:DescribeLogGroups", Object.assign(new Error(), denial));
   });
-  expect(await checkRegions(plan)).toEqual([
+  expect(await checkRegionAccess(plan)).toEqual([
     { status: "fail", message: expect.stringMatching(/eu-west-1.*account\.backupRegions/) },
     { status: "fail", message: expect.stringMatching(/us-east-1.*add sign-in-forwarding to/) },
   ]);
   const account = { ...config.account, backupRegions: [] };
   const confined = buildPlan({ ...config, account, disabledParts: ["sign-in-forwarding"] });
-  expect(await checkRegions(confined)).toEqual([{ status: "pass", message: `the account can use ${account.region}` }]);
+  expect(await checkRegionAccess(confined)).toEqual([
+    { status: "pass", message: `the account can use ${account.region}` },
+  ]);
 });

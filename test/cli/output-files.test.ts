@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeOutputFile, writeOutputFiles } from "../../cli/lib/output-files";
-import { ROOT } from "../../cli/lib/root";
+import { writeOutputFile, writePreviewFiles } from "../../cli/lib/output-files";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 /** A number that no process has: above every limit of process ids. */
 const GONE = 99_999_999;
@@ -47,9 +47,9 @@ function leftover(name: string, text: string): void {
 }
 
 it("puts all files in place, and later replaces them", () => {
-  const folder = writeOutputFiles(root, "staging", files("first"));
+  const folder = writePreviewFiles(root, "staging", files("first"));
   expect(readdirSync(folder).sort()).toEqual(["machine", "plan.json", "preview.json", "state.json"]);
-  writeOutputFiles(root, "staging", files("second"));
+  writePreviewFiles(root, "staging", files("second"));
   expect(textIn(folder)).toBe("second");
   expect(readFileSync(join(folder, "machine", "control-plane-a.yaml"), "utf8")).toBe("of second\n");
   expect(readdirSync(parent())).toEqual(["staging"]);
@@ -59,8 +59,8 @@ it("writes machine configurations readable only by their owner under any umask, 
   const former = { ...files("first"), machine: { "worker-gone": "gone\n" } };
   const before = process.umask(0);
   try {
-    writeOutputFiles(root, "staging", former);
-    const folder = join(writeOutputFiles(root, "staging", files("second")), "machine");
+    writePreviewFiles(root, "staging", former);
+    const folder = join(writePreviewFiles(root, "staging", files("second")), "machine");
     expect(readdirSync(folder).sort()).toEqual(["control-plane-a.yaml", "worker-general.yaml"]);
     const modes = [folder, ...readdirSync(folder).map((name) => join(folder, name))].map(
       (path) => statSync(path).mode & 0o777,
@@ -75,7 +75,7 @@ it("removes leftovers of killed processes, but nothing of a running one or of an
   leftover(`.staging.${GONE}.new`, "half");
   leftover(`.staging.${process.ppid}.new`, "of a living process");
   leftover(`.prod.${GONE}.new`, "of prod");
-  writeOutputFiles(root, "staging", files("whole"));
+  writePreviewFiles(root, "staging", files("whole"));
   expect(readdirSync(parent()).sort()).toEqual([`.prod.${GONE}.new`, `.staging.${process.ppid}.new`, "staging"]);
 });
 
@@ -83,14 +83,14 @@ it("restores an earlier preview that a killed process had moved aside, even if t
   leftover(`.staging.${GONE}.old`, "former");
   const circular: Record<string, unknown> = {};
   circular["self"] = circular;
-  expect(() => writeOutputFiles(root, "staging", { ...files("x"), "plan.json": circular })).toThrow(/circular/);
+  expect(() => writePreviewFiles(root, "staging", { ...files("x"), "plan.json": circular })).toThrow(/circular/);
   expect(textIn(join(parent(), "staging"))).toBe("former");
   expect(readdirSync(parent())).toEqual(["staging"]);
 });
 
 it("says what to do if there is a file in place of the folder, and keeps the file", () => {
   writeFileSync(parent(), "mine");
-  expect(() => writeOutputFiles(root, "staging", files("x"))).toThrow(
+  expect(() => writePreviewFiles(root, "staging", files("x"))).toThrow(
     ".palisade/staging: cannot be written (EEXIST); remove the file that is in the folder's place, and run the command again",
   );
   expect(readFileSync(parent(), "utf8")).toBe("mine");
@@ -99,7 +99,7 @@ it("says what to do if there is a file in place of the folder, and keeps the fil
 it("replaces a file with the environment's name", () => {
   mkdirSync(parent());
   writeFileSync(join(parent(), "staging"), "mine");
-  expect(textIn(writeOutputFiles(root, "staging", files("x")))).toBe("x");
+  expect(textIn(writePreviewFiles(root, "staging", files("x")))).toBe("x");
   expect(existsSync(join(parent(), `.staging.${process.pid}.old`))).toBe(false);
 });
 
@@ -167,8 +167,8 @@ describe("one file that an option names", () => {
       catch (error) { process.stdout.write(error.message); }`;
     const { signal, stdout } = spawnSync(
       process.execPath,
-      ["--require", join(ROOT, "cli", "loader.cjs"), "--eval", program],
-      { cwd: ROOT, encoding: "utf8", timeout: 30_000, killSignal: "SIGKILL" },
+      ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), "--eval", program],
+      { cwd: PALISADE_ROOT, encoding: "utf8", timeout: 30_000, killSignal: "SIGKILL" },
     );
     expect(signal).toBeNull();
     return stdout;

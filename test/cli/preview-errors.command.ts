@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { run } from "../support/cli/command";
+import { runCliCommand } from "../support/cli/command";
 import { stackCopies } from "./stack-copies";
 
 const { stackFile, written } = stackCopies(["test-bad"]);
@@ -12,7 +12,7 @@ describe("a configuration that cannot be judged", () => {
       config["palisade:netwrok"] = {};
       config["palisade:alarmWebhook"] = "https://hooks.example.com/value-of-a-secret";
     });
-    const ended = await run("preview", "test-bad", "--config", file);
+    const ended = await runCliCommand("preview", "test-bad", "--config", file);
     expect(ended.code).toBe(2);
     expect(ended.stdout).toBe("");
     expect(ended.stderr).toContain('palisade: configuration of stack "test-bad" has');
@@ -31,7 +31,7 @@ describe("a configuration that cannot be judged", () => {
     ["an unknown command", ["previw"], "unknown command 'previw'"],
     ["an unknown option", ["preview", "--jsno"], "unknown option '--jsno'"],
   ])("%s", async (_, args, message) => {
-    const ended = await run(...args);
+    const ended = await runCliCommand(...args);
     expect(ended.code).toBe(2);
     expect(ended.stdout).toBe("");
     expect(ended.stderr).toContain(message);

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
-import { run, started } from "../support/cli/command";
-import { secretPaths, secretsIn } from "../support/components/secret-texts";
+import { runCliCommand, runCommandInChildProcess } from "../support/cli/command";
+import { findBundleSecretsInText, listBundleSecretPaths } from "../support/components/secret-texts";
 import { type Settings, stackCopies } from "./stack-copies";
 
 /** Name of a stack that only these tests have. */
@@ -21,7 +21,7 @@ describe("machine configurations", () => {
 
   it("are complete files only for their owner, marked as not for nodes, and their secrets are nowhere else", async () => {
     const file = stackFile(() => {});
-    const { code, stdout, stderr } = await run("preview", NAME, "--config", file);
+    const { code, stdout, stderr } = await runCliCommand("preview", NAME, "--config", file);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const folder = join(WRITTEN, "machine");
     const names = ["control-plane-a", "control-plane-b", "control-plane-c", "worker-general", "worker-ingress"];
@@ -38,15 +38,15 @@ describe("machine configurations", () => {
       expect(parseAllDocuments(machine(name)).flatMap(({ errors }) => errors)).toEqual([]);
     }
     const bundle = bundleIn(machine("control-plane-a"));
-    expect(secretsIn(machine("control-plane-b"), bundle)).toEqual(secretPaths(bundle));
+    expect(findBundleSecretsInText(machine("control-plane-b"), bundle)).toEqual(listBundleSecretPaths(bundle));
     const json = ["state.json", "plan.json", "preview.json"].map((name) => readFileSync(join(WRITTEN, name), "utf8"));
-    for (const text of [stdout, ...json]) expect(secretsIn(text, bundle)).toEqual([]);
+    for (const text of [stdout, ...json]) expect(findBundleSecretsInText(text, bundle)).toEqual([]);
 
     // Another preview has other secrets, and prints none either.
-    const again = started(["preview", NAME, "--config", file, "--json"]);
+    const again = runCommandInChildProcess(["preview", NAME, "--config", file, "--json"]);
     const other = bundleIn(machine("control-plane-a"));
-    expect(secretsIn(machine("control-plane-a"), bundle)).toEqual([]);
-    expect(secretsIn(again.stdout, other)).toEqual([]);
+    expect(findBundleSecretsInText(machine("control-plane-a"), bundle)).toEqual([]);
+    expect(findBundleSecretsInText(again.stdout, other)).toEqual([]);
   });
 
   it("are previewed for an imported bundle, whose ciphertext nothing here can read", async () => {
@@ -55,12 +55,12 @@ describe("machine configurations", () => {
       config["palisade:secretsBundle"] = { secure: ciphertext };
       config["palisade:secretsBundleIdentity"] = { secure: ciphertext };
     });
-    const { code, stdout, stderr } = await run("preview", NAME, "--config", file, "--full");
+    const { code, stdout, stderr } = await runCliCommand("preview", NAME, "--config", file, "--full");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toContain("machine-configs  palisade:talos:MachineConfigs  1");
     expect(stdout).not.toContain("talos-secrets");
     const bundle = bundleIn(machine("control-plane-a"));
-    expect(secretsIn(machine("control-plane-a"), bundle)).toEqual(secretPaths(bundle));
+    expect(findBundleSecretsInText(machine("control-plane-a"), bundle)).toEqual(listBundleSecretPaths(bundle));
   });
 });
 

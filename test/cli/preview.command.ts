@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 /** Names of stacks that only these tests have. */
 const NAMES = ["test-where", "test-ended"] as const;
@@ -13,17 +13,17 @@ let file: string;
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "palisade-test-"));
   file = join(folder, "stack.yaml");
-  writeFileSync(file, readFileSync(join(ROOT, "Pulumi.staging.yaml")));
+  writeFileSync(file, readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml")));
 });
 
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
-  for (const name of NAMES) rmSync(join(ROOT, ".palisade", name), { recursive: true, force: true });
+  for (const name of NAMES) rmSync(join(PALISADE_ROOT, ".palisade", name), { recursive: true, force: true });
 });
 
 it("has colours on request, and none with NO_COLOR", () => {
   const coloured = (env: Readonly<Record<string, string>>) => {
-    const { stdout } = spawnSync(process.execPath, [join(ROOT, "cli", "start.mjs"), "images"], {
+    const { stdout } = spawnSync(process.execPath, [join(PALISADE_ROOT, "cli", "start.mjs"), "images"], {
       env: { ...process.env, CI: "true", FORCE_COLOR: "", NO_COLOR: "", ...env },
       encoding: "utf8",
     });
@@ -38,7 +38,7 @@ it("has colours on request, and none with NO_COLOR", () => {
 
 describe("output that nobody reads to the end", () => {
   const shell = (command: string) =>
-    spawnSync("bash", ["-o", "pipefail", "-c", command], { cwd: ROOT, encoding: "utf8" });
+    spawnSync("bash", ["-o", "pipefail", "-c", command], { cwd: PALISADE_ROOT, encoding: "utf8" });
   const preview = `"${process.execPath}" cli/start.mjs preview staging`;
 
   it("does not change the verdict", () => {
@@ -49,7 +49,7 @@ describe("output that nobody reads to the end", () => {
 it("a relative path of a stack file starts at the person's folder", () => {
   const ended = spawnSync(
     process.execPath,
-    [join(ROOT, "cli", "start.mjs"), "preview", "test-where", "--config", "stack.yaml"],
+    [join(PALISADE_ROOT, "cli", "start.mjs"), "preview", "test-where", "--config", "stack.yaml"],
     {
       cwd: folder,
       env: { ...process.env, INIT_CWD: "/nowhere" },
@@ -65,24 +65,28 @@ it.each([
   ["SIGINT", 130],
   ["SIGTERM", 143],
 ] as const)("%s to the command's own process ends it with %i, and leaves no files", async (signal, expected) => {
-  const child = spawn(process.execPath, [join(ROOT, "cli", "start.mjs"), "preview", "test-ended", "--config", file], {
-    cwd: ROOT,
-    // The pause stands between recording and judging, so the signal comes in the middle wherever the machine is fast.
-    env: { ...process.env, NODE_OPTIONS: `--require ${join(__dirname, "pause.cjs")}` },
-    stdio: ["ignore", "ignore", "pipe"],
-  });
+  const child = spawn(
+    process.execPath,
+    [join(PALISADE_ROOT, "cli", "start.mjs"), "preview", "test-ended", "--config", file],
+    {
+      cwd: PALISADE_ROOT,
+      // The pause stands between recording and judging, so the signal comes in the middle wherever the machine is fast.
+      env: { ...process.env, NODE_OPTIONS: `--require ${join(__dirname, "pause.cjs")}` },
+      stdio: ["ignore", "ignore", "pipe"],
+    },
+  );
   await new Promise((resolve) => child.stderr.once("data", resolve));
   child.kill(signal);
   const code = await new Promise((resolve) => child.on("close", resolve));
   expect(code).toBe(expected);
-  const folder = join(ROOT, ".palisade");
+  const folder = join(PALISADE_ROOT, ".palisade");
   const left = existsSync(folder) ? readdirSync(folder).filter((name) => name.includes("test-ended")) : [];
   expect(left).toEqual([]);
 });
 
 describe("an installation that is damaged", () => {
   it("gives an error of one line, before a command starts and while it does", () => {
-    const guard = JSON.stringify(join(ROOT, "cli", "guard.cjs"));
+    const guard = JSON.stringify(join(PALISADE_ROOT, "cli", "guard.cjs"));
     const ended = spawnSync(process.execPath, ["--eval", `require(${guard}); require("no-such-package")`], {
       encoding: "utf8",
     });

@@ -1,8 +1,8 @@
 /** Previews of whole environments: the summary, the files, and the long form with every table. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RuleResult } from "../../cli/evaluate/verdict";
-import { run } from "../support/cli/command";
+import type { PolicySummary } from "../../cli/evaluate/evaluation";
+import { runCliCommand } from "../support/cli/command";
 import { stackCopies } from "./stack-copies";
 
 const { stackFile, written } = stackCopies(["test-good", "test-longest", "test-span"]);
@@ -11,7 +11,7 @@ const portMatrix = (stdout: string) => stdout.slice(stdout.indexOf("Port matrix 
 
 describe("a valid configuration", () => {
   it("is judged, passes, and leaves state, plan and verdict", async () => {
-    const ended = await run(
+    const ended = await runCliCommand(
       "preview",
       "test-good",
       "--config",
@@ -20,7 +20,7 @@ describe("a valid configuration", () => {
     );
     expect(ended.stderr).toBe("");
     expect(ended.code).toBe(0);
-    const summary = JSON.parse(ended.stdout) as Record<string, unknown> & { readonly rules: readonly RuleResult[] };
+    const summary = JSON.parse(ended.stdout) as Record<string, unknown> & { readonly rules: readonly PolicySummary[] };
     expect(summary).toMatchObject({ environment: "test-good", passed: true, counts: { inconclusive: 0 } });
     const mandatory = summary.rules.filter(({ level }) => level === "mandatory");
     expect(mandatory.filter(({ outcome }) => outcome === "fail").map(({ policy }) => policy)).toEqual([]);
@@ -33,7 +33,7 @@ describe("a valid configuration", () => {
   });
 
   it("has the most important facts on one screen", async () => {
-    const { code, stdout } = await run("preview", "staging");
+    const { code, stdout } = await runCliCommand("preview", "staging");
     expect(code).toBe(0);
     const lines = stdout.trimEnd().split("\n");
     expect(lines.length).toBeLessThan(40);
@@ -51,7 +51,7 @@ describe("a valid configuration", () => {
 });
 
 it("prints everything within 80 columns, and without colours outside a terminal", async () => {
-  const { code, stdout } = await run("preview", "staging", "--full");
+  const { code, stdout } = await runCliCommand("preview", "staging", "--full");
   expect(code).toBe(0);
   expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(stdout).not.toContain("\u001b");
@@ -79,7 +79,7 @@ it("lists an internet port only with the nodes that reach it", async () => {
     const destinations = [{ name: "mail", hosts: ["smtp.example.com"], ports: [587], reason: "Order confirmations" }];
     config["palisade:network"] = { ...(config["palisade:network"] as object), destinations };
   });
-  const { stdout } = await run("preview", "test-span", "--config", file);
+  const { stdout } = await runCliCommand("preview", "test-span", "--config", file);
   expect(stdout.replaceAll(/\s+/g, " ")).toContain(
     "internet: 443/tcp from control-plane; 443/tcp, 587/tcp from worker",
   );
@@ -90,7 +90,7 @@ describe("the port matrix", () => {
     const file = stackFile((config) => {
       config["palisade:encryption"] = { kubeSpan: true };
     });
-    const { code, stdout, stderr } = await run("preview", "test-span", "--config", file, "--full");
+    const { code, stdout, stderr } = await runCliCommand("preview", "test-span", "--config", file, "--full");
     expect([code, stderr]).toEqual([0, ""]);
     const told = portMatrix(stdout);
     expect(told).toMatch(/^Port matrix \(\d+ flows; everything else is closed, but not between nodes\)$/m);
@@ -120,10 +120,10 @@ describe("the longest allowed names", () => {
         { registry: "ghcr.io", endpoint: "https://mirror.example.com:65000", cidrs: ["198.51.100.0/28"] },
       ];
     });
-    const { code, stdout, stderr } = await run("preview", "test-twelve-", "--config", file);
+    const { code, stdout, stderr } = await runCliCommand("preview", "test-twelve-", "--config", file);
     expect([code, stderr]).toEqual([2, expect.stringContaining("no dash at the end")]);
     expect(stdout).toBe("");
-    const good = await run("preview", "test-longest", "--config", file, "--full");
+    const good = await runCliCommand("preview", "test-longest", "--config", file, "--full");
     expect(good.stderr).toBe("");
     expect(good.code).toBe(0);
     expect(good.stdout).not.toContain("…");

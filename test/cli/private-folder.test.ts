@@ -41,7 +41,7 @@ function inFolder(): readonly string[] {
 }
 
 /** The message; the test's folder has to be as it was. */
-function refusal(out: string, files: Readonly<Record<string, string>> = FILES): string {
+function getRejectionMessage(out: string, files: Readonly<Record<string, string>> = FILES): string {
   const before = inFolder();
   try {
     writePrivateFolder(out, files);
@@ -153,7 +153,7 @@ describe("a folder is refused, and nothing changes,", () => {
       "--out: no/\\u001b[2Jout is in a folder that does not exist; create that folder first",
     ],
   ])("because it %s", (_, prepare, message) => {
-    expect(refusal(prepare()).replace(folder, "<folder>")).toBe(message);
+    expect(getRejectionMessage(prepare()).replace(folder, "<folder>")).toBe(message);
   });
 
   it.each([
@@ -167,7 +167,7 @@ describe("a folder is refused, and nothing changes,", () => {
       if (String(path).endsWith("b.yaml")) throw Object.assign(new Error("refused"), { code });
       write(path, ...rest);
     });
-    expect(refusal("out")).toBe(`--out: out cannot be written (${code}); ${fix}`);
+    expect(getRejectionMessage("out")).toBe(`--out: out cannot be written (${code}); ${fix}`);
   });
 
   // As a bind mount of the same disk is, and the root of another one.
@@ -177,14 +177,14 @@ describe("a folder is refused, and nothing changes,", () => {
     jest.spyOn(fs, "renameSync").mockImplementation(() => {
       throw Object.assign(new Error("refused"), { code: "EBUSY" });
     });
-    expect(refusal("out")).toBe(`--out: out cannot be written (EBUSY); ${below}`);
+    expect(getRejectionMessage("out")).toBe(`--out: out cannot be written (EBUSY); ${below}`);
     const lstat = fs.lstatSync;
     jest.spyOn(fs, "lstatSync").mockImplementation(((path: string, options: object) => {
       const status = lstat(path, options);
       return status === undefined ? status : Object.assign(status, { dev: -1 });
     }) as typeof lstat);
     const write = jest.spyOn(fs, "writeFileSync");
-    expect(refusal("out")).toBe(`--out: out is a mount point; ${below}`);
+    expect(getRejectionMessage("out")).toBe(`--out: out is a mount point; ${below}`);
     expect(write).not.toHaveBeenCalled();
   });
 
@@ -197,7 +197,7 @@ describe("a folder is refused, and nothing changes,", () => {
       return made;
     }) as typeof make);
     const write = jest.spyOn(fs, "writeFileSync");
-    expect(refusal("out")).toBe(
+    expect(getRejectionMessage("out")).toBe(
       "--out: out could be read by others, because its disk stores no file permissions (FAT, exFAT); use another disk, or mount this one with umask=077",
     );
     expect(write).not.toHaveBeenCalled();

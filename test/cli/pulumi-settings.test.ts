@@ -11,15 +11,15 @@ afterEach(() => jest.restoreAllMocks());
 describe("another backend", () => {
   const tell = jest.fn();
   jest.doMock("../../cli/lib/root", () => ({ PROJECT_FOLDER: folder }));
-  jest.doMock("../../cli/lib/terminal", () => ({ tell }));
-  const { rejectOtherBackend } =
+  jest.doMock("../../cli/lib/terminal", () => ({ printNotice: tell }));
+  const { rejectConflictingBackend } =
     require("../../cli/lib/backend-settings") as typeof import("../../cli/lib/backend-settings");
 
   function check(url: string, variable = "", version = "0.4.0"): string {
     tell.mockClear();
     writeFileSync(join(folder, "Pulumi.yaml"), `name: shop\nbackend: { url: "${url}" }\n`);
     jest.replaceProperty(process, "env", { PULUMI_BACKEND_URL: variable });
-    rejectOtherBackend({
+    rejectConflictingBackend({
       environment: "dev",
       account: { stateBucket: "ours" },
       requirements: { version },

@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { StateResource } from "../../cli/evaluate/state-view";
-import { run } from "../support/cli/command";
-import { idOf, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
-import { instance, subnet, vpc } from "../support/policy/network-fixture";
-import { GROUP } from "../support/policy/openings";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
+import { runCliCommand } from "../support/cli/command";
+import { createResource, createState, toResourceId, UNKNOWN_STRING } from "../support/policy/fixture";
+import { createInstanceResource, createSubnetResource, vpcResource } from "../support/policy/network-fixture";
+import { SECURITY_GROUP_TOKEN } from "../support/policy/openings";
 
 let folder = "";
 beforeAll(() => {
@@ -14,26 +14,32 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const group = (name: string, rules: object) => resource(GROUP, name, { vpcId: idOf("vpc"), ...rules });
+const group = (name: string, rules: object) =>
+  createResource(SECURITY_GROUP_TOKEN, name, { vpcId: toResourceId("vpc"), ...rules });
 const node = (name: string, inputs: object = {}) =>
-  instance(
-    { subnetId: idOf("inside"), vpcSecurityGroupIds: [idOf(name)], associatePublicIpAddress: false, ...inputs },
+  createInstanceResource(
+    {
+      subnetId: toResourceId("inside"),
+      vpcSecurityGroupIds: [toResourceId(name)],
+      associatePublicIpAddress: false,
+      ...inputs,
+    },
     `${name}-node`,
   );
 const store = { protocol: "tcp", fromPort: 5432, toPort: 5432 };
-const STATE: readonly StateResource[] = [
-  vpc,
-  subnet("inside", { cidrBlock: "10.0.0.0/24" }),
-  group("web", { egress: [{ ...store, securityGroups: [idOf("store")] }] }),
-  group("store", { ingress: [{ ...store, securityGroups: [idOf("web")] }] }),
+const STATE: readonly UntypedStateResource[] = [
+  vpcResource,
+  createSubnetResource("inside", { cidrBlock: "10.0.0.0/24" }),
+  group("web", { egress: [{ ...store, securityGroups: [toResourceId("store")] }] }),
+  group("store", { ingress: [{ ...store, securityGroups: [toResourceId("web")] }] }),
   node("web"),
   node("store"),
 ];
 
-async function reach(resources: readonly StateResource[], ...words: readonly string[]) {
+async function reach(resources: readonly UntypedStateResource[], ...words: readonly string[]) {
   const file = join(folder, "state.json");
-  writeFileSync(file, JSON.stringify({ version: 3, ...stateOf(...resources) }));
-  return await run("reach", "--state", file, ...words);
+  writeFileSync(file, JSON.stringify({ version: 3, ...createState(...resources) }));
+  return await runCliCommand("reach", "--state", file, ...words);
 }
 
 test("shows each hop of a connection", async () => {
@@ -56,16 +62,20 @@ test("shows the hop that blocks it", async () => {
 
 test("reads a state with a byte-order mark", async () => {
   const file = join(folder, "marked.json");
-  writeFileSync(file, `\uFEFF${JSON.stringify({ version: 3, ...stateOf(...STATE) })}`);
-  expect(await run("reach", "--state", file, "web", "store", "5432")).toMatchObject({ code: 0, stderr: "" });
+  writeFileSync(file, `\uFEFF${JSON.stringify({ version: 3, ...createState(...STATE) })}`);
+  expect(await runCliCommand("reach", "--state", file, "web", "store", "5432")).toMatchObject({ code: 0, stderr: "" });
 });
 
 describe("without a port it follows one packet", () => {
   const rule = (direction: "Egress" | "Ingress", of: string, peer: string, port: number) =>
-    resource(`aws:vpc/securityGroup${direction}Rule:SecurityGroup${direction}Rule`, `${of}-${direction}-${port}`, {
-      ...{ securityGroupId: idOf(of), referencedSecurityGroupId: idOf(peer) },
-      ...{ ipProtocol: "tcp", fromPort: port, toPort: port },
-    });
+    createResource(
+      `aws:vpc/securityGroup${direction}Rule:SecurityGroup${direction}Rule`,
+      `${of}-${direction}-${port}`,
+      {
+        ...{ securityGroupId: toResourceId(of), referencedSecurityGroupId: toResourceId(peer) },
+        ...{ ipProtocol: "tcp", fromPort: port, toPort: port },
+      },
+    );
   const between = (out: readonly number[], into: readonly number[]) => [
     ...STATE.map((one) =>
       ["web", "store"].some((name) => one.urn.endsWith(`::${name}`)) ? group(nameIn(one), {}) : one,
@@ -73,7 +83,7 @@ describe("without a port it follows one packet", () => {
     ...out.map((port) => rule("Egress", "web", "store", port)),
     ...into.map((port) => rule("Ingress", "store", "web", port)),
   ];
-  const nameIn = ({ urn }: StateResource) => urn.split("::").at(-1) ?? "";
+  const nameIn = ({ urn }: UntypedStateResource) => urn.split("::").at(-1) ?? "";
 
   test("that arrives", async () => {
     const { code, stdout } = await reach(between([5432, 443], [443, 5432]), "web", "store");
@@ -104,7 +114,7 @@ describe("without a port it follows one packet", () => {
 
 test("doesn't answer if something is not known", async () => {
   const hidden = STATE.map((one) =>
-    one.urn.endsWith("::web") ? group("web", { egress: [{ ...store, cidrBlocks: [UNKNOWN] }] }) : one,
+    one.urn.endsWith("::web") ? group("web", { egress: [{ ...store, cidrBlocks: [UNKNOWN_STRING] }] }) : one,
   );
   const { code, stdout } = await reach(hidden, "web", "store", "5432", "--json");
   expect(code).toBe(2);
@@ -133,7 +143,7 @@ test("refuses invalid names and ports, all at once", async () => {
 });
 
 test("answers for an environment", async () => {
-  const { code, stdout } = await run("reach", "staging", "internet", "control-plane", "50000");
+  const { code, stdout } = await runCliCommand("reach", "staging", "internet", "control-plane", "50000");
   expect(code).toBe(1);
   expect(stdout).toMatch(/^closed +public address control-plane-a: it has none$/m);
 });
@@ -154,7 +164,7 @@ test.each([
   [["worker", "control-plane", "6443"], "reach -- staging worker control-plane 6443"],
   [["worker", "control-plane"], "reach -- staging worker control-plane"],
 ])("says that the environment is missing: %j", async (words, command) => {
-  const { code, stderr } = await run("reach", ...words);
+  const { code, stderr } = await runCliCommand("reach", ...words);
   expect(code).toBe(2);
   expect(stderr).toContain('the first word must be an environment, and there is no stack file for "worker"');
   expect(stderr).toContain(command);

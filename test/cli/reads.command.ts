@@ -3,14 +3,14 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { failing, type Verdict } from "../../cli/evaluate/verdict";
-import { ROOT } from "../../cli/lib/root";
+import { listBlockingFindings, type StackEvaluation } from "../../cli/evaluate/evaluation";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 const PROGRAM = `
 import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { deploy } from ${JSON.stringify(join(ROOT, "program/deploy"))};
+import { deploy } from ${JSON.stringify(join(PALISADE_ROOT, "program/deploy"))};
 export = async () => {
   pulumi.runtime.registerResourceTransform(({ name, props, opts }) => ({
     props: name === "jobs" ? { ...props, name: "transformed" } : props, opts,
@@ -36,12 +36,17 @@ beforeAll(() => {
   writeFileSync(join(cwd, "index.ts"), PROGRAM);
   writeFileSync(join(cwd, "Pulumi.yaml"), "name: shop\nruntime: nodejs\nmain: index.ts\n");
   writeFileSync(join(cwd, "mocks.staging.yaml"), "- read: aws:route53/getZone:getZone\n  outputs: { zoneId: Z1 }\n");
-  copyFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), join(cwd, "Pulumi.staging.yaml"));
-  symlinkSync(join(ROOT, "node_modules"), join(cwd, "node_modules"));
+  copyFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), join(cwd, "Pulumi.staging.yaml"));
+  symlinkSync(join(PALISADE_ROOT, "node_modules"), join(cwd, "node_modules"));
 });
 
 function run(line: string, status = 0) {
-  const args = ["--require", join(ROOT, "cli/loader.cjs"), join(ROOT, "cli/main.ts"), ...line.split(" ")];
+  const args = [
+    "--require",
+    join(PALISADE_ROOT, "cli/loader.cjs"),
+    join(PALISADE_ROOT, "cli/main.ts"),
+    ...line.split(" "),
+  ];
   const env = { ...process.env, INIT_CWD: cwd, NODE_OPTIONS: "--enable-source-maps" };
   const ended = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26, timeout: 120_000 });
   if (ended.status !== status) throw new Error(ended.stderr + ended.stdout.slice(-3000));
@@ -49,10 +54,10 @@ function run(line: string, status = 0) {
 }
 
 it("previews, and lists the reads also for the saved state", () => {
-  const { notEvaluated, findings }: Verdict = JSON.parse(run("preview staging --json", 1).stdout);
+  const { notEvaluated, findings }: StackEvaluation = JSON.parse(run("preview staging --json", 1).stdout);
   expect(notEvaluated.values).toEqual(READS);
   // Of the dynamic resource, the reference to another environment, and the decoded manifest.
-  expect(failing({ findings }).map(({ id }) => id)).toEqual(["INF-03", "ACC-11", "K8S-14"]);
+  expect(listBlockingFindings({ findings }).map(({ id }) => id)).toEqual(["INF-03", "ACC-11", "K8S-14"]);
   const state = readFileSync(join(cwd, STATE), "utf8");
   expect(['"transformed"', '"Z1"', "ConfigMap::default/decoded"].filter((one) => !state.includes(one))).toEqual([]);
   expect(run(`gate --state ${STATE}`, 1).stdout).toContain("Not read offline");

@@ -3,15 +3,15 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
-import { newBundle } from "../../pki/new-bundle";
+import { generateSecretsBundle } from "../../pki/new-bundle";
 import { answerFrom } from "../rigs/aws-api/answers";
 import { AwsApi } from "../rigs/aws-api/aws-api";
 import type { CloudFacts } from "../rigs/aws-api/cloud-facts";
 
 /** The sample stack files may change without the tests. */
-const STACK_FILE = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
+const STACK_FILE = join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
 const { plan } = loadEnvironment({ environment: "staging", file: STACK_FILE });
 const CONTROL_PLANES = plan.controlPlane.nodes.map(({ identity, name, address }) => ({
   identity,
@@ -21,11 +21,11 @@ const CONTROL_PLANES = plan.controlPlane.nodes.map(({ identity, name, address })
 }));
 const configs = new Map<string, string>();
 const objects = new Map<string, string>();
-const refused = new Set<string>();
+const deniedActions = new Set<string>();
 let variables: Readonly<Record<string, string>> | undefined;
 let aws: AwsApi;
 
-const FACTS: CloudFacts = {
+const EMPTY_CLOUD: CloudFacts = {
   instances: () => [],
   console: () => undefined,
   secret: (arn) => configs.get(arn),
@@ -34,19 +34,19 @@ const FACTS: CloudFacts = {
     throw new Error("nothing should be written");
   },
   variables: (name) => (name === "palisade-staging-reconcile" ? variables : undefined),
-  refuses: (action) => refused.has(action),
+  refuses: (action) => deniedActions.has(action),
 };
 
 beforeAll(async () => {
-  aws = await AwsApi.start(answerFrom(FACTS));
-  const secrets = await newBundle(new Date());
+  aws = await AwsApi.start(answerFrom(EMPTY_CLOUD));
+  const secrets = await generateSecretsBundle(new Date());
   for (const node of plan.machines.controlPlanes) {
     configs.set(arnOf(node.identity), renderMachineConfig(plan.machines.cluster, node, secrets));
   }
 });
 afterAll(() => aws.stop());
 beforeEach(() => {
-  refused.clear();
+  deniedActions.clear();
   variables = { PALISADE_CLUSTER: JSON.stringify(target()) };
 });
 
@@ -74,9 +74,9 @@ async function run(...args: readonly string[]) {
   const { PATH, HOME } = process.env;
   const child = spawn(
     process.execPath,
-    [join(ROOT, "cli", "start.mjs"), "reconcile", ...args, "--config", STACK_FILE],
+    [join(PALISADE_ROOT, "cli", "start.mjs"), "reconcile", ...args, "--config", STACK_FILE],
     {
-      cwd: ROOT,
+      cwd: PALISADE_ROOT,
       env: { PATH, HOME, ...aws.variables },
     },
   );
@@ -93,7 +93,7 @@ test("an environment without instances has no cluster: exit code 1", async () =>
 });
 
 test("without a permission it names the missing one: exit code 2", async () => {
-  refused.add("ec2:DescribeInstances");
+  deniedActions.add("ec2:DescribeInstances");
   const { code, stdout } = await run("staging", "--look", "--json");
   expect(JSON.parse(stdout)).toMatchObject({
     cluster: "degraded",

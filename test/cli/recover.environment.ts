@@ -4,29 +4,29 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { ROOT } from "../../cli/lib/root";
-import type { DeploymentResource } from "../../cli/offline/deployment";
-import { run } from "../support/cli/command";
-import { recordedResources } from "../support/stack/recorded-environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import type { RecordedResource } from "../../cli/offline/deployment";
+import { runCliCommand } from "../support/cli/command";
+import { getRedactedResources } from "../support/stack/recorded-environment";
 import { begun, interrupted, labelled, resourcesOf, VPC } from "./recovery/interrupted-state";
 import { ownExports } from "./recovery/own-exports";
 
-const START = join(ROOT, "cli", "start.mjs");
+const START = join(PALISADE_ROOT, "cli", "start.mjs");
 const HOOK = "https://alarms.example.com/hidden-hook";
 const REPLICA = "aws:sns/topicSubscription:TopicSubscription";
 
 const { at, exported } = ownExports();
-let staging: readonly DeploymentResource[];
-let prod: readonly DeploymentResource[];
+let staging: readonly RecordedResource[];
+let prod: readonly RecordedResource[];
 
 beforeAll(async () => {
-  staging = await recordedResources("staging");
-  prod = await recordedResources("prod");
+  staging = await getRedactedResources("staging");
+  prod = await getRedactedResources("prod");
 });
 
 describe("a report", () => {
   it("says what each operation means, and what to run in order", async () => {
-    const { code, stdout, stderr } = await run(
+    const { code, stdout, stderr } = await runCliCommand(
       "recover",
       "staging",
       "--state",
@@ -63,7 +63,7 @@ describe("a report", () => {
       begun(labelled(staging, "aws:ec2/eip:Eip::network-nat-a"), { provider: "urn:x::y" }),
       begun(labelled(staging, "aws:s3/bucket:Bucket::storage-audit"), { type: "aws:x/y:Z" }),
     ];
-    const { code, stdout } = await run("recover", "staging", "--state", exported(staging, pending));
+    const { code, stdout } = await runCliCommand("recover", "staging", "--state", exported(staging, pending));
     expect(code).toBe(1);
     expect(stdout).toContain("(cidrBlock is missing or secret: look for it by hand)");
     expect(stdout).toContain("(its provider is not in the state: look for it by hand)");
@@ -73,14 +73,14 @@ describe("a report", () => {
 
   it("needs no repair if nothing is unknown", async () => {
     const role = { type: "deleting", resource: labelled(staging, "aws:iam/role:Role::roles-worker") };
-    const { code, stdout } = await run("recover", "staging", "--state", exported(staging, [role]));
+    const { code, stdout } = await runCliCommand("recover", "staging", "--state", exported(staging, [role]));
     expect(code).toBe(1);
     expect(stdout).toContain("pulumi refresh -s staging --clear-pending-creates");
     expect(stdout).not.toContain("repaired.json");
   });
 
   it("explains locks even if nothing is pending", async () => {
-    const { code, stdout } = await run("recover", "staging", "--state", exported(staging, []));
+    const { code, stdout } = await runCliCommand("recover", "staging", "--state", exported(staging, []));
     expect(code).toBe(0);
     expect(stdout).toContain("staging: nothing is pending.");
     expect(stdout).toContain("pulumi cancel -s staging");
@@ -88,7 +88,7 @@ describe("a report", () => {
 
   it("accepts a stack that has never run", async () => {
     writeFileSync(at("empty.json"), '{"version":3,"deployment":{"manifest":{}}}');
-    expect((await run("recover", "staging", "--state", at("empty.json"))).code).toBe(0);
+    expect((await runCliCommand("recover", "staging", "--state", at("empty.json"))).code).toBe(0);
   });
 
   it("reads standard input, and prints JSON", () => {
@@ -126,7 +126,13 @@ describe("a report", () => {
       begun(version, { inputs: { ...version.inputs, secretString: hidden } }),
     ];
     for (const json of [[], ["--json"]]) {
-      const { code, stdout, stderr } = await run("recover", "prod", "--state", exported(prod, pending), ...json);
+      const { code, stdout, stderr } = await runCliCommand(
+        "recover",
+        "prod",
+        "--state",
+        exported(prod, pending),
+        ...json,
+      );
       expect(code).toBe(1);
       expect(stdout).toContain("list-subscriptions-by-topic");
       expect(stdout + stderr).not.toMatch(/hidden-hook|plaintext/);
@@ -136,11 +142,11 @@ describe("a report", () => {
   it("distinguishes the replaced resource from its pending successor", async () => {
     const bastion = labelled(staging, "aws:ec2/instance:Instance::bastion");
     const file = exported(staging, [], [begun(bastion)]);
-    expect((await run("recover", "staging", "--state", file)).stdout).toContain(
+    expect((await runCliCommand("recover", "staging", "--state", file)).stdout).toContain(
       `not ${bastion.id}, which is already in the state`,
     );
     const label = "aws:ec2/instance:Instance::bastion";
-    const same = await run(
+    const same = await runCliCommand(
       "recover",
       "staging",
       "--state",
@@ -151,7 +157,7 @@ describe("a report", () => {
       `${label}=${bastion.id}`,
     );
     expect(same).toMatchObject({ code: 2, stderr: expect.stringContaining(`must not have the id of ${bastion.urn}`) });
-    const other = await run(
+    const other = await runCliCommand(
       "recover",
       "staging",
       "--state",
@@ -193,16 +199,18 @@ describe("a state that cannot be read", () => {
     ],
   ])("%s", async (_, text, message) => {
     writeFileSync(at("s.json"), text);
-    const { code, stdout, stderr } = await run("recover", "staging", "--state", at("s.json"));
+    const { code, stdout, stderr } = await runCliCommand("recover", "staging", "--state", at("s.json"));
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toContain(message);
     expect(stderr).not.toContain("hidden");
   });
 
   it("a missing file, a folder, and answers without -o", async () => {
-    expect((await run("recover", "staging", "--state", at("none.json"))).stderr).toContain("cannot be read (ENOENT)");
-    expect((await run("recover", "staging", "--state", at())).stderr).toContain("is not a regular file");
-    expect((await run("recover", "staging", "--absent", VPC)).stderr).toContain("-o: is missing");
+    expect((await runCliCommand("recover", "staging", "--state", at("none.json"))).stderr).toContain(
+      "cannot be read (ENOENT)",
+    );
+    expect((await runCliCommand("recover", "staging", "--state", at())).stderr).toContain("is not a regular file");
+    expect((await runCliCommand("recover", "staging", "--absent", VPC)).stderr).toContain("-o: is missing");
   });
 
   it("no Pulumi CLI", () => {

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { run } from "../support/cli/command";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { runCliCommand } from "../support/cli/command";
 
 let folder = "";
 beforeAll(() => {
@@ -19,8 +19,8 @@ const file = (name: string, text?: string): string => {
 
 it("writes the page of an environment without secrets of its machine configurations, and prints the verdict", async () => {
   const out = file("staging.html");
-  const stackFile = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
-  const { code, stdout, stderr } = await run("report", "staging", "--config", stackFile, "--out", out);
+  const stackFile = join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
+  const { code, stdout, stderr } = await runCliCommand("report", "staging", "--config", stackFile, "--out", out);
   expect([code, stderr]).toEqual([0, ""]);
   expect(stdout).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided/);
   expect(stdout).toMatch(/\nReport: .*staging\.html\n$/);
@@ -43,14 +43,14 @@ describe("a state", () => {
   it("of an empty stack fails and says why", async () => {
     const exported = file("empty.json", JSON.stringify({ version: 3, deployment: {} }));
     const page = file("empty.html");
-    expect((await run("report", "--state", exported, "--out", page)).code).toBe(1);
+    expect((await runCliCommand("report", "--state", exported, "--out", page)).code).toBe(1);
     expect(readFileSync(page, "utf8")).toContain("0 resources checked");
   });
 
   it("of another program is judged and fails, and still gets a page and an OSCAL file", async () => {
     const exported = file("exported.json", state);
     const page = file("other.html");
-    const { code, stdout } = await run("report", "--state", exported, "--out", page);
+    const { code, stdout } = await runCliCommand("report", "--state", exported, "--out", page);
     expect([code, stdout.slice(0, 12)]).toEqual([1, "FAILED other"]);
     expect(
       readFileSync(page, "utf8")
@@ -58,7 +58,7 @@ describe("a state", () => {
         ?.includes("<script"),
     ).toBe(false);
     const results = file("other.json");
-    expect((await run("report", "--state", exported, "--format", "oscal", "--out", results)).code).toBe(1);
+    expect((await runCliCommand("report", "--state", exported, "--format", "oscal", "--out", results)).code).toBe(1);
     const { "assessment-results": content } = JSON.parse(readFileSync(results, "utf8")) as Readonly<
       Record<string, { readonly results: readonly { readonly findings: readonly unknown[] }[] }>
     >;
@@ -72,6 +72,6 @@ it.each([
   ["another format", ["--format", "pdf"], "error: option '--format <format>' argument 'pdf' is invalid."],
 ])("%s gives exit code 2 and no files", async (_, args, message) => {
   const out = file("never.html");
-  const { code, stdout, stderr } = await run("report", ...args, "--out", out);
+  const { code, stdout, stderr } = await runCliCommand("report", ...args, "--out", out);
   expect([code, stdout, stderr.includes(message), existsSync(out)]).toEqual([2, "", true, false]);
 });

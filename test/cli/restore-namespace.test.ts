@@ -1,7 +1,10 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RestoreNamespaceOptions, restoreNamespace } from "../../cli/commands/incidents/restore-namespace";
+import {
+  type RestoreNamespaceOptions,
+  runRestoreNamespaceCommand,
+} from "../../cli/commands/incidents/restore-namespace";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-export-"));
 const [file, encrypted, output] = [join(folder, "text"), join(folder, "encrypted"), join(folder, "shop.yaml")];
@@ -20,6 +23,6 @@ test.each<[RegExp, RestoreNamespaceOptions]>([
   [/is encrypted.*--identity/, { file: encrypted, output }],
   [/has no key that encrypts Secrets/, { file, output, withSecrets: file }],
 ])("rejects, and writes nothing: %s", async (message, options) => {
-  await expect(restoreNamespace("any", "shop", options)).rejects.toThrow(message);
+  await expect(runRestoreNamespaceCommand("any", "shop", options)).rejects.toThrow(message);
   expect(readdirSync(folder).toSorted()).toEqual(["encrypted", "text"]);
 });

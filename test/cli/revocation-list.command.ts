@@ -3,18 +3,22 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkRevocationList } from "../../cli/commands/doctor/resource-lookups";
-import { findListProblem, importList, requireValidList } from "../../cli/commands/up/revocation-list";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { checkVpnRevocationList } from "../../cli/commands/doctor/resource-lookups";
+import {
+  findRevocationListProblem,
+  importRevocationList,
+  requireValidRevocationList,
+} from "../../cli/commands/up/revocation-list";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { simulate } from "../support/model/iam-evaluator";
-import { changed } from "../support/stack/changed-settings";
-import { ownEnvironment, ownStackFile } from "../support/stack/own-environments";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { simulatePolicySet } from "../support/model/iam-evaluator";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { loadTestEnvironment, readTestStackFile } from "../support/stack/test-environments";
 
-const { config } = ownEnvironment("prod");
+const { config } = loadTestEnvironment("prod");
 const folder = mkdtempSync(join(tmpdir(), "palisade-crl-"));
 const saved = { ...process.env };
 let aws: AwsApi;
@@ -40,7 +44,7 @@ function createList(from: number, until: number, entries = 1): string {
 
 function load(revocationList: string) {
   const clientVpn = { ...config.access.clientVpn, revocationList };
-  return checkedEnvironment(changed(ownStackFile("prod"), "access", { clientVpn })).config;
+  return validateAndPlanEnvironment(changeStackFileSection(readTestStackFile("prod"), "access", { clientVpn })).config;
 }
 
 beforeAll(async () => {
@@ -86,37 +90,37 @@ afterAll(async () => {
 
 it("imports each list once, and never an older one", async () => {
   const [first, second] = [createList(-2, 90, 0), createList(-1, 90)];
-  for (const pem of [first.replaceAll("\n", "\r\n"), first, second, first]) await importList(load(pem), pem);
+  for (const pem of [first.replaceAll("\n", "\r\n"), first, second, first]) await importRevocationList(load(pem), pem);
   expect(imported).toEqual([first, second]);
 });
 
 it("doctor warns until the endpoint has the list", async () => {
   const pem = createList(-1, 90);
-  const check = () => checkRevocationList(pem, { config, key: "", parent: {}, getManaged: async () => new Set() });
+  const check = () => checkVpnRevocationList(pem, { config, key: "", parent: {}, getManaged: async () => new Set() });
   expect(await check()).toMatchObject([{ status: "warn" }]);
-  await importList(config, pem);
+  await importRevocationList(config, pem);
   expect(await check()).toEqual([{ status: "pass", message: "the endpoint has this list" }]);
 });
 
 it("says what a denial means", async () => {
   isDenied = true;
-  await expect(importList(config, createList(-1, 90))).rejects.toThrow(/may still connect.*bootstrap/s);
+  await expect(importRevocationList(config, createList(-1, 90))).rejects.toThrow(/may still connect.*bootstrap/s);
 });
 
 it("rejects a file name, and a list that is damaged or expired", () => {
   expect(() => load("pki/crl.pem")).toThrow("in PEM");
-  expect(() => requireValidList(load(createList(-1, 90).replace(/\n.*/, "")))).toThrow("cannot be parsed");
-  expect(() => requireValidList(load(createList(-2, -1)))).toThrow("expired on");
-  expect(findListProblem(createList(-1, 29))?.status).toBe("warn");
+  expect(() => requireValidRevocationList(load(createList(-1, 90).replace(/\n.*/, "")))).toThrow("cannot be parsed");
+  expect(() => requireValidRevocationList(load(createList(-2, -1)))).toThrow("expired on");
+  expect(findRevocationListProblem(createList(-1, 29))?.status).toBe("warn");
 });
 
 it("takes as many entries as AWS does", () => {
-  expect(findListProblem(createList(-1, 90, 20_000))).toBeUndefined();
-  expect(findListProblem(createList(-1, 90, 20_001))?.message).toContain("got 20001");
+  expect(findRevocationListProblem(createList(-1, 90, 20_000))).toBeUndefined();
+  expect(findRevocationListProblem(createList(-1, 90, 20_001))?.message).toContain("got 20001");
 }, 120_000);
 
 it.each(["Export", "Import"])("the deploy role may %s the list of its own endpoint only", (verb) => {
-  const Statement = deployPolicies(load(createList(-1, 90)), TYPES, BACKEND).flatMap(
+  const Statement = buildDeployRolePolicies(load(createList(-1, 90)), ALL_RESOURCE_TYPES, TEST_STATE_BACKEND).flatMap(
     ({ document }) => document.Statement,
   );
   const { id, region } = config.account;
@@ -127,7 +131,9 @@ it.each(["Export", "Import"])("the deploy role may %s the list of its own endpoi
     resource: `arn:aws:ec2:${region}:${id}:client-vpn-endpoint/cvpn-endpoint-1`,
   };
   const isAllowed = (tag: string) =>
-    simulate({ ...request, context: { "aws:ResourceTag/palisade:environment": tag } }, { identity: { Statement } }) ===
-    "allowed";
+    simulatePolicySet(
+      { ...request, context: { "aws:ResourceTag/palisade:environment": tag } },
+      { identity: { Statement } },
+    ) === "allowed";
   expect(["prod", "dev"].filter(isAllowed)).toEqual(["prod"]);
 });

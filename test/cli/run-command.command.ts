@@ -1,13 +1,13 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
-const MODULE = JSON.stringify(join(ROOT, "cli", "lib", "run-command.ts"));
+const MODULE = JSON.stringify(join(PALISADE_ROOT, "cli", "lib", "run-command.ts"));
 
 function runScript(command: string, variables: Readonly<Record<string, string>> = {}) {
   const script = `require(${MODULE}).runCommand(async () => { ${command} })`;
   const { status, stderr } = spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", script], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
     env: { ...process.env, ...variables },
   });

@@ -2,16 +2,16 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readBundleFile } from "../../cli/commands/secrets/bundle-file";
-import { secretsCheck } from "../../cli/commands/secrets/secrets";
+import { runSecretsCheckCommand } from "../../cli/commands/secrets/secrets";
 import { renderBundle } from "../../pki/bundle-yaml";
 import {
   at,
   copy,
   decrypted,
   files,
+  getRejectionMessage,
   inFolder,
   modeOf,
-  refusal,
   secrets,
   secretsIn,
   textOf,
@@ -173,7 +173,7 @@ describe("secrets check", () => {
     const npm = "\n> palisade@0.1.0 secrets\n> node cli/start.mjs secrets new\n\n";
     writeFileSync(join(files().folder, "redirected"), npm + readFileSync(at("good.age"), "utf8"));
     const [file = "", identity] = args();
-    const told = await refusal(secretsCheck(file, { identity }));
+    const told = await getRejectionMessage(runSecretsCheckCommand(file, { identity }));
     expect(told.replace(`${files().shared}/`, "")).toBe(message);
   });
 

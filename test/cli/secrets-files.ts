@@ -3,14 +3,14 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ExpectedError } from "../../cli/lib/exit";
-import { ROOT } from "../../cli/lib/root";
-import { decryptWith, encryptFor } from "../../pki/age";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { decryptAgeFile, encryptTextWithAge } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { type Ended, run } from "../support/cli/command";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { type CommandOutput, runCliCommand } from "../support/cli/command";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
-export const START = join(ROOT, "cli", "start.mjs");
+export const START = join(PALISADE_ROOT, "cli", "start.mjs");
 
 /** good.yaml and good.age, bad.yaml with three problems, the recipient's identity (key.txt) and another one (other.txt). */
 interface Files {
@@ -40,12 +40,12 @@ export function useFiles(): void {
     const age = require("age-encryption") as typeof import("age-encryption");
     const [own, other] = await Promise.all([age.generateX25519Identity(), age.generateX25519Identity()]);
     recipient = await age.identityToRecipient(own);
-    bundle = await sharedBundle();
+    bundle = await getCachedSecretsBundle();
     const text = renderBundle(bundle);
     keep("key.txt", `# public key: ${recipient}\n${own}\n`);
     keep("other.txt", `${other}\n`);
     keep("good.yaml", text);
-    keep("good.age", await encryptFor(text, [recipient]));
+    keep("good.age", await encryptTextWithAge(text, [recipient]));
     keep("bad.yaml", text.replace(/id: .*/, "id: abc").replace(/token: .*/g, "token: def"));
   });
 
@@ -93,12 +93,12 @@ export function modeOf(name: string): number {
   return statSync(join(folder, name)).mode & 0o777;
 }
 
-export async function secrets(...args: readonly string[]): Promise<Ended> {
-  return await run("secrets", ...args);
+export async function secrets(...args: readonly string[]): Promise<CommandOutput> {
+  return await runCliCommand("secrets", ...args);
 }
 
 /** The error message of a command that can't check its input. All of them exit with 2. */
-export async function refusal(work: Promise<number>): Promise<string> {
+export async function getRejectionMessage(work: Promise<number>): Promise<string> {
   try {
     return `exit code ${await work}`;
   } catch (error) {
@@ -108,7 +108,7 @@ export async function refusal(work: Promise<number>): Promise<string> {
 }
 
 export async function decrypted(text: string): Promise<string> {
-  return await decryptWith(Buffer.from(text), readFileSync(at("key.txt"), "utf8"));
+  return await decryptAgeFile(Buffer.from(text), readFileSync(at("key.txt"), "utf8"));
 }
 
 /** Values of the bundle that occur in a text. */

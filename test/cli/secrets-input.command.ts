@@ -3,13 +3,13 @@ import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderBundle } from "../../pki/bundle-yaml";
-import type { Ended } from "../support/cli/command";
+import type { CommandOutput } from "../support/cli/command";
 import { at, copy, decrypted, files, inFolder, START, textOf, useFiles } from "./secrets-files";
 
 useFiles();
 
 /** `command` is a Bash command, in which `palisade` runs the entry of every npm script. */
-function shell(command: string): Ended {
+function shell(command: string): CommandOutput {
   const script = `palisade() { "${process.execPath}" "${START}" "$@"; }; ${command}`;
   const { status, stdout, stderr } = spawnSync("bash", ["-c", script], {
     cwd: files().folder,

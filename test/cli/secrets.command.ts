@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readBundle } from "../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { copy, decrypted, files, inFolder, START, textOf, useFiles } from "./secrets-files";
 
 useFiles();
@@ -18,7 +18,7 @@ describe("secrets new", () => {
     );
     expect((await Promise.all(both)).sort()).toEqual([0, 2]);
     expect(inFolder()).toEqual(["prod.yaml"]);
-    expect(readBundle(textOf("prod.yaml"), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(textOf("prod.yaml"), new Date())).toHaveProperty("bundle");
   });
 
   /** Loaded before the command's own code. */
@@ -86,7 +86,7 @@ describe("secrets new", () => {
     });
     expect(inFolder()).toEqual([]);
     expect(write("--recipient", files().recipient, "-o", "x.age")).toEqual({ status: 0, stderr: "" });
-    expect(readBundle(await decrypted(textOf("x.age")), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(await decrypted(textOf("x.age")), new Date())).toHaveProperty("bundle");
   });
 
   it.each(["renameSync", "openSync"])("leaves no file if the disk refuses (%s)", (call) => {

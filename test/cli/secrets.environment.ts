@@ -1,32 +1,45 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretsNew } from "../../cli/commands/secrets/secrets";
-import { readBundle } from "../../pki/bundle-yaml";
-import { started } from "../support/cli/command";
-import { sharedBundle } from "../support/pki/shared-bundle";
-import { at, decrypted, files, inFolder, modeOf, refusal, secrets, textOf, useFiles } from "./secrets-files";
+import { runSecretsNewCommand } from "../../cli/commands/secrets/secrets";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import { runCommandInChildProcess } from "../support/cli/command";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
+import {
+  at,
+  decrypted,
+  files,
+  getRejectionMessage,
+  inFolder,
+  modeOf,
+  secrets,
+  textOf,
+  useFiles,
+} from "./secrets-files";
 
 /** That each has keys of its own is shown by test/pki/new-bundle.environment.ts. */
-jest.mock("../../pki/new-bundle", () => ({ newBundle: () => sharedBundle() }));
+jest.mock("../../pki/new-bundle", () => ({ generateSecretsBundle: () => getCachedSecretsBundle() }));
 
 useFiles();
 
 describe("secrets new", () => {
   it("writes a valid bundle that only the recipient can decrypt and only the owner can read, and no other file, under any mask", async () => {
     const before = process.umask(0o777);
-    const ended = started(["secrets", "new", "--recipient", files().recipient, "-o", "prod.age"], files().folder);
+    const ended = runCommandInChildProcess(
+      ["secrets", "new", "--recipient", files().recipient, "-o", "prod.age"],
+      files().folder,
+    );
     process.umask(before);
     expect(ended).toEqual({ code: 0, stdout: "written: prod.age (encrypted to 1 recipient)\n", stderr: "" });
     expect(inFolder()).toEqual(["prod.age"]);
     expect(modeOf("prod.age")).toBe(0o600);
-    expect(readBundle(await decrypted(textOf("prod.age")), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(await decrypted(textOf("prod.age")), new Date())).toHaveProperty("bundle");
   });
 
   it.each([[[]], [["-o", "-"]]])("prints only the armored bundle with %j", async (args) => {
     const { code, stdout, stderr } = await secrets("new", "--recipient", files().recipient, ...args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/^-----BEGIN AGE ENCRYPTED FILE-----\n[\s\S]*-----END AGE ENCRYPTED FILE-----\n$/);
-    expect(readBundle(await decrypted(stdout), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(await decrypted(stdout), new Date())).toHaveProperty("bundle");
     expect(inFolder()).toEqual([]);
   });
 
@@ -39,7 +52,7 @@ describe("secrets new", () => {
         "plain.yaml: holds every key of the cluster in plain text; encrypt it (npm run secrets -- encrypt), and remove it\n",
     });
     expect(modeOf("plain.yaml")).toBe(0o600);
-    expect(readBundle(textOf("plain.yaml"), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(textOf("plain.yaml"), new Date())).toHaveProperty("bundle");
   });
 
   it("overwrites nothing", async () => {
@@ -59,7 +72,7 @@ describe("secrets new", () => {
   const STAYS = "--plain-text: needs a file; add -o FILE, because printed text stays in logs";
   const TAKEN = "already exists; name another file, or move this one away: existing files are never overwritten";
 
-  it.each<[string, Partial<Parameters<typeof secretsNew>[0]>, string]>([
+  it.each<[string, Partial<Parameters<typeof runSecretsNewCommand>[0]>, string]>([
     ["no recipient", {}, "--recipient: is missing; name at least one, as age-keygen prints it"],
     ["a wrong recipient", { recipient: ["age1abc"] }, FORM],
     [
@@ -76,7 +89,7 @@ describe("secrets new", () => {
     ],
     ["a folder instead of a file", { plainText: true, output: "." }, `.: ${TAKEN}`],
   ])("refuses %s", async (_, options, message) => {
-    expect(await refusal(secretsNew(options))).toBe(message);
+    expect(await getRejectionMessage(runSecretsNewCommand(options))).toBe(message);
     expect(inFolder()).toEqual([]);
   });
 

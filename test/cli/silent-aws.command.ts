@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generateIdentity } from "age-encryption";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readSampleDisk } from "../rigs/ami/disk";
 import { AwsApi, staySilent } from "../rigs/aws-api/aws-api";
 
@@ -37,9 +37,9 @@ beforeAll(async () => {
   const env = { ...process.env, ...aws.variables };
   // All at once, because each mostly waits.
   for (const [name = "", ...words] of COMMANDS) {
-    const args = [join(ROOT, "cli", "start.mjs"), ...name.split(" "), "staging", ...words];
+    const args = [join(PALISADE_ROOT, "cli", "start.mjs"), ...name.split(" "), "staging", ...words];
     const ended = new Promise<{ code: unknown; output: string }>((resolve) =>
-      execFile(process.execPath, args, { cwd: ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
+      execFile(process.execPath, args, { cwd: PALISADE_ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : error.code, output: `${stdout}${stderr}` }),
       ),
     );

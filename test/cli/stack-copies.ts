@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 export type Settings = Record<string, unknown>;
 
@@ -11,7 +11,7 @@ export type Settings = Record<string, unknown>;
 export function stackCopies(names: readonly string[]) {
   let folder = "";
   /** The folder with the preview of an environment. */
-  const written = (environment: string): string => join(ROOT, ".palisade", environment);
+  const written = (environment: string): string => join(PALISADE_ROOT, ".palisade", environment);
 
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), "palisade-test-"));
@@ -24,7 +24,7 @@ export function stackCopies(names: readonly string[]) {
 
   /** `source`: the file to copy, from the repository's folder. Each copy replaces the one before. */
   function stackFile(change: (config: Settings) => void, source = "Pulumi.staging.yaml"): string {
-    const content = parse(readFileSync(join(ROOT, source), "utf8")) as { config: Settings };
+    const content = parse(readFileSync(join(PALISADE_ROOT, source), "utf8")) as { config: Settings };
     change(content.config);
     const file = join(folder, "stack.yaml");
     writeFileSync(file, stringify(content));

@@ -1,14 +1,14 @@
 /** Standard output that cannot be written, as on a full disk: what is there already has to be told all the same. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { readBundle } from "../../pki/bundle-yaml";
-import type { Ended } from "../support/cli/command";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import type { CommandOutput } from "../support/cli/command";
 import { at, copy, decrypted, files, inFolder, START, textOf, useFiles } from "./secrets-files";
 
 useFiles();
 
-function shell(args: string, output: string): Ended {
+function shell(args: string, output: string): CommandOutput {
   const command = `set -o pipefail; "${process.execPath}" "${START}" ${args} ${output}`;
   const { status, stdout, stderr } = spawnSync("bash", ["-c", command], { cwd: files().folder, encoding: "utf8" });
   return { code: status, stdout, stderr };
@@ -27,7 +27,7 @@ const PREFIX = "standard output: cannot be written";
   });
 
   it("says where the files of a preview are", () => {
-    const stderr = `${PREFIX} (ENOSPC); the command's files were written: ${join(ROOT, ".palisade", "staging")}\n`;
+    const stderr = `${PREFIX} (ENOSPC); the command's files were written: ${join(PALISADE_ROOT, ".palisade", "staging")}\n`;
     expect(shell("preview staging", FULL)).toEqual({ code: 2, stdout: "", stderr });
   });
 
@@ -37,7 +37,7 @@ const PREFIX = "standard output: cannot be written";
       code: 2,
       stderr: `${PREFIX} (ENOSPC); the command's files were written: a.age\n`,
     });
-    expect(readBundle(await decrypted(textOf("a.age")), new Date())).toHaveProperty("bundle");
+    expect(parseSecretsBundle(await decrypted(textOf("a.age")), new Date())).toHaveProperty("bundle");
   });
 
   it.each([

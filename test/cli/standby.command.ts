@@ -2,16 +2,16 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { copyExample, PALISADE } from "../../dev/example-project";
-import { dayOf } from "../../policy/suppressions";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../dev/example-project";
+import { formatUtcDay } from "../../policy/suppressions";
 
 let project: string;
 afterEach(() => rmSync(project, { recursive: true }));
 
 /** Returns the output of a command that succeeds. */
 function run(line: string): string {
-  const args = [...PALISADE, ...line.split(" ")];
+  const args = [...PALISADE_NODE_ARGS, ...line.split(" ")];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: project, encoding: "utf8" });
   if (status !== 0) throw new Error(`${line} ended with ${status}:\n${stdout.slice(0, 2000)}${stderr}`);
   return stdout;
@@ -40,14 +40,15 @@ const UNSEEN =
   "Standby: Not checked: objects that were deployed by hand, the values of secrets, and whether replicas exist.";
 
 test("the standby of the prod sample passes, and lacks only its secret", () => {
-  project = copyExample("production");
-  for (const name of ["Pulumi.prod.yaml", "policy/config/prod.json"]) cpSync(join(ROOT, name), join(project, name));
+  project = copyExampleProject("production");
+  for (const name of ["Pulumi.prod.yaml", "policy/config/prod.json"])
+    cpSync(join(PALISADE_ROOT, name), join(project, name));
   run("init prod2 --standby-of prod --offline");
   expect(run("preview prod2")).toMatch(/^PASSED prod2.*^Standby +Secrets that only prod has: palisade:alarmWebhook/ms);
 });
 
 test("the shop's standby starts from the replicas, and replicates again once it is active", () => {
-  project = copyExample("shop");
+  project = copyExampleProject("shop");
   run("init staging2 --standby-of staging --offline");
   expect(listWarnings("preview staging2 --json")).toEqual([
     "Standby: Must be in the ECR of eu-west-1: shop/api, shop/prometheus, shop/web",
@@ -97,13 +98,13 @@ export = async () => {
 `;
 
 test("the gate names what an unprepared program would lack, and applies the primary's suppression", () => {
-  project = copyExample("production");
+  project = copyExampleProject("production");
   writeFileSync(join(project, "index.ts"), UNPREPARED);
   const registry = "111122223333.dkr.ecr.eu-central-1.amazonaws.com";
-  const secret = /secure: .*/.exec(readFileSync(join(ROOT, "Pulumi.prod.yaml"), "utf8"))?.[0];
+  const secret = /secure: .*/.exec(readFileSync(join(PALISADE_ROOT, "Pulumi.prod.yaml"), "utf8"))?.[0];
   const keys = `  shop:queueRegion: eu-central-1\n  shop:apiKey:\n    ${secret}\n  palisade:applications:\n    images: [${registry}/shop/, ghcr.io/example/]\n`;
   edit("Pulumi.prod.yaml", /^config:\n/m, `config:\n${keys}`);
-  const day = dayOf(new Date());
+  const day = formatUtcDay(new Date());
   const urn = "urn:pulumi:prod::*::aws:efs/fileSystem:FileSystem::images";
   const entry = { id: "INF-24", urn, reason: "moves to an encrypted one", owner: "shop", created: day, expires: day };
   mkdirSync(join(project, "policy"));

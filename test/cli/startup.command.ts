@@ -1,11 +1,11 @@
 /** Loading modules can take longer than a command's own work. */
 import { execFileSync } from "node:child_process";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
 function listModules(file: string): string {
   const script = `require(${JSON.stringify(file)}); console.log(Object.keys(require.cache).join("\\n"))`;
   const args = ["--require", "./cli/loader.cjs", "--eval", script];
-  return execFileSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" });
+  return execFileSync(process.execPath, args, { cwd: PALISADE_ROOT, encoding: "utf8" });
 }
 
 it("lists the commands without the schema, the plan or an SDK", () => {

@@ -4,16 +4,16 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { selectionOf } from "../../cli/lib/options";
-import { ROOT } from "../../cli/lib/root";
+import { toEnvironmentSelection } from "../../cli/lib/options";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
-import { FILES } from "../../operations/backup/store";
+import { BACKUP_FILE_NAMES } from "../../operations/backup/store";
 import type { StatusRow } from "../../operations/status";
-import { signManifest } from "../../pki/backup-signature";
+import { signBackupManifest } from "../../pki/backup-signature";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
-import { run } from "../support/cli/command";
+import { runCliCommand } from "../support/cli/command";
 
-const config = join(ROOT, "test/support/stack/files/Pulumi.staging.yaml");
+const config = join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml");
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
 /** The answer of a release without readings. */
 const EARLIER = {
@@ -37,7 +37,7 @@ const HEALTH = { ...EARLIER, readings: READINGS };
 const [HOME, BACKUP_REGION] = ["eu-central-1", "eu-west-1"];
 type Ages = Readonly<Partial<Record<"volume" | "snapshots" | "pending" | "copies", readonly number[]>>>;
 const HEALTHY = {
-  account: loadEnvironment(selectionOf("staging", { config })).plan.account.id,
+  account: loadEnvironment(toEnvironmentSelection("staging", { config })).plan.account.id,
   health: HEALTH as object,
   backupMinutes: 20,
   refresh: "Successful",
@@ -104,9 +104,10 @@ function answer({ service, action, headers, path, body }: Call): Reply {
   const part = { bytes: 1, raftIndex: 1, sha256: "", recipients: [] };
   const about = { environment: aws.environment, cluster: "", talos: "", kubernetes: "" };
   const manifest = JSON.stringify({ version: 2, id: `${id}-abcd`, ...about, snapshot: part, secrets: part });
-  if (path.includes(FILES.manifest)) return manifest;
-  if (path.includes(FILES.signature)) return JSON.stringify(signManifest(manifest, { secretboxEncryptionSecret }));
-  const keys = Object.values(FILES).map((file) => nest("Version Key", `etcd/recent/${id}-abcd/${file}`));
+  if (path.includes(BACKUP_FILE_NAMES.manifest)) return manifest;
+  if (path.includes(BACKUP_FILE_NAMES.signature))
+    return JSON.stringify(signBackupManifest(manifest, { secretboxEncryptionSecret }));
+  const keys = Object.values(BACKUP_FILE_NAMES).map((file) => nest("Version Key", `etcd/recent/${id}-abcd/${file}`));
   return nest("ListVersionsResult", keys.join(""));
 }
 
@@ -118,9 +119,9 @@ beforeAll(async () => {
 });
 afterAll(() => server.stop());
 
-function runStatus(change: Partial<typeof HEALTHY>, ...args: string[]): ReturnType<typeof run> {
+function runStatus(change: Partial<typeof HEALTHY>, ...args: string[]): ReturnType<typeof runCliCommand> {
   aws = { ...HEALTHY, ...change };
-  return run(
+  return runCliCommand(
     "status",
     aws.environment,
     "--config",
@@ -213,8 +214,10 @@ test("nodes with other versions than the control plane are counted", async () =>
 });
 
 test.each(["staging", "prod"])("it reads as many alarms as %s has", (name) => {
-  const urns = readFileSync(join(ROOT, `test/golden/urns/${name}.txt`), "utf8");
-  const { plan } = loadEnvironment(selectionOf(name, { config: config.replace("Pulumi.staging", `Pulumi.${name}`) }));
+  const urns = readFileSync(join(PALISADE_ROOT, `test/golden/urns/${name}.txt`), "utf8");
+  const { plan } = loadEnvironment(
+    toEnvironmentSelection(name, { config: config.replace("Pulumi.staging", `Pulumi.${name}`) }),
+  );
   expect(listAlarmNames(plan).length).toBe(urns.match(/:MetricAlarm::/g)?.length);
 });
 
@@ -224,7 +227,7 @@ test("another account is rejected", async () => {
 
 describe("with a backup region", () => {
   const { account } = loadEnvironment(
-    selectionOf("prod", { config: config.replace("Pulumi.staging", "Pulumi.prod") }),
+    toEnvironmentSelection("prod", { config: config.replace("Pulumi.staging", "Pulumi.prod") }),
   ).plan;
   const db = { volume: [900], snapshots: [9, 33], copies: [8.5, 32.5] };
   const PROD = { environment: "prod", account: account.id, pvcs: { db, uploads: db } };
@@ -241,7 +244,7 @@ describe("with a backup region", () => {
     const { stdout } = await runStatus(PROD);
     const rows = stdout.split("\n").filter((line) => /^(?:CHECK|backup|volumes)/.test(line));
     expect(rows).toHaveLength(5);
-    expect(readFileSync(join(ROOT, "docs/guides/backups.md"), "utf8")).toContain(rows.join("\n"));
+    expect(readFileSync(join(PALISADE_ROOT, "docs/guides/backups.md"), "utf8")).toContain(rows.join("\n"));
   });
 
   const FRESH = "ok: 2 volumes, up to 9 hours old (shop/db)";

@@ -1,4 +1,4 @@
-import { NARROW, table } from "../../cli/lib/terminal";
+import { MIN_OUTPUT_COLUMNS, renderTerminalTable } from "../../cli/lib/terminal";
 
 const COLUMNS = [
   { title: "NAME", width: 20 },
@@ -9,7 +9,7 @@ const NETWORKS = "255.255.255.0/24, 10.200.100.0/24, 192.168.100.128/25";
 const ROWS = [["one", NETWORKS, "because"]];
 
 it("doesn't split addresses in a narrow column", () => {
-  const lines = table(COLUMNS, ROWS, NARROW).split("\n");
+  const lines = renderTerminalTable(COLUMNS, ROWS, MIN_OUTPUT_COLUMNS).split("\n");
   expect(lines.map((line) => line.slice(20, 40).trim())).toEqual([
     "NETWORKS",
     "255.255.255.0/24,",
@@ -19,7 +19,7 @@ it("doesn't split addresses in a narrow column", () => {
 });
 
 it("widens a column in a wider terminal, but only as needed", () => {
-  const [head = "", row, ...more] = table(COLUMNS, ROWS, 200).split("\n");
+  const [head = "", row, ...more] = renderTerminalTable(COLUMNS, ROWS, 200).split("\n");
   expect(more).toEqual([]);
   expect(row).toBe(`${"one".padEnd(20)}${NETWORKS} because`);
   expect(head.indexOf("WHY")).toBe(row?.indexOf("because"));

@@ -1,10 +1,10 @@
 /** `up` from its first check to its exit code. Pulumi is a script that writes an event log, and AWS is a mock. */
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { up } from "../../cli/commands/up/up";
+import { runUpCommand } from "../../cli/commands/up/up";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { PROJECT_FOLDER, ROOT } from "../../cli/lib/root";
-import { deployRoleArns } from "../../model/arns";
+import { PALISADE_ROOT, PROJECT_FOLDER } from "../../cli/lib/root";
+import { listDeployRoleArns } from "../../model/arns";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
 
 jest.mock("../../cli/lib/root", () => ({
@@ -27,12 +27,12 @@ const ERROR = { diagnosticEvent: { severity: "error", urn: "u", message: "creati
 let aws: AwsApi;
 
 beforeAll(async () => {
-  const stackFile = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
+  const stackFile = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
   const provider = "secretsprovider: awskms://alias/state?context_stack=staging";
   writeFileSync(join(PROJECT_FOLDER, "Pulumi.staging.yaml"), `${provider}\n${stackFile}`);
-  copyFileSync(join(ROOT, "Pulumi.yaml"), join(PROJECT_FOLDER, "Pulumi.yaml"));
+  copyFileSync(join(PALISADE_ROOT, "Pulumi.yaml"), join(PROJECT_FOLDER, "Pulumi.yaml"));
   writeFileSync(join(PROJECT_FOLDER, "pulumi"), PULUMI, { mode: 0o755 });
-  const role = deployRoleArns(loadEnvironment({ environment: "staging" }).config)[0]
+  const role = listDeployRoleArns(loadEnvironment({ environment: "staging" }).config)[0]
     ?.split("/")
     .at(-1);
   aws = await AwsApi.start({
@@ -64,5 +64,5 @@ it.each([
 ])("exits as Pulumi does if that %s", async (_, code, events) => {
   const EVENTS = events.map((event) => `${JSON.stringify(event)}\n`).join("");
   Object.assign(process.env, { CODE: String(code), EVENTS });
-  expect(await up("staging", [], { yes: true })).toBe(code);
+  expect(await runUpCommand("staging", [], { yes: true })).toBe(code);
 });

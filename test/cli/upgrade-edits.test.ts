@@ -1,15 +1,15 @@
-import { applyEdits, type Edit, readValue } from "../../cli/commands/upgrade/stack-edits";
+import { applyStackFileEdits, readStackFileValue, type StackFileEdit } from "../../cli/commands/upgrade/stack-edits";
 import { parseProjectFile } from "../../config/read/project-file";
 import { parseStackFile } from "../../config/read/stack-file";
 
-const VERSION: Edit = { path: ["talos", "version"], value: "v1.14.1" };
-const POOL: Edit = { path: ["workers", 0, "image", "id"], value: "ami-2" };
+const VERSION: StackFileEdit = { path: ["talos", "version"], value: "v1.14.1" };
+const POOL: StackFileEdit = { path: ["workers", 0, "image", "id"], value: "ami-2" };
 
-function edit(text: string, edits: readonly Edit[], settings = ""): string {
+function edit(text: string, edits: readonly StackFileEdit[], settings = ""): string {
   const project = parseProjectFile(`name: palisade\nconfig:\n${settings}`);
   const parse = (one: string) => parseStackFile("Pulumi.dev.yaml", "dev", one.replace(/^\uFEFF/, ""), project);
-  const result = applyEdits(text, edits, parse(text), project.name).text;
-  expect(edits.map(({ path }) => readValue(parse(result), path))).toEqual(edits.map(({ value }) => value));
+  const result = applyStackFileEdits(text, edits, parse(text), project.name).text;
+  expect(edits.map(({ path }) => readStackFileValue(parse(result), path))).toEqual(edits.map(({ value }) => value));
   return result;
 }
 
@@ -22,7 +22,7 @@ test.each([
   ["    version: v1 # one\n", 1],
 ])("keys are added, replaced and removed in %j, and comments stay", (talos, comments) => {
   const image = { id: "ami-2", contents: { version: "new", extensions: ["c/d"] }, owner: undefined, name: undefined };
-  const edits = Object.entries(image).map(([key, value]): Edit => ({ path: ["talos", "image", key], value }));
+  const edits = Object.entries(image).map(([key, value]): StackFileEdit => ({ path: ["talos", "image", key], value }));
   expect(edit(`config:\n  palisade:talos:\n${talos}`, edits).split("#")).toHaveLength(comments + 1);
 });
 
@@ -78,6 +78,6 @@ test("a pool's image from Pulumi.yaml goes into its entry", () => {
 
 test("a value with escapes, and a name that needs quotes, are written anew", () => {
   expect(edit('config: {talos: {version: "v1\\x2e13.9"}}', [VERSION])).toBe('config: {talos: {version: "v1.14.1"}}');
-  const name: Edit = { path: ["talos", "name"], value: "it's [new]" };
+  const name: StackFileEdit = { path: ["talos", "name"], value: "it's [new]" };
   expect(edit("config: {talos: {name: 'old'}}", [name])).toBe(`config: {talos: {name: "it's [new]"}}`);
 });

@@ -4,29 +4,29 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { ROOT } from "../../cli/lib/root";
-import { TALOS_IMAGE_OWNER } from "../../config/schema/contracts";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
 import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
-import { type Ended, run } from "../support/cli/command";
+import { type CommandOutput, runCliCommand } from "../support/cli/command";
 
 const ACCOUNT = "111122223333";
 const folder = mkdtempSync(join(tmpdir(), "palisade-upgrade-"));
 const file = join(folder, "Pulumi.staging.yaml");
-const NEW = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
+const NEW = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
 const OLD = NEW.replaceAll("v1.14.1", "v1.13.9").replace("1.36.2", "1.35.12");
 
 const official = (release: string, architecture = "amd64"): string => `talos-${release}-eu-central-1-${architecture}`;
 const ami = (number: number): string => `ami-${String(number).padStart(17, "0")}`;
 const IMAGES: readonly (readonly [id: string, owner: string, name: string])[] = [
-  [ami(1), TALOS_IMAGE_OWNER, official("v1.13.9")],
-  [ami(2), TALOS_IMAGE_OWNER, official("v1.14.1")],
-  [ami(3), TALOS_IMAGE_OWNER, official("v1.13.9", "arm64")],
-  [ami(4), TALOS_IMAGE_OWNER, official("v1.14.1", "arm64")],
+  [ami(1), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.13.9")],
+  [ami(2), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.14.1")],
+  [ami(3), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.13.9", "arm64")],
+  [ami(4), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.14.1", "arm64")],
   [ami(5), ACCOUNT, "gpu-1.13.9-driver-1.14.5"],
   [ami(6), ACCOUNT, "gpu-1.14.1-driver-1.14.5"],
   [ami(7), ACCOUNT, "golden-spring"],
   [ami(8), ACCOUNT, "golden-autumn"],
-  [ami(9), TALOS_IMAGE_OWNER, official("v1.14.2-rc.0")],
+  [ami(9), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.14.2-rc.0")],
   [ami(10), "999999999999", official("v1.14.9")],
 ];
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
@@ -105,11 +105,11 @@ async function upgrade(
   before: string,
   change: Aws,
   ...args: string[]
-): Promise<Ended & { text: string; said: string }> {
+): Promise<CommandOutput & { text: string; said: string }> {
   aws = { ...DEFAULTS, ...change };
   calls.clear();
   writeFileSync(file, before);
-  const ended = await run("upgrade", "staging", "--config", file, ...args);
+  const ended = await runCliCommand("upgrade", "staging", "--config", file, ...args);
   return { ...ended, text: readFileSync(file, "utf8"), said: (ended.stdout + ended.stderr).replace(/\s+/g, " ") };
 }
 
@@ -136,7 +136,7 @@ test("it writes one step, only reads in AWS, and prints what the guide shows", a
   ]);
   expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
   const asInstalled = stdout.replaceAll(/npm run (\S+) --/g, "npx palisade $1");
-  expect(readFileSync(join(ROOT, "docs/guides/upgrades.md"), "utf8")).toContain(asInstalled);
+  expect(readFileSync(join(PALISADE_ROOT, "docs/guides/upgrades.md"), "utf8")).toContain(asInstalled);
 });
 
 test("--dry-run shows the same step, and writes nothing", async () => {
@@ -156,7 +156,7 @@ test("it finds the AMI of every pool, by name and by ID", async () => {
 });
 
 test("it takes the newest release that has an AMI for every pool", async () => {
-  const images = [...IMAGES, [ami(11), TALOS_IMAGE_OWNER, official("v1.14.10")] as const];
+  const images = [...IMAGES, [ami(11), TALOS_AMI_OWNER_ACCOUNT_ID, official("v1.14.10")] as const];
   expect((await upgrade(OLD, { images })).text).toBe(OLD.replaceAll("1.13.9", "1.14.10"));
   expect((await upgrade(addPools(OLD, { arm: byId(3) }), { images })).text).toContain("version: v1.14.1\n");
 });
@@ -292,8 +292,8 @@ test("as a process, it overrides Pulumi.yaml for one environment, and keeps the 
   chmodSync(file, 0o640);
   const args = [
     "--require",
-    join(ROOT, "cli/loader.cjs"),
-    join(ROOT, "cli/main.ts"),
+    join(PALISADE_ROOT, "cli/loader.cjs"),
+    join(PALISADE_ROOT, "cli/main.ts"),
     "upgrade",
     "staging",
     "--kubernetes",

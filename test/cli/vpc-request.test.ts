@@ -1,21 +1,21 @@
 /** The request for the network team. test/e2e/package/init-vpc.package.ts builds a VPC from one. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { planProposal, printRequest } from "../../cli/commands/vpc-request/request";
-import { renderRequest } from "../../cli/commands/vpc-request/request-text";
-import { checkedEnvironment, type LoadedEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { planWithProposedSubnets, runVpcRequestCommand } from "../../cli/commands/vpc-request/request";
+import { renderVpcRequest } from "../../cli/commands/vpc-request/request-text";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
-import { REQUIRED_TIERS } from "../../config/schema/vpc-schema";
-import { borderOpenings } from "../../model/network/border-openings";
+import { REQUIRED_SUBNET_TIERS } from "../../config/schema/vpc-schema";
+import { computeAclOpeningsByTier } from "../../model/network/acl-openings";
 import { cidrContains } from "../../model/network/cidr";
 import { planRequestedAcls } from "../../model/network/requested-acls";
-import { chooseClusterRange, proposeSubnets } from "../../model/network/vpc-layout";
+import { choosePodOrServiceCidr, proposeSubnets } from "../../model/network/vpc-layout";
 
-const EXAMPLE = join(ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml");
+const EXAMPLE = join(PALISADE_ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml");
 const example = parseStackFile("Pulumi.prod.yaml", "prod", readFileSync(EXAMPLE, "utf8"));
-const staging = readStackFile(ROOT, "staging");
-const sample = readStackFile(ROOT, "prod");
+const staging = readStackFile(PALISADE_ROOT, "staging");
+const sample = readStackFile(PALISADE_ROOT, "prod");
 const prod = { ...sample, values: { ...sample.values, "palisade:applications": "{}" } };
 
 function change(stackFile: StackFile, section: string, keys: object): StackFile {
@@ -29,7 +29,7 @@ const scattered = change(example, "network", {
   vpcCidr: "10.60.0.0/16",
   endpointCidrs: undefined,
   subnets: ["a", "b", "c"].flatMap((letter, zone) =>
-    REQUIRED_TIERS.map((tier, index) => ({
+    REQUIRED_SUBNET_TIERS.map((tier, index) => ({
       tier,
       zone: `eu-central-1${letter}`,
       id: `subnet-000000${index}${letter}`,
@@ -48,20 +48,20 @@ const destinations = [
 ];
 
 const CASES: Readonly<Record<string, () => LoadedEnvironment>> = {
-  "staging in a /22": () => planProposal(staging, "10.60.0.0/22"),
-  "prod in a /22": () => planProposal(prod, "10.60.0.0/22"),
-  "prod in its own range": () => planProposal(prod, undefined),
+  "staging in a /22": () => planWithProposedSubnets(staging, "10.60.0.0/22"),
+  "prod in a /22": () => planWithProposedSubnets(prod, "10.60.0.0/22"),
+  "prod in its own range": () => planWithProposedSubnets(prod, undefined),
   "public and database tiers in a /22": () =>
-    planProposal(
+    planWithProposedSubnets(
       change(change(prod, "network", { destinations }), "access", {
         api: { exposure: "allow-list", cidrs: ["203.0.113.0/28"] },
       }),
       "10.60.0.0/22",
     ),
-  "the example": () => checkedEnvironment(example),
-  "interleaved tiers": () => checkedEnvironment(scattered),
+  "the example": () => validateAndPlanEnvironment(example),
+  "interleaved tiers": () => validateAndPlanEnvironment(scattered),
   "interleaved tiers with many peers": () =>
-    checkedEnvironment(change(scattered, "network", { destinations: destinations.slice(1) })),
+    validateAndPlanEnvironment(change(scattered, "network", { destinations: destinations.slice(1) })),
 };
 
 describe.each(Object.entries(CASES))("%s", (_, load) => {
@@ -70,7 +70,7 @@ describe.each(Object.entries(CASES))("%s", (_, load) => {
 
   it("has ACLs within the quota that allow every flow of the port matrix", () => {
     expect(Math.max(...acls.flatMap(({ ingress, egress }) => [ingress.length, egress.length]))).toBeLessThan(20);
-    const openings = [...borderOpenings(config, plan.network, plan.flows)];
+    const openings = [...computeAclOpeningsByTier(config, plan.network, plan.flows)];
     expect(openings.length).toBeGreaterThanOrEqual(4);
     const closed = openings.flatMap(([segment, needed]) => {
       const acl = acls.find(({ tiers }) => tiers.some((tier) => tier === segment));
@@ -97,14 +97,14 @@ describe.each(Object.entries(CASES))("%s", (_, load) => {
 
   it("fits 80 columns", () => {
     for (const isProposal of [true, false]) {
-      const lines = renderRequest(config, plan, isProposal).split("\n");
+      const lines = renderVpcRequest(config, plan, isProposal).split("\n");
       expect(lines.filter((line) => line.length > 80)).toEqual([]);
     }
   });
 });
 
 it("opens the endpoints tier for the interface endpoints in it", () => {
-  const { config, plan } = planProposal(prod, "10.60.0.0/22");
+  const { config, plan } = planWithProposedSubnets(prod, "10.60.0.0/22");
   const acl = planRequestedAcls(config, plan.network, plan.flows).find(({ tiers }) => tiers.includes("endpoints"));
   const admitted = acl?.ingress.filter(({ fromPort }) => fromPort === 443) ?? [];
   const callers = config.network.subnets?.filter(({ tier }) => tier !== "endpoints") ?? [];
@@ -114,21 +114,21 @@ it("opens the endpoints tier for the interface endpoints in it", () => {
 
 it("prints the ids of pinned subnets, their routes, and one ACL for tiers that share a subnet", () => {
   const write = jest.spyOn(process.stdout, "write").mockReturnValue(true);
-  expect(printRequest({ environment: "prod", file: EXAMPLE }, undefined)).toBe(0);
+  expect(runVpcRequestCommand({ environment: "prod", file: EXAMPLE }, undefined)).toBe(0);
   const text = String(write.mock.calls[0]?.[0]);
   write.mockRestore();
   expect(text).toMatch(/^ {2}worker +eu-central-1b +10\.60\.2\.0\/24 +subnet-0123456789abcde4b$/m);
   expect(text).toMatch(/^ {2}management, provisioning:\n {4}10\.1\.0\.0\/24 +your gateway/m);
   expect(text).toContain("\n  management, provisioning, endpoints:\n    Inbound");
   expect(text).not.toContain("send back");
-  expect(() => printRequest({ environment: "prod", file: EXAMPLE }, "10.0.0.0/22")).toThrow(
+  expect(() => runVpcRequestCommand({ environment: "prod", file: EXAMPLE }, "10.0.0.0/22")).toThrow(
     '--cidr: the stack file has network.subnets already, got "10.0.0.0/22"; leave it out',
   );
 });
 
 it("shows no placeholder id in a proposal, and takes a small range from a stack file that isn't valid yet", () => {
-  const { config, plan } = planProposal(change(prod, "network", { vpcCidr: "10.100.0.0/22" }), undefined);
-  expect(renderRequest(config, plan, true)).not.toMatch(/(?:vpc|subnet)-0/);
+  const { config, plan } = planWithProposedSubnets(change(prod, "network", { vpcCidr: "10.100.0.0/22" }), undefined);
+  expect(renderVpcRequest(config, plan, true)).not.toMatch(/(?:vpc|subnet)-0/);
   expect(config.network).toMatchObject({ vpcCidr: "10.100.0.0/22", serviceCidr: "100.97.0.0/20" });
 });
 
@@ -138,21 +138,27 @@ it.each([
   ["8.8.0.0/22", "--cidr: must be a private CIDR block from /16 to /24"],
   ["/22", "--cidr: must be a private CIDR block from /16 to /24"],
 ])("rejects the range %s", (range, message) => {
-  expect(() => planProposal(prod, range)).toThrow(message);
+  expect(() => planWithProposedSubnets(prod, range)).toThrow(message);
 });
 
 it("says when the range is too small for the pools, and reports the stack file's own problems", () => {
   const pools = JSON.stringify([{ name: "general", instanceType: "m7i.large", size: 3, min: 3, max: 90 }]);
   const large = { ...prod, values: { ...prod.values, "palisade:workers": pools } };
-  expect(() => planProposal(large, "10.60.0.0/23")).toThrow("--cidr: is too small for the max of the worker pools");
-  expect(() => planProposal(change(prod, "network", { mode: "open" }), "10.60.0.0/22")).toThrow("network.mode");
-  expect(() => planProposal(change(prod, "account", { zones: "a" }), "10.60.0.0/22")).toThrow("account.zones");
+  expect(() => planWithProposedSubnets(large, "10.60.0.0/23")).toThrow(
+    "--cidr: is too small for the max of the worker pools",
+  );
+  expect(() => planWithProposedSubnets(change(prod, "network", { mode: "open" }), "10.60.0.0/22")).toThrow(
+    "network.mode",
+  );
+  expect(() => planWithProposedSubnets(change(prod, "account", { zones: "a" }), "10.60.0.0/22")).toThrow(
+    "account.zones",
+  );
 });
 
 it.each([1, 2, 3, 4, 5])("divides a /22 among %i zones without overlap", (count) => {
   const zones = ["a", "b", "c", "d", "e"].slice(0, count);
   const cidrs = (
-    proposeSubnets("10.60.4.0/22", Object.fromEntries(REQUIRED_TIERS.map((tier) => [tier, zones]))) ?? []
+    proposeSubnets("10.60.4.0/22", Object.fromEntries(REQUIRED_SUBNET_TIERS.map((tier) => [tier, zones]))) ?? []
   ).map(({ cidr }) => cidr);
   expect(cidrs).toHaveLength(5 * count);
   expect(cidrs.filter((cidr) => !cidrContains("10.60.4.0/22", cidr))).toEqual([]);
@@ -160,15 +166,15 @@ it.each([1, 2, 3, 4, 5])("divides a /22 among %i zones without overlap", (count)
 });
 
 it("keeps pods out of the VPC, and if possible out of the company's routed networks", () => {
-  expect(chooseClusterRange("podCidr", ["10.60.0.0/22"])).toBe("100.96.0.0/16");
-  expect(chooseClusterRange("podCidr", ["10.60.0.0/22"], ["100.64.0.0/10"])).toBe("10.244.0.0/16");
+  expect(choosePodOrServiceCidr("podCidr", ["10.60.0.0/22"])).toBe("100.96.0.0/16");
+  expect(choosePodOrServiceCidr("podCidr", ["10.60.0.0/22"], ["100.64.0.0/10"])).toBe("10.244.0.0/16");
   const everything = ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"];
-  expect(chooseClusterRange("podCidr", ["100.96.0.0/22"], everything)).toBe("10.244.0.0/16");
+  expect(choosePodOrServiceCidr("podCidr", ["100.96.0.0/22"], everything)).toBe("10.244.0.0/16");
 });
 
 it("asks for the flow log and the empty default security group that doctor checks", () => {
-  const { config, plan } = checkedEnvironment(example);
-  expect(renderRequest(config, plan, false).replaceAll(/\s+/g, " ")).toMatch(
+  const { config, plan } = validateAndPlanEnvironment(example);
+  expect(renderVpcRequest(config, plan, false).replaceAll(/\s+/g, " ")).toMatch(
     /flow log of all traffic.* default security group/,
   );
 });

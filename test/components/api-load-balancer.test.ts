@@ -1,22 +1,22 @@
 import { ApiLoadBalancer } from "../../components/network/api-load-balancer";
 import { Dns } from "../../components/network/dns";
 import { InterfaceEndpoints } from "../../components/network/interface-endpoints";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planApiLoadBalancers } from "../../model/network/api-load-balancer";
 import { planDns } from "../../model/network/dns";
 import { planEndpoints } from "../../model/network/endpoints";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
-const config = stackConfig();
-const tags = baseTags(config);
+const config = createStackConfig();
+const tags = getBaseTags(config);
 const targets = [
   { identity: "a", address: "10.40.16.10" },
   { identity: "b", address: "10.40.18.10" },
 ];
 
-function build(deletionProtection: boolean): Promise<Recording> {
-  return Recording.of(() => {
+function build(deletionProtection: boolean): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     for (const loadBalancer of planApiLoadBalancers({
       ...config,
       protection: { deletionProtection, disposable: false },
@@ -40,7 +40,7 @@ describe("planApiLoadBalancers", () => {
     expect(planApiLoadBalancers(config).map((one) => [one.key, one.internal, one.segment])).toEqual([
       ["internal", true, "endpoints"],
     ]);
-    const listed = planApiLoadBalancers(stackConfig({ clients: ["198.51.100.0/24"] }));
+    const listed = planApiLoadBalancers(createStackConfig({ clients: ["198.51.100.0/24"] }));
     expect(listed.map((one) => [one.key, one.internal, one.segment])).toEqual([
       ["internal", true, "endpoints"],
       ["public", false, "public"],
@@ -48,7 +48,7 @@ describe("planApiLoadBalancers", () => {
   });
 
   it("stays within 32 characters for the longest environment name", () => {
-    const longest = { ...stackConfig({ clients: ["198.51.100.0/24"] }), environment: "abcdefghijkl" };
+    const longest = { ...createStackConfig({ clients: ["198.51.100.0/24"] }), environment: "abcdefghijkl" };
     for (const one of planApiLoadBalancers(longest)) {
       expect(one.name.length).toBeLessThanOrEqual(32);
       expect(one.targetGroupName.length).toBeLessThanOrEqual(32);
@@ -119,7 +119,7 @@ describe("Dns", () => {
 describe("InterfaceEndpoints", () => {
   it("creates one endpoint per planned service, with private DNS, its group and its policy", async () => {
     const { interfaces } = planEndpoints(config);
-    const made = await Recording.of(() => {
+    const made = await ProgramRecording.of(() => {
       new InterfaceEndpoints("interface-endpoints", {
         endpoints: interfaces,
         vpcId: "vpc-1",

@@ -4,21 +4,21 @@ import * as s3 from "@pulumi/aws/s3";
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
-import type { ApplicationHome } from "../../components/kubernetes/application-home";
+import type { ApplicationClusterContext } from "../../components/kubernetes/application-home";
 import { ApplicationNamespace } from "../../components/kubernetes/application-namespace";
 import { PodRole } from "../../components/kubernetes/pod-role";
-import { watchBuckets } from "../../components/storage/team-buckets";
+import { collectProgramBuckets } from "../../components/storage/team-buckets";
 import { listGateways } from "../../config/schema/gateways";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
-import { podTrust } from "../../model/iam/pod-identity";
+import { buildServiceAccountTrustPolicy } from "../../model/iam/pod-identity";
 import { planEndpoints } from "../../model/network/endpoints";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
-const config = stackConfig();
+const config = createStackConfig();
 const POLICY = { Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "*" }] };
 
-function home(addsRoles: boolean): ApplicationHome {
+function home(addsRoles: boolean): ApplicationClusterContext {
   return {
     aws: new Aws("aws", { region: "eu-central-1" }),
     kubernetes: {
@@ -32,14 +32,14 @@ function home(addsRoles: boolean): ApplicationHome {
       roleArn: (name) => `arn:aws:iam::111122223333:role/${name}`,
       permissionsBoundary: "arn:aws:iam::111122223333:policy/boundary",
       tags: { owner: "platform" },
-      trust: (namespace, account) => podTrust(config, namespace, account),
+      trust: (namespace, account) => buildServiceAccountTrustPolicy(config, namespace, account),
       addsRoles,
     },
   };
 }
 
 const build = (addsRoles: boolean) =>
-  Recording.of(() => {
+  ProgramRecording.of(() => {
     const cluster = home(addsRoles);
     const allow = { database: { from: { app: "web" }, to: { app: "database" }, ports: [5432] } };
     new ApplicationNamespace("shop", { cluster, allow });
@@ -59,8 +59,10 @@ it("makes a namespace with what it allows, through the cluster's provider", asyn
 });
 
 it("annotates a namespace with its host names, and rejects one that would split the list", async () => {
-  const create = (...hostnames: string[]): Promise<Recording> =>
-    Recording.of(() => void new ApplicationNamespace("shop", { cluster: home(true), reachable: true, hostnames }));
+  const create = (...hostnames: string[]): Promise<ProgramRecording> =>
+    ProgramRecording.of(
+      () => void new ApplicationNamespace("shop", { cluster: home(true), reachable: true, hostnames }),
+    );
   expect((await create("www", "shop.example.com")).inputs("kubernetes:core/v1:Namespace", "shop-shop")).toMatchObject({
     metadata: { annotations: { "palisade/hostnames": "www,shop.example.com" } },
   });
@@ -68,8 +70,8 @@ it("annotates a namespace with its host names, and rejects one that would split 
 });
 
 describe("with a gateway", () => {
-  const create = (...hostnames: string[]): Promise<Recording> =>
-    Recording.of(() => {
+  const create = (...hostnames: string[]): Promise<ProgramRecording> =>
+    ProgramRecording.of(() => {
       const { applications, ...rest } = home(true);
       const surroundings = { gateways: listGateways({ exposure: "internet", domain: "apps.example.com" }) };
       const cluster = { ...rest, applications: { ...applications, surroundings } };
@@ -96,12 +98,12 @@ describe("with a gateway", () => {
 it("rejects every wrong entry of allow in one error", async () => {
   const allow = { orders: { to: { destination: "orders-db" } }, stock: { to: { cidr: "10.50.0.0/24" }, ports: [80] } };
   await expect(
-    Recording.of(() => void new ApplicationNamespace("shop", { cluster: home(true), allow })),
+    ProgramRecording.of(() => void new ApplicationNamespace("shop", { cluster: home(true), allow })),
   ).rejects.toThrow(/2 problems:\n {2}allow.orders.to.destination: .*security group.*\n {2}allow.stock.to.cidr: /);
 });
 
 it("warns that an isolated cluster has no route to the internet", async () => {
-  const made = await Recording.of(() => {
+  const made = await ProgramRecording.of(() => {
     const base = home(true);
     const cluster = { ...base, applications: { ...base.applications, surroundings: { isolated: true } } };
     for (const to of ["aws", "internet"] as const) new ApplicationNamespace(to, { cluster, allow: { out: { to } } });
@@ -113,7 +115,7 @@ it("warns that an isolated cluster has no route to the internet", async () => {
 });
 
 it("warns of a bucket that the S3 endpoint denies, without quoting a secret policy", async () => {
-  const made = await Recording.of(() => {
+  const made = await ProgramRecording.of(() => {
     const base = home(true);
     const cluster = { ...base, applications: { ...base.applications, endpoints: planEndpoints(config) } };
     const policy = { Statement: [{ Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::hidden/*" }] };
@@ -162,7 +164,7 @@ describe("a PodRole with a boundary", () => {
       ...config,
       account: { ...config.account, permissionsBoundaryArn, ...account },
     });
-    const recording = await Recording.of(() => {
+    const recording = await ProgramRecording.of(() => {
       const base = home(false);
       const cluster = { ...base, applications: { ...base.applications, ...boundary } };
       new PodRole(name, { cluster, namespace: "shop", serviceAccount: "web", policy: POLICY });
@@ -189,7 +191,7 @@ describe("a PodRole with a boundary", () => {
   });
 
   it("is rejected if the S3 endpoint would deny its calls, and there is no other way", async () => {
-    const recording = Recording.of(() => {
+    const recording = ProgramRecording.of(() => {
       const base = home(false);
       const limits = { endpoints: planEndpoints(config), surroundings: { isolated: true } };
       const cluster = { ...base, applications: { ...base.applications, ...limits } };
@@ -220,13 +222,13 @@ describe("a PodRole for a bucket of the program", () => {
   async function create(given: Case): Promise<unknown> {
     const account = { ...config.account, podBoundaryArn, ...given.account };
     const changed = { ...config, account, network: { ...config.network, ...given.network } };
-    const made = await Recording.of(() => {
+    const made = await ProgramRecording.of(() => {
       const base = home(true);
       const applications = {
         ...base.applications,
         ...selectPodBoundary(changed),
         endpoints: planEndpoints(changed),
-        buckets: watchBuckets(base.aws, account.region),
+        buckets: collectProgramBuckets(base.aws, account.region),
         deployPermissions: account.deployPermissions,
         requirements: given.requirements ?? ("0.4.0" as const),
       };

@@ -6,18 +6,18 @@ import { LogGroups } from "../../components/monitoring/log-groups";
 import { ThreatDetection } from "../../components/monitoring/threat-detection";
 import { Trail } from "../../components/monitoring/trail";
 import { planAudit } from "../../model/monitoring/audit";
-import { baseTags } from "../../model/names";
-import { Recording } from "../support/components/recording";
-import { prod } from "../support/model/environments";
+import { getBaseTags } from "../../model/names";
+import { ProgramRecording } from "../support/components/recording";
+import { prodConfig } from "../support/model/environments";
 
-const audit = planAudit(prod);
-const tags = baseTags(prod);
+const audit = planAudit(prodConfig);
+const tags = getBaseTags(prodConfig);
 const keyArn = "arn:aws:kms:eu-central-1:111122223333:key/0123";
 const forwardingRoleArn = "arn:aws:iam::111122223333:role/palisade-prod-event-forwarding";
 
 describe("LogGroups", () => {
   it("encrypts each group and keeps it for the planned time", async () => {
-    const recording = await Recording.of(() => {
+    const recording = await ProgramRecording.of(() => {
       new LogGroups("log-groups", { logGroups: audit.logGroups, keyArn, tags, protect: true });
     });
     const groups = recording.all("aws:cloudwatch/logGroup:LogGroup").map((group) => group.inputs);
@@ -33,7 +33,7 @@ describe("LogGroups", () => {
 describe("Trail", () => {
   const { trail: plan } = audit;
   const build = () =>
-    Recording.of(() => {
+    ProgramRecording.of(() => {
       if (plan.mode !== "own") throw new Error("no own trail");
       const policy = new iam.RolePolicy("delivery", { role: "trail", policy: "{}" });
       new Trail("trail", {
@@ -93,7 +93,7 @@ describe("Trail", () => {
 
 describe("ThreatDetection", () => {
   it("switches GuardDuty on, and reports an ongoing threat again every 15 minutes", async () => {
-    const recording = await Recording.of(() => {
+    const recording = await ProgramRecording.of(() => {
       new ThreatDetection("threat-detection", { tags });
     });
     expect(recording.inputs("aws:guardduty/detector:Detector", "threat-detection")).toEqual({
@@ -106,7 +106,7 @@ describe("ThreatDetection", () => {
 
 describe("Alarms", () => {
   const build = (webhook?: pulumi.Output<string>) =>
-    Recording.of(() => {
+    ProgramRecording.of(() => {
       new Alarms("alarms", {
         topic: audit.topic,
         rules: audit.rules,
@@ -163,7 +163,7 @@ describe("Alarms", () => {
 
   it("forwards changes of a replica's key from its region", async () => {
     const recording = await build();
-    const [region] = prod.account.backupRegions;
+    const [region] = prodConfig.account.backupRegions;
     const name = `alarms-key-change-forwarding-${region}`;
     const rule = recording.inputs("aws:cloudwatch/eventRule:EventRule", name);
     expect(rule).toMatchObject({ name: "palisade-prod-key-change-forwarding", region });

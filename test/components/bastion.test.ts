@@ -3,18 +3,18 @@ import type { ComponentResourceOptions, ResourceTransformation } from "@pulumi/p
 import { Bastion } from "../../components/access/bastion";
 import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const DOCUMENT = "aws:ssm/document:Document";
 const keyArn = "arn:aws:kms:eu-central-1:111122223333:key/0123";
-const config = { ...stackConfig(), tags: { owner: "platform" } };
-const tags = baseTags(config);
+const config = { ...createStackConfig(), tags: { owner: "platform" } };
+const tags = getBaseTags(config);
 
 function bastionOf(from: StackConfig) {
   const { bastion } = planAccess(from, planNetwork(from));
@@ -22,8 +22,12 @@ function bastionOf(from: StackConfig) {
   return bastion;
 }
 
-function build(from: StackConfig = config, withEndpoint = false, opts?: ComponentResourceOptions): Promise<Recording> {
-  return Recording.of(() => {
+function build(
+  from: StackConfig = config,
+  withEndpoint = false,
+  opts?: ComponentResourceOptions,
+): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const after = withEndpoint ? [new ec2.VpcEndpoint("endpoint", { vpcId: "vpc-1", serviceName: "ssm" })] : [];
     new Bastion(
       "bastion",
@@ -65,7 +69,7 @@ describe("Bastion", () => {
   });
 
   it("has no standby in an environment with one zone", async () => {
-    expect((await build(stackConfig({ letters: ["a"] }))).all(INSTANCE)).toHaveLength(1);
+    expect((await build(createStackConfig({ letters: ["a"] }))).all(INSTANCE)).toHaveLength(1);
   });
 
   it.each([
@@ -89,7 +93,7 @@ describe("Bastion", () => {
   });
 
   it("is in a group without inbound rules", () => {
-    const admin = planSecurityGroups(config, planFlows(config)).find(({ role }) => role === "admin");
+    const admin = planSecurityGroups(config, planNetworkFlows(config)).find(({ role }) => role === "admin");
     expect(admin?.rules.filter(({ direction }) => direction === "ingress")).toEqual([]);
   });
 

@@ -2,49 +2,49 @@
 import { Release, type ReleaseArgs } from "@pulumi/kubernetes/helm/v3/release";
 import { Chart } from "@pulumi/kubernetes/helm/v4/chart";
 import * as pulumi from "@pulumi/pulumi";
-import { judge, type State } from "../../cli/evaluate/judge";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
 import { recordChartOutputs } from "../../components/kubernetes/chart-outputs";
-import { visibleObjects } from "../../policy/kubernetes/kubernetes-judgement";
-import { policiesOf } from "../../policy/pack";
-import { readSuppressions, type Suppressions } from "../../policy/suppressions";
-import { Recording } from "../support/components/recording";
-import { call, server, stackRequest } from "../support/policy/sdk-handlers";
+import { objectsVisibleInStackPolicy } from "../../policy/kubernetes/object-evaluation";
+import { toCrossGuardPolicies } from "../../policy/pack";
+import { parseSuppressions, type Suppressions } from "../../policy/suppressions";
+import { ProgramRecording } from "../support/components/recording";
+import { callSdkHandler, policySdkServer, toAnalyzeStackRequest } from "../support/policy/sdk-handlers";
 
 const REMOTE = { chart: "shop", version: "1.2.3", namespace: "shop", repositoryOpts: { repo: "https://example.com" } };
 /** What 7b8e0db computes for that chart with one string in `image.tag`. */
 const RELEASED_DIGEST = "sha256:732d0a57c2f04b835c06f7fb30f1a1e6";
 
-async function run(create: () => unknown): Promise<State> {
-  const { stack } = await Recording.of(() => {
+async function run(create: () => unknown): Promise<EvaluatedState> {
+  const { stack } = await ProgramRecording.of(() => {
     pulumi.runtime.registerStackTransformation(recordChartOutputs);
     create();
   });
-  return stack.judged;
+  return stack.withSecrets;
 }
 
-function release(args: Partial<ReleaseArgs>): Promise<State> {
+function release(args: Partial<ReleaseArgs>): Promise<EvaluatedState> {
   return run(() => new Release("shop", { ...REMOTE, ...args }));
 }
 
-function listDigests(state: State): readonly unknown[] {
-  return judge(state, [visibleObjects]).findings.map(({ digest }) => digest);
+function listDigests(state: EvaluatedState): readonly unknown[] {
+  return evaluateState(state, [objectsVisibleInStackPolicy]).findings.map(({ digest }) => digest);
 }
 
 function accept(digest: unknown): Suppressions {
   const entry = { id: "K8S-10", urn: "urn:pulumi:*::*::shop", digest, reason: "the platform team has read it" };
   const suppressions = [{ ...entry, owner: "platform", created: "2026-12-01", expires: "2027-02-28" }];
-  return readSuppressions(JSON.stringify({ suppressions }), [visibleObjects], "2026-12-02");
+  return parseSuppressions(JSON.stringify({ suppressions }), [objectsVisibleInStackPolicy], "2026-12-02");
 }
 
-type Make = (text: string) => Partial<ReleaseArgs>;
+type ReleaseArgsFactory = (text: string) => Partial<ReleaseArgs>;
 
-async function countDigests(make: Make): Promise<number> {
+async function countDigests(make: ReleaseArgsFactory): Promise<number> {
   const states = [await run(() => new Release("shop", { ...REMOTE, ...make("one") }))];
   states.push(await run(() => new Release("shop", { ...REMOTE, ...make("two") })));
   return new Set(states.flatMap(listDigests)).size;
 }
 
-test.each<[string, Make]>([
+test.each<[string, ReleaseArgsFactory]>([
   ["an image", (tag) => ({ values: { image: { tag } } })],
   ["a string beside a secret", (arg) => ({ values: { args: [pulumi.secret("a"), arg] } })],
   ["a string in a file", (tag) => ({ valueYamlFiles: [new pulumi.asset.StringAsset(`tag: ${tag}`)] })],
@@ -52,7 +52,7 @@ test.each<[string, Make]>([
   expect(await countDigests(make)).toBe(2);
 });
 
-test.each<[string, Make]>([
+test.each<[string, ReleaseArgsFactory]>([
   ["a secret", (text) => ({ values: { args: ["a", pulumi.secret(text)] } })],
   ["an output", (text) => ({ values: { db: pulumi.output({ host: text }), tag: "1" } })],
   ["a promise", (text) => ({ values: { host: Promise.resolve(text) } })],
@@ -62,7 +62,7 @@ test.each<[string, Make]>([
 });
 
 test("charts with one name each have their own record", async () => {
-  const create = (text: string): Promise<State> =>
+  const create = (text: string): Promise<EvaluatedState> =>
     run(() => {
       const parent = new pulumi.ComponentResource("shop:index:Site", "site");
       new Release("shop", { ...REMOTE, values: { tag: pulumi.secret(text) } });
@@ -77,28 +77,35 @@ test("charts with one name each have their own record", async () => {
 test.each(["1.0.0", "", Promise.resolve("1.0.0")])("a chart accepted with the tag %j takes no other", async (tag) => {
   const accepted = await release({ values: { image: { tag } } });
   const suppressions = accept(listDigests(accepted)[0]);
-  expect(judge(accepted, [visibleObjects], suppressions)).toMatchObject({ passed: true, warnings: [] });
+  expect(evaluateState(accepted, [objectsVisibleInStackPolicy], suppressions)).toMatchObject({
+    passed: true,
+    warnings: [],
+  });
   const changed = await release({ values: { image: { tag: "latest" } } });
-  expect(judge(changed, [visibleObjects], suppressions).passed).toBe(false);
+  expect(evaluateState(changed, [objectsVisibleInStackPolicy], suppressions).passed).toBe(false);
 });
 
 describe("the digest of a released version", () => {
   it("still accepts its chart, with a warning that has the new digest", async () => {
     const state = await release({ values: { image: { tag: "1.0.0" } } });
     const warning = expect.stringMatching(`any image.*write digest: ${String(listDigests(state)[0])}$`);
-    expect(judge(state, [visibleObjects], accept(RELEASED_DIGEST))).toMatchObject({
+    expect(evaluateState(state, [objectsVisibleInStackPolicy], accept(RELEASED_DIGEST))).toMatchObject({
       passed: true,
       warnings: [warning],
     });
     const notices: string[] = [];
-    const policies = policiesOf([visibleObjects], accept(RELEASED_DIGEST), (notice) => notices.push(notice));
-    const handler = server.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
-    expect(JSON.stringify((await call(handler, stackRequest(state))).toObject())).not.toContain("was not checked");
+    const policies = toCrossGuardPolicies([objectsVisibleInStackPolicy], accept(RELEASED_DIGEST), (notice) =>
+      notices.push(notice),
+    );
+    const handler = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
+    expect(JSON.stringify((await callSdkHandler(handler, toAnalyzeStackRequest(state))).toObject())).not.toContain(
+      "was not checked",
+    );
     expect(notices).toContainEqual(warning);
   });
 
   it("accepts no more than it did", async () => {
     const state = await release({ values: { image: { tag: "1.0.0" }, hostNetwork: true } });
-    expect(judge(state, [visibleObjects], accept(RELEASED_DIGEST)).passed).toBe(false);
+    expect(evaluateState(state, [objectsVisibleInStackPolicy], accept(RELEASED_DIGEST)).passed).toBe(false);
   });
 });

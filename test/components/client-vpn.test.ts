@@ -1,10 +1,10 @@
 import { ClientVpn } from "../../components/access/client-vpn";
 import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
 const ENDPOINT = "aws:ec2clientvpn/endpoint:Endpoint";
 const ASSOCIATION = "aws:ec2clientvpn/networkAssociation:NetworkAssociation";
@@ -19,14 +19,14 @@ const clientVpn: Options = {
   clientCaCertificateArn: "arn:aws:acm:eu-central-1:111122223333:certificate/clients",
   sessionHours: 8,
 };
-const config = { ...stackConfig(), tags: { owner: "platform" } };
-const tags = baseTags(config);
+const config = { ...createStackConfig(), tags: { owner: "platform" } };
+const tags = getBaseTags(config);
 
-function build(more: Partial<Options> = {}): Promise<Recording> {
+function build(more: Partial<Options> = {}): Promise<ProgramRecording> {
   const from = { ...config, access: { ...config.access, clientVpn: { ...clientVpn, ...more } } };
   const plan = planAccess(from, planNetwork(from)).clientVpn;
   if (plan === undefined) throw new Error("no Client VPN");
-  return Recording.of(() => {
+  return ProgramRecording.of(() => {
     new ClientVpn("client-vpn", {
       clientVpn: plan,
       vpcId: "vpc-0",

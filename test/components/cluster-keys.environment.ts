@@ -2,49 +2,62 @@
 import { createPublicKey, type JsonWebKey, sign, verify, X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { createClusterKeys, rejectOtherKeys, selectKeys } from "../../components/nodes/cluster-keys";
+import {
+  assertKeysMatchRunningCluster,
+  buildActiveSecretsBundle,
+  createClusterKeys,
+} from "../../components/nodes/cluster-keys";
 import type { Machines } from "../../components/nodes/machines";
 import { createTokenIssuer } from "../../components/nodes/token-issuer";
 import type { Storage } from "../../components/storage/storage";
-import { formatRotation, type KeySettings } from "../../config/schema/keys-schema";
-import { defined } from "../../model/defined";
-import { configurationDigests } from "../../model/machine/digests";
+import { formatKeyRotation, type KeyRotationSettings } from "../../config/schema/keys-schema";
+import { computeControlPlaneConfigDigests } from "../../model/machine/digests";
 import { renderMachineConfig } from "../../model/machine/documents";
+import { omitUndefined } from "../../model/optional-properties";
 import { buildPlan } from "../../model/plan";
 import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
-import { clusterIdentity } from "../../operations/reconcile/cluster-identity";
-import { formatGeneration } from "../../pki/authority-text";
-import { retireAccepted, type SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { deriveJoinTokens, formatJoinTokens, separateTokens } from "../../pki/join-tokens";
-import { Recording } from "../support/components/recording";
-import { secretsIn } from "../support/components/secret-texts";
-import { prod } from "../support/model/environments";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { parseClusterIdentity } from "../../operations/reconcile/cluster-identity";
+import { retireAcceptedKeySet, type SecretsBundle } from "../../pki/bundle";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { formatKeyGenerationLine } from "../../pki/ca-text";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { deriveJoinTokens, formatJoinTokens, renderConfigWithControlPlaneToken } from "../../pki/join-tokens";
+import { ProgramRecording } from "../support/components/recording";
+import { findBundleSecretsInText } from "../support/components/secret-texts";
+import { prodConfig } from "../support/model/environments";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const generations = Promise.all(
-  ["2030", "2031", "2032"].map((year) => sharedBundle(new Date(`${year}-06-01`))),
+  ["2030", "2031", "2032"].map((year) => getCachedSecretsBundle(new Date(`${year}-06-01`))),
 ) as Promise<[SecretsBundle, SecretsBundle, SecretsBundle]>;
 const POSITIONS = [1, 2, 3, 4, 5, 6];
 
 async function deploy(
   position: number,
-  { revoked = "", version = "v1.14.1", ...more }: KeySettings & { revoked?: string; version?: string } = {},
+  { revoked = "", version = "v1.14.1", ...more }: KeyRotationSettings & { revoked?: string; version?: string } = {},
 ) {
-  const keys = defined({ rotation: formatRotation(position), ...more });
-  const { machines, reconcile } = buildPlan({ ...prod, talos: { ...prod.talos, version }, keys });
+  const keys = omitUndefined({ rotation: formatKeyRotation(position), ...more });
+  const { machines, reconcile } = buildPlan({ ...prodConfig, talos: { ...prodConfig.talos, version }, keys });
   const { cluster } = machines;
-  const bundle = await selectKeys(cluster, (await generations).slice(0, Math.ceil(position / 3) + 1), revoked);
+  const bundle = await buildActiveSecretsBundle(
+    cluster,
+    (await generations).slice(0, Math.ceil(position / 3) + 1),
+    revoked,
+  );
   const [text = ""] = machines.controlPlanes.map((one) =>
-    separateTokens(bundle, (own) => renderMachineConfig(cluster, one, own)),
+    renderConfigWithControlPlaneToken(bundle, (own) => renderMachineConfig(cluster, one, own)),
   );
   const [worker = ""] = machines.workers.map((one) => renderMachineConfig(cluster, one, bundle));
   const node = { identity: "a", name: "a", address: "10.0.0.1", configSecret: "a" };
-  const identity = clusterIdentity(text, { ...reconcile.target, controlPlanes: [node] }, node);
+  const identity = parseClusterIdentity(text, { ...reconcile.target, controlPlanes: [node] }, node);
   const admit = (next: SecretsBundle) => () =>
-    rejectOtherKeys(next, new X509Certificate(identity.talosAuthority.crt).fingerprint256, identity.keyDigests, true);
-  return { bundle, text, worker, identity, admit, digest: configurationDigests(machines)["a"] };
+    assertKeysMatchRunningCluster(
+      next,
+      new X509Certificate(identity.talosCa.crt).fingerprint256,
+      identity.keyDigests,
+      true,
+    );
+  return { bundle, text, worker, identity, admit, digest: computeControlPlaneConfigDigests(machines)["a"] };
 }
 
 it.each(POSITIONS)(
@@ -52,14 +65,14 @@ it.each(POSITIONS)(
   async (position) => {
     const [before, after] = [await deploy(position - 1), await deploy(position)];
     expect(after.digest).not.toBe(before.digest);
-    expect([after.identity.key, after.identity.rotation]).toEqual([before.identity.key, formatRotation(position)]);
+    expect([after.identity.key, after.identity.rotation]).toEqual([before.identity.key, formatKeyRotation(position)]);
     for (const [{ identity, admit }, { bundle }] of [
       [before, after],
       [after, before],
     ] as const) {
       expect(identity.trusted.kubernetes).toContain(bundle.certs.k8s.crt);
       expect(identity.trusted.aggregator).toContain(bundle.certs.k8sAggregator.crt);
-      expect([identity.talosAuthority.crt, ...identity.acceptedAuthorities]).toContain(bundle.certs.os.crt);
+      expect([identity.talosCa.crt, ...identity.acceptedCas]).toContain(bundle.certs.os.crt);
       expect(identity.secretboxKeys.includes(bundle.secretboxEncryptionSecret)).toBe(true);
       expect(
         [identity.bootstrapTokens?.worker, identity.bootstrapTokens?.accepted?.worker].includes(bundle.bootstrapToken),
@@ -73,14 +86,16 @@ it.each(POSITIONS)(
   "at stage %d, the stored bundle opens whole, a backup has every secretbox key, and no worker a private key",
   async (position) => {
     const { bundle, worker, identity } = await deploy(position);
-    const read = readBundle(renderBundle(bundle), new Date("2033-01-01"));
+    const read = parseSecretsBundle(renderBundle(bundle), new Date("2033-01-01"));
     expect("bundle" in read && isDeepStrictEqual(read.bundle, bundle)).toBe(true);
     expect(identity.secretboxKeys.length).toBe(Math.ceil(position / 3) + 1);
-    expect(isDeepStrictEqual(findEncryptionKeys(renderBundle(retireAccepted(bundle))), identity.secretboxKeys)).toBe(
-      true,
-    );
     expect(
-      (await generations).flatMap((keys) => secretsIn(worker, keys)).filter((path) => /key|secretbox/.test(path)),
+      isDeepStrictEqual(findEncryptionKeys(renderBundle(retireAcceptedKeySet(bundle))), identity.secretboxKeys),
+    ).toBe(true);
+    expect(
+      (await generations)
+        .flatMap((keys) => findBundleSecretsInText(worker, keys))
+        .filter((path) => /key|secretbox/.test(path)),
     ).toEqual([]);
   },
 );
@@ -92,9 +107,9 @@ it.each([
   [3, [false, true]],
 ])("at stage %d, the keys that STS reads verify tokens of old and new API servers: %j", async (position, expected) => {
   const { bundle } = await deploy(position);
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const storage = { issuerBucket: pulumi.output("issuer") } as Storage;
-    createTokenIssuer(buildPlan(prod), storage, { bundle: pulumi.secret(bundle) } as Machines, {});
+    createTokenIssuer(buildPlan(prodConfig), storage, { bundle: pulumi.secret(bundle) } as Machines, {});
   });
   const { content } = recording.inputs("aws:s3/bucketObjectv2:BucketObjectv2", "token-issuer-keys");
   const { keys } = JSON.parse(String(content)) as { readonly keys: readonly JsonWebKey[] };
@@ -109,21 +124,25 @@ it.each([
 it("after drop, nodes keep only the cluster's ID and the old secretbox key", async () => {
   const [first] = await generations;
   const { text, identity, admit } = await deploy(3);
-  expect(secretsIn(text, first)).toEqual(["cluster.id", "secrets.secretboxencryptionsecret"]);
+  expect(findBundleSecretsInText(text, first)).toEqual(["cluster.id", "secrets.secretboxencryptionsecret"]);
   expect(identity.secretboxKeys.indexOf(first.secretboxEncryptionSecret)).toBe(1);
-  expect(identity.acceptedAuthorities).toEqual([]);
+  expect(identity.acceptedCas).toEqual([]);
   expect(identity.trusted.kubernetes).not.toContain(first.certs.k8s.crt);
   expect(admit(first)).toThrow("differs from the running cluster");
 });
 
 it("KubeSpan keeps its discovery secret", async () => {
-  const { cluster } = await selectKeys({ keys: { rotation: "2-drop" }, kubeSpan: true }, await generations, "");
+  const { cluster } = await buildActiveSecretsBundle(
+    { keys: { rotation: "2-drop" }, kubeSpan: true },
+    await generations,
+    "",
+  );
   expect(cluster.secret === (await generations)[0].cluster.secret).toBe(true);
 });
 
 it.each([0, 1])("the CA from revoke in generation %d lasts until the next rotation", async (generation) => {
-  const os = await certificateAuthority({ algorithm: "Ed25519", now: new Date() });
-  const revoked = os.crt + os.key + formatGeneration(generation) + formatJoinTokens(deriveJoinTokens(os.key));
+  const os = await createSelfSignedCa({ algorithm: "Ed25519", now: new Date() });
+  const revoked = os.crt + os.key + formatKeyGenerationLine(generation) + formatJoinTokens(deriveJoinTokens(os.key));
   const stages = await Promise.all([0, 1, 2, 3].map((step) => deploy(3 * generation + step, { revoked })));
   expect(
     stages.map(({ bundle }) => [bundle, bundle.accepted].findIndex((keys) => keys?.certs.os.crt === os.crt)),
@@ -145,7 +164,7 @@ it.each([
   ["1-issue", true],
   ["1-reverted", true],
 ])("at %s, Pulumi protects the new keys: %s", async (rotation, isProtected) => {
-  const recording = await Recording.of(() =>
+  const recording = await ProgramRecording.of(() =>
     createClusterKeys({ keys: { rotation }, kubeSpan: false }, { protect: true, now: new Date() }, {}),
   );
   const read = (name: string) => recording.one("tls:index/privateKey:PrivateKey", name).protect === true;

@@ -1,18 +1,18 @@
 /** What the program asks during a deployment, and what it does with the answers. A stand-in replaces the engine, and with it Lambda. */
 import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch } from "../../components/run/cluster-watch";
-import { watchCluster } from "../../components/run/preparation";
+import { startClusterWatch } from "../../components/run/preparation";
 import { failAtEnd } from "../../components/run/unfinished";
-import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
+import type { ClusterStatus, ControlPlaneNodeState } from "../../model/control-plane/cluster-target";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../components/run/unfinished", () => ({
   ...jest.requireActual("../../components/run/unfinished"),
   failAtEnd: jest.fn(),
 }));
 
-const plan = buildPlan(prod);
+const plan = buildPlan(prodConfig);
 const MINUTES = 60_000;
 
 /** The next answers. The last one is repeated. */
@@ -22,7 +22,7 @@ let questions: unknown[];
 let earlier: readonly string[];
 let later: readonly string[];
 
-function status(states: readonly ControlPlaneState[], more: Partial<ClusterStatus> = {}): ClusterStatus {
+function status(states: readonly ControlPlaneNodeState[], more: Partial<ClusterStatus> = {}): ClusterStatus {
   const isWhole = states.every((state) => state === "voting");
   return {
     version: 1,
@@ -36,7 +36,7 @@ function status(states: readonly ControlPlaneState[], more: Partial<ClusterStatu
   };
 }
 
-const WHOLE = status(["voting", "voting", "voting"]);
+const HEALTHY = status(["voting", "voting", "voting"]);
 const LEARNING = status(["voting", "learning", "voting"]);
 const ABSENT = "invoking Lambda Function (x): ResourceNotFoundException: Function not found";
 const UNREADABLE = { step: "read-configuration", message: "access denied", next: "run npm run up" };
@@ -64,14 +64,15 @@ async function engine(isPreview: boolean): Promise<void> {
   );
 }
 
-class Made extends pulumi.CustomResource {
+class TestResource extends pulumi.CustomResource {
   constructor(name: string) {
     super("test:index:Made", name);
   }
 }
 
 const begin = () => ClusterWatch.begin(plan, {});
-const wait = (watch: ClusterWatch) => watch.asPlanned([new Made("a"), new Made("b"), new Made("c")], new Made("f"));
+const wait = (watch: ClusterWatch) =>
+  watch.asPlanned([new TestResource("a"), new TestResource("b"), new TestResource("c")], new TestResource("f"));
 
 /** The error's message, if there is an error within `minutes` of fake time. */
 async function failure(work: Promise<unknown>, minutes: number): Promise<string | undefined> {
@@ -92,7 +93,7 @@ beforeEach(async () => {
   [earlier, later] = [[], []];
   jest.spyOn(pulumi.log, "info").mockResolvedValue();
   jest.spyOn(pulumi.log, "warn").mockResolvedValue();
-  answers = [WHOLE];
+  answers = [HEALTHY];
   await engine(false);
 });
 
@@ -105,7 +106,7 @@ describe("at the beginning", () => {
   it("a preview makes no call and waits for nothing", async () => {
     await engine(true);
     const watch = await begin();
-    const instance = new Made("a");
+    const instance = new TestResource("a");
     expect(watch.turnAfter("a", instance, instance)).toBe(instance);
     await wait(watch);
     expect(questions).toEqual([]);
@@ -121,20 +122,20 @@ describe("at the beginning", () => {
     earlier = ["i-1", "i-2", "i-3"];
     const watch = await begin();
     expect([...watch.roll.held]).toEqual(["a", "b", "c"]);
-    answers = [WHOLE];
+    answers = [HEALTHY];
     expect(await failure(wait(watch), 0.1)).toBeUndefined();
     answers = [status(["waiting", "waiting", "waiting"], { cluster: "none" })];
     expect(await failure(wait(watch), 0.1)).toContain("run npm run up -- prod again to start one");
   });
 
   it("nodes are held until the state has their member guards", async () => {
-    const { guardsMembers: _, ...released } = WHOLE;
+    const { guardsMembers: _, ...released } = HEALTHY;
     answers = [released];
     expect([...(await begin()).roll.held]).toEqual(["a", "b", "c"]);
   });
 
   it("a node that an interrupted run deregistered is waited for", async () => {
-    answers = [{ ...WHOLE, unregistered: ["b"] }];
+    answers = [{ ...HEALTHY, unregistered: ["b"] }];
     expect(await failure(wait(await begin()), 61)).toContain("b is not in the load balancer yet");
   });
 
@@ -159,7 +160,7 @@ describe.each([
 ])("if nodes exist and the function %s", (_, broken) => {
   let watch: ClusterWatch;
   const released = jest.fn();
-  const recheck = (minutes: number) => failure(Promise.all(watch.recheck(new Made("f"))), minutes);
+  const recheck = (minutes: number) => failure(Promise.all(watch.recheck(new TestResource("f"))), minutes);
 
   beforeEach(async () => {
     later = ["i-1", "i-2", "i-3"];
@@ -175,7 +176,7 @@ describe.each([
   });
 
   it("the secrets wait for the CA that the repaired function reports", async () => {
-    answers = [broken, broken, { ...WHOLE, authority: "AB" }];
+    answers = [broken, broken, { ...HEALTHY, authority: "AB" }];
     expect(await recheck(0.2)).toBeUndefined();
     expect(released).toHaveBeenCalledWith(expect.objectContaining({ authority: "AB" }));
     expect(questions).toEqual(Array(4).fill({ request: "look" }));
@@ -196,7 +197,7 @@ describe.each([
   });
 
   it("an isolated node still stops the run", async () => {
-    answers = [{ ...WHOLE, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
+    answers = [{ ...HEALTHY, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
     expect(await recheck(0.1)).toContain("control plane node b: is isolated");
     expect(released).not.toHaveBeenCalled();
   });
@@ -208,8 +209,8 @@ describe.each([
 
   it("the check can be skipped, and nodes are still held", async () => {
     jest.replaceProperty(process, "env", { ...process.env, PALISADE_SKIP_CLUSTER_CHECK: "true" });
-    watch = await watchCluster(buildPlan(prod), {});
-    expect([watch.running, watch.recheck(new Made("f")), watch.roll.held.size]).toEqual([undefined, [], 3]);
+    watch = await startClusterWatch(buildPlan(prodConfig), {});
+    expect([watch.running, watch.recheck(new TestResource("f")), watch.roll.held.size]).toEqual([undefined, [], 3]);
     expect(watch.roll.heldConfigurations.size).toBe(0);
   });
 
@@ -221,7 +222,7 @@ describe.each([
 
 describe("an upgrade", () => {
   const to = (talos: string, kubernetes: string) => {
-    answers = [{ ...WHOLE, talos: "v1.13.9", kubernetes: "v1.35.4" }];
+    answers = [{ ...HEALTHY, talos: "v1.13.9", kubernetes: "v1.35.4" }];
     return ClusterWatch.begin({ ...plan, reconcile: { ...plan.reconcile, releases: { talos, kubernetes } } }, {});
   };
 
@@ -239,13 +240,13 @@ describe("an upgrade", () => {
   });
 
   it("is refused while a control plane is isolated", async () => {
-    answers = [{ ...WHOLE, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
+    answers = [{ ...HEALTHY, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
     await expect(begin()).rejects.toThrow("control plane node b: is isolated");
   });
 
   it("stops at a control plane that votes, but whose API server doesn't come back", async () => {
-    answers = [WHOLE, { ...WHOLE, controlPlanes: [{ identity: "a", state: "voting", apiDown: true }] }];
-    const turn = (await begin()).turnAfter("a", new Made("a"), new Made("f"));
+    answers = [HEALTHY, { ...HEALTHY, controlPlanes: [{ identity: "a", state: "voting", apiDown: true }] }];
+    const turn = (await begin()).turnAfter("a", new TestResource("a"), new TestResource("f"));
     expect(await failure(Promise.resolve(turn), 21)).toContain("a voting without an API server");
   });
 });
@@ -261,7 +262,7 @@ describe("between two control planes", () => {
       withInstances(LEARNING, "i-1", "i-2", "i-3"),
       withInstances(status(["booting", "learning", "voting"]), "i-4", "i-2", "i-3"),
     ];
-    const turn = (await begin()).turnAfter("a", new Made("a"), new Made("f"));
+    const turn = (await begin()).turnAfter("a", new TestResource("a"), new TestResource("f"));
     expect(await failure(Promise.resolve(turn), 21)).toContain("waited 20 minutes for control plane node a");
   });
 
@@ -271,10 +272,10 @@ describe("between two control planes", () => {
   ])("%s", async (_, instance, fails) => {
     const problem = { node: "a", step: "connect", message: "Talos does not answer", next: "read its console" };
     answers = [
-      withInstances(WHOLE, "i-1", "i-2", "i-3"),
+      withInstances(HEALTHY, "i-1", "i-2", "i-3"),
       withInstances(status(["booting", "voting", "voting"], { problem }), instance, "i-2", "i-3"),
     ];
-    const turn = (await begin()).turnAfter("a", new Made("a"), new Made("f"));
+    const turn = (await begin()).turnAfter("a", new TestResource("a"), new TestResource("f"));
     expect((await failure(Promise.resolve(turn), 1)) !== undefined).toBe(fails);
   });
 
@@ -290,7 +291,7 @@ describe("between two control planes", () => {
       images: { talos: undefined, nodes: [] },
       workerGroups: {},
     };
-    const [watch, made] = [await ClusterWatch.begin(plan, {}, { deployed }), new Made("f")];
+    const [watch, made] = [await ClusterWatch.begin(plan, {}, { deployed }), new TestResource("f")];
     await Promise.all(watch.beginTurns(made, Promise.resolve(made)));
     for (const identity of "abc") await watch.turnAfter(identity, made, made);
     expect(questions.filter((one) => JSON.stringify(one).includes('"pause"'))).toHaveLength(pauses);
@@ -298,13 +299,13 @@ describe("between two control planes", () => {
 
   it("nothing waits on the first run", async () => {
     answers = [status(["waiting", "waiting", "waiting"], { cluster: "none" })];
-    const [instance, watch] = [new Made("a"), await begin()];
+    const [instance, watch] = [new TestResource("a"), await begin()];
     expect(watch.turnAfter("a", instance, instance)).toBe(instance);
   });
 
   it("the next one waits until the previous one votes, even if calls fail", async () => {
-    answers = [WHOLE, PENDING, LEARNING, LEARNING, WHOLE];
-    const [instance, watch] = [new Made("b"), await begin()];
+    answers = [HEALTHY, PENDING, LEARNING, LEARNING, HEALTHY];
+    const [instance, watch] = [new TestResource("b"), await begin()];
     let turn: unknown;
     void Promise.resolve(watch.turnAfter("b", instance, instance)).then((resource) => {
       turn = resource;
@@ -334,7 +335,7 @@ describe("while a control plane node is down", () => {
     ["continues if it is terminated", GONE, GONE, true],
     ["waits if it replaced the node", SILENT, REPLACED, false],
     ["waits if it created the node", GONE, REPLACED, false],
-    ["waits if the node voted at its start", WHOLE, SILENT, false],
+    ["waits if the node voted at its start", HEALTHY, SILENT, false],
     ["waits if the node has only just started", STARTING, STARTING, false],
     ["waits without a quorum", NO_QUORUM, NO_QUORUM, false],
     ["waits if etcd is full", GONE, { ...GONE, problem: { step: "members", message: "full", next: "act" } }, false],
@@ -344,7 +345,7 @@ describe("while a control plane node is down", () => {
     answers = [before, after];
     const watch = await begin();
     const done = jest.fn();
-    const waits = [Promise.resolve(watch.turnAfter("b", new Made("b"), new Made("f"))), wait(watch)];
+    const waits = [Promise.resolve(watch.turnAfter("b", new TestResource("b"), new TestResource("f"))), wait(watch)];
     await failure(Promise.all(waits).then(done), 0.2);
     expect(done).toHaveBeenCalledTimes(continues ? 1 : 0);
     const reports = jest.mocked(failAtEnd).mock.calls.join();
@@ -362,14 +363,14 @@ describe("while a control plane node is down", () => {
   });
 
   const alterLast = (more: object) => ({
-    ...WHOLE,
-    controlPlanes: WHOLE.controlPlanes.map((node) => (node.identity === "c" ? { ...node, ...more } : node)),
+    ...HEALTHY,
+    controlPlanes: HEALTHY.controlPlanes.map((node) => (node.identity === "c" ? { ...node, ...more } : node)),
   });
   const NO_API = alterLast({ apiDown: true });
 
   it.each([
     ["fails if a voter stays down", NO_API, 1],
-    ["succeeds if a voter is only starting", WHOLE, 0],
+    ["succeeds if a voter is only starting", HEALTHY, 0],
   ])("the run %s", async (_, last, errors) => {
     answers = [NO_API, NO_API, NO_API, last];
     expect(await failure(wait(await begin()), 2)).toBeUndefined();
@@ -377,8 +378,8 @@ describe("while a control plane node is down", () => {
   });
 
   it("a node that breaks in place fails its turn after four minutes", async () => {
-    answers = [WHOLE, alterLast({ unready: ["kube-scheduler"] })];
-    const turn = (await begin()).turnAfter("c", new Made("c"), new Made("f"));
+    answers = [HEALTHY, alterLast({ unready: ["kube-scheduler"] })];
+    const turn = (await begin()).turnAfter("c", new TestResource("c"), new TestResource("f"));
     expect(await failure(Promise.resolve(turn), 5)).toMatch(/c is not Ready.*webhook/);
   });
 });
@@ -386,23 +387,23 @@ describe("while a control plane node is down", () => {
 describe("workers", () => {
   const turn = async () => {
     const watch = await ClusterWatch.begin({ ...plan, versions: { ...plan.versions, kubernetes: "1.36.10" } }, {});
-    return await failure(watch.turnOfWorkers([new Made("a")], new Made("f")), 0.1);
+    return await failure(watch.turnOfWorkers([new TestResource("a")], new TestResource("f")), 0.1);
   };
 
   it("change if the API servers run their release or a newer one", async () => {
-    answers = [{ ...WHOLE, kubernetes: "v1.36.10" }];
+    answers = [{ ...HEALTHY, kubernetes: "v1.36.10" }];
     expect(await turn()).toBeUndefined();
-    answers = [{ ...WHOLE, kubernetes: "v1.36.11" }];
+    answers = [{ ...HEALTHY, kubernetes: "v1.36.11" }];
     expect(await turn()).toBeUndefined();
   });
 
   it("wait for an answer if a call fails", async () => {
-    answers = [WHOLE, PENDING, { ...WHOLE, kubernetes: "v1.36.9" }];
+    answers = [HEALTHY, PENDING, { ...HEALTHY, kubernetes: "v1.36.9" }];
     expect(await turn()).toContain("workers not changed");
   });
 
   it("stay as they are if an API server is older", async () => {
-    answers = [{ ...WHOLE, kubernetes: "v1.36.9" }];
+    answers = [{ ...HEALTHY, kubernetes: "v1.36.9" }];
     expect(await turn()).toContain("the API servers run Kubernetes v1.36.9, and kubelets of v1.36.10 would be newer");
   });
 });
@@ -412,8 +413,8 @@ describe("at the end", () => {
     const watch = await begin();
     answers = [
       {
-        ...WHOLE,
-        controlPlanes: WHOLE.controlPlanes.map((node) => ({
+        ...HEALTHY,
+        controlPlanes: HEALTHY.controlPlanes.map((node) => ({
           ...node,
           ...(node.identity === "c" && { apiDown: true }),
         })),
@@ -423,9 +424,9 @@ describe("at the end", () => {
   });
 
   it("waits for the API too", async () => {
-    answers = [{ ...WHOLE, apiReady: false }, WHOLE];
+    answers = [{ ...HEALTHY, apiReady: false }, HEALTHY];
     const watch = await begin();
-    answers = [{ ...WHOLE, apiReady: false }, WHOLE];
+    answers = [{ ...HEALTHY, apiReady: false }, HEALTHY];
     expect(await failure(wait(watch), 0.1)).toBeUndefined();
     expect(questions).toHaveLength(3);
   });
@@ -435,7 +436,7 @@ describe("at the end", () => {
     const problem = { node: "b", step: "connect", message: "Talos does not answer", next: "read its console" };
     answers = [{ ...LEARNING, problem }];
     expect(await failure(wait(watch), 3)).toBeUndefined();
-    answers = [WHOLE];
+    answers = [HEALTHY];
     await jest.advanceTimersByTimeAsync(2_000);
     answers = [{ ...LEARNING, problem }];
     expect(await failure(wait(watch), 5)).toBe(
@@ -464,10 +465,10 @@ describe("at the end", () => {
 describe("when the stored keys change during the run", () => {
   const [before, after] = [{ "certs.os.key": "1" }, { "certs.os.key": "2" }];
   const endTurn = async (now: Partial<ClusterStatus>) => {
-    answers = [{ ...WHOLE, keys: before }];
+    answers = [{ ...HEALTHY, keys: before }];
     const watch = await begin();
-    answers = [{ ...WHOLE, ...now }];
-    return await failure(Promise.resolve(watch.turnAfter("a", new Made("a"), new Made("f"))), 0.1);
+    answers = [{ ...HEALTHY, ...now }];
+    return await failure(Promise.resolve(watch.turnAfter("a", new TestResource("a"), new TestResource("f"))), 0.1);
   };
 
   it("the next turn doesn't begin, because it would store the revoked CA", async () => {

@@ -1,25 +1,25 @@
 import { gunzipSync } from "node:zlib";
 import { ComponentResource, type ComponentResourceOptions, type CustomResourceOptions } from "@pulumi/pulumi";
-import { invokeAnswer } from "../../cli/offline/aws-resource-model";
+import { mockFunctionResult } from "../../cli/offline/aws-resource-model";
 import { ControlPlane } from "../../components/nodes/control-plane";
 import type { StackConfig } from "../../config/schema/schema";
-import { baseTags, clusterTags } from "../../model/names";
+import { getBaseTags, getClusterTags } from "../../model/names";
 import { planBootFirewall } from "../../model/network/host-firewall";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planControlPlane } from "../../model/nodes";
-import { renderCanonical } from "../../model/user-data";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { renderCanonicalDocuments } from "../../model/user-data";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const INTERFACE = "aws:ec2/networkInterface:NetworkInterface";
 const keyArn = "arn:aws:kms:eu-central-1:111122223333:key/0123";
-const plain = { ...stackConfig(), tags: { owner: "platform" } };
-const firewall = planBootFirewall(plain, planNetwork(plain), planFlows(plain));
+const plain = { ...createStackConfig(), tags: { owner: "platform" } };
+const firewall = planBootFirewall(plain, planNetwork(plain), planNetworkFlows(plain));
 
-function build(config: StackConfig = plain, opts: ComponentResourceOptions = {}): Promise<Recording> {
-  return Recording.of(() => {
+function build(config: StackConfig = plain, opts: ComponentResourceOptions = {}): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const planned = planControlPlane(config, planNetwork(config));
     const args = {
       controlPlane: planned,
@@ -31,8 +31,8 @@ function build(config: StackConfig = plain, opts: ComponentResourceOptions = {})
       securityGroupId: "sg-control-plane",
       instanceProfileName: "palisade-test-control-plane",
       volumesKeyArn: keyArn,
-      tags: baseTags(config),
-      clusterTags: clusterTags(config),
+      tags: getBaseTags(config),
+      clusterTags: getClusterTags(config),
     };
     new ControlPlane("control-plane", args, opts);
   });
@@ -137,7 +137,7 @@ describe("ControlPlane", () => {
   it("has the host firewall as user data and nothing else, so no secret", async () => {
     for (const { inputs } of (await build()).all(INSTANCE)) {
       const text = gunzipSync(Buffer.from(String(inputs["userDataBase64"]), "base64")).toString("utf8");
-      expect(text).toBe(renderCanonical(firewall));
+      expect(text).toBe(renderCanonicalDocuments(firewall));
       expect(new Set(text.match(/(?<="kind":")\w+/g))).toEqual(
         new Set(["NetworkDefaultActionConfig", "NetworkRuleConfig"]),
       );
@@ -183,7 +183,7 @@ describe("ControlPlane", () => {
 
   it("tags every resource with environment, role and identity", async () => {
     const recording = await build();
-    expect(recording.untagged([INSTANCE, INTERFACE], baseTags(plain))).toEqual([]);
+    expect(recording.untagged([INSTANCE, INTERFACE], getBaseTags(plain))).toEqual([]);
     const clusterTag = { "kubernetes.io/cluster/palisade-test": "owned" };
     for (const [type, more] of [[INSTANCE, clusterTag] as const, [INTERFACE, {}] as const]) {
       expect(recording.inputs(type, "control-plane-b")["tags"]).toEqual({
@@ -201,7 +201,7 @@ describe("ControlPlane", () => {
   it("looks up an image by owner, exact name and architecture", async () => {
     const named = { owner: "540036508848", name: "talos-v1.14.1-eu-central-1-amd64" };
     const recording = await build({ ...plain, talos: { ...plain.talos, image: named } });
-    const expected = invokeAnswer("aws:ec2/getAmi:getAmi", {
+    const expected = mockFunctionResult("aws:ec2/getAmi:getAmi", {
       filters: [
         { name: "name", values: ["talos-v1.14.1-eu-central-1-amd64"] },
         { name: "architecture", values: ["x86_64"] },

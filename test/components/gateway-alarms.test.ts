@@ -1,11 +1,11 @@
 import { loadEnvironment } from "../../cli/lib/environment";
 import { HealthAlarms } from "../../components/monitoring/health-alarms";
 import { WebLoadBalancer } from "../../components/network/web-load-balancer";
-import { Recording } from "../support/components/recording";
+import { ProgramRecording } from "../support/components/recording";
 
 test("a gateway's alarms read its target group, and an empty one breaches", async () => {
   const { plan } = loadEnvironment({ environment: "prod", file: "Pulumi.prod.yaml" });
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const place = { vpcId: "vpc-1", subnetIds: ["subnet-1"], securityGroupId: "sg-1", after: [], tags: plan.tags };
     const web = plan.gateways.map((applications) => new WebLoadBalancer(applications.kind, { applications, ...place }));
     new HealthAlarms("health", { plan, web, topicArn: "topic", after: [] });

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { record } from "../../cli/offline/recorder";
+import { recordResources } from "../../cli/offline/recorder";
 import { KubernetesProvider } from "../../components/kubernetes/kubernetes-provider";
 import { createClusterKeys } from "../../components/nodes/cluster-keys";
 
@@ -26,7 +26,7 @@ export interface ImportOutcome {
 
 async function outcomeOf({ text, identity, keys, now }: ImportCase): Promise<ImportOutcome> {
   try {
-    await record({ project: "palisade", stack: "test" }, () => {
+    await recordResources({ project: "palisade", stack: "test" }, () => {
       const imported = {
         text: pulumi.secret(text),
         ...(identity === undefined ? {} : { identity: pulumi.secret(identity) }),

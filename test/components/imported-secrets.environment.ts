@@ -3,14 +3,14 @@ import { generateKeyPairSync } from "node:crypto";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { ROOT } from "../../cli/lib/root";
-import { record } from "../../cli/offline/recorder";
-import { importedSecrets } from "../../components/nodes/imported-secrets";
-import { encryptFor } from "../../pki/age";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { recordResources } from "../../cli/offline/recorder";
+import { readImportedSecretsBundle } from "../../components/nodes/imported-secrets";
+import { encryptTextWithAge } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { secretsIn } from "../support/components/secret-texts";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { findBundleSecretsInText } from "../support/components/secret-texts";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 import type { ImportCase, ImportOutcome } from "./import-process";
 
 const DAY = 24 * 3600 * 1000;
@@ -28,10 +28,10 @@ const own = generateKeyPairSync("ec", { namedCurve: "P-256" })
 
 beforeAll(async () => {
   const age = require("age-encryption") as typeof import("age-encryption");
-  bundle = await sharedBundle(NOW);
+  bundle = await getCachedSecretsBundle(NOW);
   text = renderBundle(bundle);
   [identity, stranger] = await Promise.all([age.generateX25519Identity(), age.generateX25519Identity()]);
-  encrypted = await encryptFor(text, [await age.identityToRecipient(identity)]);
+  encrypted = await encryptTextWithAge(text, [await age.identityToRecipient(identity)]);
 });
 
 async function imported(
@@ -40,8 +40,8 @@ async function imported(
 ): Promise<{ readonly bundle: SecretsBundle | undefined; readonly secret: boolean }> {
   let read: SecretsBundle | undefined;
   let secret: Promise<boolean> | undefined;
-  await record({ project: "palisade", stack: "test", ...(ids === undefined ? {} : { ids }) }, () => {
-    const output = importedSecrets({
+  await recordResources({ project: "palisade", stack: "test", ...(ids === undefined ? {} : { ids }) }, () => {
+    const output = readImportedSecretsBundle({
       text: pulumi.secret(file),
       ...(key === undefined ? {} : { identity: pulumi.secret(key) }),
       now,
@@ -149,7 +149,7 @@ describe("a bundle that is bad", () => {
     const { stdout, stderr } = spawnSync(
       process.execPath,
       ["--require", "./cli/loader.cjs", join(__dirname, "import-process.ts")],
-      { cwd: ROOT, input: JSON.stringify(cases), encoding: "utf8" },
+      { cwd: PALISADE_ROOT, input: JSON.stringify(cases), encoding: "utf8" },
     );
     // For the bundle that is valid for ten more days.
     expect(stderr.trim().split("\n")).toEqual(
@@ -166,7 +166,7 @@ describe("a bundle that is bad", () => {
       CASES.map(([name, , message]) => [name, message]),
     );
     expect(outcomes.map(({ isRunError }) => isRunError)).toEqual(CASES.map(([, , [first]]) => first !== "none"));
-    expect(secretsIn(stdout, bundle)).toEqual([]);
+    expect(findBundleSecretsInText(stdout, bundle)).toEqual([]);
     expect([identity, stranger].filter((key) => stdout.includes(key.slice(20, 40)))).toEqual([]);
   });
 });

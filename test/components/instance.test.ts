@@ -1,12 +1,12 @@
-import { subnetOf } from "../../components/nodes/instance";
+import { getSubnetId } from "../../components/nodes/instance";
 
 describe("subnetOf", () => {
   it("returns the subnet of a segment in a zone", () => {
-    expect(subnetOf({ "worker-a": "subnet-0", "worker-b": "subnet-1" }, "worker", "b")).toBe("subnet-1");
+    expect(getSubnetId({ "worker-a": "subnet-0", "worker-b": "subnet-1" }, "worker", "b")).toBe("subnet-1");
   });
 
   it("says which one is missing", () => {
-    expect(() => subnetOf({ "worker-a": "subnet-0" }, "control-plane", "d")).toThrow(
+    expect(() => getSubnetId({ "worker-a": "subnet-0" }, "control-plane", "d")).toThrow(
       "subnets: the plan has none for control-plane-d",
     );
   });

@@ -1,5 +1,5 @@
 /** ARNs of KMS keys, a different one for each purpose, so that tests notice a wrong key. */
-import type { KeyPurpose } from "../../model/arns";
+import type { KmsKeyPurpose } from "../../model/arns";
 
 export const keyArn = (purpose: string) => `arn:aws:kms:eu-central-1:111122223333:key/${purpose}`;
 
@@ -11,4 +11,4 @@ export const keyArns = {
   backups: keyArn("backups"),
   alarms: keyArn("alarms"),
   forensics: keyArn("forensics"),
-} satisfies Record<KeyPurpose, string>;
+} satisfies Record<KmsKeyPurpose, string>;

@@ -1,15 +1,15 @@
 import * as iam from "@pulumi/aws/iam";
 import { Keys } from "../../components/storage/keys";
-import { planKeys } from "../../model/keys";
-import { baseTags } from "../../model/names";
-import { Recording } from "../support/components/recording";
-import { prod } from "../support/model/environments";
+import { planKmsKeys } from "../../model/keys";
+import { getBaseTags } from "../../model/names";
+import { ProgramRecording } from "../support/components/recording";
+import { prodConfig } from "../support/model/environments";
 
-const plans = planKeys(prod);
-const tags = baseTags(prod);
+const plans = planKmsKeys(prodConfig);
+const tags = getBaseTags(prodConfig);
 
-function build(protect: boolean): Promise<Recording> {
-  return Recording.of(() => {
+function build(protect: boolean): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const role = new iam.ServiceLinkedRole("autoscaling", { awsServiceName: "autoscaling.amazonaws.com" });
     const keys = new Keys("keys", { keys: plans, tags, protect, autoscalingServiceRole: role });
     return { arns: keys.arns };
@@ -48,7 +48,7 @@ describe("Keys", () => {
   });
 
   it("refuses a plan without one of the purposes", async () => {
-    await Recording.of(() => {
+    await ProgramRecording.of(() => {
       const role = new iam.ServiceLinkedRole("autoscaling", { awsServiceName: "autoscaling.amazonaws.com" });
       const args = { keys: plans.slice(1), tags, protect: true, autoscalingServiceRole: role };
       expect(() => new Keys("keys", args)).toThrow("keys: the plan has none for volumes");

@@ -3,14 +3,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { REDACTED_SECRET } from "../../cli/offline/deployment";
 import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 import { KubernetesAccess } from "../../components/access/kubernetes-access";
 import type { SecretsBundle } from "../../pki/bundle";
-import { newBundle } from "../../pki/new-bundle";
-import { Recording } from "../support/components/recording";
-import { secretsIn } from "../support/components/secret-texts";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { ProgramRecording } from "../support/components/recording";
+import { findBundleSecretsInText } from "../support/components/secret-texts";
 
 const KEY = "tls:index/privateKey:PrivateKey";
 const REQUEST = "tls:index/certRequest:CertRequest";
@@ -37,7 +37,7 @@ let bundle: SecretsBundle;
 async function build(now: string) {
   let text = "";
   let secret: Promise<boolean> | undefined;
-  const recording = await Recording.of(
+  const recording = await ProgramRecording.of(
     () => {
       const { kubeconfig } = new KubernetesAccess(NAME, {
         bundle: pulumi.secret(bundle),
@@ -57,19 +57,19 @@ async function build(now: string) {
 
 const decoded = (data: string | undefined) => Buffer.from(data ?? "", "base64").toString("utf8");
 
-let made: Awaited<ReturnType<typeof build>>;
+let recordedAccess: Awaited<ReturnType<typeof build>>;
 let kubeconfig: Kubeconfig;
 
 beforeAll(async () => {
-  bundle = await newBundle(new Date());
-  made = await build("2026-11-25T04:30:00Z");
-  kubeconfig = JSON.parse(made.text) as Kubeconfig;
+  bundle = await generateSecretsBundle(new Date());
+  recordedAccess = await build("2026-11-25T04:30:00Z");
+  kubeconfig = JSON.parse(recordedAccess.text) as Kubeconfig;
 });
 
 describe("what is asked of the provider", () => {
   it("is a key, a request and a certificate of a day for a client, and nothing else", () => {
-    expect(made.recording.inputs(KEY, NAME)).toEqual({ algorithm: "ECDSA", ecdsaCurve: "P256" });
-    expect(made.recording.inputs(REQUEST, NAME)).toEqual({
+    expect(recordedAccess.recording.inputs(KEY, NAME)).toEqual({ algorithm: "ECDSA", ecdsaCurve: "P256" });
+    expect(recordedAccess.recording.inputs(REQUEST, NAME)).toEqual({
       privateKeyPem: REDACTED_SECRET,
       subject: {
         commonName: "palisade-deployment",
@@ -77,15 +77,17 @@ describe("what is asked of the provider", () => {
         serialNumber: "2026-11-25T00",
       },
     });
-    expect(made.recording.inClear(CERTIFICATE, NAME).inputs).toEqual({
-      certRequestPem: made.recording.inClear(REQUEST, NAME).outputs["certRequestPem"],
+    expect(recordedAccess.recording.inClear(CERTIFICATE, NAME).inputs).toEqual({
+      certRequestPem: recordedAccess.recording.inClear(REQUEST, NAME).outputs["certRequestPem"],
       caCertPem: bundle.certs.k8s.crt,
       caPrivateKeyPem: bundle.certs.k8s.key,
       validityPeriodHours: 24,
       allowedUses: ["digital_signature", "client_auth"],
     });
-    expect(made.recording.stack.deployment.deployment.resources.filter(({ custom }) => custom)).toHaveLength(3);
-    expect(made.recording.orphans()).toEqual([]);
+    expect(recordedAccess.recording.stack.deployment.deployment.resources.filter(({ custom }) => custom)).toHaveLength(
+      3,
+    );
+    expect(recordedAccess.recording.orphans()).toEqual([]);
   });
 
   it("is another request after twelve hours, and so another certificate, and the same one within them", async () => {
@@ -103,8 +105,8 @@ describe("what is asked of the provider", () => {
 
 describe("the kubeconfig", () => {
   it("is a secret, JSON and YAML alike, and of one cluster, one user and the context of both", () => {
-    expect(made.secret).toBe(true);
-    expect(parse(made.text)).toEqual(kubeconfig);
+    expect(recordedAccess.secret).toBe(true);
+    expect(parse(recordedAccess.text)).toEqual(kubeconfig);
     const user = "palisade-deployment";
     expect(kubeconfig).toMatchObject({ apiVersion: "v1", kind: "Config", "current-context": "palisade-test" });
     expect(kubeconfig.clusters.map(({ name, cluster }) => [name, cluster.server])).toEqual([
@@ -148,30 +150,30 @@ describe("the kubeconfig", () => {
     expect(second.replacementTrigger).toBe("2026-11-25T12");
     expect(second.urn).toBe(first.urn);
     // An older engine passes over the option without a word.
-    const project = parse(readFileSync(join(ROOT, "Pulumi.yaml"), "utf8")) as {
+    const project = parse(readFileSync(join(PALISADE_ROOT, "Pulumi.yaml"), "utf8")) as {
       readonly requiredPulumiVersion?: string;
     };
     expect(project.requiredPulumiVersion).toBe(">=3.215.0");
   });
 
   it("cannot be put together again from a state without its passphrase: request and certificate are secrets too", () => {
-    expect(made.recording.one(REQUEST, NAME).outputs["certRequestPem"]).toEqual(REDACTED_SECRET);
-    const { inputs, outputs } = made.recording.one(CERTIFICATE, NAME);
+    expect(recordedAccess.recording.one(REQUEST, NAME).outputs["certRequestPem"]).toEqual(REDACTED_SECRET);
+    const { inputs, outputs } = recordedAccess.recording.one(CERTIFICATE, NAME);
     expect([inputs["certRequestPem"], outputs["certRequestPem"]]).toEqual([REDACTED_SECRET, REDACTED_SECRET]);
     expect(outputs["certPem"]).toEqual(REDACTED_SECRET);
-    const state = JSON.stringify(made.recording.stack.deployment);
+    const state = JSON.stringify(recordedAccess.recording.stack.deployment);
     const certificate = decoded(kubeconfig.users[0]?.user["client-certificate-data"]);
     expect(certificate).toContain("CERTIFICATE");
     expect(state.includes(JSON.stringify(certificate).slice(1, -1))).toBe(false);
   });
 
   it("leaves nothing of a key in the state that is written", () => {
-    const state = JSON.stringify(made.recording.stack.deployment);
+    const state = JSON.stringify(recordedAccess.recording.stack.deployment);
     const own = decoded(kubeconfig.users[0]?.user["client-key-data"]);
     // The client's key stands in for one of the bundle's, which are looked for the same way.
     const withOwn = { ...bundle, certs: { ...bundle.certs, etcd: { ...bundle.certs.etcd, key: own } } };
-    expect(secretsIn(state, withOwn)).toEqual([]);
-    expect(secretsIn(JSON.stringify(made.recording.stack.judged), withOwn)).toEqual([
+    expect(findBundleSecretsInText(state, withOwn)).toEqual([]);
+    expect(findBundleSecretsInText(JSON.stringify(recordedAccess.recording.stack.withSecrets), withOwn)).toEqual([
       "certs.etcd.key",
       "certs.k8s.key",
     ]);

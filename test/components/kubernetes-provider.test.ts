@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { KubernetesProvider, type KubernetesProviderArgs } from "../../components/kubernetes/kubernetes-provider";
 import type { PropertyMap } from "../../model/state";
-import { Recording } from "../support/components/recording";
+import { ProgramRecording } from "../support/components/recording";
 
 const PROVIDER = "pulumi:providers:kubernetes";
-const AUTHORITY = "-----BEGIN CERTIFICATE-----\n";
+const CA_CERTIFICATE = "-----BEGIN CERTIFICATE-----\n";
 
 async function inputsOf(authority: pulumi.Output<string>, more: Partial<KubernetesProviderArgs> = {}) {
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     new KubernetesProvider("kubernetes", {
       environment: "staging",
       cluster: "palisade-staging",
@@ -24,7 +24,7 @@ async function inputsOf(authority: pulumi.Output<string>, more: Partial<Kubernet
 const unknown = () => pulumi.output(pulumi.unknown as unknown as string);
 
 it("calls the API by its name through a local port, and stores no credential", async () => {
-  const { kubeconfig, ...others } = await inputsOf(pulumi.secret(AUTHORITY));
+  const { kubeconfig, ...others } = await inputsOf(pulumi.secret(CA_CERTIFICATE));
   // No other setting: each has a variable that sets it for one run, which the program would override.
   expect(others).toEqual({ clusterIdentifier: "palisade-staging" });
   const { clusters, users } = JSON.parse(String(kubeconfig)) as PropertyMap;
@@ -34,7 +34,7 @@ it("calls the API by its name through a local port, and stores no credential", a
       cluster: {
         server: "https://127.0.0.1:20565",
         "tls-server-name": "api.staging.palisade.internal",
-        "certificate-authority-data": Buffer.from(AUTHORITY).toString("base64"),
+        "certificate-authority-data": Buffer.from(CA_CERTIFICATE).toString("base64"),
       },
     },
   ]);
@@ -65,13 +65,13 @@ it("has a known kubeconfig that leads nowhere until the CA exists", async () => 
 
 it("runs no credential command in the first preview with an imported CA", async () => {
   const read = async (vpcId: pulumi.Output<string>) =>
-    (await inputsOf(pulumi.secret(AUTHORITY), { vpcId }))["kubeconfig"];
+    (await inputsOf(pulumi.secret(CA_CERTIFICATE), { vpcId }))["kubeconfig"];
   expect(await read(unknown())).not.toContain("cluster-access");
   expect(await read(pulumi.output("vpc-0"))).toContain("cluster-access");
 });
 
 it("doesn't connect to the API in a preview", async () => {
   const reach = jest.fn(() => Promise.resolve());
-  await inputsOf(pulumi.output(AUTHORITY), { reach });
+  await inputsOf(pulumi.output(CA_CERTIFICATE), { reach });
   expect(reach).not.toHaveBeenCalled();
 });

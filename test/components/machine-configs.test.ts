@@ -2,22 +2,27 @@ import { createHash, createHmac } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { parseAllDocuments } from "yaml";
-import type { RecordOptions } from "../../cli/offline/recorder";
+import type { RecordingOptions } from "../../cli/offline/recorder";
 import { MachineConfigs, type MachineConfigTexts } from "../../components/nodes/machine-configs";
 import { TalosSecrets } from "../../components/nodes/talos-secrets";
 import type { StackConfig } from "../../config/schema/schema";
-import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
-import { allMachines, planMachines } from "../../model/machine/plan";
-import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../model/machine/documents";
+import { listAllMachinePlans, planMachines } from "../../model/machine/plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
-import { renderCanonical, USER_DATA_LIMIT } from "../../model/user-data";
+import { planNetworkFlows } from "../../model/network/ports";
+import { renderCanonicalDocuments, USER_DATA_LIMIT_BYTES } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
-import { separateTokens } from "../../pki/join-tokens";
-import { Recording } from "../support/components/recording";
-import { base64, partsOf, secretPaths, secretsIn } from "../support/components/secret-texts";
-import { stackConfig } from "../support/model/stack-config";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { renderConfigWithControlPlaneToken } from "../../pki/join-tokens";
+import { ProgramRecording } from "../support/components/recording";
+import {
+  encodeTextAsBase64,
+  findBundleSecretsInText,
+  getBundleValuesByPath,
+  listBundleSecretPaths,
+} from "../support/components/secret-texts";
+import { createStackConfig } from "../support/model/stack-config";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const BYTES = "random:index/randomBytes:RandomBytes";
 const DIGEST = /(?:secret:hmac-sha256|certificate:sha256):[0-9a-f]{32}/g;
@@ -35,7 +40,7 @@ const pool = {
   taints: [],
 };
 const base: StackConfig = {
-  ...stackConfig({ adminCidrs: ["10.200.0.0/16"], kubeSpan: true }),
+  ...createStackConfig({ adminCidrs: ["10.200.0.0/16"], kubeSpan: true }),
   workers: [
     { ...pool, name: "general" },
     { ...pool, name: "batch", instanceType: "c7i.large" },
@@ -58,11 +63,11 @@ const OF_WORKERS = ["cluster.id", "cluster.secret", "secrets.bootstraptoken", "t
 function planOf(contract: Contract) {
   const config = CONTRACTS[contract];
   const network = planNetwork(config);
-  return planMachines(config, network, planFlows(config));
+  return planMachines(config, network, planNetworkFlows(config));
 }
 
 interface Built {
-  readonly recording: Recording;
+  readonly recording: ProgramRecording;
   readonly controlPlanes: Readonly<Record<string, string>>;
   readonly workers: Readonly<Record<string, string>>;
   readonly documents: MachineConfigTexts;
@@ -80,14 +85,14 @@ async function build(
   contract: Contract,
   /** "new": created by the program. */
   secrets: SecretsBundle | "new",
-  { digestByte = DIGEST_BYTE, ...options }: Partial<RecordOptions> & { readonly digestByte?: number } = {},
+  { digestByte = DIGEST_BYTE, ...options }: Partial<RecordingOptions> & { readonly digestByte?: number } = {},
 ): Promise<Built> {
   let compressed = 0;
   const seen = { controlPlanes: {} as Record<string, string>, workers: {} as Record<string, string> };
   const marks: Promise<readonly [string, boolean]>[] = [];
   const mark = async (name: string, output: pulumi.Output<unknown>) => [name, await pulumi.isSecret(output)] as const;
   const spy = jest.spyOn(crypto, "randomBytes").mockImplementation(() => Buffer.alloc(32, digestByte));
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const bundle =
       secrets === "new" ? new TalosSecrets("talos-secrets", { protect: true }).bundle : pulumi.secret(secrets);
     const configs = new MachineConfigs("machine-configs", { machines: planOf(contract), bundle });
@@ -127,8 +132,8 @@ function leaves(text: string): ReadonlyMap<string, unknown> {
 /** Paths of the bundle's parts that are whole values in a configuration, as they are or as base64 of the PEM. */
 function partsIn(text: string): readonly string[] {
   const values = new Set(leaves(text).values());
-  return Object.entries(partsOf(bundle))
-    .filter(([, part]) => values.has(part) || (part.startsWith("-----") && values.has(base64(part))))
+  return Object.entries(getBundleValuesByPath(bundle))
+    .filter(([, part]) => values.has(part) || (part.startsWith("-----") && values.has(encodeTextAsBase64(part))))
     .map(([path]) => path);
 }
 
@@ -140,7 +145,7 @@ let bundle: SecretsBundle;
 const built = new Map<Contract, Built>();
 
 beforeAll(async () => {
-  bundle = await sharedBundle();
+  bundle = await getCachedSecretsBundle();
   for (const contract of NAMES) built.set(contract, await build(contract, bundle));
 });
 
@@ -163,10 +168,14 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     const { cluster, controlPlanes } = planOf(contract);
     for (const node of controlPlanes) {
       const text = made.controlPlanes[node.identity] ?? "";
-      expect(text === separateTokens(bundle, (own) => renderMachineConfig(cluster, node, own))).toBe(true);
-      expect(secretsIn(text, bundle)).toEqual(secretPaths(bundle));
+      expect(text === renderConfigWithControlPlaneToken(bundle, (own) => renderMachineConfig(cluster, node, own))).toBe(
+        true,
+      );
+      expect(findBundleSecretsInText(text, bundle)).toEqual(listBundleSecretPaths(bundle));
       // Talos must not get the workers' token as a setting.
-      expect(partsIn(text)).toEqual(Object.keys(partsOf(bundle)).filter((path) => path !== "secrets.bootstraptoken"));
+      expect(partsIn(text)).toEqual(
+        Object.keys(getBundleValuesByPath(bundle)).filter((path) => path !== "secrets.bootstraptoken"),
+      );
       expect(text).toContain(`${node.address}/32`);
     }
   });
@@ -176,10 +185,10 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     for (const node of workers) {
       const bytes = Buffer.from(made.workers[node.pool] ?? "", "base64");
       expect(bytes.subarray(0, 2).toString("hex")).toBe("1f8b");
-      expect(bytes.length).toBeLessThanOrEqual(USER_DATA_LIMIT);
+      expect(bytes.length).toBeLessThanOrEqual(USER_DATA_LIMIT_BYTES);
       const text = fromUserData(made.workers[node.pool]);
-      expect(text === renderCanonical(machineDocuments(cluster, node, bundle))).toBe(true);
-      expect(secretsIn(text, bundle)).toEqual(OF_WORKERS);
+      expect(text === renderCanonicalDocuments(buildMachineConfigDocuments(cluster, node, bundle))).toBe(true);
+      expect(findBundleSecretsInText(text, bundle)).toEqual(OF_WORKERS);
       expect(partsIn(text)).toEqual([...OF_WORKERS, "certs.k8s.crt", "certs.os.crt"]);
       // "PRIVATE KEY", and its base64 at each of the three offsets.
       expect(/PRIVATE KEY|UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW/.test(text)).toBe(false);
@@ -199,14 +208,14 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     const { cluster, ...nodes } = planOf(contract);
     expect(made.documents).toEqual(
       Object.fromEntries(
-        allMachines({ cluster, ...nodes }).map((node) => [
+        listAllMachinePlans({ cluster, ...nodes }).map((node) => [
           node.name,
-          renderMachineConfig(cluster, node, NAMED_SECRETS),
+          renderMachineConfig(cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
         ]),
       ),
     );
     expect(Object.keys(made.documents)).toHaveLength(7);
-    expect(secretsIn(JSON.stringify(made.documents), bundle)).toEqual([]);
+    expect(findBundleSecretsInText(JSON.stringify(made.documents), bundle)).toEqual([]);
     expect(made.documents["control-plane-a"]).toContain("secret:certs.os.key");
   });
 
@@ -230,7 +239,7 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
       const changed = [...after].filter(([place, value]) => value !== before.get(place));
       expect(changed.filter(([, value]) => !new RegExp(`^${DIGEST.source}$`).test(String(value)))).toEqual([]);
       expect(changed.length).toBeGreaterThanOrEqual(name.startsWith("worker") ? 6 : 14);
-      expect(secretsIn(text, bundle)).toEqual([]);
+      expect(findBundleSecretsInText(text, bundle)).toEqual([]);
     }
   });
 });
@@ -240,7 +249,7 @@ describe("digests", () => {
 
   it("use the path, the value and a key; a certificate's is its plain SHA-256", () => {
     const key = Buffer.alloc(32, DIGEST_BYTE).toString("base64");
-    const expected = Object.entries(partsOf(bundle)).map(([path, text]) =>
+    const expected = Object.entries(getBundleValuesByPath(bundle)).map(([path, text]) =>
       path.endsWith(".crt")
         ? `certificate:sha256:${createHash("sha256").update(text).digest("hex").slice(0, 32)}`
         : `secret:hmac-sha256:${createHmac("sha256", key).update(`${path}\n${text}`).digest("hex").slice(0, 32)}`,
@@ -274,7 +283,7 @@ describe("digests", () => {
 
   it("don't reveal that two parts have the same value", async () => {
     const twins = await build("1.14", { ...bundle, trustdToken: bundle.bootstrapToken });
-    expect(digestsOf(twins).size).toBe(Object.keys(partsOf(bundle)).length);
+    expect(digestsOf(twins).size).toBe(Object.keys(getBundleValuesByPath(bundle)).length);
   });
 
   it("use a secret key of 32 random bytes, created in the component", () => {

@@ -1,23 +1,23 @@
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import type { TalosAuthority } from "../../components/nodes/cluster-keys";
+import type { TalosCaInputs } from "../../components/nodes/cluster-keys";
 import { Machines, type MachinesArgs } from "../../components/nodes/machines";
 import type { StackConfig } from "../../config/schema/schema";
 import { planMachines } from "../../model/machine/plan";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planSecrets } from "../../model/secrets";
-import { encryptFor } from "../../pki/age";
+import { encryptTextWithAge } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { certificateAuthority } from "../../pki/certificate-authority";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { deriveJoinTokens, formatJoinTokens } from "../../pki/join-tokens";
-import { Recording } from "../support/components/recording";
-import { secretPaths, secretsIn } from "../support/components/secret-texts";
-import { stackConfig } from "../support/model/stack-config";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { ProgramRecording } from "../support/components/recording";
+import { findBundleSecretsInText, listBundleSecretPaths } from "../support/components/secret-texts";
+import { createStackConfig } from "../support/model/stack-config";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 import { keyArns } from "./key-arns";
 
 const VERSION = "aws:secretsmanager/secretVersion:SecretVersion";
@@ -25,7 +25,7 @@ const KEY_TYPES = /^(tls|random):/;
 const NOW = new Date();
 
 const config: StackConfig = {
-  ...stackConfig(),
+  ...createStackConfig(),
   workers: [
     {
       name: "general",
@@ -43,7 +43,7 @@ const config: StackConfig = {
 const network = planNetwork(config);
 
 interface Built {
-  readonly recording: Recording;
+  readonly recording: ProgramRecording;
   readonly bundle: SecretsBundle;
   readonly authority: string;
   /** Secrets in the stored configuration of the control plane. */
@@ -52,20 +52,20 @@ interface Built {
   readonly secret: readonly string[];
 }
 
-async function build(imported?: MachinesArgs["imported"], talosAuthority: TalosAuthority = {}): Promise<Built> {
+async function build(imported?: MachinesArgs["imported"], talosAuthority: TalosCaInputs = {}): Promise<Built> {
   let authority = "";
   const secret: Promise<string | undefined>[] = [];
   const mark = async (name: string, output: pulumi.Output<unknown>) =>
     (await pulumi.isSecret(output)) ? name : undefined;
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const machines = new Machines("machines", {
-      machines: planMachines(config, network, planFlows(config)),
+      machines: planMachines(config, network, planNetworkFlows(config)),
       secrets: planSecrets(config),
       ...(imported === undefined ? {} : { imported }),
       talosAuthority,
       keyArns,
       now: NOW,
-      tags: baseTags(config),
+      tags: getBaseTags(config),
     });
     machines.kubernetesAuthority.apply((text) => {
       authority = text;
@@ -75,13 +75,13 @@ async function build(imported?: MachinesArgs["imported"], talosAuthority: TalosA
     return { done: machines.kubernetesAuthority };
   });
   const value = (name: string) => String(recording.inClear(VERSION, `node-secrets-${name}`).inputs["secretString"]);
-  const read = readBundle(value("bundle"), new Date());
+  const read = parseSecretsBundle(value("bundle"), new Date());
   if (!("bundle" in read)) throw new Error("the secret has no valid bundle");
   return {
     recording,
     bundle: read.bundle,
     authority,
-    inControlPlane: (bundle) => secretsIn(value("machine-config-b"), bundle),
+    inControlPlane: (bundle) => findBundleSecretsInText(value("machine-config-b"), bundle),
     secret: (await Promise.all(secret)).filter((name) => name !== undefined),
   };
 }
@@ -99,7 +99,7 @@ it("creates a new bundle each time if none is given", async () => {
   const [one, other] = [await build(), await build()];
   expect(keyResources(one)).toHaveLength(16 + NEVER_IMPORTED.length);
   expect(one.recording.names("palisade:talos:Secrets")).toEqual(["talos-secrets"]);
-  expect(one.inControlPlane(one.bundle)).toEqual(secretPaths(one.bundle));
+  expect(one.inControlPlane(one.bundle)).toEqual(listBundleSecretPaths(one.bundle));
   expect(one.inControlPlane(other.bundle)).toEqual([]);
   expect(one.secret).toEqual(["general"]);
 });
@@ -111,14 +111,14 @@ describe("an imported bundle", () => {
 
   beforeAll(async () => {
     const age = require("age-encryption") as typeof import("age-encryption");
-    bundle = await sharedBundle(NOW);
+    bundle = await getCachedSecretsBundle(NOW);
     identity = await age.generateX25519Identity();
     plain = await build({ text: pulumi.secret(renderBundle(bundle)) });
   });
 
   it("is used for the nodes: in its own secret and in each control plane's", () => {
     expect(isDeepStrictEqual(plain.bundle, bundle)).toBe(true);
-    expect(plain.inControlPlane(bundle)).toEqual(secretPaths(bundle));
+    expect(plain.inControlPlane(bundle)).toEqual(listBundleSecretPaths(bundle));
   });
 
   it("needs no new key except the one for digests", () => {
@@ -131,21 +131,21 @@ describe("an imported bundle", () => {
   });
 
   it("may be encrypted with age", async () => {
-    const text = await encryptFor(renderBundle(bundle), [
+    const text = await encryptTextWithAge(renderBundle(bundle), [
       await (require("age-encryption") as typeof import("age-encryption")).identityToRecipient(identity),
     ]);
     const built = await build({ text: pulumi.secret(text), identity: pulumi.secret(identity) });
     expect(isDeepStrictEqual(built.bundle, bundle)).toBe(true);
-    expect(built.inControlPlane(bundle)).toEqual(secretPaths(bundle));
+    expect(built.inControlPlane(bundle)).toEqual(listBundleSecretPaths(bundle));
   });
 
   it("leaves no plain secret in the stored state", () => {
-    expect(secretsIn(JSON.stringify(plain.recording.stack.deployment), bundle)).toEqual([]);
+    expect(findBundleSecretsInText(JSON.stringify(plain.recording.stack.deployment), bundle)).toEqual([]);
   });
 });
 
 it("after a revoke, the new CA and tokens replace the bundle's, also if their text has CRLF", async () => {
-  const os = await certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: NOW });
+  const os = await createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now: NOW });
   const text = pulumi.secret(
     (os.crt + os.key + formatJoinTokens(deriveJoinTokens(os.key))).trim().replaceAll("\n", "\r\n"),
   );

@@ -1,11 +1,11 @@
 /** Order that no input implies. Only a dependency of a property can cause a replacement. */
-import { recordedResources } from "../support/stack/recorded-environment";
+import { getRedactedResources } from "../support/stack/recorded-environment";
 
 it.each([
   [/:TargetGroupAttachment::api-/, /:Subnet::network-control-plane-/],
   [/:Function::reconcile$/, /:SecurityGroup(?:In|E)gressRule::/],
 ])("%s waits for %s", async (later, earlier) => {
-  const resources = await recordedResources("staging");
+  const resources = await getRedactedResources("staging");
   const urns = resources.map(({ urn }) => urn).filter((urn) => earlier.test(urn));
   const waiting = resources.filter(({ urn }) => later.test(urn));
   expect(Math.min(urns.length, waiting.length)).toBeGreaterThan(0);

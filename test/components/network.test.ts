@@ -1,20 +1,20 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Network } from "../../components/network/network";
 import { NetworkAcls } from "../../components/network/network-acls";
-import { baseTags, clusterTags } from "../../model/names";
+import { getBaseTags, getClusterTags } from "../../model/names";
 import { planEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
-import { planFlows } from "../../model/network/ports";
-import { Recording } from "../support/components/recording";
-import { type Switches, stackConfig } from "../support/model/stack-config";
+import { planNetworkFlows } from "../../model/network/ports";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig, type NetworkOptions } from "../support/model/stack-config";
 
-function build(change: Partial<Switches> = {}) {
-  const config = stackConfig(change);
+function build(change: Partial<NetworkOptions> = {}) {
+  const config = createStackConfig(change);
   const network = planNetwork(config);
-  const acls = planNetworkAcls(config, network, planFlows(config));
-  const tags = baseTags(config);
-  const recording = Recording.of(() => {
+  const acls = planNetworkAcls(config, network, planNetworkFlows(config));
+  const tags = getBaseTags(config);
+  const recording = ProgramRecording.of(() => {
     const made = new Network("network", {
       network,
       s3: planEndpoints(config).s3,
@@ -22,7 +22,7 @@ function build(change: Partial<Switches> = {}) {
       flowLogRoleArn: pulumi.output("arn:aws:iam::111122223333:role/flow"),
       prefix: "palisade-test",
       tags,
-      clusterTags: clusterTags(config),
+      clusterTags: getClusterTags(config),
     });
     new NetworkAcls("network-acls", {
       acls,
@@ -135,7 +135,7 @@ describe("Network", () => {
     const { network, recording } = build();
     const inputs = (await recording).inputs("aws:ec2/vpcEndpoint:VpcEndpoint", "network-s3");
     expect(inputs["routeTableIds"]).toHaveLength(network.routeTables.filter((table) => table.s3Gateway).length);
-    expect(JSON.parse(String(inputs["policy"]))).toEqual(planEndpoints(stackConfig()).s3.policy);
+    expect(JSON.parse(String(inputs["policy"]))).toEqual(planEndpoints(createStackConfig()).s3.policy);
   });
 
   it("tags everything and leaves nothing outside its component", async () => {

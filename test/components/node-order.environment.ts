@@ -2,12 +2,12 @@ import { StringAsset } from "@pulumi/pulumi/asset";
 import { Environment } from "../../components/environment";
 import { ClusterWatch } from "../../components/run/cluster-watch";
 import { buildPlan } from "../../model/plan";
-import { Recording } from "../support/components/recording";
-import { staging } from "../support/model/environments";
+import { ProgramRecording } from "../support/components/recording";
+import { stagingConfig } from "../support/model/environments";
 
 test("in a running cluster, the backup function changes before the first control plane node", async () => {
-  const plan = buildPlan(staging);
-  const recording = await Recording.of(async () => {
+  const plan = buildPlan(stagingConfig);
+  const recording = await ProgramRecording.of(async () => {
     const watch = await ClusterWatch.begin(plan, {});
     // The recording is a preview, which asks no cluster.
     Object.assign(watch, { roll: { ...watch.roll, clusterExists: true } });

@@ -3,14 +3,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { REDACTED_SECRET } from "../../cli/offline/deployment";
 import { NodeSecrets } from "../../components/nodes/node-secrets";
 import type { StackConfig } from "../../config/schema/schema";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planSecrets } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { Recording } from "../support/components/recording";
-import { secretsIn } from "../support/components/secret-texts";
-import { stackConfig } from "../support/model/stack-config";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { ProgramRecording } from "../support/components/recording";
+import { findBundleSecretsInText } from "../support/components/secret-texts";
+import { createStackConfig } from "../support/model/stack-config";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 import { keyArn, keyArns } from "./key-arns";
 
 const SECRET = "aws:secretsmanager/secret:Secret";
@@ -20,22 +20,25 @@ const NAMES = ["bundle", "machine-config-a", "machine-config-b", "machine-config
   (part) => `node-secrets-${part}`,
 );
 
-const plain: StackConfig = { ...stackConfig(), tags: { owner: "platform" } };
+const plain: StackConfig = { ...createStackConfig(), tags: { owner: "platform" } };
 const disposable: StackConfig = { ...plain, protection: { deletionProtection: false, disposable: true } };
 const controlPlanes = { a: "configuration-of-a", b: "configuration-of-b", c: "configuration-of-c" };
 
 let bundle: SecretsBundle;
-let recording: Recording;
+let recording: ProgramRecording;
 let arns: Readonly<Record<string, string>> = {};
 
-function build(config: StackConfig, values: Readonly<Record<string, string>> = controlPlanes): Promise<Recording> {
-  return Recording.of(() => {
+function build(
+  config: StackConfig,
+  values: Readonly<Record<string, string>> = controlPlanes,
+): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const secrets = new NodeSecrets("node-secrets", {
       secrets: planSecrets(config),
       bundle: pulumi.secret(bundle),
       controlPlanes: Object.fromEntries(Object.entries(values).map(([name, text]) => [name, pulumi.secret(text)])),
       keyArns,
-      tags: baseTags(config),
+      tags: getBaseTags(config),
     });
     pulumi.output(secrets.machineConfigArns).apply((known) => {
       arns = known;
@@ -44,7 +47,7 @@ function build(config: StackConfig, values: Readonly<Record<string, string>> = c
 }
 
 beforeAll(async () => {
-  bundle = await sharedBundle();
+  bundle = await getCachedSecretsBundle();
   recording = await build(plain);
 });
 
@@ -79,7 +82,7 @@ describe("NodeSecrets", () => {
 
   it("protects the bundle from deletion, and in a disposable environment deletes it as soon as AWS allows", async () => {
     const drill = await build(disposable);
-    const facts = (made: Recording) =>
+    const facts = (made: ProgramRecording) =>
       made.all(SECRET).map(({ protect, inputs }) => [protect === true, inputs["recoveryWindowInDays"]]);
     // Configurations can be created from the bundle again, so a control plane may be removed.
     expect(facts(recording)).toEqual(NAMES.map((name) => [name.endsWith("-bundle"), 30]));
@@ -106,7 +109,7 @@ describe("NodeSecrets", () => {
   it("stores the bundle in talosctl's format, and each control plane's own configuration", () => {
     const value = (name: string) => recording.inClear(VERSION, `node-secrets-${name}`).inputs["secretString"];
     expect(value("bundle") === renderBundle(bundle)).toBe(true);
-    const read = readBundle(String(value("bundle")), new Date());
+    const read = parseSecretsBundle(String(value("bundle")), new Date());
     expect("bundle" in read && isDeepStrictEqual(read.bundle, bundle)).toBe(true);
     expect(["a", "b", "c"].map((identity) => value(`machine-config-${identity}`))).toEqual(
       Object.values(controlPlanes),
@@ -118,9 +121,9 @@ describe("NodeSecrets", () => {
       expect([inputs["secretString"], outputs["secretString"]]).toEqual([REDACTED_SECRET, REDACTED_SECRET]);
     }
     const state = JSON.stringify(recording.stack.deployment);
-    expect(secretsIn(state, bundle)).toEqual([]);
+    expect(findBundleSecretsInText(state, bundle)).toEqual([]);
     expect(state).not.toContain("configuration-of");
-    expect(JSON.stringify(recording.stack.judged)).toContain("configuration-of-b");
+    expect(JSON.stringify(recording.stack.withSecrets)).toContain("configuration-of-b");
   });
 
   it("returns the ARN of each configuration by identity, with a name that is unique to the environment", () => {

@@ -1,10 +1,10 @@
 import { asset, ComponentResource } from "@pulumi/pulumi";
 import { ReconcileFunction } from "../../components/functions/reconcile-function";
 import { parseClusterTarget } from "../../model/control-plane/cluster-target";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { buildPlan } from "../../model/plan";
-import { Recording } from "../support/components/recording";
-import { prod } from "../support/model/environments";
+import { ProgramRecording } from "../support/components/recording";
+import { prodConfig } from "../support/model/environments";
 
 const FUNCTION = "aws:lambda/function:Function";
 const PERMISSION = "aws:lambda/permission:Permission";
@@ -14,11 +14,11 @@ const keyArn = "arn:aws:kms:eu-central-1:111122223333:key/0123";
 const secret = (identity: string) =>
   `arn:aws:secretsmanager:eu-central-1:111122223333:secret:/palisade/prod/machine-config-${identity}-AbCdEf`;
 
-const { reconcile } = buildPlan(prod);
-const tags = baseTags(prod);
+const { reconcile } = buildPlan(prodConfig);
+const tags = getBaseTags(prodConfig);
 
-function build(): Promise<Recording> {
-  return Recording.of(() => {
+function build(): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     new ReconcileFunction("reconcile", {
       reconcile,
       code: new asset.AssetArchive({ "index.js": new asset.StringAsset("exports.handler = () => {};") }),

@@ -2,23 +2,23 @@ import { randomBytes } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { parseAllDocuments } from "yaml";
-import { configurationDigests, MachineConfigs } from "../../components/nodes/machine-configs";
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
+import { computeControlPlaneConfigDigests, MachineConfigs } from "../../components/nodes/machine-configs";
+import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../config/schema/contracts";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan } from "../../model/plan";
 import { chooseImageName, warnOfCustomAmis } from "../../model/registries";
-import { Recording } from "../support/components/recording";
+import { ProgramRecording } from "../support/components/recording";
 import { createPrivateImagesConfig } from "../support/model/private-images";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const config = createPrivateImagesConfig();
 
 it("puts a password, as text, only into the secret configurations", async () => {
   const random = randomBytes(12).toString("hex");
   const password = `${random} "a": #\\b`;
-  const bundle = await sharedBundle();
+  const bundle = await getCachedSecretsBundle();
   const texts: string[] = [];
-  const { stack } = await Recording.of(() => {
+  const { stack } = await ProgramRecording.of(() => {
     const { controlPlanes, workers } = new MachineConfigs("configs", {
       machines: buildPlan(config).machines,
       bundle: pulumi.secret(bundle),
@@ -42,7 +42,7 @@ it("puts a password, as text, only into the secret configurations", async () => 
 });
 
 it("replaces control plane nodes for a login's new revision, and not for ECR", () => {
-  const digest = (one: StackConfig): unknown => configurationDigests(buildPlan(one).machines);
+  const digest = (one: StackConfig): unknown => computeControlPlaneConfigDigests(buildPlan(one).machines);
   expect(digest(createPrivateImagesConfig("v1.14.1", 2))).not.toEqual(digest(config));
   expect(digest({ ...config, applications: { ...config.applications, images: [] } })).toEqual(digest(config));
 });
@@ -51,8 +51,8 @@ it("warns of an AMI that may lack the credential provider", () => {
   const warn = (talos: Partial<StackConfig["talos"]>): readonly string[] =>
     warnOfCustomAmis({ ...config, talos: { ...config.talos, ...talos } }).map(({ message }) => message);
   expect(warn({})).toEqual([expect.stringContaining("pool web must have the extension")]);
-  expect(warn({ schematic: TALOS_IMAGE_SCHEMATIC })).toEqual([]);
-  expect(warn({ image: { owner: TALOS_IMAGE_OWNER, name: "talos" } })).toEqual([]);
+  expect(warn({ schematic: OFFICIAL_TALOS_SCHEMATIC_ID })).toEqual([]);
+  expect(warn({ image: { owner: TALOS_AMI_OWNER_ACCOUNT_ID, name: "talos" } })).toEqual([]);
   expect(warnOfCustomAmis({ ...config, applications: { ...config.applications, images: [] } })).toEqual([]);
 });
 

@@ -1,19 +1,19 @@
 import { Roles } from "../../components/access/roles";
-import { autoscalingRoleSuffix } from "../../model/arns";
+import { getAutoScalingRoleSuffix } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
-import { baseTags } from "../../model/names";
-import { Recording } from "../support/components/recording";
-import { prod } from "../support/model/environments";
+import { getBaseTags } from "../../model/names";
+import { ProgramRecording } from "../support/components/recording";
+import { prodConfig } from "../support/model/environments";
 
 const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-prod-boundary";
-const plans = planRoles(prod);
-const tags = baseTags(prod);
+const plans = planRoles(prodConfig);
+const tags = getBaseTags(prodConfig);
 
-function build(roles = plans): Promise<Recording> {
-  return Recording.of(() => {
+function build(roles = plans): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const made = new Roles("roles", {
       roles,
-      autoscalingRoleSuffix: autoscalingRoleSuffix(prod),
+      autoscalingRoleSuffix: getAutoScalingRoleSuffix(prodConfig),
       tags,
       protect: true,
     });
@@ -40,8 +40,8 @@ describe("Roles", () => {
   });
 
   it("sets a boundary on every role if the configuration has one, and otherwise on none", async () => {
-    const config = { ...prod, account: { ...prod.account, permissionsBoundaryArn: BOUNDARY } };
-    const boundaries = (recording: Recording) =>
+    const config = { ...prodConfig, account: { ...prodConfig.account, permissionsBoundaryArn: BOUNDARY } };
+    const boundaries = (recording: ProgramRecording) =>
       recording.all("aws:iam/role:Role").map(({ inputs }) => inputs["permissionsBoundary"]);
     expect(boundaries(await build(planRoles(config)))).toEqual(plans.map(() => BOUNDARY));
     expect(boundaries(await build())).toEqual(plans.map(() => undefined));

@@ -1,27 +1,27 @@
 import * as pulumi from "@pulumi/pulumi";
 import { SecurityGroups } from "../../components/network/security-groups";
-import { baseTags, clusterTags } from "../../model/names";
-import { planFlows } from "../../model/network/ports";
+import { getBaseTags, getClusterTags } from "../../model/names";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
-const config = stackConfig({ adminCidrs: ["10.200.0.0/16"], clients: ["198.51.100.0/24"], wireGuard: true });
-const groups = planSecurityGroups(config, planFlows(config));
-const tags = baseTags(config);
+const config = createStackConfig({ adminCidrs: ["10.200.0.0/16"], clients: ["198.51.100.0/24"], wireGuard: true });
+const groups = planSecurityGroups(config, planNetworkFlows(config));
+const tags = getBaseTags(config);
 
 const GROUP = "aws:ec2/securityGroup:SecurityGroup";
 const INGRESS = "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule";
 const EGRESS = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule";
 
-function build(): Promise<Recording> {
-  return Recording.of(() => {
+function build(): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     new SecurityGroups("security-groups", {
       groups,
       vpcId: "vpc-1",
       s3PrefixListId: pulumi.output("pl-s3"),
       tags,
-      clusterTags: clusterTags(config),
+      clusterTags: getClusterTags(config),
     });
   });
 }
@@ -92,7 +92,7 @@ describe("SecurityGroups", () => {
     const made = await build();
     expect(made.untagged([GROUP, INGRESS, EGRESS], tags)).toEqual([]);
     expect(made.orphans()).toEqual([]);
-    await Recording.of(() => {
+    await ProgramRecording.of(() => {
       const without = new SecurityGroups("security-groups", {
         groups: groups.filter((group) => group.role !== "api-public-load-balancer" && group.rules.length === 0),
         vpcId: "vpc-1",

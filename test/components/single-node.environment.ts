@@ -1,17 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { configurationDigests } from "../../components/nodes/machine-configs";
-import { SingleNode } from "../../components/run/single-node";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { computeControlPlaneConfigDigests } from "../../components/nodes/machine-configs";
+import { SingleNodeUpdater } from "../../components/run/single-node";
 import type { StackConfig } from "../../config/schema/schema";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
+import { readImmutableNodeSettings, type SingleNodeReport } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
-import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
 import { readReleasedStack } from "../e2e/released/projects";
-import { full, machinesOf } from "../support/model/machine/clusters";
+import { createFullConfig, planMachinesForConfig } from "../support/model/machine/clusters";
 
-const { config, plan } = checkedEnvironment(readReleasedStack("27369fb-init", "dev"));
+const { config, plan } = validateAndPlanEnvironment(readReleasedStack("27369fb-init", "dev"));
 const { controlPlane, talos, network, encryption } = config;
 const STATUS: ClusterStatus = {
   version: 1,
@@ -21,14 +21,19 @@ const STATUS: ClusterStatus = {
   talos: talos.version,
   extraMembers: [],
   controlPlanes: [
-    { identity: "a", state: "voting", instance: "i-a", configuration: configurationDigests(plan.machines)["a"] ?? "" },
+    {
+      identity: "a",
+      state: "voting",
+      instance: "i-a",
+      configuration: computeControlPlaneConfigDigests(plan.machines)["a"] ?? "",
+    },
   ],
 };
 const UPGRADE = { kubernetes: { ...config.kubernetes, version: "1.36.3" } };
 const RESIZE = { controlPlane: { ...controlPlane, instanceType: "m7i.xlarge" } };
 
-let report: NodeReport;
-let afterReboot: Partial<NodeReport>;
+let report: SingleNodeReport;
+let afterReboot: Partial<SingleNodeReport>;
 let failing: string | undefined;
 let skipBackup: boolean;
 let steps: Set<string>;
@@ -54,7 +59,7 @@ function answer({ token, inputs }: pulumi.runtime.MockCallArgs): Record<string, 
 /** Returns "done", or the error's message. */
 async function deploy(changes: Partial<StackConfig>, base: StackConfig = config): Promise<string> {
   let ended = false;
-  const outcome = SingleNode.open(buildPlan({ ...base, ...changes }), STATUS, {}, skipBackup)
+  const outcome = SingleNodeUpdater.open(buildPlan({ ...base, ...changes }), STATUS, {}, skipBackup)
     .then((single) => single?.change(new pulumi.ComponentResource("test:index:Function", "reconcile"), []))
     .then(
       () => "done",
@@ -136,10 +141,12 @@ it.each(["1.13", "1.14"] as const)("reads the fixed settings from a configuratio
   const {
     cluster,
     controlPlanes: [node],
-  } = machinesOf(full(contract));
+  } = planMachinesForConfig(createFullConfig(contract));
   if (node === undefined) throw new Error("no control plane node");
   for (const diskKey of ["tpm", "node-id"] as const) {
-    expect(readFixedSettings(renderMachineConfig({ ...cluster, diskKey }, node, NAMED_SECRETS))).toEqual({
+    expect(
+      readImmutableNodeSettings(renderMachineConfig({ ...cluster, diskKey }, node, PLACEHOLDER_SECRETS_BUNDLE)),
+    ).toEqual({
       "encryption.diskKey": diskKey,
       "network.podCidr": cluster.podCidr,
       "network.serviceCidr": cluster.serviceCidr,

@@ -1,17 +1,17 @@
 import { Storage } from "../../components/storage/storage";
 import type { StackConfig } from "../../config/schema/schema";
-import { baseTags } from "../../model/names";
+import { getBaseTags } from "../../model/names";
 import { planStorage } from "../../model/storage";
-import { Recording } from "../support/components/recording";
-import { disposable, prod } from "../support/model/environments";
+import { ProgramRecording } from "../support/components/recording";
+import { disposableConfig, prodConfig } from "../support/model/environments";
 import { keyArns } from "./key-arns";
 
 const replicationRoleArn = "arn:aws:iam::111122223333:role/palisade-prod-backup-replication";
 
-function build(config: StackConfig): Promise<Recording> {
+function build(config: StackConfig): Promise<ProgramRecording> {
   const storage = planStorage(config);
-  return Recording.of(() => {
-    new Storage("storage", { storage, keyArns, replicationRoleArn, tags: baseTags(config) });
+  return ProgramRecording.of(() => {
+    new Storage("storage", { storage, keyArns, replicationRoleArn, tags: getBaseTags(config) });
   });
 }
 
@@ -26,8 +26,8 @@ const names = [
 
 describe("Storage", () => {
   it("makes each bucket private, versioned, locked, encrypted with its key, and guarded by its planned policy", async () => {
-    const recording = await build(prod);
-    const { buckets, replicas } = planStorage(prod);
+    const recording = await build(prodConfig);
+    const { buckets, replicas } = planStorage(prodConfig);
     const plans = [...buckets, ...replicas.map((replica) => replica.bucket)];
     expect(recording.all(BUCKET)).toHaveLength(plans.length);
     for (const [index, name] of names.entries()) {
@@ -54,12 +54,12 @@ describe("Storage", () => {
       expect(JSON.parse(String(of("bucketPolicy:BucketPolicy")["policy"]))).toEqual(plan?.policy);
       expect(of("bucketPolicy:BucketPolicy")).toMatchObject(at);
     }
-    expect(recording.untagged([BUCKET, "aws:kms/key:Key"], baseTags(prod))).toEqual([]);
+    expect(recording.untagged([BUCKET, "aws:kms/key:Key"], getBaseTags(prodConfig))).toEqual([]);
     expect(recording.orphans()).toEqual([]);
   });
 
   it("encrypts the audit bucket without a bucket key, which would change CloudTrail's encryption context", async () => {
-    const recording = await build(prod);
+    const recording = await build(prodConfig);
     const rule = (name: string) =>
       recording.inputs("aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration", name)[
         "rules"
@@ -82,10 +82,10 @@ describe("Storage", () => {
   });
 
   it("sets default retention on the trail, the backups and their copies, in governance mode", async () => {
-    const locks = (await build(prod)).all("aws:s3/bucketObjectLockConfiguration:BucketObjectLockConfiguration");
+    const locks = (await build(prodConfig)).all("aws:s3/bucketObjectLockConfiguration:BucketObjectLockConfiguration");
     expect(locks.map((lock) => [lock.inputs["bucket"], lock.inputs["rule"]])).toEqual([
       ["palisade-prod-audit-111122223333-eu-central-1", { defaultRetention: { mode: "GOVERNANCE", days: 365 } }],
-      ...[prod.account.region, ...prod.account.backupRegions].map((region) => [
+      ...[prodConfig.account.region, ...prodConfig.account.backupRegions].map((region) => [
         `palisade-prod-backups-111122223333-${region}`,
         { defaultRetention: { mode: "GOVERNANCE", days: 30 } },
       ]),
@@ -93,7 +93,7 @@ describe("Storage", () => {
   });
 
   it("expires what the plan says", async () => {
-    const recording = await build(prod);
+    const recording = await build(prodConfig);
     const rules = (name: string) =>
       recording.inputs("aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration", name)["rules"];
     const everyObject = { status: "Enabled", filter: { prefix: "" } };
@@ -119,7 +119,7 @@ describe("Storage", () => {
   });
 
   it("replicates backups to every region under that region's key, deletions excluded", async () => {
-    const recording = await build(prod);
+    const recording = await build(prodConfig);
     const config = recording.one("aws:s3/bucketReplicationConfig:BucketReplicationConfig", "storage-backups");
     const rule = (region: string, priority: number) => ({
       id: region,
@@ -144,7 +144,7 @@ describe("Storage", () => {
   });
 
   it("puts replica keys and buckets into their regions", async () => {
-    const recording = await build(prod);
+    const recording = await build(prodConfig);
     for (const region of ["eu-west-1", "eu-north-1"]) {
       const name = `storage-replica-${region}`;
       expect(recording.inputs("aws:kms/key:Key", name)).toMatchObject({ region, enableKeyRotation: true });
@@ -157,7 +157,7 @@ describe("Storage", () => {
   });
 
   it("blocks public access before the policy, keeps versions before lock and lifecycle", async () => {
-    const recording = await build(prod);
+    const recording = await build(prodConfig);
     const block = recording.one("aws:s3/bucketPublicAccessBlock:BucketPublicAccessBlock", "storage-audit");
     const versioning = recording.one("aws:s3/bucketVersioning:BucketVersioning", "storage-audit");
     expect(recording.one("aws:s3/bucketPolicy:BucketPolicy", "storage-audit").dependencies).toContain(block.urn);
@@ -169,16 +169,19 @@ describe("Storage", () => {
 
   it("protects buckets and replica keys, and empties them only in a disposable environment", async () => {
     const stateful = [BUCKET, "aws:kms/key:Key"];
-    const kept = await build(prod);
-    const lost = await build({ ...disposable, account: { ...disposable.account, backupRegions: ["us-west-2"] } });
+    const kept = await build(prodConfig);
+    const lost = await build({
+      ...disposableConfig,
+      account: { ...disposableConfig.account, backupRegions: ["us-west-2"] },
+    });
     expect(stateful.flatMap((type) => kept.all(type)).filter((one) => one.protect !== true)).toEqual([]);
     expect(stateful.flatMap((type) => lost.all(type)).filter((one) => one.protect === true)).toEqual([]);
     expect(lost.all(BUCKET).map((bucket) => bucket.inputs["forceDestroy"])).toEqual([true, true, true]);
   });
 
   it("needs the replication role for replicas", async () => {
-    await Recording.of(() => {
-      const args = { storage: planStorage(prod), keyArns, tags: {} };
+    await ProgramRecording.of(() => {
+      const args = { storage: planStorage(prodConfig), keyArns, tags: {} };
       expect(() => new Storage("storage", args)).toThrow(
         "storage: replicas need the ARN of the backup-replication role",
       );

@@ -1,12 +1,16 @@
 import { isDeepStrictEqual } from "node:util";
 import { REDACTED_SECRET } from "../../cli/offline/deployment";
-import type { RecordOptions } from "../../cli/offline/recorder";
+import type { RecordingOptions } from "../../cli/offline/recorder";
 import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 import { TalosSecrets } from "../../components/nodes/talos-secrets";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { Recording } from "../support/components/recording";
-import { partsOf, secretPaths, secretsIn } from "../support/components/secret-texts";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { ProgramRecording } from "../support/components/recording";
+import {
+  findBundleSecretsInText,
+  getBundleValuesByPath,
+  listBundleSecretPaths,
+} from "../support/components/secret-texts";
 
 const KEY = "tls:index/privateKey:PrivateKey";
 const CERTIFICATE = "tls:index/selfSignedCert:SelfSignedCert";
@@ -18,17 +22,21 @@ const TYPES = [KEY, CERTIFICATE, BYTES, WORD];
 
 /** One RSA key is enough for all tests. */
 const keys = new ThrowAwayKeys();
-let recording: Recording;
+let recording: ProgramRecording;
 let bundle: SecretsBundle;
 let secret: boolean;
 
 async function build(
   protect = true,
-  options: Partial<RecordOptions> = {},
-): Promise<{ readonly recording: Recording; readonly bundle: SecretsBundle | undefined; readonly secret: boolean }> {
+  options: Partial<RecordingOptions> = {},
+): Promise<{
+  readonly recording: ProgramRecording;
+  readonly bundle: SecretsBundle | undefined;
+  readonly secret: boolean;
+}> {
   let made: SecretsBundle | undefined;
   let marked: Promise<boolean> | undefined;
-  const recording = await Recording.of(
+  const recording = await ProgramRecording.of(
     () => {
       const secrets = new TalosSecrets("talos-secrets", { protect });
       secrets.bundle.apply((value) => {
@@ -109,7 +117,7 @@ describe("the resources", () => {
 
 describe("the bundle", () => {
   it("passes the checks for imported bundles", () => {
-    const read = readBundle(renderBundle(bundle), new Date());
+    const read = parseSecretsBundle(renderBundle(bundle), new Date());
     expect("bundle" in read && isDeepStrictEqual(read.bundle, bundle)).toBe(true);
     expect(read.warnings).toEqual([]);
     expect(read.keys.map(({ place, algorithm }) => [place, algorithm])).toEqual([
@@ -149,16 +157,18 @@ describe("the bundle", () => {
   });
 
   it("has PEM texts that end with a newline: Talos joins certificates as they are", () => {
-    const pem = Object.entries(partsOf(bundle)).filter(([path]) => path.startsWith("certs."));
+    const pem = Object.entries(getBundleValuesByPath(bundle)).filter(([path]) => path.startsWith("certs."));
     expect(pem).toHaveLength(9);
     for (const [, text] of pem) expect(text).toMatch(/^-----BEGIN [^\n]+-----\n[^\r]+\n-----END [^\n]+-----\n$/);
   });
 
   it("is secret, so that the stored state has none of it in plain text, and the state for policies has all", () => {
     expect(secret).toBe(true);
-    expect(secretPaths(bundle)).toHaveLength(10);
-    expect(secretsIn(JSON.stringify(recording.stack.deployment), bundle)).toEqual([]);
-    expect(secretsIn(JSON.stringify(recording.stack.judged), bundle)).toEqual(secretPaths(bundle));
+    expect(listBundleSecretPaths(bundle)).toHaveLength(10);
+    expect(findBundleSecretsInText(JSON.stringify(recording.stack.deployment), bundle)).toEqual([]);
+    expect(findBundleSecretsInText(JSON.stringify(recording.stack.withSecrets), bundle)).toEqual(
+      listBundleSecretPaths(bundle),
+    );
   });
 
   it("is unknown until the providers have created it", async () => {

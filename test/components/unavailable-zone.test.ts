@@ -1,16 +1,18 @@
 import { ComponentResource, type ResourceTransformation } from "@pulumi/pulumi";
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { ControlPlane } from "../../components/nodes/control-plane";
-import { configurationDigests } from "../../components/nodes/machine-configs";
+import { computeControlPlaneConfigDigests } from "../../components/nodes/machine-configs";
 import { parseClusterTarget } from "../../model/control-plane/cluster-target";
-import { Recording } from "../support/components/recording";
-import { changed } from "../support/stack/changed-settings";
-import { ownStackFile } from "../support/stack/own-environments";
+import { ProgramRecording } from "../support/components/recording";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 const [A, B, C] = ["eu-central-1a", "eu-central-1b", "eu-central-1c"] as const;
 
 function plan(unavailableZone?: string, zones: readonly string[] = [A, B, C]) {
-  return checkedEnvironment(changed(ownStackFile("staging"), "account", { zones, unavailableZone })).plan;
+  return validateAndPlanEnvironment(
+    changeStackFileSection(readTestStackFile("staging"), "account", { zones, unavailableZone }),
+  ).plan;
 }
 
 it.each([
@@ -25,7 +27,7 @@ it.each([
     cidr: "0.0.0.0/0",
     target: { kind: "nat-gateway", zoneKey: used },
   });
-  expect(configurationDigests(machines)).toEqual(configurationDigests(plan().machines));
+  expect(computeControlPlaneConfigDigests(machines)).toEqual(computeControlPlaneConfigDigests(plan().machines));
 });
 
 it("tells the reconcile function which node to leave alone", () => {
@@ -54,7 +56,7 @@ it.each([
       declared.push(`${name.at(-1)}${opts.ignoreChanges?.includes("ami") ? " held" : ""}`);
     return undefined;
   };
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const config = new ComponentResource("test:index:Config", "config");
     new ControlPlane(
       "control-plane",

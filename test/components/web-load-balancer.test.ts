@@ -1,16 +1,16 @@
 import { WebLoadBalancer } from "../../components/network/web-load-balancer";
 import { planGateways } from "../../model/applications";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
 function build(exposure: "networks" | "internet", hostedZoneId?: string) {
-  const config = stackConfig({ applications: { exposure, cidrs: [] } });
+  const config = createStackConfig({ applications: { exposure, cidrs: [] } });
   const [applications] = planGateways({
     ...config,
     applications: { ...config.applications, ...(hostedZoneId === undefined ? {} : { hostedZoneId }) },
   });
   if (applications === undefined) throw new Error("nobody reaches applications");
-  return Recording.of(() => {
+  return ProgramRecording.of(() => {
     const args = {
       applications,
       vpcId: "vpc-1",

@@ -1,13 +1,13 @@
 import type { ComponentResourceOptions } from "@pulumi/pulumi";
 import { Workers } from "../../components/nodes/workers";
 import type { StackConfig } from "../../config/schema/schema";
-import { templateOf } from "../../model/aws/auto-scaling";
-import { type DeployedGroup, readDeployed } from "../../model/change/deployed";
-import { baseTags, clusterTags } from "../../model/names";
+import { readLaunchTemplateReference } from "../../model/aws/auto-scaling";
+import { type DeployedWorkerGroup, readDeployedEnvironment } from "../../model/change/deployed";
+import { getBaseTags, getClusterTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
-import { planWorkers } from "../../model/nodes";
-import { Recording } from "../support/components/recording";
-import { stackConfig } from "../support/model/stack-config";
+import { planWorkerGroups } from "../../model/nodes";
+import { ProgramRecording } from "../support/components/recording";
+import { createStackConfig } from "../support/model/stack-config";
 
 const TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 const GROUP = "aws:autoscaling/group:Group";
@@ -25,7 +25,7 @@ const pool = {
   taints: [],
 };
 const config: StackConfig = {
-  ...stackConfig(),
+  ...createStackConfig(),
   workers: [
     { ...pool, name: "general" },
     { ...pool, name: "ingress", instanceType: "c7i.large" },
@@ -40,11 +40,11 @@ function build(
   from: StackConfig = config,
   opts: ComponentResourceOptions = {},
   targetGroupArns: Readonly<Record<string, string>> = {},
-  deployed: Readonly<Record<string, DeployedGroup>> = {},
-): Promise<Recording> {
-  return Recording.of(() => {
+  deployed: Readonly<Record<string, DeployedWorkerGroup>> = {},
+): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const args = {
-      workers: planWorkers(from, planNetwork(from)),
+      workers: planWorkerGroups(from, planNetwork(from)),
       userData,
       subnetIds: { "worker-a": "subnet-a", "worker-b": "subnet-b", "worker-c": "subnet-c" },
       securityGroupId: "sg-worker",
@@ -54,8 +54,8 @@ function build(
       after: [],
       targetGroupArns,
       deployed,
-      tags: baseTags(from),
-      clusterTags: clusterTags(from),
+      tags: getBaseTags(from),
+      clusterTags: getClusterTags(from),
     };
     new Workers("workers", args, opts);
   });
@@ -162,7 +162,7 @@ describe("Workers", () => {
     it("names the version of its template, never $Latest", async () => {
       const recording = await build();
       for (const key of KEYS) {
-        expect(templateOf(recording.inputs(GROUP, `workers-${key}`))).toEqual({
+        expect(readLaunchTemplateReference(recording.inputs(GROUP, `workers-${key}`))).toEqual({
           id: recording.one(TEMPLATE, `workers-${key}`).id,
           version: "1",
         });
@@ -244,7 +244,7 @@ describe("Workers", () => {
 
   it("tags templates, volumes, interfaces and instances, each in only one way", async () => {
     const recording = await build();
-    expect(recording.untagged([TEMPLATE], baseTags(config))).toEqual([]);
+    expect(recording.untagged([TEMPLATE], getBaseTags(config))).toEqual([]);
     for (const key of KEYS) {
       const tags = tagsOf(key);
       const template = recording.inputs(TEMPLATE, `workers-${key}`);
@@ -292,7 +292,7 @@ describe("Workers", () => {
           return undefined;
         },
       ];
-      const second = await build(retagged, { transformations }, {}, readDeployed(state).workerGroups);
+      const second = await build(retagged, { transformations }, {}, readDeployedEnvironment(state).workerGroups);
       expect(ignored).toEqual([]);
       return { before: state[0]?.inputs, after: second.inputs(TEMPLATE, NAME) };
     }

@@ -1,7 +1,7 @@
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const MIRRORS = REQUIRED_MIRRORS.map((registry) => ({
+const MIRRORS = REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({
   registry,
   endpoint: "https://mirror.example.com",
   cidrs: ["10.20.112.0/28"],
@@ -12,7 +12,7 @@ const vpn = {
   clientCaCertificateArn: "arn:aws:acm:eu-central-1:111122223333:certificate/9abcdef0-1234-4567-89ab-cdef01234567",
 };
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "no way in",
     [["access", {}]],
@@ -293,12 +293,12 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
 
 describe("bad input: ways in and the API", () => {
   test.each(cases)("%s", (_, edits, told) => {
-    expect(messagesAfter(...edits)).toEqual(told);
+    expect(listMessagesAfterEdits(...edits)).toEqual(told);
   });
 });
 
 it("suggests Amazon Linux for a bastion's image without a name", () => {
-  expect(messagesAfter(["access.bastion.image", { owner: "137112412989" }])).toEqual([
+  expect(listMessagesAfterEdits(["access.bastion.image", { owner: "137112412989" }])).toEqual([
     expect.stringContaining("al2023-ami-"),
   ]);
 });

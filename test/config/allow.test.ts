@@ -1,7 +1,7 @@
 /** `allow` and `quota`, as arguments of ApplicationNamespace and in gitOps.repositories. */
 import { formatProblem } from "../../config/error";
 import { checkNamespaceArgs } from "../../config/schema/namespace-args";
-import { messagesAfter } from "../support/config/sample";
+import { listMessagesAfterEdits } from "../support/config/sample";
 
 const ORDERS = { name: "orders-db", ports: [5432] };
 const BLOCKED = "is blocked by the egress rules of the workers' security group";
@@ -91,7 +91,7 @@ test("checks a repository's entries against the stack file's destinations", () =
     api: { to: {} },
   };
   const repository = { namespace: "shop", url: "https://git.example.com/shop", allow, quota: { cpu: "many", pods: 9 } };
-  const messages = messagesAfter(
+  const messages = listMessagesAfterEdits(
     ["network.destinations", [{ ...ORDERS, subnets: "database", reason: "Orders" }]],
     ["gitOps", { repositories: [repository] }],
   );
@@ -103,7 +103,7 @@ test("checks a repository's entries against the stack file's destinations", () =
 });
 
 test("rejects the default service account as the scraper", () => {
-  expect(messagesAfter(["applications", { scraper: { namespace: "monitoring", serviceAccount: "default" } }])).toEqual([
-    expect.stringContaining("scraper.serviceAccount: is the account of every pod"),
-  ]);
+  expect(
+    listMessagesAfterEdits(["applications", { scraper: { namespace: "monitoring", serviceAccount: "default" } }]),
+  ).toEqual([expect.stringContaining("scraper.serviceAccount: is the account of every pod")]);
 });

@@ -1,8 +1,8 @@
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const open = { exposure: "internet", pool: "general", domain: "apps.example.com" };
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "exposure alone",
     [["applications", { exposure: "internet" }]],
@@ -60,10 +60,10 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
 ];
 
 test.each(cases)("%s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual(told);
+  expect(listMessagesAfterEdits(...edits)).toEqual(told);
 });
 
 test("applications that are open to the internet, or to people inside the VPC only", () => {
-  expect(messagesAfter(["applications", { ...open, hostedZoneId: "Z0123456789ABCDEFGHIJ" }])).toEqual([]);
-  expect(messagesAfter(["applications", { ...open, exposure: "networks" }])).toEqual([]);
+  expect(listMessagesAfterEdits(["applications", { ...open, hostedZoneId: "Z0123456789ABCDEFGHIJ" }])).toEqual([]);
+  expect(listMessagesAfterEdits(["applications", { ...open, exposure: "networks" }])).toEqual([]);
 });

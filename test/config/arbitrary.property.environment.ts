@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { ConfigError, type Problem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
-import { environmentName, flat, validConfig } from "../support/config/arbitrary";
-import { changedConfig } from "../support/config/changed-config";
+import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../support/config/arbitrary";
+import { mutatedConfigArbitrary } from "../support/config/changed-config";
 
 function problemsOf(environment: string, values: Record<string, string>): readonly Problem[] {
   try {
@@ -16,8 +16,8 @@ function problemsOf(environment: string, values: Record<string, string>): readon
 
 test("a generated valid configuration has no problem", () => {
   fc.assert(
-    fc.property(environmentName, validConfig, (environment, input) => {
-      expect(problemsOf(environment, flat(input))).toEqual([]);
+    fc.property(environmentNameArbitrary, validConfigArbitrary, (environment, input) => {
+      expect(problemsOf(environment, toFlatConfigMap(input))).toEqual([]);
     }),
     { numRuns: 100 },
   );
@@ -27,17 +27,21 @@ test("changed configurations load, or every problem has its path, a message and 
   let runs = 0;
   let refused = 0;
   fc.assert(
-    fc.property(fc.oneof(environmentName, fc.string({ maxLength: 14 })), changedConfig, (environment, input) => {
-      const problems = problemsOf(environment, flat(input));
-      runs += 1;
-      refused += problems.length > 0 ? 1 : 0;
-      for (const { path, message, fix } of problems) {
-        if (path === "" || message === "" || fix === "")
-          throw new Error(`incomplete problem at ${path}: ${message}; ${fix}`);
-      }
-      const told = JSON.stringify(problems);
-      if (told.includes("AKIAABCDEFGHIJKLMNOP")) throw new Error(told);
-    }),
+    fc.property(
+      fc.oneof(environmentNameArbitrary, fc.string({ maxLength: 14 })),
+      mutatedConfigArbitrary,
+      (environment, input) => {
+        const problems = problemsOf(environment, toFlatConfigMap(input));
+        runs += 1;
+        refused += problems.length > 0 ? 1 : 0;
+        for (const { path, message, fix } of problems) {
+          if (path === "" || message === "" || fix === "")
+            throw new Error(`incomplete problem at ${path}: ${message}; ${fix}`);
+        }
+        const told = JSON.stringify(problems);
+        if (told.includes("AKIAABCDEFGHIJKLMNOP")) throw new Error(told);
+      },
+    ),
     { numRuns: 200 },
   );
   expect(refused).toBeGreaterThan(runs / 2);

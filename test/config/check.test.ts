@@ -1,14 +1,23 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
-import { flat } from "../support/config/arbitrary";
-import { edited, messagesAfter, messagesOf, sample } from "../support/config/sample";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import {
+  createEditedSample,
+  createSampleConfig,
+  listMessagesAfterEdits,
+  listValidationMessages,
+} from "../support/config/sample";
 
 const PLAIN = "; remove it, and replace the secret: anyone who can read the stack file knows it";
 const WEBHOOK = "https://hooks.example.com/T000/very-secret";
 
 test("defaults are filled in, and the environment is named after the stack", () => {
-  const { config, secretKeys } = checkConfig({ environment: "dev", values: flat(sample()), isSecret: () => false });
+  const { config, secretKeys } = checkConfig({
+    environment: "dev",
+    values: toFlatConfigMap(createSampleConfig()),
+    isSecret: () => false,
+  });
   expect(secretKeys).toEqual([]);
   expect(config).toMatchObject({
     environment: "dev",
@@ -23,7 +32,7 @@ test("defaults are filled in, and the environment is named after the stack", () 
 
 test("a disposable environment may have one control plane of a T family in one zone", () => {
   expect(
-    messagesAfter(
+    listMessagesAfterEdits(
       ["protection", { disposable: true }],
       ["account.zones", ["eu-central-1a"]],
       ["controlPlane", { count: 1, instanceType: "t3.large" }],
@@ -33,7 +42,7 @@ test("a disposable environment may have one control plane of a T family in one z
 
 test("problems of types, of values and between keys are reported at once, each once", () => {
   expect(
-    messagesAfter(
+    listMessagesAfterEdits(
       ["account.id", 12],
       ["network.vpcCidr", "10.96.0.0/16"],
       ["network.podCidr", "x"],
@@ -64,29 +73,31 @@ test.each([
     "palisade:password: is not a known key; remove it, known keys are account, network, access, talos, kubernetes, controlPlane, workers, applications, gitOps, addOns, pins, disabledParts, registryMirrors, registryLogins, logs, backups, standby, encryption, keys, protection, requirements, tags, alarmWebhook, registryPasswords, secretsBundle, secretsBundleIdentity, talosAuthority",
   ],
 ])("an unknown section %s is reported without its value", (name, told) => {
-  expect(messagesOf({ ...flat(sample()), [`palisade:${name}`]: "hunter2" })).toEqual([told]);
+  expect(listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), [`palisade:${name}`]: "hunter2" })).toEqual(
+    [told],
+  );
 });
 
 test.each(["abcdefghijklm", "prod-eu-west-1"])("the stack name %j is too long", (name) => {
-  expect(messagesOf(flat(sample()), [], name)).toEqual([
+  expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), [], name)).toEqual([
     expect.stringMatching(/1 to 12 .*shorten it, as in prod-euw1/),
   ]);
 });
 
 test.each(["", "1st", "a-", "-a", "a_b"])("the stack name %j is refused", (name) => {
-  expect(messagesOf(flat(sample()), [], name)).toEqual([
+  expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), [], name)).toEqual([
     `stack: must be a name of 1 to 12 characters, got ${JSON.stringify(name)}; use lower-case letters, digits and dashes, a letter first and no dash at the end`,
   ]);
 });
 
 test("an environment can't have the name of another folder in .palisade/, which its preview would replace", () => {
   for (const name of ["tools", "rehearsals"]) {
-    expect(messagesOf(flat(sample()), [], name)).toEqual([
+    expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), [], name)).toEqual([
       `stack: is reserved for a folder in .palisade/, got "${name}"; use another name`,
     ]);
   }
   for (const name of ["tool", "tools-2", "mytools", "rehearsal"])
-    expect(messagesOf(flat(sample()), [], name)).toEqual([]);
+    expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), [], name)).toEqual([]);
 });
 
 test.each([
@@ -98,43 +109,53 @@ test.each([
     'correct it, for example {"owner":"platform"} (at most 40; names have 1 to 128 and values up to 256 letters, digits, spaces and _.:/=+-@; no name may be Name or begin with aws: or palisade:)',
   ],
 ])("a tag of %j is reported with what to do", (value, fix) => {
-  expect(messagesAfter(["tags", { "cost-center": value }])).toEqual([
+  expect(listMessagesAfterEdits(["tags", { "cost-center": value }])).toEqual([
     `palisade:tags.cost-center: must be a string, got ${JSON.stringify(value)}; ${fix}`,
   ]);
 });
 
 test("aws:region must be the home region; other namespaces are only searched for secrets", () => {
-  const values = { ...flat(sample()), "aws:profile": "x", "pulumi:disable-default-providers": "[]" };
-  expect(messagesOf({ ...values, "aws:region": "eu-central-1" })).toEqual([]);
-  expect(messagesOf({ ...values, "aws:region": "us-east-1" })).toEqual([
+  const values = {
+    ...toFlatConfigMap(createSampleConfig()),
+    "aws:profile": "x",
+    "pulumi:disable-default-providers": "[]",
+  };
+  expect(listValidationMessages({ ...values, "aws:region": "eu-central-1" })).toEqual([]);
+  expect(listValidationMessages({ ...values, "aws:region": "us-east-1" })).toEqual([
     'aws:region: differs from palisade:account.region (eu-central-1), got "us-east-1"; remove it: account.region is the one that counts',
   ]);
 });
 
 test("alarms need no address with a webhook or in a disposable environment", () => {
-  const silent = edited([["logs.alarmEmails", []]]);
-  expect(messagesOf({ ...flat(silent), "palisade:alarmWebhook": WEBHOOK }, ["palisade:alarmWebhook"])).toEqual([]);
-  expect(messagesAfter(["logs.alarmEmails", []], ["protection", { disposable: true }])).toEqual([]);
+  const silent = createEditedSample([["logs.alarmEmails", []]]);
+  expect(
+    listValidationMessages({ ...toFlatConfigMap(silent), "palisade:alarmWebhook": WEBHOOK }, ["palisade:alarmWebhook"]),
+  ).toEqual([]);
+  expect(listMessagesAfterEdits(["logs.alarmEmails", []], ["protection", { disposable: true }])).toEqual([]);
 });
 
 describe("secrets", () => {
   test("a secret key in plain text is reported with the command and without the value", () => {
-    expect(messagesOf({ ...flat(sample()), "palisade:alarmWebhook": WEBHOOK })).toEqual([
+    expect(
+      listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), "palisade:alarmWebhook": WEBHOOK }),
+    ).toEqual([
       "palisade:alarmWebhook: is a secret in plain text; run pulumi config set --secret palisade:alarmWebhook, and replace the secret if the file was shared",
     ]);
   });
 
   test("a secret key may be a Pulumi secret, and its value is in no message", () => {
     const key = "palisade:alarmWebhook";
-    expect(messagesOf({ ...flat(sample()), [key]: WEBHOOK }, [key])).toEqual([]);
-    expect(messagesOf({ ...flat(sample()), [key]: SECRET_PLACEHOLDER }, [key])).toEqual([]);
-    expect(messagesOf({ ...flat(sample()), [key]: "hunter2" }, [key])).toEqual([
+    expect(listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), [key]: WEBHOOK }, [key])).toEqual([]);
+    expect(
+      listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), [key]: SECRET_PLACEHOLDER }, [key]),
+    ).toEqual([]);
+    expect(listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), [key]: "hunter2" }, [key])).toEqual([
       "palisade:alarmWebhook: is not an https URL; run pulumi config set --secret palisade:alarmWebhook with the whole URL",
     ]);
   });
 
   test("a whole section can't be a secret, because it would be in the plan", () => {
-    expect(messagesOf(flat(sample()), ["palisade:talos"])).toEqual([
+    expect(listValidationMessages(toFlatConfigMap(createSampleConfig()), ["palisade:talos"])).toEqual([
       "palisade:talos: is a Pulumi secret or contains one, but the plan is not secret; remove the secret, and set the rest without --secret",
     ]);
   });
@@ -151,16 +172,16 @@ describe("secrets", () => {
     ["a chat webhook", "https://hooks.slack.com/services/T0/B0/x"],
     ["a URL with a password", "https://user:pass@example.com/"],
   ])("%s in plain text is reported with only its path, wherever it is", (_, secret) => {
-    expect(messagesAfter(["tags", { owner: secret }])).toEqual([
+    expect(listMessagesAfterEdits(["tags", { owner: secret }])).toEqual([
       `palisade:tags.owner: is a secret in plain text${PLAIN}`,
     ]);
-    expect(messagesAfter(["talos.schematic", secret])).toEqual([
+    expect(listMessagesAfterEdits(["talos.schematic", secret])).toEqual([
       `palisade:talos.schematic: is a secret in plain text${PLAIN}`,
     ]);
-    expect(messagesAfter(["account.zones", secret])).toEqual([
+    expect(listMessagesAfterEdits(["account.zones", secret])).toEqual([
       `palisade:account.zones: is a secret in plain text${PLAIN}`,
     ]);
-    const within = messagesAfter(
+    const within = listMessagesAfterEdits(
       ["workers.0.taints", secret],
       ["workers.0.size", { a: secret }],
       ["tags", { [secret]: "x" }],
@@ -175,13 +196,13 @@ describe("secrets", () => {
   test("a certificate, an ARN and a digest are no secrets", () => {
     const certificate = Buffer.from("-----BEGIN CERTIFICATE-----\nMIIB").toString("base64");
     const digest = "0123456789abcdef0123456789abcdef01234567";
-    expect(messagesAfter(["tags", { certificate, digest, id: "AKIA" }])).toEqual([]);
+    expect(listMessagesAfterEdits(["tags", { certificate, digest, id: "AKIA" }])).toEqual([]);
   });
 });
 
 test("the error lists every problem, without a stack trace of the program", () => {
-  const values = flat(
-    edited([
+  const values = toFlatConfigMap(
+    createEditedSample([
       ["account.id", "1"],
       ["workers", []],
     ]),
@@ -205,6 +226,6 @@ test("the error lists every problem, without a stack trace of the program", () =
 });
 
 test("a secret aws:region isn't compared if its value is hidden", () => {
-  const values = { ...flat(sample()), "aws:region": SECRET_PLACEHOLDER };
-  expect(messagesOf(values, ["aws:region"])).toEqual([]);
+  const values = { ...toFlatConfigMap(createSampleConfig()), "aws:region": SECRET_PLACEHOLDER };
+  expect(listValidationMessages(values, ["aws:region"])).toEqual([]);
 });

@@ -1,14 +1,14 @@
 /** Networks that nodes send to: the log collector's and the registry mirrors'. */
 
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const SIEM = { endpoint: "tls://siem.example.com:6514" };
 const mirror = (change: object) => [["registryMirrors", [{ registry: "ghcr.io", ...change }]]] as const;
 const isolatedMirrors = (endpoint: string, cidrs?: readonly string[]) =>
-  REQUIRED_MIRRORS.map((registry) => ({ registry, endpoint, ...(cidrs === undefined ? {} : { cidrs }) }));
+  REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({ registry, endpoint, ...(cidrs === undefined ? {} : { cidrs }) }));
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["a collector inside the VPC", [["logs.siem", { ...SIEM, cidrs: ["10.20.112.0/28"] }]]],
   [
     "a private collector behind the transit gateway, whose network is no administrators' one",
@@ -23,10 +23,10 @@ test.each<[string, readonly Edit[]]>([
     mirror({ endpoint: "https://mirror.example.com:8443", cidrs: ["198.51.100.0/28"] }),
   ],
 ])("no problem: %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });
 
-test.each<[string, readonly Edit[], readonly string[]]>([
+test.each<[string, readonly ConfigEdit[], readonly string[]]>([
   [
     "a network partly in the VPC",
     [
@@ -98,11 +98,11 @@ test.each<[string, readonly Edit[], readonly string[]]>([
       ["network.mode", "isolated"],
       ["registryMirrors", isolatedMirrors("https://mirror.example.com", ["198.51.100.0/28"])],
     ],
-    REQUIRED_MIRRORS.map(
+    REGISTRIES_REQUIRING_MIRRORS.map(
       (_, index) =>
         `palisade:registryMirrors[${index}].cidrs[0]: cannot be reached when network.mode is isolated, got "198.51.100.0/28"; use a network of the VPC or one behind access.transitGatewayId`,
     ),
   ],
 ])("bad input: %s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual(told);
+  expect(listMessagesAfterEdits(...edits)).toEqual(told);
 });

@@ -1,16 +1,16 @@
 /** Bad input in `network.destinations`. */
-import { listReservedNames } from "../../config/rules/egress";
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { MATRIX } from "../../model/network/ports";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { listReservedDestinationNames } from "../../config/rules/egress";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { PORT_MATRIX } from "../../model/network/ports";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const PEERING = "pcx-0a1b2c3d4e5f60718";
-const TRANSIT: Edit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];
-const ISOLATED: readonly Edit[] = [
+const TRANSIT: ConfigEdit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];
+const ISOLATED: readonly ConfigEdit[] = [
   ["network.mode", "isolated"],
   [
     "registryMirrors",
-    REQUIRED_MIRRORS.map((registry) => ({
+    REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({
       registry,
       endpoint: "https://mirror.example.com",
       cidrs: ["10.20.112.0/28"],
@@ -20,14 +20,14 @@ const ISOLATED: readonly Edit[] = [
 const DATABASE = { subnets: "database" };
 const peer = (...cidrs: readonly string[]): object => ({ cidrs, peeringConnectionId: PEERING });
 
-function declare(...entries: readonly object[]): Edit {
+function declare(...entries: readonly object[]): ConfigEdit {
   return [
     "network.destinations",
     entries.map((entry, index) => ({ name: `d${index}`, ports: [5432], reason: "Test", ...entry })),
   ];
 }
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["two databases on different ports", [declare(DATABASE, { ...DATABASE, ports: [5433] })]],
   ["one port over TCP and UDP", [declare(DATABASE, { ...DATABASE, protocol: "udp" })]],
   ["two services in one peered network", [declare(peer("10.50.0.0/24"), { ...peer("10.50.0.0/16"), ports: [9092] })]],
@@ -36,10 +36,10 @@ test.each<[string, readonly Edit[]]>([
   ["a wildcard for several labels", [declare({ hosts: ["**.example.com"] })]],
   ["private destinations when isolated", [...ISOLATED, declare(DATABASE, peer("10.50.0.0/24"))]],
 ])("accepts %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });
 
-test.each<[readonly Edit[], string]>([
+test.each<[readonly ConfigEdit[], string]>([
   [[declare({})], "destinations[0]: must have one of subnets, cidrs and hosts"],
   [[declare({ ...DATABASE, hosts: ["a.example.com"] })], "destinations[0]: has subnets and hosts"],
   [[declare({ ...DATABASE, name: "worker" })], "destinations[0].name: is a peer of the port matrix"],
@@ -74,17 +74,17 @@ test.each<[readonly Edit[], string]>([
     "[1]: is not a zone of eu-central-1",
   ],
 ])("reports mistake %#", (edits, message) => {
-  expect(messagesAfter(...edits)).toEqual([expect.stringContaining(message)]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([expect.stringContaining(message)]);
 });
 
 test("chooses no second database zone in a region whose zones differ by account", () => {
-  const tokyo: readonly Edit[] = [
+  const tokyo: readonly ConfigEdit[] = [
     ["account.region", "ap-northeast-1"],
     ["account.zones", ["ap-northeast-1a"]],
     declare(DATABASE),
   ];
-  const listMessages = (...edits: readonly Edit[]): readonly string[] =>
-    messagesAfter(...tokyo, ...edits).filter((message) => message.includes("databaseZones"));
+  const listMessages = (...edits: readonly ConfigEdit[]): readonly string[] =>
+    listMessagesAfterEdits(...tokyo, ...edits).filter((message) => message.includes("databaseZones"));
   expect(listMessages()).toEqual([expect.stringContaining("must be set")]);
   expect(listMessages(["network.databaseZones", ["ap-northeast-1a", "ap-northeast-1c"]])).toEqual([]);
   expect(listMessages(["account.zones", ["ap-northeast-1a", "ap-northeast-1c"]])).toEqual([]);
@@ -92,7 +92,7 @@ test("chooses no second database zone in a region whose zones differ by account"
 
 test("reports all problems of one file together", () => {
   const many = Array.from({ length: 13 }, (_, index) => `10.60.${index}.0/24`);
-  const messages = messagesAfter(
+  const messages = listMessagesAfterEdits(
     ...ISOLATED,
     declare(
       { ...DATABASE, name: "db", ports: [0, 70000] },
@@ -116,11 +116,11 @@ test("reports all problems of one file together", () => {
 
 test("every peer of the port matrix is a reserved name", () => {
   const sections = { network: { vpcId: "" }, applications: { allowList: {} } };
-  expect(listReservedNames(sections as never)).toEqual(
-    expect.arrayContaining(MATRIX.flatMap(({ from, to }) => [from, to])),
+  expect(listReservedDestinationNames(sections as never)).toEqual(
+    expect.arrayContaining(PORT_MATRIX.flatMap(({ from, to }) => [from, to])),
   );
 });
 
 test("a destination may have the name of a peer whose feature is off", () => {
-  expect(messagesAfter(declare({ ...DATABASE, name: "web-public-client" }))).toEqual([]);
+  expect(listMessagesAfterEdits(declare({ ...DATABASE, name: "web-public-client" }))).toEqual([]);
 });

@@ -1,15 +1,15 @@
 /** Hosts and ports of the log collector and of mirrors: such that nodes can reach them. */
 
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const siem = (endpoint: string, ...cidrs: readonly string[]): readonly Edit[] => [
+const siem = (endpoint: string, ...cidrs: readonly string[]): readonly ConfigEdit[] => [
   ["logs.siem", { endpoint, cidrs: cidrs.length > 0 ? cidrs : ["198.51.100.0/28"] }],
 ];
-const mirror = (endpoint: string, ...cidrs: readonly string[]): readonly Edit[] => [
+const mirror = (endpoint: string, ...cidrs: readonly string[]): readonly ConfigEdit[] => [
   ["registryMirrors", [{ registry: "ghcr.io", endpoint, cidrs }]],
 ];
-const registry = (name: string): readonly Edit[] => [
+const registry = (name: string): readonly ConfigEdit[] => [
   ["registryMirrors", [{ registry: name, endpoint: "https://mirror.example.com" }]],
 ];
 const SIEM = "palisade:logs.siem.endpoint";
@@ -22,7 +22,7 @@ const SPECIAL =
 const BLOCK_FIX =
   "use the host's own networks: loopback, link-local (IMDS), multicast and reserved addresses don't lead to it";
 
-test.each<[string, readonly Edit[], string]>([
+test.each<[string, readonly ConfigEdit[], string]>([
   [
     "a number beyond 255",
     siem("tls://999.1.1.1:6514"),
@@ -110,10 +110,10 @@ test.each<[string, readonly Edit[], string]>([
     `${MIRROR}: is ECR, whose logins expire after 12 hours, got "https://111122223333.DKR.ECR.eu-central-1.amazonaws.com"; use another registry as the mirror (registryLogins takes its login), and list your own ECR repositories in applications.images`,
   ],
 ])("refused: %s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual([told]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([told]);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["a name in capitals", siem("tls://SIEM.Example.com:6514")],
   ["an address within its networks", siem("tls://198.51.100.5:6514")],
   ["a public mirror by its address, without networks", mirror("https://198.51.100.5/v2")],
@@ -122,25 +122,33 @@ test.each<[string, readonly Edit[]]>([
   ["a registry by its address", registry("10.1.1.30:5000")],
   ["a registry of one label", registry("registry:5000")],
 ])("no problem: %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });
 
 test("an address isn't judged if its networks are invalid", () => {
-  expect(messagesAfter(...siem("tls://192.0.2.5:6514", "198.51.100.0/28", "x"))).toEqual([
+  expect(listMessagesAfterEdits(...siem("tls://192.0.2.5:6514", "198.51.100.0/28", "x"))).toEqual([
     'palisade:logs.siem.cidrs[1]: must be an IPv4 CIDR block, got "x"; write address and prefix, for example "10.0.0.0/16"',
   ]);
 });
 
 test("isolated, a mirror outside its networks is reported for each registry", () => {
-  const all = REQUIRED_MIRRORS.map((name) => ({
+  const all = REGISTRIES_REQUIRING_MIRRORS.map((name) => ({
     registry: name,
     endpoint: "https://10.20.113.5:5000/v2",
     cidrs: ["10.20.112.0/28"],
   }));
-  expect(messagesAfter(["network.mode", "isolated"], ["registryMirrors", all])).toHaveLength(REQUIRED_MIRRORS.length);
+  expect(listMessagesAfterEdits(["network.mode", "isolated"], ["registryMirrors", all])).toHaveLength(
+    REGISTRIES_REQUIRING_MIRRORS.length,
+  );
 });
 
 test("isolated, a mirror at an address without networks is told once for each registry", () => {
-  const all = REQUIRED_MIRRORS.map((name) => ({ registry: name, endpoint: "https://10.20.113.5/v2", cidrs: [] }));
-  expect(messagesAfter(["network.mode", "isolated"], ["registryMirrors", all])).toHaveLength(REQUIRED_MIRRORS.length);
+  const all = REGISTRIES_REQUIRING_MIRRORS.map((name) => ({
+    registry: name,
+    endpoint: "https://10.20.113.5/v2",
+    cidrs: [],
+  }));
+  expect(listMessagesAfterEdits(["network.mode", "isolated"], ["registryMirrors", all])).toHaveLength(
+    REGISTRIES_REQUIRING_MIRRORS.length,
+  );
 });

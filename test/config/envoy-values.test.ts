@@ -1,14 +1,18 @@
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { planAddOns, releasesOf } from "../../model/add-ons/plan";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { listHelmReleases, planAddOns } from "../../model/add-ons/plan";
 import { planNetwork } from "../../model/network/network";
-import { changed } from "../support/stack/changed-settings";
-import { ownStackFile } from "../support/stack/own-environments";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 function planEnvoy(envoy: object) {
   const gateway = { exposure: "internet", pool: "general", domain: "example.com" };
-  const stackFile = changed(ownStackFile("staging"), "applications", gateway);
-  const { config } = checkedEnvironment(changed(stackFile, "addOns", { cilium: { values: { envoy } } }));
-  return releasesOf(planAddOns(config, planNetwork(config))).find(({ name }) => name === "cilium")?.values["envoy"];
+  const stackFile = changeStackFileSection(readTestStackFile("staging"), "applications", gateway);
+  const { config } = validateAndPlanEnvironment(
+    changeStackFileSection(stackFile, "addOns", { cilium: { values: { envoy } } }),
+  );
+  return listHelmReleases(planAddOns(config, planNetwork(config))).find(({ name }) => name === "cilium")?.values[
+    "envoy"
+  ];
 }
 
 test("a timeout of 0 reaches the chart", () => {

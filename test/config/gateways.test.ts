@@ -1,11 +1,14 @@
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const ZONE = "Z0123456789ABCDEFGHIJ";
 const secondGateway = { domain: "corp.example.com" };
-const check = (keys: object, ...more: Edit[]) =>
-  messagesAfter(["applications", { exposure: "internet", pool: "general", domain: "example.com", ...keys }], ...more);
+const check = (keys: object, ...more: ConfigEdit[]) =>
+  listMessagesAfterEdits(
+    ["applications", { exposure: "internet", pool: "general", domain: "example.com", ...keys }],
+    ...more,
+  );
 const list = (...names: string[]) => ({ additionalNames: names.map((name) => ({ name })) });
-const shop = (keys: object): Edit => [
+const shop = (keys: object): ConfigEdit => [
   "gitOps",
   { repositories: [{ namespace: "shop", url: "https://git.example.net/shop", ...keys }] },
 ];

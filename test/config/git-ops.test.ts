@@ -1,12 +1,12 @@
 /** The sources, decryption and variables of gitOps.repositories. */
-import { messagesAfter } from "../support/config/sample";
+import { listMessagesAfterEdits } from "../support/config/sample";
 
 const OCI = "oci://ghcr.io/example/shop";
 const DIGEST = `sha256:${"0a".repeat(32)}`;
 
 function check(settings: object): readonly string[] {
   const repositories = [{ namespace: "shop", url: "https://git.example.com/shop", ...settings }];
-  return messagesAfter(["gitOps", { repositories }]).map((text) =>
+  return listMessagesAfterEdits(["gitOps", { repositories }]).map((text) =>
     text.replace("palisade:gitOps.repositories[0].", ""),
   );
 }
@@ -62,7 +62,7 @@ test.each([
 });
 
 test("the Helm controller needs a repository", () => {
-  expect(messagesAfter(["gitOps", { helmController: true }])).toEqual([
+  expect(listMessagesAfterEdits(["gitOps", { helmController: true }])).toEqual([
     expect.stringMatching(/^palisade:gitOps\.helmController: has no effect.*add gitOps\.repositories/),
   ]);
 });

@@ -1,19 +1,23 @@
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { ECR_EXTENSION } from "../../config/schema/image-contents";
-import { describeConfiguration } from "../../model/change/configuration";
-import { type Edit, messagesAfter } from "../support/config/sample";
-import { changed } from "../support/stack/changed-settings";
-import { ownStackFile } from "../support/stack/own-environments";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { ECR_CREDENTIAL_EXTENSION_NAME } from "../../config/schema/image-contents";
+import { buildConfigSnapshot } from "../../model/change/config-snapshot";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 const ID = "ami-0f1e2d3c4b5a69788";
 const FITTING = { version: "v1.14.1", architecture: "amd64", extensions: [] };
 const ECR = ["111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"];
-const record = (more: object, key = "talos.image"): Edit => [key, { id: ID, contents: { ...FITTING, ...more } }];
-const withTpm: Edit = ["encryption", { diskKey: "tpm" }];
-const withEcr: Edit = ["applications", { images: ECR }];
+const record = (more: object, key = "talos.image"): ConfigEdit => [key, { id: ID, contents: { ...FITTING, ...more } }];
+const withTpm: ConfigEdit = ["encryption", { diskKey: "tpm" }];
+const withEcr: ConfigEdit = ["applications", { images: ECR }];
 
-test.each<[string, readonly Edit[], readonly string[]]>([
-  ["everything fits", [record({ extensions: [ECR_EXTENSION], secureBoot: true, tpm: true }), withTpm, withEcr], []],
+test.each<[string, readonly ConfigEdit[], readonly string[]]>([
+  [
+    "everything fits",
+    [record({ extensions: [ECR_CREDENTIAL_EXTENSION_NAME], secureBoot: true, tpm: true }), withTpm, withEcr],
+    [],
+  ],
   ["release and architecture", [record({ version: "v1.13.9", architecture: "arm64" })], ["version", "architecture"]],
   ["a pool's release", [record({ version: "v1.14.0" }, "workers.0.image")], ["version"]],
   ["no TPM", [record({ secureBoot: true }), withTpm], ["tpm"]],
@@ -22,19 +26,21 @@ test.each<[string, readonly Edit[], readonly string[]]>([
   ["unknown extensions", [record({ extensions: undefined }), withEcr], []],
   ["ECR with pull secrets", [record({}), ["applications", { images: ECR, ecrCredentialProvider: false }]], []],
 ])("an AMI's record: %s", (_, edits, fields) => {
-  const messages = messagesAfter(...edits);
+  const messages = listMessagesAfterEdits(...edits);
   expect(messages.map((message) => /\.contents\.(\w+): .*npm run ami/.exec(message)?.[1] ?? message)).toEqual(fields);
 });
 
 test("a record changes no node, and replaces the warning about ECR", () => {
-  const base = changed(ownStackFile("staging"), "applications", { images: ECR });
-  const [before, after] = [{}, { contents: { ...FITTING, extensions: [ECR_EXTENSION] } }].map((more) => {
-    const { config, plan } = checkedEnvironment(
-      changed(base, "talos", { image: { id: ID, ...more }, schematic: "0".repeat(64) }),
-    );
-    const isWarned = plan.warnings.some((warning) => warning.includes(ECR_EXTENSION));
-    return { isWarned, described: describeConfiguration(config, plan, { secrets: {}, types: [] }) };
-  });
+  const base = changeStackFileSection(readTestStackFile("staging"), "applications", { images: ECR });
+  const [before, after] = [{}, { contents: { ...FITTING, extensions: [ECR_CREDENTIAL_EXTENSION_NAME] } }].map(
+    (more) => {
+      const { config, plan } = validateAndPlanEnvironment(
+        changeStackFileSection(base, "talos", { image: { id: ID, ...more }, schematic: "0".repeat(64) }),
+      );
+      const isWarned = plan.warnings.some((warning) => warning.includes(ECR_CREDENTIAL_EXTENSION_NAME));
+      return { isWarned, described: buildConfigSnapshot(config, plan, { secrets: {}, types: [] }) };
+    },
+  );
   expect([before?.isWarned, after?.isWarned]).toEqual([true, false]);
   expect({ ...after?.described, warnings: [] }).toEqual({ ...before?.described, warnings: [] });
 });

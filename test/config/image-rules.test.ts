@@ -1,14 +1,14 @@
 /** Images that fit the region, the release and what runs on them. */
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const TALOS = "540036508848";
 const AMAZON_LINUX = "137112412989";
-const GOVERNMENT: readonly Edit[] = [
+const GOVERNMENT: readonly ConfigEdit[] = [
   ["account.region", "us-gov-west-1"],
   ["account.zones", ["us-gov-west-1a", "us-gov-west-1b"]],
 ];
 
-test.each<[string, readonly Edit[], readonly string[]]>([
+test.each<[string, readonly ConfigEdit[], readonly string[]]>([
   [
     "an official image of another region",
     [["talos.image", { owner: TALOS, name: "talos-v1.14.1-us-east-1-amd64" }]],
@@ -52,10 +52,10 @@ test.each<[string, readonly Edit[], readonly string[]]>([
     ],
   ],
 ])("refused: %s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual(told);
+  expect(listMessagesAfterEdits(...edits)).toEqual(told);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["an official image of the region", [["talos.image", { owner: TALOS, name: "talos-v1.14.1-eu-central-1-amd64" }]]],
   ["a copy of it under a name of one's own", [["talos.image", { owner: "111122223333", name: "hardened-2026.09" }]]],
   [
@@ -64,5 +64,5 @@ test.each<[string, readonly Edit[]]>([
   ],
   ["Amazon Linux as bastion", [["access.bastion.image", { owner: AMAZON_LINUX, name: "al2023-ami-2023.9-x86_64" }]]],
 ])("no problem: %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });

@@ -1,12 +1,16 @@
 /** Families and sizes that exist, and that a node fits into. */
-import { architectureOf, isKnownFamily, isNitro } from "../../config/schema/instance-type";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import {
+  getInstanceArchitecture,
+  hasKnownInstanceFamily,
+  isNitroInstanceType,
+} from "../../config/schema/instance-type";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const pool = (instanceType: string): Edit => ["workers.0.instanceType", instanceType];
-const disposable: Edit = ["protection.disposable", true];
+const pool = (instanceType: string): ConfigEdit => ["workers.0.instanceType", instanceType];
+const disposable: ConfigEdit = ["protection.disposable", true];
 const TOO_SMALL = "use at least 4 GiB of memory for a control plane node, such as t3.medium, and 2 GiB for a worker";
 
-test.each<[string, readonly Edit[], readonly string[]]>([
+test.each<[string, readonly ConfigEdit[], readonly string[]]>([
   [
     "a family without a generation",
     [["controlPlane.instanceType", "m.large"]],
@@ -39,29 +43,29 @@ test.each<[string, readonly Edit[], readonly string[]]>([
     [`palisade:workers[0].instanceType: is too small for a node, got "t3a.micro"; ${TOO_SMALL}`],
   ],
 ])("refused: %s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual(told);
+  expect(listMessagesAfterEdits(...edits)).toEqual(told);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["nano as bastion", [["access.bastion.instanceType", "t3.nano"]]],
   ["small as worker", [pool("t3.small")]],
   ["a family with a dash", [pool("m7i-flex.large")]],
   ["metal of a size", [pool("m7i.metal-24xl")]],
   ["much memory", [pool("u7in-16tb.224xlarge")]],
 ])("no problem: %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });
 
 test("no known family is older than Nitro, and all but two names show the architecture", () => {
-  for (const family of ["c4", "i3", "mac2", "t2", "p3"]) expect(isKnownFamily(`${family}.large`)).toBe(false);
+  for (const family of ["c4", "i3", "mac2", "t2", "p3"]) expect(hasKnownInstanceFamily(`${family}.large`)).toBe(false);
   for (const family of ["p3dn", "i3en", "c9g", "g7e"]) {
-    expect(isKnownFamily(`${family}.large`)).toBe(true);
-    expect(isNitro(`${family}.large`)).toBe(true);
+    expect(hasKnownInstanceFamily(`${family}.large`)).toBe(true);
+    expect(isNitroInstanceType(`${family}.large`)).toBe(true);
   }
-  expect(["a1.large", "p6e-gb200.36xlarge", "g5g.xlarge", "is4gen.large"].map(architectureOf)).toEqual(
+  expect(["a1.large", "p6e-gb200.36xlarge", "g5g.xlarge", "is4gen.large"].map(getInstanceArchitecture)).toEqual(
     Array(4).fill("arm64"),
   );
-  expect(["g4dn.xlarge", "gr6.4xlarge", "p6-b200.48xlarge", "m8azn.large"].map(architectureOf)).toEqual(
+  expect(["g4dn.xlarge", "gr6.4xlarge", "p6-b200.48xlarge", "m8azn.large"].map(getInstanceArchitecture)).toEqual(
     Array(4).fill("amd64"),
   );
 });

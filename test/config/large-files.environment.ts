@@ -1,6 +1,6 @@
 /** `npm run bench -- --only inputs` measures how the time grows. */
 import { parseStackFile } from "../../config/read/stack-file";
-import { readBundle } from "../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
 import { NOW } from "../pki/bundle-cases";
 
 test("a stack file with a large map is read whole", () => {
@@ -14,5 +14,5 @@ test.each([
   ["deep brackets", "[".repeat(100_000)],
   ["aliases of aliases", `a: &a [b]\n${Array.from({ length: 30 }, (_, i) => `c${i}: &c${i} [*a, *a]\n`).join("")}`],
 ])("a file that is no secrets bundle is recognized: %s", (_, text) => {
-  expect(readBundle(text, NOW)).toMatchObject({ isBundle: false });
+  expect(parseSecretsBundle(text, NOW)).toMatchObject({ isBundle: false });
 });

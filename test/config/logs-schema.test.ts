@@ -1,13 +1,13 @@
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const MIRRORS = REQUIRED_MIRRORS.map((registry) => ({
+const MIRRORS = REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({
   registry,
   endpoint: "https://mirror.example.com",
   cidrs: ["10.20.112.0/28"],
 }));
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "a mirror without https",
     [["registryMirrors", [{ registry: "docker.io", endpoint: "http://mirror.example.com" }]]],
@@ -187,6 +187,6 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
 
 describe("bad input: registries, logs and tags", () => {
   test.each(cases)("%s", (_, edits, told) => {
-    expect(messagesAfter(...edits)).toEqual(told);
+    expect(listMessagesAfterEdits(...edits)).toEqual(told);
   });
 });

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ConfigError, formatProblem } from "../../config/error";
 import { parseStackFile, readStackFile } from "../../config/read/stack-file";
-import { type Edit, messagesAfter, messagesOf } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits, listValidationMessages } from "../support/config/sample";
 
 describe("a value that looks valid", () => {
-  test.each<[string, readonly Edit[], string]>([
+  test.each<[string, readonly ConfigEdit[], string]>([
     [
       "a number in quotes, of a few",
       [["controlPlane.count", "3"]],
@@ -49,11 +49,11 @@ describe("a value that looks valid", () => {
       'palisade:network.vpcCidr: is an address without a prefix, got "10.20.0.7"; write for example "10.20.0.0/16"',
     ],
   ])("%s", (_, edits, told) => {
-    expect(messagesAfter(...edits)).toEqual([told]);
+    expect(listMessagesAfterEdits(...edits)).toEqual([told]);
   });
 
   test("is reported with its own problem if a space isn't the reason", () => {
-    expect(messagesAfter(["network.vpcCidr", " 8.8.8.0/33"])[0]).toContain("must be an IPv4 CIDR block");
+    expect(listMessagesAfterEdits(["network.vpcCidr", " 8.8.8.0/33"])[0]).toContain("must be an IPv4 CIDR block");
   });
 });
 
@@ -102,10 +102,10 @@ describe("indentation", () => {
   });
 
   test("a key outside its section is reported with the section that it belongs to", () => {
-    expect(messagesOf({ "palisade:vpcCidr": "10.20.0.0/16" })).toContain(
+    expect(listValidationMessages({ "palisade:vpcCidr": "10.20.0.0/16" })).toContain(
       "palisade:vpcCidr: is not a known key; it belongs to palisade:network: indent it below that",
     );
-    expect(messagesAfter(["controlPlane.sizeGiB", 100])).toEqual([
+    expect(listMessagesAfterEdits(["controlPlane.sizeGiB", 100])).toEqual([
       "palisade:controlPlane.sizeGiB: is not a known key; it belongs to palisade:controlPlane.volume: indent it below that",
     ]);
   });

@@ -1,6 +1,6 @@
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "an even number of control planes",
     [["controlPlane.count", 4]],
@@ -277,6 +277,6 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
 
 describe("bad input: control planes, pools and encryption", () => {
   test.each(cases)("%s", (_, edits, told) => {
-    expect(messagesAfter(...edits)).toEqual(told);
+    expect(listMessagesAfterEdits(...edits)).toEqual(told);
   });
 });

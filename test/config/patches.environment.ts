@@ -3,33 +3,38 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { configurationDigests } from "../../components/nodes/machine-configs";
+import { computeControlPlaneConfigDigests } from "../../components/nodes/machine-configs";
 import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import type { StackConfig } from "../../config/schema/schema";
-import { machineDocuments } from "../../model/machine/documents";
-import { allMachines, configurationKey, type MachinePlan } from "../../model/machine/plan";
-import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { buildMachineConfigDocuments } from "../../model/machine/documents";
+import { getMachineConfigCacheKey, listAllMachinePlans, type MachinePlan } from "../../model/machine/plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../model/plan";
-import { renderCanonical } from "../../model/user-data";
-import { flat } from "../support/config/arbitrary";
-import { type Edit, edited } from "../support/config/sample";
-import { machinesOf } from "../support/model/machine/clusters";
-import { createDocument } from "../support/model/machine/merge-cases";
+import { renderCanonicalDocuments } from "../../model/user-data";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample } from "../support/config/sample";
+import { planMachinesForConfig } from "../support/model/machine/clusters";
+import { createDocumentPatch } from "../support/model/machine/merge-cases";
 
 const directory = mkdtempSync(join(tmpdir(), "palisade-patches-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function check(edits: readonly Edit[]): StackConfig {
-  const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false, directory };
+function check(edits: readonly ConfigEdit[]): StackConfig {
+  const source = {
+    environment: "staging",
+    values: toFlatConfigMap(createEditedSample(edits)),
+    isSecret: () => false,
+    directory,
+  };
   return checkConfig(source, planProblems).config;
 }
 
-function plan(...edits: readonly Edit[]): MachinePlan {
-  return machinesOf(check(edits));
+function plan(...edits: readonly ConfigEdit[]): MachinePlan {
+  return planMachinesForConfig(check(edits));
 }
 
-function listProblems(...edits: readonly Edit[]): readonly string[] {
+function listProblems(...edits: readonly ConfigEdit[]): readonly string[] {
   try {
     plan(...edits);
     return [];
@@ -40,23 +45,25 @@ function listProblems(...edits: readonly Edit[]): readonly string[] {
 }
 
 function renderAll(machines: MachinePlan): readonly string[] {
-  return allMachines(machines).map((node) => renderCanonical(machineDocuments(machines.cluster, node, NAMED_SECRETS)));
+  return listAllMachinePlans(machines).map((node) =>
+    renderCanonicalDocuments(buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE)),
+  );
 }
 
-function useFile(contents: string | Buffer): Edit {
+function useFile(contents: string | Buffer): ConfigEdit {
   writeFileSync(join(directory, "a.yaml"), contents);
   return ["talos.patches", ["@a.yaml"]];
 }
 
 const setSysctl = (value: number): object => ({ machine: { sysctls: { "vm.max_map_count": value } } });
-const ZSWAP = createDocument("ZswapConfig", "maxPoolPercent: 20");
-const UDEV = createDocument("UdevRulesConfig", "rules: [a]");
+const ZSWAP = createDocumentPatch("ZswapConfig", "maxPoolPercent: 20");
+const UDEV = createDocumentPatch("UdevRulesConfig", "rules: [a]");
 const FILE = `# For search\nmachine:\n  sysctls:\n    vm.max_map_count: 1 # areas\n---\n${ZSWAP}\n`;
 
 it("applies the patches of the cluster, the role and the pool in that order", () => {
   const pool = { instanceType: "m7i.large", size: 1, min: 1, max: 1 };
-  const readValues = (...edits: readonly Edit[]): readonly (string | undefined)[] => {
-    const pools: Edit = [
+  const readValues = (...edits: readonly ConfigEdit[]): readonly (string | undefined)[] => {
+    const pools: ConfigEdit = [
       "workers",
       [
         { ...pool, name: "a" },
@@ -64,10 +71,12 @@ it("applies the patches of the cluster, the role and the pool in that order", ()
       ],
     ];
     const machines = plan(pools, ...edits);
-    expect(new Set(machines.workers.map(configurationKey)).size).toBe(new Set(renderAll(machines).slice(3)).size);
+    expect(new Set(machines.workers.map(getMachineConfigCacheKey)).size).toBe(
+      new Set(renderAll(machines).slice(3)).size,
+    );
     return renderAll(machines).map((text) => /"vm\.max_map_count":"(\d)"/.exec(text)?.[1]);
   };
-  const all: Edit = ["talos.patches", [setSysctl(1)]];
+  const all: ConfigEdit = ["talos.patches", [setSysctl(1)]];
   expect(readValues(all)).toEqual(["1", "1", "1", "1", "1"]);
   expect(readValues(["workers.1.patches", [setSysctl(4)]])).toEqual([undefined, undefined, undefined, undefined, "4"]);
   expect(
@@ -93,13 +102,13 @@ it.each([
 it("replaces nodes only for a change of meaning", () => {
   const getTriggers = (...patches: readonly unknown[]): unknown => {
     const machines = plan(["talos.patches", patches]);
-    return [configurationDigests(machines)["a"], renderAll(machines).at(-1)];
+    return [computeControlPlaneConfigDigests(machines)["a"], renderAll(machines).at(-1)];
   };
   const [digest, userData] = getTriggers() as readonly string[];
   const noChange = [
     "# nothing yet\n",
     "machine: {sysctls: {}}",
-    createDocument("SysctlConfig", "params: {kernel.kptr_restrict: 2}"),
+    createDocumentPatch("SysctlConfig", "params: {kernel.kptr_restrict: 2}"),
   ];
   expect(getTriggers(...noChange)).toEqual([digest, userData]);
   expect(getTriggers(ZSWAP, UDEV, setSysctl(1))).toEqual(
@@ -115,7 +124,7 @@ it("reports the problems of all patches together with those of other keys", () =
   const file =
     "machine:\n  sysctl: {}\n---\napiVersion: v1alpha1\nkind: KubletConfig\n---\nmachine:\n  kubelet: {extraConfig: {maxPods: 9}}\n";
   const pool = [
-    createDocument("KubeletConfig", "config: {maxPod: 200, evictionHard: {memory.available: 1}}"),
+    createDocumentPatch("KubeletConfig", "config: {maxPod: 200, evictionHard: {memory.available: 1}}"),
     "@b.yaml",
     5,
   ];
@@ -132,8 +141,8 @@ it("reports the problems of all patches together with those of other keys", () =
 });
 
 it.each([
-  [createDocument("KubeletConfig", "config: {}"), "KubeletConfig is not a kind of Talos 1.13"],
-  [createDocument("ResolverConfig", "hostDNS: {}"), "ResolverConfig.hostDNS is not a field of Talos 1.13"],
+  [createDocumentPatch("KubeletConfig", "config: {}"), "KubeletConfig is not a kind of Talos 1.13"],
+  [createDocumentPatch("ResolverConfig", "hostDNS: {}"), "ResolverConfig.hostDNS is not a field of Talos 1.13"],
 ])("names the version that %s is for", (patch, message) => {
   expect(listProblems(["talos.version", "v1.13.9"], ["talos.patches", [patch]])).toEqual([
     expect.stringContaining(`${message}; this patch is for Talos 1.14`),
@@ -182,7 +191,7 @@ it("keeps configurations within the limits of EC2 and Secrets Manager", () => {
 });
 
 describe("a patch that does nothing", () => {
-  const warn = (edit: Edit): readonly string[] =>
+  const warn = (edit: ConfigEdit): readonly string[] =>
     buildPlan(check([edit])).warnings.filter((line) => /patches/.test(line));
 
   it.each(["", "\n", "# Later.\n", "---\n---\n", "{}\n"])("is a warning: %j", (text) => {
@@ -204,7 +213,7 @@ describe("a patch that does nothing", () => {
 });
 
 it.each([
-  createDocument("HostnameConfig", "$$patch: delete"),
+  createDocumentPatch("HostnameConfig", "$$patch: delete"),
   "machine: {features: {$$patch: delete}}",
   "machine: {sysctls: {a.b: {$$patch: delete}}}",
   "machine: {certSANs: {$$patch: delete}}",
@@ -215,11 +224,11 @@ it.each([
 });
 
 describe("a patch with thousands of documents", () => {
-  const repeat = (count: number, create: (index: number) => string): Edit =>
+  const repeat = (count: number, create: (index: number) => string): ConfigEdit =>
     useFile(Array.from({ length: count }, (_, index) => `---\n${create(index)}\n`).join(""));
   const setSysctl = (index: number): string => `machine: {sysctls: {n.k${index}: "1"}}`;
   const addHost = (index: number): string =>
-    createDocument("StaticHostConfig", `name: 10.9.${index >> 8}.${index & 255}, hostnames: [a]`);
+    createDocumentPatch("StaticHostConfig", `name: 10.9.${index >> 8}.${index & 255}, hostnames: [a]`);
 
   it.each([
     ["kernel parameters", 6000, setSysctl],

@@ -1,18 +1,25 @@
 /** The VPC's own zone answers for every name at and below it: none that nodes look up may be there. */
 
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const FIX =
   'use a separate zone, for example "staging.palisade.internal": inside the VPC, the zone answers for every name at and below it';
-const zone = (name: string): Edit => ["network.dnsZone", name];
-const siem = (host: string): Edit => ["logs.siem", { endpoint: `tls://${host}:6514`, cidrs: ["198.51.100.0/28"] }];
-const mirrors = (host: string): Edit => [
+const zone = (name: string): ConfigEdit => ["network.dnsZone", name];
+const siem = (host: string): ConfigEdit => [
+  "logs.siem",
+  { endpoint: `tls://${host}:6514`, cidrs: ["198.51.100.0/28"] },
+];
+const mirrors = (host: string): ConfigEdit => [
   "registryMirrors",
-  REQUIRED_MIRRORS.map((registry) => ({ registry, endpoint: `https://${host}:5000/v2`, cidrs: ["10.20.112.0/28"] })),
+  REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({
+    registry,
+    endpoint: `https://${host}:5000/v2`,
+    cidrs: ["10.20.112.0/28"],
+  })),
 ];
 
-test.each<[string, readonly Edit[], string]>([
+test.each<[string, readonly ConfigEdit[], string]>([
   [
     "above the collector",
     [zone("example.com"), siem("collector.siem.example.com")],
@@ -54,29 +61,29 @@ test.each<[string, readonly Edit[], string]>([
   ["instances of us-east-1", [zone("ec2.internal")], "ec2.internal, which EC2 uses for instances"],
 ])("refused: %s", (_, edits, hidden) => {
   const name = edits[0]?.[1];
-  expect(messagesAfter(...edits)).toContain(
+  expect(listMessagesAfterEdits(...edits)).toContain(
     `palisade:network.dnsZone: hides names of ${hidden}, got "${name}"; ${FIX}`,
   );
 });
 
 test("a mirror that several registries share is told once", () => {
   expect(
-    messagesAfter(zone("corp.example.com"), ["network.mode", "isolated"], mirrors("mirror.corp.example.com")),
+    listMessagesAfterEdits(zone("corp.example.com"), ["network.mode", "isolated"], mirrors("mirror.corp.example.com")),
   ).toHaveLength(1);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["below the collector's host", [zone("palisade.siem.example.com"), siem("siem.example.com")]],
   ["beside the collector, with the same ending", [zone("iem.example.com"), siem("siem.example.com")]],
   ["beside the collector", [zone("staging.example.com"), siem("siem.example.com")]],
   ["a collector at an address", [zone("0.example.com"), siem("198.51.100.5")]],
   ["beside a registry", [zone("notdocker.io")]],
 ])("no problem: %s", (_, edits) => {
-  expect(messagesAfter(...edits)).toEqual([]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([]);
 });
 
 test.each(["10.20.30.40", "1.2", "example.7"])("the last label of %s is a number", (name) => {
-  expect(messagesAfter(zone(name))).toEqual([
+  expect(listMessagesAfterEdits(zone(name))).toEqual([
     `palisade:network.dnsZone: must be a DNS name in lower case, got "${name}"; write at least two labels, the last of them not a number, for example "staging.palisade.internal"`,
   ]);
 });

@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { ConfigError, formatProblem } from "../../config/error";
 import { readStackFile } from "../../config/read/stack-file";
-import { sample } from "../support/config/sample";
+import { createSampleConfig } from "../support/config/sample";
 
 const STACK = stringify({
-  config: Object.fromEntries(Object.entries(sample()).map(([name, value]) => [`palisade:${name}`, value])),
+  config: Object.fromEntries(Object.entries(createSampleConfig()).map(([name, value]) => [`palisade:${name}`, value])),
 });
 const HEAD = "name: palisade\nruntime: nodejs\n";
 
@@ -28,7 +28,7 @@ function write(files: Readonly<Record<string, string>>): void {
 
 function load(files: Readonly<Record<string, string>>) {
   write(files);
-  return checkedEnvironment(readStackFile(folder, "dev"));
+  return validateAndPlanEnvironment(readStackFile(folder, "dev"));
 }
 
 function listProblems(files: Readonly<Record<string, string>>): readonly string[] {

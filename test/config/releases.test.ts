@@ -1,16 +1,19 @@
-import { CONTRACTS } from "../../config/schema/contracts";
-import { describeSupport, findSeries, RELEASES } from "../../config/schema/releases";
+import { SUPPORTED_TALOS_CONTRACTS } from "../../config/schema/contracts";
+import { findMinorVersionInfo, getUpstreamSupportStatus, SUPPORTED_MINOR_VERSIONS } from "../../config/schema/releases";
 
 test("the table has exactly the versions that a stack file can name", () => {
-  expect(RELEASES.talos.map(({ minor }) => `1.${minor}`)).toEqual(CONTRACTS.map(({ talos }) => talos));
-  const minors = CONTRACTS.flatMap(({ kubernetes: { lowest, highest } }) =>
+  expect(SUPPORTED_MINOR_VERSIONS.talos.map(({ minor }) => `1.${minor}`)).toEqual(
+    SUPPORTED_TALOS_CONTRACTS.map(({ talos }) => talos),
+  );
+  const minors = SUPPORTED_TALOS_CONTRACTS.flatMap(({ kubernetes: { lowest, highest } }) =>
     Array.from({ length: highest - lowest + 1 }, (_, index) => lowest + index),
   );
-  expect(RELEASES.kubernetes.map(({ minor }) => minor)).toEqual([...new Set(minors)]);
+  expect(SUPPORTED_MINOR_VERSIONS.kubernetes.map(({ minor }) => minor)).toEqual([...new Set(minors)]);
 });
 
 test.each(["talos", "kubernetes"] as const)("each release of %s belongs to its row", (product) => {
-  for (const series of RELEASES[product]) expect(findSeries(product, series.release)).toBe(series);
+  for (const series of SUPPORTED_MINOR_VERSIONS[product])
+    expect(findMinorVersionInfo(product, series.release)).toBe(series);
 });
 
 test.each([
@@ -20,5 +23,5 @@ test.each([
   ["talos", "v1.13.2", "2027-01-01", { hasEnded: true, text: "ends with Talos 1.15, which was due 2026-12" }],
   ["talos", "v1.130.0", "2027-01-01", undefined],
 ] as const)("support of %s %s on %s", (product, version, now, expected) => {
-  expect(describeSupport(product, version, new Date(now))).toEqual(expected);
+  expect(getUpstreamSupportStatus(product, version, new Date(now))).toEqual(expected);
 });

@@ -1,10 +1,10 @@
-import { contractOf } from "../../config/schema/contracts";
-import { architectureOf, isBurstable } from "../../config/schema/instance-type";
-import { REGIONS, zonesOf } from "../../config/schema/regions";
-import { configSchema } from "../../config/schema/schema";
-import { keyRows } from "../../dev/config-docs";
+import { findSupportedTalosContract } from "../../config/schema/contracts";
+import { getInstanceArchitecture, isBurstableInstanceType } from "../../config/schema/instance-type";
+import { KNOWN_AWS_REGIONS, listRegionZones } from "../../config/schema/regions";
+import { stackConfigSchema } from "../../config/schema/schema";
+import { listDocumentedKeys } from "../../dev/config-docs";
 
-const rows = keyRows(configSchema);
+const rows = listDocumentedKeys(stackConfigSchema);
 
 test("every key has a description, and every value an example", () => {
   expect(rows.length).toBeGreaterThan(60);
@@ -27,28 +27,28 @@ test.each([
   "x2gd.large",
   "a1.large",
 ])("%s is arm64", (type) => {
-  expect(architectureOf(type)).toBe("arm64");
+  expect(getInstanceArchitecture(type)).toBe("arm64");
 });
 
 test.each(["m7i.large", "g4dn.xlarge", "c6a.large", "t3.micro", "i4i.large", "g6.xlarge", "u-6tb1.metal"])(
   "%s is amd64",
   (type) => {
-    expect(architectureOf(type)).toBe("amd64");
+    expect(getInstanceArchitecture(type)).toBe("amd64");
   },
 );
 
 test("T families are burstable, others that begin with t are not", () => {
-  expect(["t2.micro", "t3a.large", "t4g.large"].every(isBurstable)).toBe(true);
-  expect(["trn1.2xlarge", "m7i.large"].some(isBurstable)).toBe(false);
+  expect(["t2.micro", "t3a.large", "t4g.large"].every(isBurstableInstanceType)).toBe(true);
+  expect(["trn1.2xlarge", "m7i.large"].some(isBurstableInstanceType)).toBe(false);
 });
 
 test("zones of a region and contracts of a release", () => {
-  expect(zonesOf("ca-central-1")).toEqual(["ca-central-1a", "ca-central-1b", "ca-central-1d"]);
-  expect(zonesOf("toString")).toEqual([]);
-  expect(REGIONS.every((region) => zonesOf(region).length >= 3)).toBe(true);
-  expect(contractOf("v1.13.7")?.kubernetes).toEqual({ lowest: 31, highest: 36 });
-  expect(contractOf("v1.14.0")?.kubernetes).toEqual({ lowest: 32, highest: 37 });
-  expect(["v1.12.0", "v1.15.0", "1.14.0", "v1.14.0-rc.1"].map(contractOf)).toEqual([
+  expect(listRegionZones("ca-central-1")).toEqual(["ca-central-1a", "ca-central-1b", "ca-central-1d"]);
+  expect(listRegionZones("toString")).toEqual([]);
+  expect(KNOWN_AWS_REGIONS.every((region) => listRegionZones(region).length >= 3)).toBe(true);
+  expect(findSupportedTalosContract("v1.13.7")?.kubernetes).toEqual({ lowest: 31, highest: 36 });
+  expect(findSupportedTalosContract("v1.14.0")?.kubernetes).toEqual({ lowest: 32, highest: 37 });
+  expect(["v1.12.0", "v1.15.0", "1.14.0", "v1.14.0-rc.1"].map(findSupportedTalosContract)).toEqual([
     undefined,
     undefined,
     undefined,

@@ -4,8 +4,8 @@ import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import { parseStackFile } from "../../config/read/stack-file";
-import { flat } from "../support/config/arbitrary";
-import { messagesOf, sample } from "../support/config/sample";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createSampleConfig, listValidationMessages } from "../support/config/sample";
 
 const ID = ["AK", "IAABCDEFGHIJKLMNOP"].join("");
 const KEY = ["wJalrXUtnFEMI", "K7MDENG", "bPxRfiCYEXAMPLEKEY"].join("/");
@@ -15,8 +15,8 @@ const EXPOSED = "; remove it, and replace the secret: anyone who can read the st
 const FOREIGN =
   ": is a secret in plain text; set it with pulumi config set --secret, and replace the secret if the file was shared";
 
-function told(settings: string, rest = ""): readonly string[] {
-  const values = Object.entries(flat(sample())).map(([key, value]) => `  ${key}: '${value}'\n`);
+function listProblemMessages(settings: string, rest = ""): readonly string[] {
+  const values = Object.entries(toFlatConfigMap(createSampleConfig())).map(([key, value]) => `  ${key}: '${value}'\n`);
   try {
     const file = parseStackFile("f.yaml", "dev", `${rest}config:\n${values.join("")}${settings}`);
     checkConfig({ ...file, isSecret: (key) => file.secretKeys.includes(key) });
@@ -33,7 +33,7 @@ describe("a webhook", () => {
   const TWICE = "palisade:alarmWebhook: is given twice, in two spellings; keep one of ";
 
   test("may be a ciphertext", () => {
-    expect(told(`  palisade:alarmWebhook: {secure: "${CIPHERTEXT}"}\n`)).toEqual([]);
+    expect(listProblemMessages(`  palisade:alarmWebhook: {secure: "${CIPHERTEXT}"}\n`)).toEqual([]);
   });
 
   test.each([
@@ -72,15 +72,15 @@ describe("a webhook", () => {
       ["palisade:alarmWebhook: is empty; run pulumi config set --secret palisade:alarmWebhook, or remove the key"],
     ],
   ])("%s is refused", (_, settings, expected) => {
-    expect(told(settings)).toEqual(expected);
+    expect(listProblemMessages(settings)).toEqual(expected);
   });
 });
 
 test("a ciphertext in a section isn't published", () => {
-  expect(told(`  palisade:tags: {owner: {secure: "${CIPHERTEXT}"}}\n`)).toEqual([
+  expect(listProblemMessages(`  palisade:tags: {owner: {secure: "${CIPHERTEXT}"}}\n`)).toEqual([
     "palisade:tags: is a Pulumi secret or contains one, but the plan is not secret; remove the secret, and set the rest without --secret",
   ]);
-  expect(told(`  palisade:tags: {owner: {secure: hunter2}, b: ${ID}}\n`)).toEqual([
+  expect(listProblemMessages(`  palisade:tags: {owner: {secure: hunter2}, b: ${ID}}\n`)).toEqual([
     "palisade:tags.owner: has a text below secure that is not encrypted; remove it, and replace the secret if the file was shared",
     `palisade:tags.b: is a secret in plain text${EXPOSED}`,
   ]);
@@ -88,10 +88,12 @@ test("a ciphertext in a section isn't published", () => {
 
 describe("other namespaces", () => {
   test("hold no secret in plain text", () => {
-    expect(told(`  aws:accessKey: ${ID}\n  aws:secretKey: ${KEY}\n  other:x: {list: [{password: hunter2}]}\n`)).toEqual(
-      [`aws:accessKey${FOREIGN}`, `aws:secretKey${FOREIGN}`, `other:x.list[0].password${FOREIGN}`],
-    );
-    expect(told(`  aws:config:token: hunter2\n  other:${ID}: x\n`)).toEqual([
+    expect(
+      listProblemMessages(
+        `  aws:accessKey: ${ID}\n  aws:secretKey: ${KEY}\n  other:x: {list: [{password: hunter2}]}\n`,
+      ),
+    ).toEqual([`aws:accessKey${FOREIGN}`, `aws:secretKey${FOREIGN}`, `other:x.list[0].password${FOREIGN}`]);
+    expect(listProblemMessages(`  aws:config:token: hunter2\n  other:${ID}: x\n`)).toEqual([
       `aws:token${FOREIGN}`,
       `other:[secret]${FOREIGN}`,
     ]);
@@ -99,43 +101,49 @@ describe("other namespaces", () => {
 
   test("may hold Pulumi secrets and ordinary values", () => {
     expect(
-      told(
+      listProblemMessages(
         `  aws:secretKey: {secure: "${CIPHERTEXT}"}\n  aws:skipCredentialsValidation: true\n  aws:token: ""\n  aws:assumeRole: {roleArn: "arn:aws:iam::111122223333:role/x", externalId: {secure: "${CIPHERTEXT}"}}\n  pulumi:disable-default-providers: []\n`,
       ),
     ).toEqual([]);
   });
 
   test("a Pulumi secret isn't reported as plain text, even though the running program sees its value", () => {
-    expect(messagesOf({ ...flat(sample()), "aws:secretKey": KEY }, ["aws:secretKey"])).toEqual([]);
-    expect(messagesOf({ ...flat(sample()), "aws:secretKey": KEY })).toEqual([`aws:secretKey${FOREIGN}`]);
+    expect(
+      listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), "aws:secretKey": KEY }, ["aws:secretKey"]),
+    ).toEqual([]);
+    expect(listValidationMessages({ ...toFlatConfigMap(createSampleConfig()), "aws:secretKey": KEY })).toEqual([
+      `aws:secretKey${FOREIGN}`,
+    ]);
   });
 
   test("a value beside a ciphertext isn't a Pulumi secret", () => {
-    expect(told(`  aws:x: {password: hunter2, b: {secure: "${CIPHERTEXT}"}}\n`)).toEqual([
+    expect(listProblemMessages(`  aws:x: {password: hunter2, b: {secure: "${CIPHERTEXT}"}}\n`)).toEqual([
       `aws:x.password: is a secret in plain text${EXPOSED}`,
     ]);
   });
 
   test("a region that is a secret is not shown", () => {
-    const values = { ...flat(sample()), "aws:region": "hunter2" };
-    expect(messagesOf(values, ["aws:region"])).toEqual([
+    const values = { ...toFlatConfigMap(createSampleConfig()), "aws:region": "hunter2" };
+    expect(listValidationMessages(values, ["aws:region"])).toEqual([
       "aws:region: differs from palisade:account.region (eu-central-1); remove it: account.region is the one that counts",
     ]);
   });
 });
 
 test("keys of the file hold no secrets", () => {
-  expect(told("", `encryptionsalt: ${ID}\n`)).toEqual([`f.yaml: encryptionsalt: is a secret in plain text${EXPOSED}`]);
-  expect(told("", `${ID}: x\n`)).toEqual([
+  expect(listProblemMessages("", `encryptionsalt: ${ID}\n`)).toEqual([
+    `f.yaml: encryptionsalt: is a secret in plain text${EXPOSED}`,
+  ]);
+  expect(listProblemMessages("", `${ID}: x\n`)).toEqual([
     expect.stringMatching(/^f\.yaml: \[secret\]: is not a key of a stack file;/),
   ]);
 });
 
 test("a key or token in a comment is refused, but not words about secrets", () => {
-  expect(told(`  # ${ID} was here\n`, "# the token: see the vault, a password = a risk\n")).toEqual([
+  expect(listProblemMessages(`  # ${ID} was here\n`, "# the token: see the vault, a password = a risk\n")).toEqual([
     expect.stringMatching(/^f\.yaml:\d+: has a secret in a comment; remove it/),
   ]);
-  expect(told("", "# the token: see the vault, a password = a risk\n")).toEqual([]);
+  expect(listProblemMessages("", "# the token: see the vault, a password = a risk\n")).toEqual([]);
 });
 
 describe("one key twice", () => {
@@ -144,36 +152,38 @@ describe("one key twice", () => {
       "palisade:a": "1",
       "aws:b": "2",
     });
-    expect(told("  network: {vpcCidr: 10.0.0.0/16}\n")).toEqual([
+    expect(listProblemMessages("  network: {vpcCidr: 10.0.0.0/16}\n")).toEqual([
       "palisade:network: is given twice, in two spellings; keep one of palisade:network and network",
     ]);
   });
 
   test("in JSON text", () => {
-    expect(told(`  palisade:encryption: '{"kubeSpan":true,"kubeSpan" : false}'\n`)).toEqual([
+    expect(listProblemMessages(`  palisade:encryption: '{"kubeSpan":true,"kubeSpan" : false}'\n`)).toEqual([
       "palisade:encryption.kubeSpan: is given twice; keep one of them",
     ]);
     const values = {
-      ...flat(sample()),
+      ...toFlatConfigMap(createSampleConfig()),
       "palisade:workers": '[{"name":"a,{"},{"name":"b","labels":{"x\\"":1,"x\\u0022":2}}]',
     };
-    expect(messagesOf(values)).toEqual(['palisade:workers[1].labels["x\\""]: is given twice; keep one of them']);
+    expect(listValidationMessages(values)).toEqual([
+      'palisade:workers[1].labels["x\\""]: is given twice; keep one of them',
+    ]);
   });
 });
 
 test("JSON text of any depth is reported, in a section and elsewhere", () => {
   const deep = (levels: number) => `${'{"a":['.repeat(levels / 2)}${"]}".repeat(levels / 2)}`;
-  const values = { ...flat(sample()), "palisade:tags": deep(200_000), "other:x": deep(200_000) };
-  expect(messagesOf(values)).toEqual([
+  const values = { ...toFlatConfigMap(createSampleConfig()), "palisade:tags": deep(200_000), "other:x": deep(200_000) };
+  expect(listValidationMessages(values)).toEqual([
     "palisade:tags: is nested deeper than 32 levels; docs/reference/configuration.md describes its keys",
   ]);
-  expect(messagesOf({ ...values, "palisade:tags": deep(32) })).toEqual([
+  expect(listValidationMessages({ ...values, "palisade:tags": deep(32) })).toEqual([
     expect.stringMatching(/^palisade:tags\.a: must be a string, got \[\{"a":/),
   ]);
 });
 
 test("a placeholder for a hidden value isn't a secret", () => {
-  expect(told(`  palisade:alarmWebhook: "${SECRET_PLACEHOLDER}"\n`)).toEqual([
+  expect(listProblemMessages(`  palisade:alarmWebhook: "${SECRET_PLACEHOLDER}"\n`)).toEqual([
     expect.stringMatching(/^palisade:alarmWebhook: is a secret in plain text/),
   ]);
 });

@@ -1,11 +1,11 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
-import { encryptFor } from "../../pki/age";
+import { encryptTextWithAge } from "../../pki/age";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { newBundle } from "../../pki/new-bundle";
-import { flat } from "../support/config/arbitrary";
-import { sample } from "../support/config/sample";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createSampleConfig } from "../support/config/sample";
 
 const NOW = new Date("2026-11-25T12:00:00Z");
 const BUNDLE = "palisade:secretsBundle";
@@ -19,15 +19,19 @@ let encrypted: string;
 
 beforeAll(async () => {
   const age = require("age-encryption") as typeof import("age-encryption");
-  text = renderBundle(await newBundle(NOW));
-  encrypted = await encryptFor(text, [await age.identityToRecipient(await age.generateX25519Identity())]);
+  text = renderBundle(await generateSecretsBundle(NOW));
+  encrypted = await encryptTextWithAge(text, [await age.identityToRecipient(await age.generateX25519Identity())]);
 });
 
-function told(values: Readonly<Record<string, string>>, now = NOW, secrets = Object.keys(values)): readonly string[] {
+function listProblemMessages(
+  values: Readonly<Record<string, string>>,
+  now = NOW,
+  secrets = Object.keys(values),
+): readonly string[] {
   try {
     checkConfig({
       environment: "staging",
-      values: { ...flat(sample()), ...values },
+      values: { ...toFlatConfigMap(createSampleConfig()), ...values },
       isSecret: (key) => secrets.includes(key),
       now,
     });
@@ -39,14 +43,14 @@ function told(values: Readonly<Record<string, string>>, now = NOW, secrets = Obj
 }
 
 test("a bundle may be plain, encrypted with its identity, or hidden", () => {
-  expect(told({ [BUNDLE]: text })).toEqual([]);
-  expect(told({ [BUNDLE]: encrypted, [IDENTITY]: IDENTITY_FORM })).toEqual([]);
-  expect(told({ [BUNDLE]: SECRET_PLACEHOLDER })).toEqual([]);
-  expect(told({ [BUNDLE]: SECRET_PLACEHOLDER, [IDENTITY]: SECRET_PLACEHOLDER })).toEqual([]);
+  expect(listProblemMessages({ [BUNDLE]: text })).toEqual([]);
+  expect(listProblemMessages({ [BUNDLE]: encrypted, [IDENTITY]: IDENTITY_FORM })).toEqual([]);
+  expect(listProblemMessages({ [BUNDLE]: SECRET_PLACEHOLDER })).toEqual([]);
+  expect(listProblemMessages({ [BUNDLE]: SECRET_PLACEHOLDER, [IDENTITY]: SECRET_PLACEHOLDER })).toEqual([]);
 });
 
 test("a bundle in plain text is reported without its contents", () => {
-  const messages = told({ [BUNDLE]: text }, NOW, []);
+  const messages = listProblemMessages({ [BUNDLE]: text }, NOW, []);
   expect(messages).toEqual([
     `${BUNDLE}: is a secret in plain text; run pulumi config set --secret ${BUNDLE}, and replace the secret if the file was shared`,
   ]);
@@ -56,7 +60,7 @@ test("every problem of a bundle names the part", () => {
   const changed = text
     .replace(/bootstraptoken: .*/, "bootstraptoken: short")
     .replace(/ {4}k8saggregator:[\s\S]*?(?= {4}k8sserviceaccount)/, "");
-  const messages = told({ [BUNDLE]: changed });
+  const messages = listProblemMessages({ [BUNDLE]: changed });
   expect(messages).toEqual([
     expect.stringMatching(/^palisade:secretsBundle: certs\.k8saggregator\S* is missing;/),
     expect.stringMatching(/^palisade:secretsBundle: secrets\.bootstraptoken /),
@@ -65,27 +69,27 @@ test("every problem of a bundle names the part", () => {
 });
 
 test("a bundle is judged by the program's clock", () => {
-  expect(told({ [BUNDLE]: text }, new Date("2037-01-01T00:00:00Z")).length).toBeGreaterThan(0);
+  expect(listProblemMessages({ [BUNDLE]: text }, new Date("2037-01-01T00:00:00Z")).length).toBeGreaterThan(0);
   expect(() =>
     checkConfig({
       environment: "staging",
-      values: { ...flat(sample()), [BUNDLE]: text },
+      values: { ...toFlatConfigMap(createSampleConfig()), [BUNDLE]: text },
       isSecret: (key) => key === BUNDLE,
     }),
   ).toThrow("the current time is needed to check a secrets bundle");
 });
 
 test("an encrypted bundle needs an identity, and an identity an encrypted bundle", () => {
-  expect(told({ [BUNDLE]: encrypted })).toEqual([
+  expect(listProblemMessages({ [BUNDLE]: encrypted })).toEqual([
     `${BUNDLE}: is encrypted with age, and there is no secretsBundleIdentity; run pulumi config set --secret ${IDENTITY} with the identity it was encrypted to, or decrypt the bundle first`,
   ]);
-  expect(told({ [IDENTITY]: IDENTITY_FORM })).toEqual([
+  expect(listProblemMessages({ [IDENTITY]: IDENTITY_FORM })).toEqual([
     `${IDENTITY}: has no secretsBundle to decrypt; set that too, or remove it`,
   ]);
-  expect(told({ [BUNDLE]: text, [IDENTITY]: IDENTITY_FORM })).toEqual([
+  expect(listProblemMessages({ [BUNDLE]: text, [IDENTITY]: IDENTITY_FORM })).toEqual([
     `${IDENTITY}: has nothing to decrypt: secretsBundle is not encrypted with age; remove it`,
   ]);
-  expect(told({ [BUNDLE]: encrypted, [IDENTITY]: "age1recipient" })).toEqual([
+  expect(listProblemMessages({ [BUNDLE]: encrypted, [IDENTITY]: "age1recipient" })).toEqual([
     `${IDENTITY}: is not an age identity; set the text of the file that age-keygen wrote`,
   ]);
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
-import { environmentsIn, parseStackFile, readStackFile } from "../../config/read/stack-file";
+import { listEnvironmentsInFolder, parseStackFile, readStackFile } from "../../config/read/stack-file";
 
 function messages(run: () => unknown): readonly string[] {
   try {
@@ -63,7 +63,7 @@ describe("a stack file that is missing", () => {
     for (const name of ["production-eu-central", "a-", "1st", "tools"])
       writeFileSync(join(directory, `Pulumi.${name}.yaml`), "config: {}\n");
     mkdirSync(join(directory, "Pulumi.folder.yaml"));
-    expect(environmentsIn(directory)).toEqual(["dev", "prod"]);
+    expect(listEnvironmentsInFolder(directory)).toEqual(["dev", "prod"]);
     expect(messages(() => readStackFile(directory, "qa"))).toEqual([
       "Pulumi.qa.yaml: there is no such stack file; use one of dev, prod, or create Pulumi.qa.yaml",
     ]);

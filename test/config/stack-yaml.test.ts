@@ -1,7 +1,7 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import { parseStackFile } from "../../config/read/stack-file";
 
-function told(text: string, file = "f.yaml"): readonly string[] {
+function listProblemMessages(text: string, file = "f.yaml"): readonly string[] {
   try {
     parseStackFile(file, "dev", text);
     return [];
@@ -12,7 +12,7 @@ function told(text: string, file = "f.yaml"): readonly string[] {
 }
 
 function settings(text: string): readonly string[] {
-  return told(`config:\n  palisade:tags: ${text}\n`);
+  return listProblemMessages(`config:\n  palisade:tags: ${text}\n`);
 }
 
 describe("numbers that YAML reads differently from how they are written", () => {
@@ -40,7 +40,7 @@ describe("numbers that YAML reads differently from how they are written", () => 
   );
 
   test("all are reported at once, each at its path", () => {
-    expect(told("config:\n  palisade:a: {id: 01}\n  b: 02\n  aws:c: 03\nencryptionsalt: 04\n")).toEqual([
+    expect(listProblemMessages("config:\n  palisade:a: {id: 01}\n  b: 02\n  aws:c: 03\nencryptionsalt: 04\n")).toEqual([
       "palisade:a.id: is read as the number 1, got 01; put it in quotes",
       "palisade:b: is read as the number 2, got 02; put it in quotes",
       "aws:c: is read as the number 3, got 03; put it in quotes",
@@ -80,7 +80,7 @@ describe("YAML features beyond maps, lists and values", () => {
   });
 
   test("%YAML 1.1, in which no is false", () => {
-    expect(told("%YAML 1.1\n---\nconfig: {a: no}\n")).toEqual([
+    expect(listProblemMessages("%YAML 1.1\n---\nconfig: {a: no}\n")).toEqual([
       "f.yaml: has a %YAML directive, which changes what values mean; remove the line",
     ]);
   });
@@ -94,29 +94,29 @@ describe("YAML features beyond maps, lists and values", () => {
       { length: 9 },
       (_, level) => `  a${level + 1}: &a${level + 1} [${`*a${level},`.repeat(9)}]\n`,
     );
-    expect(told(`config:\n  a0: &a0 [x]\n${bomb.join("")}`)).toEqual([
+    expect(listProblemMessages(`config:\n  a0: &a0 [x]\n${bomb.join("")}`)).toEqual([
       "f.yaml: has YAML aliases that cannot be followed; write the values out",
     ]);
   });
 });
 
 test("each invalid line gives one problem in plain words", () => {
-  expect(told(`config: ${"[".repeat(20_000)}`)).toEqual([
+  expect(listProblemMessages(`config: ${"[".repeat(20_000)}`)).toEqual([
     expect.stringMatching(/^f\.yaml:1:\d+: is not valid YAML \(brackets nested too deep\);/),
   ]);
-  expect(told("config: {}\n---\nconfig: {}\n")).toEqual([
+  expect(listProblemMessages("config: {}\n---\nconfig: {}\n")).toEqual([
     "f.yaml:2:1: is not valid YAML (a second document); correct the line or the one above it",
   ]);
 });
 
 test("control characters in the file, and in its name, never reach the terminal", () => {
-  expect(told("config:\n  a: x\u001b[31m\n")).toEqual([
+  expect(listProblemMessages("config:\n  a: x\u001b[31m\n")).toEqual([
     "f.yaml:2: has a control character; remove it, and save the file as UTF-8",
   ]);
-  expect(told("", "f\u001b\n.yaml")).toEqual([
+  expect(listProblemMessages("", "f\u001b\n.yaml")).toEqual([
     "f\\u001b\\u000a.yaml: must be a map with the key config; write the settings below config:",
   ]);
-  expect(told('"\\e[2J\\nx": x\nconfig: {}\n')).toEqual([
+  expect(listProblemMessages('"\\e[2J\\nx": x\nconfig: {}\n')).toEqual([
     expect.stringMatching(/^f\.yaml: \\u001b\[2J\\u000ax: is not a key of a stack file;/),
   ]);
 });
@@ -139,7 +139,7 @@ describe("values that the Pulumi CLI may read differently", () => {
       "palisade:tags: has a YAML merge key; write the values out: the Pulumi CLI would merge them, but an offline preview does not",
     ];
     expect(settings("{<<: {a: b}, c: d}")).toEqual(merge);
-    expect(told("config:\n  aws:defaultTags: {<<: {a: b}}\n")).toEqual([
+    expect(listProblemMessages("config:\n  aws:defaultTags: {<<: {a: b}}\n")).toEqual([
       merge[0]?.replace("palisade:tags", "aws:defaultTags"),
     ]);
     expect(settings('{"<<": d}')).toEqual([]);
@@ -158,7 +158,7 @@ describe("comments", () => {
     "see https://wiki.example.com/a?key=OPS-1234",
     "https://acme@dev.azure.com/acme/platform/_git/palisade",
   ])("%s stands for a secret, and isn't one", (text) => {
-    expect(told(`# ${text}\nconfig:\n  palisade:tags: {a: b}\n`)).toEqual([]);
+    expect(listProblemMessages(`# ${text}\nconfig:\n  palisade:tags: {a: b}\n`)).toEqual([]);
   });
 });
 
@@ -173,9 +173,9 @@ test.each([
   ["config:\n  palisade:a:\u00a01\n", /^f\.yaml:2: has a no-break space/],
   ["config:\n  a:\n    - @patches/a.yaml\n", /^f\.yaml:3:7: .*; put the value in quotes$/],
 ])("%j gets one message that names the cause", (text, message) => {
-  expect(told(text)).toEqual([expect.stringMatching(message)]);
+  expect(listProblemMessages(text)).toEqual([expect.stringMatching(message)]);
 });
 
 test("a no-break space in a comment or inside a text is left alone", () => {
-  expect(told('config:\n  # a:\u00a0b\n  a: "b:\u00a0c"\n')).toEqual([]);
+  expect(listProblemMessages('config:\n  # a:\u00a0b\n  a: "b:\u00a0c"\n')).toEqual([]);
 });

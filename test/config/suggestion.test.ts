@@ -1,4 +1,4 @@
-import { nearest } from "../../config/read/suggestion";
+import { findClosestName } from "../../config/read/suggestion";
 
 test.each([
   ["a", ["nat", "api", "id"], undefined],
@@ -9,5 +9,5 @@ test.each([
   ["regoin", ["region"], "region"],
   ["netwrok", ["network"], "network"],
 ])("nearest to %j of %j is %j", (name, known, expected) => {
-  expect(nearest(name, known)).toBe(expected);
+  expect(findClosestName(name, known)).toBe(expected);
 });

@@ -1,10 +1,10 @@
 /** Settings for the teams that use the cluster: images, repositories, sign-on and pools of their own. */
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 const repository = { namespace: "shop", url: "https://git.example.com/shop" };
 const signOn = { issuerUrl: "https://login.example.com", clientId: "palisade" };
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "a source without its slash",
     [["applications", { images: ["ghcr.io/example"] }]],
@@ -93,11 +93,11 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   ],
 ];
 test.each(cases)("%s", (_, edits, told) => {
-  expect(messagesAfter(...edits)).toEqual(told);
+  expect(listMessagesAfterEdits(...edits)).toEqual(told);
 });
 
 test("an isolated network reaches neither Git nor the identity provider", () => {
-  const told = messagesAfter(
+  const told = listMessagesAfterEdits(
     ["network.mode", "isolated"],
     ["gitOps", { repositories: [repository] }],
     ["access.singleSignOn", signOn],
@@ -112,7 +112,7 @@ test("an isolated network reaches neither Git nor the identity provider", () => 
 
 test("what teams write is valid", () => {
   expect(
-    messagesAfter(
+    listMessagesAfterEdits(
       ["applications", { images: ["ghcr.io/example/", "registry.example.com:5000/"] }],
       ["gitOps", { repositories: [{ ...repository, branch: "release/1.2", path: "./deploy/prod", signIn: "git" }] }],
       ["access.singleSignOn", { ...signOn, groups: { sre: ["On call"] } }],

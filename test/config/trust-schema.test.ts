@@ -1,15 +1,17 @@
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
 /** PEM that holds an ASN.1 sequence, and nothing more. */
 const block = (label: string, first = 0x30) =>
   `-----BEGIN ${label}-----\n${Buffer.from([first, 0x03, 0x02, 0x01, 0x01]).toString("base64")}\n-----END ${label}-----\n`;
 const CERTIFICATE = block("CERTIFICATE");
-const root = (certificates: unknown, name = "mirror") => [["talos.trustedRoots", [{ name, certificates }]] as Edit];
-const rules = (...list: readonly object[]): readonly Edit[] => [["talos.imageVerification", list]];
+const root = (certificates: unknown, name = "mirror") => [
+  ["talos.trustedRoots", [{ name, certificates }]] as ConfigEdit,
+];
+const rules = (...list: readonly object[]): readonly ConfigEdit[] => [["talos.imageVerification", list]];
 const ALL = { image: "*", verify: "skip" };
 const PEM_FIX = "paste the certificates with their BEGIN and END lines, one after the other, and nothing else";
 
-test.each<readonly [name: string, edits: readonly Edit[], told: readonly (string | RegExp)[]]>([
+test.each<readonly [name: string, edits: readonly ConfigEdit[], told: readonly (string | RegExp)[]]>([
   ["a root", root(CERTIFICATE), []],
   ["two roots in one text", root(CERTIFICATE + CERTIFICATE), []],
   ["a root without its newline", root(CERTIFICATE.trimEnd()), []],
@@ -119,7 +121,7 @@ test.each<readonly [name: string, edits: readonly Edit[], told: readonly (string
     [/^palisade:talos\.imageVerification\[0\]\.issuer: is not a known key/],
   ],
 ])("%s", (_, edits, told) => {
-  const messages = messagesAfter(...edits);
+  const messages = listMessagesAfterEdits(...edits);
   expect(messages).toHaveLength(told.length);
   told.forEach((expected, index) => {
     if (typeof expected === "string") expect(messages[index]).toBe(expected);
@@ -128,7 +130,7 @@ test.each<readonly [name: string, edits: readonly Edit[], told: readonly (string
 });
 
 describe("cluster discovery", () => {
-  const isolated: readonly Edit[] = [
+  const isolated: readonly ConfigEdit[] = [
     ["network.mode", "isolated"],
     [
       "registryMirrors",
@@ -141,9 +143,9 @@ describe("cluster discovery", () => {
   ];
 
   test("is refused if no node reaches the service", () => {
-    expect(messagesAfter(...isolated)).toEqual([]);
-    expect(messagesAfter(...isolated, ["talos.discovery", "off"])).toEqual([]);
-    expect(messagesAfter(...isolated, ["talos.discovery", "service"])).toEqual([
+    expect(listMessagesAfterEdits(...isolated)).toEqual([]);
+    expect(listMessagesAfterEdits(...isolated, ["talos.discovery", "off"])).toEqual([]);
+    expect(listMessagesAfterEdits(...isolated, ["talos.discovery", "service"])).toEqual([
       'palisade:talos.discovery: cannot be reached when network.mode is isolated, got "service"; use "off": the service is on the internet',
     ]);
   });
@@ -152,9 +154,9 @@ describe("cluster discovery", () => {
     const fix =
       "use encryption.wireGuard, or turn talos.discovery on, which an isolated network cannot: nodes exchange their keys through it";
     const told = [`palisade:encryption.kubeSpan: needs cluster discovery, got true; ${fix}`];
-    expect(messagesAfter(["encryption", { kubeSpan: true }])).toEqual([]);
-    expect(messagesAfter(["encryption", { kubeSpan: true }], ["talos.discovery", "off"])).toEqual(told);
-    expect(messagesAfter(...isolated, ["encryption", { kubeSpan: true }])).toEqual(told);
+    expect(listMessagesAfterEdits(["encryption", { kubeSpan: true }])).toEqual([]);
+    expect(listMessagesAfterEdits(["encryption", { kubeSpan: true }], ["talos.discovery", "off"])).toEqual(told);
+    expect(listMessagesAfterEdits(...isolated, ["encryption", { kubeSpan: true }])).toEqual(told);
   });
 });
 
@@ -162,16 +164,22 @@ describe("the boundary of the environment's roles", () => {
   const BOUNDARY = "arn:aws:iam::111122223333:policy/platform/palisade-staging-boundary";
 
   test("is a managed policy of the account", () => {
-    expect(messagesAfter(["account.permissionsBoundaryArn", BOUNDARY])).toEqual([]);
-    expect(messagesAfter(["account.permissionsBoundaryArn", BOUNDARY.replace("111122223333", "999988887777")])).toEqual(
-      [expect.stringMatching(/^palisade:account\.permissionsBoundaryArn: must belong to account 111122223333, got /)],
-    );
-    expect(messagesAfter(["account.permissionsBoundaryArn", BOUNDARY.replace(":aws:", ":aws-us-gov:")])).toEqual([
+    expect(listMessagesAfterEdits(["account.permissionsBoundaryArn", BOUNDARY])).toEqual([]);
+    expect(
+      listMessagesAfterEdits(["account.permissionsBoundaryArn", BOUNDARY.replace("111122223333", "999988887777")]),
+    ).toEqual([
+      expect.stringMatching(/^palisade:account\.permissionsBoundaryArn: must belong to account 111122223333, got /),
+    ]);
+    expect(
+      listMessagesAfterEdits(["account.permissionsBoundaryArn", BOUNDARY.replace(":aws:", ":aws-us-gov:")]),
+    ).toEqual([
       expect.stringMatching(
         /^palisade:account\.permissionsBoundaryArn: is not in the AWS partition of eu-central-1, got /,
       ),
     ]);
-    expect(messagesAfter(["account.permissionsBoundaryArn", "arn:aws:iam::aws:policy/PowerUserAccess"])).toEqual([
+    expect(
+      listMessagesAfterEdits(["account.permissionsBoundaryArn", "arn:aws:iam::aws:policy/PowerUserAccess"]),
+    ).toEqual([
       'palisade:account.permissionsBoundaryArn: must be the ARN of a managed IAM policy of the account, got "arn:aws:iam::aws:policy/PowerUserAccess"; copy it from the console or from the stack that created it',
     ]);
   });
@@ -181,20 +189,20 @@ describe("roles that run Pulumi", () => {
   const ROLE = "arn:aws:iam::111122223333:role/aws-reserved/sso.amazonaws.com/AWSReservedSSO_Deploy_0123456789abcdef";
 
   test("belong to the account, and are listed once", () => {
-    expect(messagesAfter(["account.deployRoleArns", [ROLE]])).toEqual([]);
-    expect(messagesAfter(["account.deployRoleArns", [ROLE, ROLE]])).toEqual([
+    expect(listMessagesAfterEdits(["account.deployRoleArns", [ROLE]])).toEqual([]);
+    expect(listMessagesAfterEdits(["account.deployRoleArns", [ROLE, ROLE]])).toEqual([
       `palisade:account.deployRoleArns[1]: repeats entry 0, got ${JSON.stringify(`${ROLE.slice(0, 79)}`)}; list each value once`.replace(
         /got ".*";/,
         `got ${JSON.stringify(ROLE).slice(0, 80)}...;`,
       ),
     ]);
-    expect(messagesAfter(["account.deployRoleArns", [ROLE.replace("111122223333", "999988887777")]])).toEqual([
+    expect(listMessagesAfterEdits(["account.deployRoleArns", [ROLE.replace("111122223333", "999988887777")]])).toEqual([
       expect.stringMatching(/^palisade:account\.deployRoleArns\[0\]: must belong to account 111122223333, got /),
     ]);
-    expect(messagesAfter(["account.deployRoleArns", []])).toEqual([
+    expect(listMessagesAfterEdits(["account.deployRoleArns", []])).toEqual([
       "palisade:account.deployRoleArns: must name 1 to 5 roles, got []; name the roles that run Pulumi, or remove the key",
     ]);
-    expect(messagesAfter(["account.deployRoleArns", ["arn:aws:iam::111122223333:user/alice"]])).toEqual([
+    expect(listMessagesAfterEdits(["account.deployRoleArns", ["arn:aws:iam::111122223333:user/alice"]])).toEqual([
       'palisade:account.deployRoleArns[0]: must be the ARN of an IAM role, got "arn:aws:iam::111122223333:user/alice"; copy it from the console or from the stack that created it',
     ]);
   });

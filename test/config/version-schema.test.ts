@@ -1,8 +1,8 @@
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const official = (name: string): Edit => ["talos.image", { owner: "540036508848", name }];
+const official = (name: string): ConfigEdit => ["talos.image", { owner: "540036508848", name }];
 
-const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
+const cases: readonly (readonly [name: string, edits: readonly ConfigEdit[], told: readonly string[]])[] = [
   [
     "a Talos version without v",
     [["talos.version", "1.14.1"]],
@@ -161,6 +161,6 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
 
 describe("bad input: versions and images", () => {
   test.each(cases)("%s", (_, edits, told) => {
-    expect(messagesAfter(...edits)).toEqual(told);
+    expect(listMessagesAfterEdits(...edits)).toEqual(told);
   });
 });

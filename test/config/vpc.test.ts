@@ -1,14 +1,15 @@
 /** An existing VPC and central egress in the stack file. */
-import { describeNetwork, listSubnets } from "../support/config/existing-vpc";
-import { type Edit, messagesAfter } from "../support/config/sample";
+import { createExistingVpcSection, listExistingVpcSubnets } from "../support/config/existing-vpc";
+import { type ConfigEdit, listMessagesAfterEdits } from "../support/config/sample";
 
-const TRANSIT: Edit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];
-const inVpc = (...edits: readonly Edit[]) => messagesAfter(["network", describeNetwork()], ...edits);
+const TRANSIT: ConfigEdit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];
+const inVpc = (...edits: readonly ConfigEdit[]) =>
+  listMessagesAfterEdits(["network", createExistingVpcSection()], ...edits);
 /** "network.subnets[0].cidr: is too small", without the value and the fix. */
 const shorten = (messages: readonly string[]) => messages.map((one) => /^palisade:(.*?)(?:, got |; )/.exec(one)?.[1]);
 const DATABASE = { name: "orders", reason: "Orders", ports: [5432] };
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["a /22", []],
   ["administrators without a transit gateway", [["access.adminCidrs", ["10.200.10.0/24"]]]],
   ["a private destination", [["network.destinations", [{ ...DATABASE, cidrs: ["10.90.0.0/24"] }]]]],
@@ -38,7 +39,7 @@ test("reports every wrong subnet at once", () => {
   ]);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["network.podCidr: overlaps palisade:network.vpcCidr (10.60.0.0/22)", [["network.podCidr", "10.60.0.0/16"]]],
   [
     "network.endpointCidrs[0]: overlaps palisade:network.podCidr (10.244.0.0/16)",
@@ -72,16 +73,16 @@ test.each<[string, readonly Edit[]]>([
 });
 
 test("subnets without a VPC are rejected, and the range is not blamed", () => {
-  expect(shorten(messagesAfter(["network", { vpcCidr: "10.60.0.0/22", subnets: listSubnets() }]))).toEqual([
-    "network.subnets: is only for an existing VPC",
-  ]);
+  expect(
+    shorten(listMessagesAfterEdits(["network", { vpcCidr: "10.60.0.0/22", subnets: listExistingVpcSubnets() }])),
+  ).toEqual(["network.subnets: is only for an existing VPC"]);
 });
 
 test("central egress needs a transit gateway and nothing else behind it, and has no public subnets", () => {
-  const central: Edit = ["network.nat", "transit-gateway"];
-  expect(messagesAfter(central, TRANSIT)).toEqual([]);
+  const central: ConfigEdit = ["network.nat", "transit-gateway"];
+  expect(listMessagesAfterEdits(central, TRANSIT)).toEqual([]);
   expect(
-    shorten(messagesAfter(central, ["access.api", { exposure: "allow-list", cidrs: ["203.0.113.0/24"] }])),
+    shorten(listMessagesAfterEdits(central, ["access.api", { exposure: "allow-list", cidrs: ["203.0.113.0/24"] }])),
   ).toEqual([
     "network.nat: needs a transit gateway",
     "access.api.exposure: needs public subnets, and network.nat is transit-gateway",

@@ -1,6 +1,6 @@
 /** The reference of commands has everything that the package's help has. */
 import { execFileSync } from "node:child_process";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readPage } from "./pages";
 
 /** In a process of its own: Jest cannot load Commander, and the help is to have the package's spelling. */
@@ -12,12 +12,12 @@ const PRINT_HELPS = `
     below.configureOutput({ writeOut: (part) => { help += part; } }).outputHelp();
     return [{ name: name.join(" "), options: below.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags), help }, ...list(below, name)];
   });
-  const addInit = require("./cli/commands/init/commands").initCommands;
-  console.log(JSON.stringify(list(require("./cli/commands").commands({ addInit }), [])));`;
+  const addInit = require("./cli/commands/init/commands").addInitCommand;
+  console.log(JSON.stringify(list(require("./cli/commands").createCommandLine({ addInit }), [])));`;
 
 const COMMANDS = JSON.parse(
   execFileSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", PRINT_HELPS], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
   }),
 ) as readonly { readonly name: string; readonly options: readonly string[]; readonly help: string }[];

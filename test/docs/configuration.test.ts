@@ -1,18 +1,18 @@
 /** The configuration reference has every key, valid examples, and the effects that the gate reports. */
 import { parse, stringify } from "yaml";
 import { checkConfig } from "../../config/read/check";
-import { shapeOf } from "../../config/read/schema-walk";
+import { getObjectShape } from "../../config/read/schema-walk";
 import { parseStackFile } from "../../config/read/stack-file";
-import { configSchema } from "../../config/schema/schema";
-import { keyRows } from "../../dev/config-docs";
-import { LAYOUT } from "../../dev/config-examples";
-import { KEY_EFFECTS } from "../../model/change/key-effects";
+import { stackConfigSchema } from "../../config/schema/schema";
+import { listDocumentedKeys } from "../../dev/config-docs";
+import { CONFIG_PAGE_LAYOUT } from "../../dev/config-examples";
+import { CHANGE_EFFECTS_BY_KEY } from "../../model/change/key-effects";
 import { planProblems } from "../../model/plan";
 import { readBlocks, readPage } from "./pages";
 import { CONFIGURATION, merge } from "./samples";
 
 const PAGE = readPage(CONFIGURATION);
-const ROWS = keyRows(configSchema);
+const ROWS = listDocumentedKeys(stackConfigSchema);
 
 /** Without its transit gateway, which an existing VPC can't have. */
 const { config: STAGING } = parse(
@@ -27,7 +27,7 @@ function checkExample(example: string): void {
   checkConfig({ environment: "staging", values: { ...values, ...secrets }, isSecret }, planProblems);
 }
 
-it.each([...shapeOf(configSchema).keys()])("has a heading and an example for the section %s", (name) => {
+it.each([...getObjectShape(stackConfigSchema).keys()])("has a heading and an example for the section %s", (name) => {
   const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(`palisade:${name}\n`));
   expect(section).toContain(`\`\`\`yaml\npalisade:${name}:\n  `);
 });
@@ -51,7 +51,7 @@ it("lists each key once, or names another key with the same keys", () => {
 
 it("has only keys of the schema in its topics", () => {
   const paths = ROWS.map(({ path }) => path.replace(/^(\w+)\[\]/, "$1"));
-  const keys = Object.entries(LAYOUT).flatMap(([name, { topics = [] }]) =>
+  const keys = Object.entries(CONFIG_PAGE_LAYOUT).flatMap(([name, { topics = [] }]) =>
     topics.flatMap((topic) => topic.keys.map((key) => `${name}.${key}`)),
   );
   expect(keys.filter((key) => !paths.includes(key))).toEqual([]);
@@ -60,7 +60,7 @@ it("has only keys of the schema in its topics", () => {
 it("describes a key as replacing nodes only if the gate says so, also for each key below it", () => {
   const claims = ROWS.filter(({ doc }) => /replaces (?:the|these) [a-z ]*(?:nodes|workers)/.test(doc?.meaning ?? ""));
   const contradicted = claims.flatMap(({ path }) =>
-    Object.entries(KEY_EFFECTS)
+    Object.entries(CHANGE_EFFECTS_BY_KEY)
       .filter(([key]) => `${key}.`.startsWith(`${path}.`) || path.startsWith(`${key}[]`))
       .filter(([key, effects]) => !key.endsWith("[]") && !effects.some(({ kind }) => kind === "nodes"))
       .map(([key]) => key),

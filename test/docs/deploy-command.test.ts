@@ -1,7 +1,7 @@
 /** Plain `pulumi up` runs no policy, and works as typed in `palisade shell`. So nothing may send users to it. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { DOCS, PAGES, readPage } from "./pages";
 
 const SHIPPED = ["cli", "components", "config", "model", "operations", "pki", "policy", "program"];
@@ -19,7 +19,7 @@ function findLines(files: readonly string[]): readonly string[] {
 
 it("names pulumi up in no message but the help of the command that runs it", () => {
   const files = SHIPPED.flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
+    readdirSync(join(PALISADE_ROOT, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => /\.(?:ts|mjs|yml)$/.test(name) && !name.startsWith("dist"))
       .map((name) => `${folder}/${name}`),
   );

@@ -2,11 +2,11 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { shapeOf } from "../../config/read/schema-walk";
-import { configSchema } from "../../config/schema/schema";
-import { keyRows } from "../../dev/config-docs";
-import { PAGE_WIDTH } from "../../dev/wrap-prose";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { getObjectShape } from "../../config/read/schema-walk";
+import { stackConfigSchema } from "../../config/schema/schema";
+import { listDocumentedKeys } from "../../dev/config-docs";
+import { MARKDOWN_LINE_WIDTH } from "../../dev/wrap-prose";
 import { DOCS, PAGES, readBlocks, readPage, readProse } from "./pages";
 
 /** By command: "secrets new" for a subcommand. */
@@ -19,13 +19,13 @@ const PRINT_OPTIONS = `
     const options = below.options.flatMap(({ short, long }) => [short, long]);
     return [...[name.join(" "), ...below.aliases()].map((one) => [one, options]), ...list(below, name)];
   });
-  const programs = [require("./cli/commands").commands(), require("./dev/commands").allCommands()];
-  require("./cli/commands/init/commands").initCommands(programs[0]);
+  const programs = [require("./cli/commands").createCommandLine(), require("./dev/commands").createCheckoutCommandLine()];
+  require("./cli/commands/init/commands").addInitCommand(programs[0]);
   console.log(JSON.stringify(programs.map((program) => Object.fromEntries(list(program)))));`;
 
 const [PACKAGE, CHECKOUT] = JSON.parse(
   spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", PRINT_OPTIONS], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
   }).stdout,
 ) as readonly [Options, Options];
@@ -37,7 +37,7 @@ const { scripts, version } = JSON.parse(readPage("package.json")) as {
 
 const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff", "up --target"];
 const PASSES_OPTIONS_TO_JEST = /^(?:test(?!:lifecycle|:drill)|judge|engine)/;
-const KEYS = keyRows(configSchema).map(({ path }) => path.replaceAll("[]", ""));
+const KEYS = listDocumentedKeys(stackConfigSchema).map(({ path }) => path.replaceAll("[]", ""));
 
 /** The commands and options in `calls` that don't exist. Each call has a command's name and its arguments. */
 function findUnknown(calls: Iterable<RegExpExecArray>, known: Options): readonly string[] {
@@ -56,7 +56,7 @@ function findUnknown(calls: Iterable<RegExpExecArray>, known: Options): readonly
 /** `target`: a path from the root, with or without an anchor as GitHub derives it from a heading. */
 function isPresent(target: string): boolean {
   const [path = "", anchor] = target.split("#");
-  if (!existsSync(join(ROOT, path))) return false;
+  if (!existsSync(join(PALISADE_ROOT, path))) return false;
   if (anchor === undefined) return true;
   return [...readProse(path).matchAll(/^#+ (.*)$/gm)].some(
     ([, heading = ""]) =>
@@ -85,7 +85,7 @@ describe.each(PAGES)("%s", (page) => {
 
   it("names stack file keys that exist", () => {
     const keys = [...readProse(page).matchAll(/`(?:palisade:)?((\w+)(?:(?:\[\])?\.[a-z]\w*)+)[`:]/g)]
-      .filter(([, , section = ""]) => shapeOf(configSchema).has(section))
+      .filter(([, , section = ""]) => getObjectShape(stackConfigSchema).has(section))
       .map(([, path = ""]) => path.replaceAll("[]", ""));
     expect(keys.filter((key) => !KEYS.includes(key) && !/\.(?:md|ts|yaml|json|k8s\.io)$/.test(key))).toEqual([]);
   });
@@ -103,10 +103,10 @@ describe.each(PAGES)("%s", (page) => {
     expect(text.match(/palisade-[\d.]+\.tgz/g)?.filter((name) => !name.includes(version)) ?? []).toEqual([]);
   });
 
-  it(`wraps prose at ${PAGE_WIDTH} columns`, () => {
+  it(`wraps prose at ${MARKDOWN_LINE_WIDTH} columns`, () => {
     // Table rows, link definitions and footnotes cannot be wrapped.
     const lines = readProse(page).split("\n");
-    expect(lines.filter((line) => line.length > PAGE_WIDTH && !/^\s*\||^\[\^?\w+\]: /.test(line))).toEqual([]);
+    expect(lines.filter((line) => line.length > MARKDOWN_LINE_WIDTH && !/^\s*\||^\[\^?\w+\]: /.test(line))).toEqual([]);
   });
 });
 
@@ -144,7 +144,7 @@ it("has every page and heading that the source names", () => {
     "git",
     ["grep", "-oE", pattern, "--", ".", ":!test/e2e/released/27*", ":!test/e2e/released/7b*", ":!CHANGELOG.md"],
     {
-      cwd: ROOT,
+      cwd: PALISADE_ROOT,
       encoding: "utf8",
     },
   );

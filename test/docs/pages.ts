@@ -1,9 +1,9 @@
 /** The pages of the manual, and their code blocks. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 
-export const DOCS: readonly string[] = readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
+export const DOCS: readonly string[] = readdirSync(join(PALISADE_ROOT, "docs"), { recursive: true, encoding: "utf8" })
   .filter((name) => name.endsWith(".md"))
   .map((name) => `docs/${name}`)
   .sort();
@@ -22,7 +22,7 @@ export const PAGES: readonly string[] = [
 const BLOCK = /^( *)```(\w*)\n(.*?)^ *```/gms;
 
 export function readPage(page: string): string {
-  return readFileSync(join(ROOT, page), "utf8");
+  return readFileSync(join(PALISADE_ROOT, page), "utf8");
 }
 
 export function readProse(page: string): string {

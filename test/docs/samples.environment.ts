@@ -2,23 +2,23 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { judge } from "../../cli/evaluate/judge";
-import { environmentLevels } from "../../cli/evaluate/policy-settings";
-import { ROOT } from "../../cli/lib/root";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { loadEnforcementLevels } from "../../cli/evaluate/policy-settings";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { RecordedStack } from "../../cli/offline/recorder";
 import { parseStackFile } from "../../config/read/stack-file";
-import { RULES } from "../../policy/catalogue";
-import { NEWEST_PIN } from "../../policy/requirements";
+import { POLICIES } from "../../policy/catalogue";
+import { NEWEST_REQUIREMENTS_PIN } from "../../policy/requirements";
 import { NO_SUPPRESSIONS } from "../../policy/suppressions";
-import { KeptKeys } from "../support/stack/kept-keys";
+import { CachedThrowAwayKeys } from "../support/stack/cached-keys";
 import { PAGES } from "./pages";
 import { assembleSamples, type Sample } from "./samples";
 
 const ENVIRONMENT = "staging";
 const SAMPLES = PAGES.flatMap(assembleSamples);
 const MODULES: Readonly<Record<string, string>> = {
-  palisade: join(ROOT, "program", "deploy.ts"),
-  "palisade/components": join(ROOT, "program", "components.ts"),
+  palisade: join(PALISADE_ROOT, "program", "deploy.ts"),
+  "palisade/components": join(PALISADE_ROOT, "program", "components.ts"),
 };
 const OPTIONS: ts.CompilerOptions = {
   strict: true,
@@ -27,15 +27,15 @@ const OPTIONS: ts.CompilerOptions = {
   types: ["node"],
   paths: Object.fromEntries(Object.entries(MODULES).map(([name, file]) => [name, [file]])),
 };
-const keys = new KeptKeys();
+const keys = new CachedThrowAwayKeys();
 
 async function recordSample({ page, stackFile, program }: Sample): Promise<RecordedStack> {
   // The SDK keeps the state of a run in its modules.
   jest.resetModules();
-  const { record } = require("../../cli/offline/recorder") as typeof import("../../cli/offline/recorder");
+  const { recordResources } = require("../../cli/offline/recorder") as typeof import("../../cli/offline/recorder");
   const { values, secretKeys } = parseStackFile(page, ENVIRONMENT, stackFile);
   const { outputText } = ts.transpileModule(program, { compilerOptions: OPTIONS });
-  return await record({ project: "palisade", stack: ENVIRONMENT, config: values, secretKeys, keys }, () => {
+  return await recordResources({ project: "palisade", stack: ENVIRONMENT, config: values, secretKeys, keys }, () => {
     const module = { exports: {} };
     new Function("module", "require", outputText)(module, (name: string) => require(MODULES[name] ?? name));
     return module.exports;
@@ -50,12 +50,14 @@ it("finds the samples of the README and the guides", () => {
 it("has the newest pin in the README's stack file, which is a complete one", () => {
   const stackFile = SAMPLES.find(({ page }) => page === "README.md")?.stackFile ?? "";
   const { values } = parseStackFile("README.md", ENVIRONMENT, stackFile);
-  expect(JSON.parse(values["palisade:requirements"] ?? "{}")).toEqual({ version: NEWEST_PIN });
-  expect(readFileSync(join(ROOT, "README.md"), "utf8")).toContain(`version: "${NEWEST_PIN}"`);
+  expect(JSON.parse(values["palisade:requirements"] ?? "{}")).toEqual({ version: NEWEST_REQUIREMENTS_PIN });
+  expect(readFileSync(join(PALISADE_ROOT, "README.md"), "utf8")).toContain(`version: "${NEWEST_REQUIREMENTS_PIN}"`);
 });
 
 it("compiles every program", () => {
-  const files = new Map(SAMPLES.map(({ page, program }, index) => [join(ROOT, `${page}.${index}.ts`), program]));
+  const files = new Map(
+    SAMPLES.map(({ page, program }, index) => [join(PALISADE_ROOT, `${page}.${index}.ts`), program]),
+  );
   const host = ts.createCompilerHost(OPTIONS);
   host.readFile = (path) => files.get(path) ?? ts.sys.readFile(path);
   const program = ts.createProgram([...files.keys()], OPTIONS, host);
@@ -66,8 +68,8 @@ it("compiles every program", () => {
 });
 
 it.each(SAMPLES)("$page passes the gate (sample $#)", async (sample) => {
-  const { judged } = await recordSample(sample);
-  const { passed, findings } = judge(judged, RULES, NO_SUPPRESSIONS, environmentLevels(ENVIRONMENT));
+  const { withSecrets: judged } = await recordSample(sample);
+  const { passed, findings } = evaluateState(judged, POLICIES, NO_SUPPRESSIONS, loadEnforcementLevels(ENVIRONMENT));
   const blocking = findings.filter(({ level }) => level === "mandatory");
   // An override of a pin needs a suppression with its digest.
   const expected = sample.stackFile.includes("palisade:pins")

@@ -1,6 +1,6 @@
 /** Readers find a section by searching for the message that they got. */
 import { spawnSync } from "node:child_process";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readProse } from "./pages";
 
 const SHIPPED = ["cli", "components", "config", "model", "operations", "policy", "program"];
@@ -17,6 +17,8 @@ it("quotes in its headings only text that the source has", () => {
   const quoted = headings
     .flatMap((heading) => [...heading.matchAll(/`([^`]+)`/g)])
     .flatMap(([, text = ""]) => text.split("...").map((part) => part.trim()));
-  const missing = quoted.filter((text) => spawnSync("git", ["grep", "-qFe", text, ...SHIPPED], { cwd: ROOT }).status);
+  const missing = quoted.filter(
+    (text) => spawnSync("git", ["grep", "-qFe", text, ...SHIPPED], { cwd: PALISADE_ROOT }).status,
+  );
   expect(missing).toEqual(FROM_OTHER_PROGRAMS);
 });

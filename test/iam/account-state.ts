@@ -1,11 +1,11 @@
 /** What IAM would know of an account's resources. It comes only from the requests and responses so far. */
-import type { Document } from "../support/model/iam-evaluator";
+import type { SimulatedPolicyDocument } from "../support/model/iam-evaluator";
 import { findValues, type Operation } from "./operation";
 
 export interface KnownResource {
   tags: Readonly<Record<string, string>>;
   /** Of a key. */
-  policy?: Document;
+  policy?: SimulatedPolicyDocument;
   /** Of a role. */
   boundary?: string;
 }

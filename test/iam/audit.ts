@@ -1,9 +1,14 @@
 /** Evaluates recorded requests with iam-simulate: identity policies, permissions boundary and resource policy together. */
-import type { DeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import type { DeployIamPolicies } from "../../cli/commands/deploy-role/deploy-role";
 import type { Plan } from "../../model/plan";
 import type { Observer } from "../rigs/drills/moto";
-import { authorizedTypes, hasForm } from "../support/model/deploy-role/authorization-reference";
-import { type Decision, type Document, decide, simulate } from "../support/model/iam-evaluator";
+import { listAuthorizedResourceTypes, matchesArnFormat } from "../support/model/deploy-role/authorization-reference";
+import {
+  type IamDecision,
+  type SimulatedPolicyDocument,
+  simulatePolicySet,
+  simulateSinglePolicy,
+} from "../support/model/iam-evaluator";
 import { AccountState } from "./account-state";
 import { type Authorization, type Context, listAuthorizations } from "./authorizations";
 import { listImplied } from "./implied";
@@ -11,7 +16,7 @@ import { correctArns, decodeOperation, type Operation } from "./operation";
 
 export interface Deployment {
   readonly plan: Plan;
-  readonly documents: DeployDocuments;
+  readonly documents: DeployIamPolicies;
 }
 
 export interface Findings {
@@ -67,7 +72,7 @@ export class Audit {
     role: string,
     { action, resource, context }: Authorization,
     region = this.deployment.plan.account.region,
-  ): Decision {
+  ): IamDecision {
     const { plan, documents } = this.deployment;
     const accountId = plan.account.id;
     const principal = `arn:aws:iam::${accountId}:role/${plan.prefix}-${role}`;
@@ -90,7 +95,7 @@ export class Audit {
       "aws:RequestedRegion": region,
       "aws:SecureTransport": "true",
     };
-    return simulate(
+    return simulatePolicySet(
       { principal, action, resource, accountId, context: { ...global, ...keepSupported(action, resource, offered) } },
       {
         identity: { Statement: policies.flatMap(({ document }) => document.Statement) },
@@ -100,7 +105,7 @@ export class Audit {
     );
   }
 
-  #findPolicy(action: string, resource: string): Document | undefined {
+  #findPolicy(action: string, resource: string): SimulatedPolicyDocument | undefined {
     const { storage, secrets, roles, audit } = this.deployment.plan;
     if (action === "sts:AssumeRole") return roles.find(({ arn }) => arn === resource)?.trust;
     const owners = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket), audit.topic];
@@ -119,14 +124,14 @@ export class Audit {
       action.startsWith(`${service}:`),
     );
     const context = { "aws:PrincipalAccount": account.id, "aws:ResourceAccount": account.id };
-    return endpoint !== undefined && decide(endpoint.policy, { action, resource, context }) === "allowed";
+    return endpoint !== undefined && simulateSinglePolicy(endpoint.policy, { action, resource, context }) === "allowed";
   }
 
   /** Before the decision: a new key's policy already applies to its tags, and KMS rejects one that locks the caller out. */
   #learnKey({ service, parameters }: Operation, sent: readonly Authorization[]): void {
     const policy = parameters.get("Policy");
     if (service === "kms" && policy !== null)
-      this.state.get(sent.at(-1)?.resource ?? "").policy = JSON.parse(policy) as Document;
+      this.state.get(sent.at(-1)?.resource ?? "").policy = JSON.parse(policy) as SimulatedPolicyDocument;
   }
 
   #learn(operation: Operation, sent: readonly Authorization[], response: string): void {
@@ -149,8 +154,8 @@ export class Audit {
 
 /** Only the condition keys that AWS' reference lists for this action and resource type. */
 function keepSupported(action: string, resource: string, context: Context): Context {
-  const keys = authorizedTypes(action)
-    .filter(({ type }) => type === "*" || hasForm(resource, action.split(":")[0] ?? "", type))
+  const keys = listAuthorizedResourceTypes(action)
+    .filter(({ type }) => type === "*" || matchesArnFormat(resource, action.split(":")[0] ?? "", type))
     .flatMap((type) => type.keys);
   return Object.fromEntries(
     Object.entries(context).filter(([name]) =>

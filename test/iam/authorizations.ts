@@ -1,5 +1,9 @@
 /** Translates an operation into what IAM decides for it: one action on one resource at a time, with condition keys. */
-import { type AuthorizedType, authorizedTypes, hasForm } from "../support/model/deploy-role/authorization-reference";
+import {
+  type AuthorizedResourceType,
+  listAuthorizedResourceTypes,
+  matchesArnFormat,
+} from "../support/model/deploy-role/authorization-reference";
 import type { AccountState } from "./account-state";
 import { findValues, type Operation, readTags } from "./operation";
 
@@ -83,7 +87,7 @@ export function listAuthorizations(
 ): readonly Authorization[] {
   const { service, name, parameters } = operation;
   const action = nameAction(operation);
-  const authorizations = authorizedTypes(action).flatMap((type) => {
+  const authorizations = listAuthorizedResourceTypes(action).flatMap((type) => {
     const [specification] =
       [...parameters].find(
         ([key, value]) => /^TagSpecifications?\.\d+\.ResourceType$/.test(key) && value === type.type,
@@ -117,7 +121,7 @@ function findCreated({ service, name, region }: Operation, response: string, { i
 
 function findResources(
   operation: Operation,
-  type: AuthorizedType,
+  type: AuthorizedResourceType,
   response: string,
   state: AccountState,
   isTagged: boolean,
@@ -165,7 +169,7 @@ function findResources(
   }
   // S3 authorizes the bucket in the path. The body may name others, such as the destinations of replication.
   if (`${service}:${type.type}` === "s3:bucket" && parameters.has("Bucket")) return [format(get("Bucket"))];
-  const arns = [...parameters.values()].filter((value) => hasForm(value, service, type.type));
+  const arns = [...parameters.values()].filter((value) => matchesArnFormat(value, service, type.type));
   if (arns.length > 0) return arns;
   return [...new Set(findValues(operation, NAMED_BY[`${service}:${type.type}`] ?? /^$/))].map((name) => format(name));
 }
@@ -173,7 +177,7 @@ function findResources(
 /** Those that the request names, then the one that it creates. */
 function findEc2Ids(
   operation: Operation,
-  type: AuthorizedType,
+  type: AuthorizedResourceType,
   response: string,
   state: AccountState,
   isTagged: boolean,

@@ -5,16 +5,16 @@ import { join } from "node:path";
 import { KMS } from "@aws-sdk/client-kms";
 import { S3 } from "@aws-sdk/client-s3";
 import { LocalWorkspace } from "@pulumi/pulumi/automation";
-import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import { buildDeployIamPolicies } from "../../cli/commands/deploy-role/deploy-role";
 import { awsVariables } from "../rigs/aws-api/aws-api";
 import { type Observer, startMoto } from "../rigs/drills/moto";
 import { findPulumi } from "../rigs/engine/pulumi-command";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { ownEnvironment } from "../support/stack/own-environments";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { loadTestEnvironment } from "../support/stack/test-environments";
 import { Audit } from "./audit";
 
 test("the deploy role may preview, update, refresh, import and destroy a stack", async () => {
-  const loaded = ownEnvironment("prod");
+  const loaded = loadTestEnvironment("prod");
   const { id, region } = loaded.plan.account;
   const exchanges: Parameters<Observer>[] = [];
   const moto = await startMoto(
@@ -25,7 +25,7 @@ test("the deploy role may preview, update, refresh, import and destroy a stack",
   );
   const workDir = mkdtempSync(join(tmpdir(), "palisade-backend-"));
   try {
-    await new S3(moto.settings).createBucket({ Bucket: BACKEND.bucket });
+    await new S3(moto.settings).createBucket({ Bucket: TEST_STATE_BACKEND.bucket });
     const { Arn = "", KeyId = "" } = (await new KMS(moto.settings).createKey()).KeyMetadata ?? {};
     const stack = await LocalWorkspace.createStack(
       { projectName: "platform", stackName: "prod", program: () => Promise.resolve({}) },
@@ -37,7 +37,7 @@ test("the deploy role may preview, update, refresh, import and destroy a stack",
         envVars: {
           ...awsVariables(moto.address),
           AWS_PROFILE: "",
-          PULUMI_BACKEND_URL: `s3://${BACKEND.bucket}?region=${region}`,
+          PULUMI_BACKEND_URL: `s3://${TEST_STATE_BACKEND.bucket}?region=${region}`,
           PULUMI_SKIP_UPDATE_CHECK: "true",
         },
       },
@@ -49,7 +49,11 @@ test("the deploy role may preview, update, refresh, import and destroy a stack",
     await stack.importStack(await stack.exportStack());
     await stack.destroy();
 
-    const documents = await listDeployDocuments(loaded, { ...BACKEND, configKeyArn: Arn, project: "platform" });
+    const documents = await buildDeployIamPolicies(loaded, {
+      ...TEST_STATE_BACKEND,
+      configKeyArn: Arn,
+      project: "platform",
+    });
     const audit = new Audit({ plan: loaded.plan, documents });
     // KMS' default key policy. Decrypt names no key: KMS finds it in the ciphertext.
     audit.state.get(Arn).policy = {

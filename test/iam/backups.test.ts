@@ -1,14 +1,14 @@
 /** Who can write, read and destroy backups, according to iam-simulate. */
 import { validateResourcePolicy } from "@cloud-copilot/iam-policy";
 import { buildSecondAccountTemplate } from "../../model/backups/second-account-template";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../support/model/environments";
-import { type Document, simulate } from "../support/model/iam-evaluator";
+import { prodConfig } from "../support/model/environments";
+import { type SimulatedPolicyDocument, simulatePolicySet } from "../support/model/iam-evaluator";
 
-const [FIRST, SECOND, REGION] = [prod.account.id, "777788889999", "eu-north-1"];
+const [FIRST, SECOND, REGION] = [prodConfig.account.id, "777788889999", "eu-north-1"];
 const keyArn = `arn:aws:kms:${REGION}:${SECOND}:key/1234abcd-12ab-34cd-56ef-1234567890ab`;
-const config = { ...prod, backups: prod.backups && { ...prod.backups, secondAccount: { keyArn } } };
+const config = { ...prodConfig, backups: prodConfig.backups && { ...prodConfig.backups, secondAccount: { keyArn } } };
 const { storage, roles } = buildPlan(config);
 const COPY = storage.secondAccount?.bucket.arn ?? "";
 const FILE = "etcd/recent/20260101T000000Z-0000/manifest.json";
@@ -20,7 +20,7 @@ const { Resources } = JSON.parse(
 ) as {
   readonly Resources: Record<
     "Key" | "BucketPolicy",
-    { readonly Properties: Record<"KeyPolicy" | "PolicyDocument", Document> }
+    { readonly Properties: Record<"KeyPolicy" | "PolicyDocument", SimulatedPolicyDocument> }
   >;
 };
 const [keyPolicy, copyPolicy] = [Resources.Key.Properties.KeyPolicy, Resources.BucketPolicy.Properties.PolicyDocument];
@@ -51,13 +51,15 @@ function listAllowed({ role, account = FIRST, isPlanned }: Caller, actions: stri
   const planned = roles.find(({ key }) => key === role)?.policies.flatMap(({ document }) => document.Statement) ?? [];
   const policies = {
     identity: { Statement: isPlanned ? planned : [{ Effect: "Allow", Action: "*", Resource: "*" } as const] },
-    boundary: isPlanned && boundaryPolicy(config).document,
+    boundary: isPlanned && buildPermissionsBoundary(config).document,
     resource: own?.policy ?? (resource === keyArn ? keyPolicy : copyPolicy),
   };
   const request = { principal, resource, context, accountId: own ? FIRST : SECOND };
   return actions
     .split(" ")
-    .filter((name) => simulate({ ...request, action: `${resource.split(":")[2]}:${name}` }, policies) === "allowed")
+    .filter(
+      (name) => simulatePolicySet({ ...request, action: `${resource.split(":")[2]}:${name}` }, policies) === "allowed",
+    )
     .join(" ");
 }
 

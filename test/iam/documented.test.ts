@@ -1,14 +1,14 @@
 /** NOT RECORDED: requests that AWS services and add-ons send with our roles, from their documentation. */
 import { validateIdentityPolicy, validateTrustPolicy } from "@cloud-copilot/iam-policy";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
-import { buildPodBoundary, findUncovered } from "../../model/deploy-role/pod-boundary";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
+import { buildPodBoundary, findPermissionsOutsideBoundary } from "../../model/deploy-role/pod-boundary";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
-import { authorizedTypes } from "../support/model/deploy-role/authorization-reference";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { prod } from "../support/model/environments";
-import { simulate } from "../support/model/iam-evaluator";
+import { listAuthorizedResourceTypes } from "../support/model/deploy-role/authorization-reference";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { prodConfig } from "../support/model/environments";
+import { simulatePolicySet } from "../support/model/iam-evaluator";
 import { Audit } from "./audit";
 import type { Context } from "./authorizations";
 
@@ -16,11 +16,11 @@ const podPermissions = [
   { actions: ["s3:Put*"], resources: ["arn:aws:s3:::uploads/*"] },
   { actions: ["s3:ListBucket"], resources: ["arn:aws:s3:::uploads"] },
 ];
-const config = { ...prod, account: { ...prod.account, podPermissions } };
+const config = { ...prodConfig, account: { ...prodConfig.account, podPermissions } };
 const plan = buildPlan(config);
 const documents = {
-  policies: deployPolicies(config, TYPES, { ...BACKEND, project: "platform" }),
-  boundary: boundaryPolicy(config),
+  policies: buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, { ...TEST_STATE_BACKEND, project: "platform" }),
+  boundary: buildPermissionsBoundary(config),
   podBoundary: buildPodBoundary(config),
 };
 const audit = new Audit({ plan, documents });
@@ -93,7 +93,7 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["pod-volumes", "ec2", "DeleteSnapshot", SNAPSHOT],
   ["pod-volumes", "ec2", "AttachVolume CreateSnapshot DetachVolume ModifyVolume", arn("ec2", "volume/vol-1")],
   ["pod-volumes", "kms", "CreateGrant GenerateDataKeyWithoutPlaintext", arn("kms", "key/volumes"), { "kms:ViaService": `ec2.${HOME}.amazonaws.com`, "kms:GrantIsForAWSResource": "true" }],
-  ["deploy", "s3", "GetObject PutObject", `arn:aws:s3:::${BACKEND.bucket}/.pulumi/stacks/platform/prod.json`],
+  ["deploy", "s3", "GetObject PutObject", `arn:aws:s3:::${TEST_STATE_BACKEND.bucket}/.pulumi/stacks/platform/prod.json`],
 ];
 
 it.each(REQUESTS.map((row) => ({ row, title: row.slice(0, 3).join(" ") })))("allows $title", ({ row }) => {
@@ -168,7 +168,7 @@ it("every identity and trust policy is valid, and names only actions that exist"
   expect(policies.flatMap(({ document }) => validateIdentityPolicy(document))).toEqual([]);
   expect(plan.roles.flatMap(({ trust }) => validateTrustPolicy(trust))).toEqual([]);
   const actions = policies.flatMap(({ document }) => document.Statement.flatMap(({ Action }) => Action));
-  expect(() => actions.filter((action) => !action.includes("*")).map(authorizedTypes)).not.toThrow();
+  expect(() => actions.filter((action) => !action.includes("*")).map(listAuthorizedResourceTypes)).not.toThrow();
 });
 
 it.each([
@@ -186,8 +186,10 @@ it.each([
     resource,
     context: {},
   };
-  expect(simulate(request, { identity, boundary: documents.podBoundary.document }) === "allowed").toBe(isAllowed);
-  expect(findUncovered(identity, documents.podBoundary).length === 0).toBe(isAllowed);
+  expect(simulatePolicySet(request, { identity, boundary: documents.podBoundary.document }) === "allowed").toBe(
+    isAllowed,
+  );
+  expect(findPermissionsOutsideBoundary(identity, documents.podBoundary).length === 0).toBe(isAllowed);
 });
 
 it("accepts one statement for a bucket and its objects", () => {
@@ -196,5 +198,5 @@ it("accepts one statement for a bucket and its objects", () => {
     Action: ["s3:PutObject", "s3:ListBucket"],
     Resource: podPermissions.flatMap(({ resources }) => resources),
   };
-  expect(findUncovered({ Statement }, documents.podBoundary)).toEqual([]);
+  expect(findPermissionsOutsideBoundary({ Statement }, documents.podBoundary)).toEqual([]);
 });

@@ -1,19 +1,23 @@
 /** The deploy role of examples/existing-vpc, decided by the independent evaluator, on what the VPC's owner has. */
 import { join } from "node:path";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readStackFile } from "../../config/read/stack-file";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
-import { deployPolicies } from "../../model/deploy-role/policies";
-import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { simulate } from "../support/model/iam-evaluator";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
+import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../model/deploy-role/type-actions";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { simulatePolicySet } from "../support/model/iam-evaluator";
 
-const { config, plan } = checkedEnvironment(readStackFile(join(ROOT, "examples", "existing-vpc"), "prod"));
+const { config, plan } = validateAndPlanEnvironment(
+  readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod"),
+);
 const { id: accountId, region } = config.account;
 // Also the types that an existing VPC doesn't need, because a team's program may have them.
 const identity = {
-  Statement: deployPolicies(config, Object.keys(TYPE_ACTIONS), BACKEND).flatMap(({ document }) => document.Statement),
+  Statement: buildDeployRolePolicies(config, Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE), TEST_STATE_BACKEND).flatMap(
+    ({ document }) => document.Statement,
+  ),
 };
 const nameArn = (resource: string) => `arn:aws:ec2:${region}:${accountId}:${resource}`;
 const findSubnet = (name: string) => `subnet/${config.network.subnets?.find(({ tier }) => tier === name)?.id}`;
@@ -22,7 +26,7 @@ const TAGGING = { "aws:RequestTag/palisade:environment": "prod", "aws:TagKeys": 
 
 function isAllowed(action: string, resource: string, context = {}): boolean {
   const principal = `arn:aws:iam::${accountId}:role/palisade-prod-deploy`;
-  return simulate({ principal, action, resource, accountId, context }, { identity }) === "allowed";
+  return simulatePolicySet({ principal, action, resource, accountId, context }, { identity }) === "allowed";
 }
 
 test("may put security groups into the VPC, and nodes into its own subnets only", () => {
@@ -59,10 +63,12 @@ test("may not take a hosted zone from the VPC", () => {
 
 test("may read what up compares with the stack file, although the stack has no resource of these types", () => {
   const types = ["aws:ec2/securityGroup:SecurityGroup"];
-  const own = { Statement: deployPolicies(config, types, BACKEND).flatMap(({ document }) => document.Statement) };
+  const own = {
+    Statement: buildDeployRolePolicies(config, types, TEST_STATE_BACKEND).flatMap(({ document }) => document.Statement),
+  };
   const principal = `arn:aws:iam::${accountId}:role/palisade-prod-deploy`;
   const decideRead = (name: string, resource = "*") =>
-    simulate(
+    simulatePolicySet(
       { principal, action: `ec2:Describe${name}`, resource, accountId, context: { "aws:RequestedRegion": region } },
       { identity: own },
     );
@@ -78,7 +84,9 @@ test("every Lambda function may connect to a subnet of the VPC's owner, within t
     const own = { Statement: policies.flatMap(({ document }) => document.Statement) };
     // RAM's share is the owner's half of the decision, so the request is evaluated as one inside the account.
     const request = { principal: arn, action: "ec2:CreateNetworkInterface", resource, accountId, context: {} };
-    return simulate(request, { identity: own, boundary: boundaryPolicy(config).document }) !== "allowed";
+    return (
+      simulatePolicySet(request, { identity: own, boundary: buildPermissionsBoundary(config).document }) !== "allowed"
+    );
   });
   expect(functions.length).toBeGreaterThan(3);
   expect(denied.map(({ key }) => key)).toEqual([]);

@@ -1,11 +1,11 @@
 /** NOT RECORDED: what workers send to pull from ECR, from the source of ecr-credential-provider and AWS' documentation. */
 import type { StackConfig } from "../../config/schema/schema";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { planRoles } from "../../model/iam/roles";
 import { planEndpoints } from "../../model/network/endpoints";
-import { prod } from "../support/model/environments";
-import { decide, simulate } from "../support/model/iam-evaluator";
+import { prodConfig } from "../support/model/environments";
+import { simulatePolicySet, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const [OWN, SHARED] = ["111122223333", "444455556666"];
 const SOURCES = [
@@ -16,7 +16,11 @@ const SOURCES = [
 ];
 
 function withSources(images: readonly string[], mode: "public-egress" | "isolated" = "public-egress"): StackConfig {
-  return { ...prod, network: { ...prod.network, mode }, applications: { ...prod.applications, images: [...images] } };
+  return {
+    ...prodConfig,
+    network: { ...prodConfig.network, mode },
+    applications: { ...prodConfig.applications, images: [...images] },
+  };
 }
 
 function locate(account: string, name: string, region = "eu-central-1"): string {
@@ -35,10 +39,12 @@ function isAllowed(config: StackConfig, key: string, action: string, resource: s
   } as const;
   const policies = {
     identity: { Statement: role?.policies.flatMap(({ document }) => document.Statement) ?? [] },
-    boundary: boundaryPolicy(config).document,
+    boundary: buildPermissionsBoundary(config).document,
     resource: accountId === OWN ? undefined : { Statement: [granted] },
   };
-  return simulate({ principal: role?.arn ?? "", action, resource, accountId, context: {} }, policies) === "allowed";
+  return (
+    simulatePolicySet({ principal: role?.arn ?? "", action, resource, accountId, context: {} }, policies) === "allowed"
+  );
 }
 
 it.each([
@@ -70,7 +76,7 @@ it("an isolated environment gets both ECR endpoints, which admit the listed repo
     const ask = (action: string, resource: string, caller = OWN): boolean => {
       const owner = resource.split(":")[4];
       const context = { "aws:PrincipalAccount": caller, ...(owner && { "aws:ResourceAccount": owner }) };
-      return decide(policy, { action, resource, context }) === "allowed";
+      return simulateSinglePolicy(policy, { action, resource, context }) === "allowed";
     };
     expect(ask("ecr:GetAuthorizationToken", "*")).toBe(true);
     expect(ask("ecr:BatchGetImage", locate(OWN, "shop/web"))).toBe(true);
@@ -80,13 +86,13 @@ it("an isolated environment gets both ECR endpoints, which admit the listed repo
     expect(ask("ecr:BatchGetImage", locate(SHARED, "base/node"), SHARED)).toBe(false);
   }
   const layer = { action: "s3:GetObject", resource: "arn:aws:s3:::prod-eu-central-1-starport-layer-bucket/layer" };
-  expect(decide(planEndpoints(config).s3.policy, layer)).toBe("allowed");
+  expect(simulateSinglePolicy(planEndpoints(config).s3.policy, layer)).toBe("allowed");
 });
 
 it("another source needs no new boundary, and too many for the role are rejected", () => {
   const list = (length: number): readonly string[] =>
     Array.from({ length: 50 }, (_, index) => `${SOURCES[0]}${String(index).padEnd(length, "x")}/`);
-  expect(boundaryPolicy(withSources(list(100)))).toEqual(boundaryPolicy(withSources(SOURCES)));
+  expect(buildPermissionsBoundary(withSources(list(100)))).toEqual(buildPermissionsBoundary(withSources(SOURCES)));
   expect(findIamProblems(withSources(list(100)))).toEqual([]);
   expect(findIamProblems(withSources(list(200)))).toMatchObject([{ path: "palisade:applications.images" }]);
 });

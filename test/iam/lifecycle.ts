@@ -1,12 +1,12 @@
 /** Tests for the requests that the real AWS provider sent while it created, updated, refreshed and destroyed a stack. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { buildDeployIamPolicies } from "../../cli/commands/deploy-role/deploy-role";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import type { StackFile } from "../../config/read/stack-file";
-import { actionsOfTypes, TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
+import { collectRequiredActions, IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../model/deploy-role/type-actions";
 import type { Observer } from "../rigs/drills/moto";
-import { BACKEND } from "../support/model/deploy-role/backend";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
 import { Audit, type Deployment, type Findings } from "./audit";
 import { decodeOperation } from "./operation";
 
@@ -23,8 +23,8 @@ export interface Lifecycle {
 const UNRECORDED = join(__dirname, "..", "golden", "unrecorded-actions.txt");
 
 async function loadDeployment(stackFile: StackFile): Promise<Deployment> {
-  const loaded = checkedEnvironment(stackFile);
-  return { plan: loaded.plan, documents: await listDeployDocuments(loaded, BACKEND) };
+  const loaded = validateAndPlanEnvironment(stackFile);
+  return { plan: loaded.plan, documents: await buildDeployIamPolicies(loaded, TEST_STATE_BACKEND) };
 }
 
 /** `getLifecycle` is called after the tests that precede this block. */
@@ -68,7 +68,7 @@ export function describeRequests(getLifecycle: () => Lifecycle): void {
     });
 
     test("cover every action of the role's tables that is not marked as unrecorded", () => {
-      const unrecorded = [...actionsOfTypes(Object.keys(TYPE_ACTIONS))].filter(
+      const unrecorded = [...collectRequiredActions(Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE))].filter(
         (action) => !audit.recorded.has(action.toLowerCase()),
       );
       if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) {

@@ -1,27 +1,27 @@
 /** NOT RECORDED: what AWS authorizes with the caller's permissions besides the call itself, and for missing resources. */
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { prod } from "../support/model/environments";
-import { type Decision, simulate } from "../support/model/iam-evaluator";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { prodConfig } from "../support/model/environments";
+import { type IamDecision, simulatePolicySet } from "../support/model/iam-evaluator";
 import { Audit } from "./audit";
 import type { Context } from "./authorizations";
 
-const plan = buildPlan(prod);
+const plan = buildPlan(prodConfig);
 const documents = {
-  policies: deployPolicies(prod, TYPES, BACKEND),
-  boundary: boundaryPolicy(prod),
-  podBoundary: buildPodBoundary(prod),
+  policies: buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
+  boundary: buildPermissionsBoundary(prodConfig),
+  podBoundary: buildPodBoundary(prodConfig),
 };
 const audit = new Audit({ plan, documents });
-const { id: ACCOUNT, region: HOME } = prod.account;
+const { id: ACCOUNT, region: HOME } = prodConfig.account;
 const arn = (service: string, rest: string): string =>
   `arn:aws:${service}:${service === "iam" ? "" : HOME}:${ACCOUNT}:${rest}`;
-const deploy = (action: string, resource: string, context: Context = {}): Decision =>
-  simulate(
+const deploy = (action: string, resource: string, context: Context = {}): IamDecision =>
+  simulatePolicySet(
     {
       principal: arn("iam", "role/palisade-prod-deploy"),
       action,
@@ -67,7 +67,7 @@ describe("the logs key", () => {
   });
 
   const ofNodes = { ...viaLogs(arn("logs", "log-group:/palisade/prod/nodes")), "kms:CallerAccount": ACCOUNT };
-  it.each<[string, Context, Decision]>([
+  it.each<[string, Context, IamDecision]>([
     ["in the account", {}, "allowed"],
     ["in another account", { "kms:CallerAccount": "999988887777" }, "not allowed"],
     ["through another service", { "kms:ViaService": `ec2.${HOME}.amazonaws.com` }, "not allowed"],
@@ -76,7 +76,7 @@ describe("the logs key", () => {
     const context = { ...ofNodes, ...change };
     const request = { principal: arn("iam", "role/reader"), action: "kms:Decrypt", resource: key, accountId: ACCOUNT };
     const identity = { Statement: [{ Effect: "Allow", Action: "logs:FilterLogEvents", Resource: "*" } as const] };
-    expect(simulate({ ...request, context }, { identity, resource: findKeyPolicy("logs") })).toBe(expected);
+    expect(simulatePolicySet({ ...request, context }, { identity, resource: findKeyPolicy("logs") })).toBe(expected);
   });
 });
 
@@ -101,7 +101,7 @@ it.each([
   ["dlm", "policy/*"],
   ["guardduty", "detector/*"],
 ])("the deploy role can tag a new resource of %s, with or without an ARN", (service, pattern) => {
-  const tag = (resource: string, context: Context = {}): Decision =>
+  const tag = (resource: string, context: Context = {}): IamDecision =>
     deploy(`${service}:TagResource`, resource, { "aws:RequestTag/palisade:environment": "prod", ...context });
   expect([tag("*"), tag(arn(service, pattern))]).toEqual(["allowed", "allowed"]);
   for (const other of [

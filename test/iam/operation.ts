@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { cbor } from "@smithy/core/cbor";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import type { AwsCall } from "../rigs/drills/moto";
 
 export interface Operation {
@@ -82,8 +82,8 @@ function loadModel(service: string): ApiModel {
   let model = models.get(service);
   if (model === undefined) {
     const pattern = `.palisade/tools/moto/lib/*/site-packages/botocore/data/${service}/*/service-2.json.gz`;
-    const file = globSync(pattern, { cwd: ROOT }).sort().at(-1) ?? pattern;
-    model = JSON.parse(String(gunzipSync(readFileSync(join(ROOT, file))))) as ApiModel;
+    const file = globSync(pattern, { cwd: PALISADE_ROOT }).sort().at(-1) ?? pattern;
+    model = JSON.parse(String(gunzipSync(readFileSync(join(PALISADE_ROOT, file))))) as ApiModel;
     models.set(service, model);
   }
   return model;

@@ -1,21 +1,26 @@
 /** Where a service account token can be exchanged for a role, as an independent IAM evaluator decides. */
 import type { StackConfig } from "../../config/schema/schema";
-import { identityProviderArn, podTrust } from "../../model/iam/pod-identity";
+import { buildServiceAccountTrustPolicy, getOidcProviderArn } from "../../model/iam/pod-identity";
 import { planRoles } from "../../model/iam/roles";
-import { issuerUrl } from "../../model/storage";
-import { messagesAfter } from "../support/config/sample";
-import { prod } from "../support/model/environments";
-import { decide } from "../support/model/iam-evaluator";
+import { getTokenIssuerUrl } from "../../model/storage";
+import { listMessagesAfterEdits } from "../support/config/sample";
+import { prodConfig } from "../support/model/environments";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const OWN = "arn:aws:ec2:eu-central-1:111122223333:vpc/vpc-0a1b2c3d4e5f60718";
 const HUB = "arn:aws:ec2:eu-central-1:444455556666:vpc/vpc-00000000000000002";
-const limited: StackConfig = { ...prod, access: { ...prod.access, podRoleVpcArns: [OWN, HUB] } };
+const limited: StackConfig = { ...prodConfig, access: { ...prodConfig.access, podRoleVpcArns: [OWN, HUB] } };
 
 function isTrusted(config: StackConfig, path: Readonly<Record<string, string>>, name = "web"): boolean {
-  const issuer = issuerUrl(config).replace("https://", "");
+  const issuer = getTokenIssuerUrl(config).replace("https://", "");
   const token = { [`${issuer}:aud`]: "sts.amazonaws.com", [`${issuer}:sub`]: `system:serviceaccount:shop:${name}` };
-  const request = { principal: identityProviderArn(config), action: "sts:AssumeRoleWithWebIdentity" };
-  return decide(podTrust(config, "shop", "web"), { ...request, context: { ...token, ...path } }) === "allowed";
+  const request = { principal: getOidcProviderArn(config), action: "sts:AssumeRoleWithWebIdentity" };
+  return (
+    simulateSinglePolicy(buildServiceAccountTrustPolicy(config, "shop", "web"), {
+      ...request,
+      context: { ...token, ...path },
+    }) === "allowed"
+  );
 }
 
 // A request through a VPC endpoint has aws:SourceVpcArn, and one over the internet has aws:SourceIp instead.
@@ -26,7 +31,7 @@ it.each([
   ["the endpoint of another VPC", { "aws:SourceVpcArn": OWN.replace("718", "719") }, false],
   ["a VPC with the same ID in another region", { "aws:SourceVpcArn": OWN.replace("eu-central", "eu-west") }, false],
 ])("a token from %s works by default, and with access.podRoleVpcArns only if that is listed", (_, path, isListed) => {
-  expect([isTrusted(prod, path), isTrusted(limited, path)]).toEqual([true, isListed]);
+  expect([isTrusted(prodConfig, path), isTrusted(limited, path)]).toEqual([true, isListed]);
 });
 
 it("still trusts only the role's own service account", () => {
@@ -46,6 +51,6 @@ it.each([
   [[OWN.replace("eu-central-1", "ap-south-1")], "all", "must be a VPC in eu-central-1"],
   [[OWN], "s3", "need an STS endpoint"],
 ])("rejects %j with network.endpoints: %s", (arns, endpoints, problem) => {
-  const messages = messagesAfter(["access.podRoleVpcArns", arns], ["network.endpoints", endpoints]);
+  const messages = listMessagesAfterEdits(["access.podRoleVpcArns", arns], ["network.endpoints", endpoints]);
   expect(messages).toEqual([expect.stringContaining(problem)]);
 });

@@ -1,31 +1,33 @@
 /** The runbooks and the troubleshooting page run in `palisade shell`, which is the deploy role. */
-import { ALERTS, FUNCTIONS, type LogGroupKey, logGroupArn } from "../../model/arns";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { ALERT_LOG_GROUP_KEYS, getLogGroupArn, LAMBDA_FUNCTION_KEYS, type LogGroupKey } from "../../model/arns";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { DOCS, readPage } from "../docs/pages";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { statementsOf, TYPES } from "../support/model/deploy-role/decision";
-import { prod } from "../support/model/environments";
-import { simulate } from "../support/model/iam-evaluator";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES, listDeployRoleStatements } from "../support/model/deploy-role/decision";
+import { prodConfig } from "../support/model/environments";
+import { simulatePolicySet } from "../support/model/iam-evaluator";
 
-const { id: accountId, region } = prod.account;
-const identity = { Statement: statementsOf(deployPolicies(prod, TYPES, BACKEND)) };
+const { id: accountId, region } = prodConfig.account;
+const identity = {
+  Statement: listDeployRoleStatements(buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND)),
+};
 
 function search(resource: string) {
   const principal = `arn:aws:iam::${accountId}:role/palisade-prod-deploy`;
   const context = { "aws:RequestedRegion": region };
-  return simulate({ principal, action: "logs:FilterLogEvents", resource, accountId, context }, { identity });
+  return simulatePolicySet({ principal, action: "logs:FilterLogEvents", resource, accountId, context }, { identity });
 }
 
-it.each(["kubernetes-audit", "nodes", "gateway", ...ALERTS, ...FUNCTIONS] as const)(
+it.each(["kubernetes-audit", "nodes", "gateway", ...ALERT_LOG_GROUP_KEYS, ...LAMBDA_FUNCTION_KEYS] as const)(
   "the deploy role may search %s",
   (key) => {
-    for (const end of ["", ":*"]) expect(search(logGroupArn(prod, key) + end)).toBe("allowed");
-    expect(search(logGroupArn({ ...prod, environment: "prod2" }, key))).not.toBe("allowed");
+    for (const end of ["", ":*"]) expect(search(getLogGroupArn(prodConfig, key) + end)).toBe("allowed");
+    expect(search(getLogGroupArn({ ...prodConfig, environment: "prod2" }, key))).not.toBe("allowed");
   },
 );
 
 it.each<LogGroupKey>(["sessions", "trail", "flow-logs", "client-vpn"])("the deploy role may not search %s", (key) => {
-  expect(search(logGroupArn(prod, key))).not.toBe("allowed");
+  expect(search(getLogGroupArn(prodConfig, key))).not.toBe("allowed");
 });
 
 // Compares only names of actions, because the commands have placeholders for their resources.

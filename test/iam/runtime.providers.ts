@@ -7,58 +7,67 @@ import { buffer } from "node:stream/consumers";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { ElasticLoadBalancingV2 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import { KMS } from "@aws-sdk/client-kms";
-import { deployedTarget, invoke } from "../../cli/commands/access/deployed";
-import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import { invokeEnvironmentLambda, readDeployedClusterTarget } from "../../cli/commands/access/deployed";
+import { buildDeployIamPolicies } from "../../cli/commands/deploy-role/deploy-role";
 import { IncidentRecord } from "../../cli/commands/incidents/procedure";
-import { talosconfig } from "../../cli/commands/talosconfig/talosconfig";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { runTalosconfigCommand } from "../../cli/commands/talosconfig/talosconfig";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { readStackFile } from "../../config/read/stack-file";
-import { CLUSTER_MARKERS, FUNCTIONS, functionName, keyAlias } from "../../model/arns";
-import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
-import { SIGNING } from "../../model/talos-access";
-import { AwsLookups } from "../../operations/access/aws-lookups";
+import {
+  CLUSTER_MARKERS_S3_PREFIX,
+  getKmsKeyAlias,
+  getLambdaFunctionName,
+  LAMBDA_FUNCTION_KEYS,
+} from "../../model/arns";
+import { CLUSTER_TARGET_ENV_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
+import { SIGNING_KEY_TAGS } from "../../model/talos-access";
+import { ClusterAccessLookups } from "../../operations/access/aws-lookups";
 import { createClient } from "../../operations/aws-client";
-import { kmsKey } from "../../operations/backup/kms-recipient";
+import { createKmsAgeRecipient } from "../../operations/backup/kms-recipient";
 import { BackupStore } from "../../operations/backup/store";
-import { checkCloudTrail } from "../../operations/diagnose/cloudtrail";
-import { checkNetwork } from "../../operations/diagnose/infrastructure";
-import { Subject as DiagnosisSubject } from "../../operations/diagnose/subject";
-import { beginEvidence, finishEvidence } from "../../operations/incidents/evidence";
-import { filters, Machines } from "../../operations/incidents/machines";
-import { Quarantine } from "../../operations/incidents/quarantine";
-import { clearProgress, readProgress, recordProgress } from "../../operations/incidents/rebuild-progress";
-import { findTypeProblems } from "../../operations/instance-types";
+import { diagnoseCloudTrailErrors } from "../../operations/diagnose/cloudtrail";
+import { DiagnosisContext as DiagnosisSubject } from "../../operations/diagnose/context";
+import { diagnoseNetwork } from "../../operations/diagnose/infrastructure";
+import { finishEvidenceSnapshots, startEvidenceSnapshots } from "../../operations/incidents/evidence";
+import { NodeInstanceManager, toEc2Filters } from "../../operations/incidents/machines";
+import { NodeQuarantine } from "../../operations/incidents/quarantine";
+import {
+  clearRebuildProgress,
+  readRebuildProgress,
+  recordRebuildProgress,
+} from "../../operations/incidents/rebuild-progress";
+import { findInstanceTypeProblems } from "../../operations/instance-types";
 import { certificateMonitor, talosconfig as issueTalosconfig } from "../../operations/lambda/certificates";
-import { bundleAt } from "../../operations/lambda/job";
-import { checkVpc } from "../../operations/network/check-vpc";
+import { fetchSecretsBundle } from "../../operations/lambda/job";
+import { checkVpcAgainstStackFile } from "../../operations/network/check-vpc";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
-import { createEc2Repairs } from "../../operations/reconcile/healing";
-import { connectWorkerGroups } from "../../operations/reconcile/worker-groups";
-import { listAlarms, listRefreshes } from "../../operations/status";
+import { createEc2RepairActions } from "../../operations/reconcile/healing";
+import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
+import { listInstanceRefreshes, listMetricAlarms } from "../../operations/status";
 import { findLaunchProblem } from "../../operations/trial-launch";
-import { auditLines, type Subject, verifyGateways } from "../../operations/verify/checks";
+import { type VerifyContext, verifyAuditLogDelivery, verifyGateways } from "../../operations/verify/checks";
 import { listVolumeSources } from "../../operations/volumes/sources";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
-import { newBundle } from "../../pki/new-bundle";
+import { createIntermediateCaCertificate, extractCaPublicData, getCaFingerprints } from "../../pki/issuer";
+import { generateSecretsBundle } from "../../pki/new-bundle";
 import { changeSections } from "../e2e/providers/every-feature";
 import { awsVariables } from "../rigs/aws-api/aws-api";
 import { Account } from "../rigs/drills/account";
 import { type AwsCall, type Moto, type Observer, type Reply, startMoto } from "../rigs/drills/moto";
 import { describeImage } from "../rigs/providers/moto-gaps";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { ownEnvironment } from "../support/stack/own-environments";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { loadTestEnvironment } from "../support/stack/test-environments";
 import { Audit } from "./audit";
 
-const loaded = ownEnvironment("prod");
+const loaded = loadTestEnvironment("prod");
 const { config, plan } = loaded;
 const { region } = plan.account;
 const BACKUP = { id: "20261224T031500Z-4f2a", generation: "recent" } as const;
 const group = plan.workers[0]?.name ?? "";
 
 const exchanges: Parameters<Observer>[] = [];
-const seen = new Set<string>();
+const calledOperations = new Set<string>();
 let moto: Moto;
 let audit: Audit;
 let account: Account;
@@ -74,7 +83,7 @@ function answer(call: AwsCall): Reply | undefined {
     return { status: 403, text: "<Error><Code>AccessDenied</Code></Error>" };
   const [service, name = ""] = action.split(":");
   const task = "<replaceRootVolumeTaskId>replacevol-0</replaceRootVolumeTaskId><taskState>succeeded</taskState>";
-  const Variables = { [CLUSTER_TARGET_VARIABLE]: JSON.stringify(target) };
+  const Variables = { [CLUSTER_TARGET_ENV_VARIABLE]: JSON.stringify(target) };
   if (service === "lambda")
     return {
       text: JSON.stringify(
@@ -93,7 +102,7 @@ function answer(call: AwsCall): Reply | undefined {
 function review(role: string, count = exchanges.length): readonly string[] {
   const { requests, operations, problems } = audit.review(role, exchanges.splice(0, count));
   expect(requests).toBeGreaterThan(0);
-  for (const operation of operations) seen.add(operation.replace(/.*:/, "").toLowerCase());
+  for (const operation of operations) calledOperations.add(operation.replace(/.*:/, "").toLowerCase());
   return problems;
 }
 
@@ -121,17 +130,17 @@ beforeAll(async () => {
   for (const stream of [process.stdout, process.stderr]) jest.spyOn(stream, "write").mockReturnValue(true);
   moto = await startMoto(plan.account, undefined, answer, (...exchange) => exchanges.push(exchange));
   Object.assign(process.env, awsVariables(moto.address), { AWS_REGION: region });
-  audit = new Audit({ plan, documents: await listDeployDocuments(loaded, BACKEND) });
+  audit = new Audit({ plan, documents: await buildDeployIamPolicies(loaded, TEST_STATE_BACKEND) });
   account = new Account(plan, { ...moto, settings: { ...moto.settings, endpoint: moto.address } });
   await account.create(plan.controlPlane.nodes[1]?.address ?? "");
   for (const { region: where, key } of [...plan.keys.map((one) => ({ region, key: one })), ...plan.storage.replicas])
     await createKey(where, key.policy, { Name: key.alias.replace("alias/", "") });
-  const KeyId = await createKey(region, plan.talosAccess.keyPolicy, SIGNING, {
+  const KeyId = await createKey(region, plan.talosAccess.keyPolicy, SIGNING_KEY_TAGS, {
     KeySpec: "ECC_NIST_P256",
     KeyUsage: "SIGN_VERIFY",
   });
   const { PublicKey = [] } = await account.kms.getPublicKey({ KeyId });
-  const bundle = await newBundle(new Date());
+  const bundle = await generateSecretsBundle(new Date());
   bundleArn = await account.store(plan.secrets.bundle.namePrefix, renderBundle(bundle));
   const controlPlanes = plan.reconcile.target.controlPlanes.map(async (node) => ({
     ...node,
@@ -145,9 +154,9 @@ beforeAll(async () => {
     SIGNER_ARN: KeyId,
     BUNDLE_ARN: bundleArn,
     KUBECTL_ROLES: "reader",
-    ISSUER: await issuerCertificate(bundle.certs.os, Buffer.from(PublicKey).toString("base64")),
-    AUTHORITIES: JSON.stringify(authoritiesOf(bundle)),
-    CA_FINGERPRINTS: Object.values(fingerprintsOf(authoritiesOf(bundle))).join(),
+    ISSUER: await createIntermediateCaCertificate(bundle.certs.os, Buffer.from(PublicKey).toString("base64")),
+    AUTHORITIES: JSON.stringify(extractCaPublicData(bundle)),
+    CA_FINGERPRINTS: Object.values(getCaFingerprints(extractCaPublicData(bundle))).join(),
   });
 });
 
@@ -168,10 +177,10 @@ test("certificate-monitor", async () => {
 test("talosconfig: the command, and then its function", async () => {
   const folder = mkdtempSync(join(tmpdir(), "palisade-iam-"));
   const options = {
-    config: join(ROOT, "test/support/stack/files/Pulumi.prod.yaml"),
+    config: join(PALISADE_ROOT, "test/support/stack/files/Pulumi.prod.yaml"),
     output: join(folder, "talosconfig"),
   };
-  await talosconfig("prod", { ...options, role: "os:reader", node: "a" }).finally(() => {
+  await runTalosconfigCommand("prod", { ...options, role: "os:reader", node: "a" }).finally(() => {
     Object.assign(process.env, awsVariables(moto.address));
     rmSync(folder, { recursive: true });
   });
@@ -189,13 +198,16 @@ test("talosconfig: the command, and then its function", async () => {
 });
 
 test("etcd-backup writes, and restore-test and the commands read", async () => {
-  const [store, key] = [new BackupStore(target.markerBucket, { region }), kmsKey(keyAlias(config, "backups"))];
+  const [store, key] = [
+    new BackupStore(target.markerBucket, { region }),
+    createKmsAgeRecipient(getKmsKeyAlias(config, "backups")),
+  ];
   const part = Buffer.alloc(9 * 2 ** 20);
   async function* breakOff(): AsyncGenerator<Buffer> {
     yield part;
     throw new Error("cut");
   }
-  await bundleAt(bundleArn);
+  await fetchSecretsBundle(bundleArn);
   await store.list("monthly");
   const wrapped = await key.wrap(Buffer.alloc(16));
   await expect(store.write(BACKUP, "snapshot", breakOff())).rejects.toThrow("cut");
@@ -240,8 +252,8 @@ describe("with a control plane node", () => {
     const cloud = new AwsCloud(target);
     for (const instance of await cloud.instances()) await cloud.console(instance);
     await cloud.secret(target.controlPlanes[0]?.configSecret ?? "", "a");
-    await cloud.createRecord(CLUSTER_MARKERS + role, "{}");
-    await Promise.all([cloud.record(CLUSTER_MARKERS + role), cloud.workers(), cloud.claimedVolumes()]);
+    await cloud.createRecord(CLUSTER_MARKERS_S3_PREFIX + role, "{}");
+    await Promise.all([cloud.record(CLUSTER_MARKERS_S3_PREFIX + role), cloud.workers(), cloud.claimedVolumes()]);
     // Only the function gets the events of lifecycle hooks.
     const worker = { id: "i-0123456789abcdef0", address: "", group, launched: new Date() };
     if (role === "provisioning") await Promise.all([cloud.admit(worker), cloud.finishTermination(worker)]);
@@ -258,23 +270,23 @@ describe("with a control plane node", () => {
     const instance = audit.state.get(`arn:aws:ec2:${region}:${plan.account.id}:instance/${id}`);
     const { tags } = instance;
     instance.tags = { ...tags, ...change };
-    for (const repair of Object.values(createEc2Repairs(target))) await repair(id);
+    for (const repair of Object.values(createEc2RepairActions(target))) await repair(id);
     const problems = review("provisioning");
     instance.tags = tags;
     expect(problems).toHaveLength(denied);
   });
 
   test("isolate and rebuild", async () => {
-    const machines = new Machines(config);
-    const quarantine = new Quarantine(machines);
+    const machines = new NodeInstanceManager(config);
+    const quarantine = new NodeQuarantine(machines);
     audit.state.get(
       `arn:aws:autoscaling:${region}:${plan.account.id}:autoScalingGroup:${group}:autoScalingGroupName/${group}`,
     ).tags = plan.tags;
     await IncidentRecord.begin(config, "isolate", { situation: [], steps: [], afterwards: [] });
-    await recordProgress(machines, "wiped", "id");
-    expect(await readProgress(machines)).toMatchObject({ stage: "wiped", backup: "id" });
-    await clearProgress(machines);
-    expect(await readProgress(machines)).toBeUndefined();
+    await recordRebuildProgress(machines, "wiped", "id");
+    expect(await readRebuildProgress(machines)).toMatchObject({ stage: "wiped", backup: "id" });
+    await clearRebuildProgress(machines);
+    expect(await readRebuildProgress(machines)).toBeUndefined();
     for (const machine of await machines.all()) {
       audit.state.get(`arn:aws:ec2:${region}:${plan.account.id}:vpc/${machine.vpc}`).tags = plan.tags;
       await machines.ec2.rebootInstances({ InstanceIds: [machine.id] });
@@ -283,14 +295,14 @@ describe("with a control plane node", () => {
       await quarantine.enter(machine);
       await quarantine.cutConnections(machine, (problem) => expect(problem).toBeUndefined());
       await quarantine.admitAdministrators(machine);
-      await beginEvidence(machines, machine.id);
-      await finishEvidence(machines, machine.id);
+      await startEvidenceSnapshots(machines, machine.id);
+      await finishEvidenceSnapshots(machines, machine.id);
       await machines.terminate(machine.id);
       // On AWS the node's interface outlives it in the quarantine group. moto doesn't move interfaces.
       const { SecurityGroups = [] } = await machines.ec2.describeSecurityGroups(
         machines.own({ "tag:palisade:role": "quarantine" }),
       );
-      const { Subnets = [] } = await machines.ec2.describeSubnets(filters({ "vpc-id": machine.vpc }));
+      const { Subnets = [] } = await machines.ec2.describeSubnets(toEc2Filters({ "vpc-id": machine.vpc }));
       expect(review("deploy")).toEqual([]);
       await machines.ec2.createNetworkInterface({
         SubnetId: Subnets[0]?.SubnetId,
@@ -310,7 +322,7 @@ test("volumes, in every region", async () => {
 });
 
 test("drains", async () => {
-  const groups = connectWorkerGroups(target);
+  const groups = createWorkerGroupsClient(target);
   await Promise.all([groups.list(), groups.extendHook(group, "i-0123456789abcdef0"), groups.cancelRefresh(group)]);
   expect(review("provisioning")).toEqual([]);
 });
@@ -353,12 +365,12 @@ test("gateway nodes as targets", async () => {
     Port: 8443,
   });
   finishSetup();
-  const { gateways } = connectWorkerGroups(target);
+  const { gateways } = createWorkerGroupsClient(target);
   const arn = (await gateways.list())[0]?.arn ?? "";
   await gateways.register(arn, id);
   expect(review("provisioning")).toEqual([]);
   for (const role of ["deploy", "talos-admin"]) {
-    expect(await verifyGateways({ config: { ...config, applications }, seconds: 1 } as Subject)).toEqual([
+    expect(await verifyGateways({ config: { ...config, applications }, seconds: 1 } as VerifyContext)).toEqual([
       true,
       "public: 1 of 1 healthy",
     ]);
@@ -369,16 +381,21 @@ test("gateway nodes as targets", async () => {
 });
 
 test("cluster access, status, verify, and calls of functions", async () => {
-  const lookups = new AwsLookups(config);
-  await Promise.all([lookups.bundle(), lookups.balancerAddresses(plan), lookups.bastions(plan), deployedTarget(plan)]);
-  for (const key of FUNCTIONS) await invoke(plan, functionName(config, key));
-  await listRefreshes(plan);
-  await listAlarms(plan);
-  await auditLines({
+  const lookups = new ClusterAccessLookups(config);
+  await Promise.all([
+    lookups.bundle(),
+    lookups.balancerAddresses(plan),
+    lookups.bastions(plan),
+    readDeployedClusterTarget(plan),
+  ]);
+  for (const key of LAMBDA_FUNCTION_KEYS) await invokeEnvironmentLambda(plan, getLambdaFunctionName(config, key));
+  await listInstanceRefreshes(plan);
+  await listMetricAlarms(plan);
+  await verifyAuditLogDelivery({
     config: { ...config, logs: { ...config.logs, siem: undefined } },
     namespace: "probe",
     seconds: 1,
-  } as Subject);
+  } as VerifyContext);
   expect(review("deploy")).toEqual([]);
 });
 
@@ -397,38 +414,38 @@ test("the trial launch before a roll", async () => {
 
 test("diagnose", async () => {
   // Only staging has a transit gateway.
-  const staging = ownEnvironment("staging");
-  audit = new Audit({ plan: staging.plan, documents: await listDeployDocuments(staging, BACKEND) });
+  const staging = loadTestEnvironment("staging");
+  audit = new Audit({ plan: staging.plan, documents: await buildDeployIamPolicies(staging, TEST_STATE_BACKEND) });
   const subject = new DiagnosisSubject(staging, new AbortController().signal);
-  await Promise.all([checkNetwork(subject), checkCloudTrail(subject)]);
+  await Promise.all([diagnoseNetwork(subject), diagnoseCloudTrailErrors(subject)]);
   expect(review("deploy")).toEqual([]);
 });
 
 test("the check of an unknown instance family", async () => {
-  audit = new Audit({ plan, documents: await listDeployDocuments(loaded, BACKEND) });
+  audit = new Audit({ plan, documents: await buildDeployIamPolicies(loaded, TEST_STATE_BACKEND) });
   exchanges.length = 0;
   const wanted = ["m5.large", "m7ii.large"].map((instanceType) => ({
     key: "key",
     instanceType,
     architecture: "amd64" as const,
   }));
-  expect(await findTypeProblems(createClient(EC2, plan.account), wanted, region)).toEqual([
+  expect(await findInstanceTypeProblems(createClient(EC2, plan.account), wanted, region)).toEqual([
     expect.stringContaining("m7ii.large is not offered"),
   ]);
   expect(review("deploy")).toEqual([]);
 });
 
 test("the check of an existing VPC", async () => {
-  const example = checkedEnvironment(readStackFile(join(ROOT, "examples", "existing-vpc"), "prod"));
+  const example = validateAndPlanEnvironment(readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod"));
   const { Vpc } = await account.ec2.createVpc({ CidrBlock: example.config.network.vpcCidr });
   const { DhcpOptions } = await account.ec2.createDhcpOptions({
     DhcpConfigurations: [{ Key: "domain-name", Values: ["corp.example"] }],
   });
   await account.ec2.associateDhcpOptions({ VpcId: Vpc?.VpcId, DhcpOptionsId: DhcpOptions?.DhcpOptionsId });
-  const existing = checkedEnvironment(changeSections(example.stackFile, { network: { vpcId: Vpc?.VpcId } }));
-  audit = new Audit({ plan: existing.plan, documents: await listDeployDocuments(existing, BACKEND) });
+  const existing = validateAndPlanEnvironment(changeSections(example.stackFile, { network: { vpcId: Vpc?.VpcId } }));
+  audit = new Audit({ plan: existing.plan, documents: await buildDeployIamPolicies(existing, TEST_STATE_BACKEND) });
   exchanges.length = 0;
-  const { problems } = await checkVpc(createClient(EC2, plan.account), existing.config, existing.plan);
+  const { problems } = await checkVpcAgainstStackFile(createClient(EC2, plan.account), existing.config, existing.plan);
   expect(problems[0]?.message).toContain("the domain name corp.example");
   expect(review("deploy")).toEqual([]);
 });
@@ -437,11 +454,11 @@ test("the tests above sent every operation that the code names", () => {
   // init, bootstrap, doctor and the copies of snapshots run with an administrator's own permissions. ami has a policy of
   // its own, which test/cli/ami.command.ts evaluates.
   const exclude = ["cli/commands/{ami,init,bootstrap,doctor,up}/**", "cli/lib/aws/**", "operations/volumes/copies.ts"];
-  const files = globSync("{operations,cli}/**/*.ts", { cwd: ROOT, exclude });
+  const files = globSync("{operations,cli}/**/*.ts", { cwd: PALISADE_ROOT, exclude });
   const calls = /new (\w+)Command\(|paginate(\w+)\(|\b(?:ec2|sts|s3|kms)\s*\.(?!send)(\w+)\(/g;
   const named = files.flatMap((file) =>
-    [...readFileSync(join(ROOT, file), "utf8").matchAll(calls)].map((match) => match.slice(1).join("")),
+    [...readFileSync(join(PALISADE_ROOT, file), "utf8").matchAll(calls)].map((match) => match.slice(1).join("")),
   );
   expect(named.length).toBeGreaterThan(40);
-  expect(named.filter((name) => !seen.has(name.toLowerCase()))).toEqual([]);
+  expect(named.filter((name) => !calledOperations.has(name.toLowerCase()))).toEqual([]);
 });

@@ -1,18 +1,18 @@
 /** A team's own AWS resources: the deploy role's extra statements, and what the preview says of a `PodRole`. */
 import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
 import type { StackConfig } from "../../config/schema/schema";
-import { deployPolicies } from "../../model/deploy-role/policies";
-import { buildInlinePolicy, findUncoveredTypes } from "../../model/deploy-role/team-permissions";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
+import { buildTeamInlinePolicy, findTypesWithoutDeployPermission } from "../../model/deploy-role/team-permissions";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
 import { planEndpoints } from "../../model/network/endpoints";
-import { messagesAfter } from "../support/config/sample";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { decide } from "../support/model/iam-evaluator";
-import { stackConfig } from "../support/model/stack-config";
+import { listMessagesAfterEdits } from "../support/config/sample";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
+import { createStackConfig } from "../support/model/stack-config";
 
-const base = stackConfig();
+const base = createStackConfig();
 const [OWN, PARTNER, STRANGER] = ["111122223333", "444455556666", "777788889999"];
 
 function withPermissions(...deployPermissions: NonNullable<StackConfig["account"]["deployPermissions"]>): StackConfig {
@@ -25,21 +25,29 @@ describe("account.deployPermissions", () => {
 
   it("becomes a valid policy with its conditions", () => {
     const condition = { StringEquals: { "aws:RequestedRegion": "eu-central-1" } };
-    const document = buildInlinePolicy(withPermissions({ ...entry, condition }))?.document ?? { Statement: [] };
+    const document = buildTeamInlinePolicy(withPermissions({ ...entry, condition }))?.document ?? { Statement: [] };
     const decideIn = (region: string) =>
-      decide(document, { action: "sqs:CreateQueue", resource: queue, context: { "aws:RequestedRegion": region } });
+      simulateSinglePolicy(document, {
+        action: "sqs:CreateQueue",
+        resource: queue,
+        context: { "aws:RequestedRegion": region },
+      });
     expect(validateIdentityPolicy(document)).toEqual([]);
     expect([decideIn("eu-central-1"), decideIn("eu-west-1")]).toEqual(["allowed", "not allowed"]);
-    expect(buildInlinePolicy(withPermissions())).toBeUndefined();
+    expect(buildTeamInlinePolicy(withPermissions())).toBeUndefined();
   });
 
   it("cannot let the role change itself", () => {
     const config = withPermissions({ actions: ["iam:*"], resources: ["*"] });
-    const Statement = [...deployPolicies(config, TYPES, BACKEND), buildInlinePolicy(config)].flatMap(
-      (policy) => policy?.document.Statement ?? [],
-    );
+    const Statement = [
+      ...buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
+      buildTeamInlinePolicy(config),
+    ].flatMap((policy) => policy?.document.Statement ?? []);
     const decideOn = (role: string) =>
-      decide({ Statement }, { action: "iam:PutRolePolicy", resource: `arn:aws:iam::${OWN}:role/${role}` });
+      simulateSinglePolicy(
+        { Statement },
+        { action: "iam:PutRolePolicy", resource: `arn:aws:iam::${OWN}:role/${role}` },
+      );
     expect([decideOn("shop"), decideOn("palisade-test-deploy")]).toEqual(["allowed", "denied"]);
   });
 
@@ -51,7 +59,8 @@ describe("account.deployPermissions", () => {
   });
 
   it("rejects an operator that IAM doesn't have, and takes keys that name secrets", () => {
-    const check = (condition: object) => messagesAfter(["account.deployPermissions", [{ ...entry, condition }]]);
+    const check = (condition: object) =>
+      listMessagesAfterEdits(["account.deployPermissions", [{ ...entry, condition }]]);
     expect(check({ StringEqual: { "aws:RequestedRegion": "eu-central-1" } })).toEqual([
       expect.stringMatching(/deployPermissions\[0]\.condition\.StringEqual: is not a condition operator/),
     ]);
@@ -68,14 +77,16 @@ describe("account.deployPermissions", () => {
       create("aws:cloudwatch/logGroup:LogGroup"),
       create("random:index/randomPet:RandomPet"),
     ];
-    expect(findUncoveredTypes(base, resources)).toEqual([
+    expect(findTypesWithoutDeployPermission(base, resources)).toEqual([
       "aws:cloudwatch/logGroup:LogGroup",
       "aws:efs/fileSystem:FileSystem",
       "aws:rds/instance:Instance",
     ]);
     const config = withPermissions({ actions: ["rds:*", "elasticfilesystem:*", "logs:*"], resources: ["*"] });
-    expect(findUncoveredTypes(config, resources)).toEqual([]);
-    expect(findUncoveredTypes(config, [create("aws:s3/bucket:Bucket")])).toEqual(["aws:s3/bucket:Bucket"]);
+    expect(findTypesWithoutDeployPermission(config, resources)).toEqual([]);
+    expect(findTypesWithoutDeployPermission(config, [create("aws:s3/bucket:Bucket")])).toEqual([
+      "aws:s3/bucket:Bucket",
+    ]);
   });
 });
 
@@ -107,7 +118,9 @@ describe("a PodRole behind the VPC endpoints", () => {
   ])("the preview and the simulator agree: %s on %s", (action, resource, fix) => {
     const endpoint = endpoints.interfaces.find(({ service }) => action.startsWith(`${service}:`)) ?? endpoints.s3;
     const context = { "aws:PrincipalAccount": OWN, "aws:ResourceAccount": resource.split(":")[4] || OWN };
-    expect(decide(endpoint.policy, { action, resource, context })).toBe(fix === undefined ? "allowed" : "not allowed");
+    expect(simulateSinglePolicy(endpoint.policy, { action, resource, context })).toBe(
+      fix === undefined ? "allowed" : "not allowed",
+    );
     expect(check({ Action: action, Resource: resource })).toEqual(fix ? [expect.stringContaining(fix)] : []);
   });
 

@@ -1,24 +1,24 @@
 /** Which of an environment's roles iam-simulate allows each step that leads to the cluster's keys. */
 
-import { partOf } from "../../config/read/schema-walk";
-import { CONTROL_PLANE } from "../../model/add-ons/placement";
-import { isRelease } from "../../model/add-ons/plan";
-import { BACKUPS, type LogGroupKey, logGroupArn } from "../../model/arns";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { getOwnProperty } from "../../config/read/schema-walk";
+import { CONTROL_PLANE_LABEL } from "../../model/add-ons/placement";
+import { isHelmRelease } from "../../model/add-ons/plan";
+import { BACKUPS_S3_PREFIX, getLogGroupArn, type LogGroupKey } from "../../model/arns";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
 import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
-import { deployPolicies } from "../../model/deploy-role/policies";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
-import { BACKEND } from "../support/model/deploy-role/backend";
-import { TYPES } from "../support/model/deploy-role/decision";
-import { prod as sample } from "../support/model/environments";
+import { TEST_STATE_BACKEND } from "../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../support/model/deploy-role/decision";
+import { prodConfig as sample } from "../support/model/environments";
 import { Audit } from "./audit";
 
 const prod = { ...sample, access: { ...sample.access, talos: { ...sample.access.talos, kubectl: true } } };
 const plan = buildPlan(prod);
-const policies = deployPolicies(prod, TYPES, { ...BACKEND, project: "platform" });
+const policies = buildDeployRolePolicies(prod, ALL_RESOURCE_TYPES, { ...TEST_STATE_BACKEND, project: "platform" });
 const audit = new Audit({
   plan,
-  documents: { policies, boundary: boundaryPolicy(prod), podBoundary: buildPodBoundary(prod) },
+  documents: { policies, boundary: buildPermissionsBoundary(prod), podBoundary: buildPodBoundary(prod) },
 });
 const { id, region } = plan.account;
 
@@ -34,15 +34,15 @@ it("only four roles read the CA keys", () => {
     listAllowed("secretsmanager:GetSecretValue", `arn:aws:secretsmanager:${region}:${id}:secret:${prefix}1-AbCdEf`);
   expect(listReaders(plan.secrets.bundle.namePrefix)).toEqual(["deploy", "etcd-backup", "talosconfig"]);
   expect(listReaders(plan.secrets.machineConfigs["a"]?.namePrefix)).toEqual(["deploy", "provisioning"]);
-  expect(listAllowed("s3:GetObject", `arn:aws:s3:::${BACKEND.bucket}/.pulumi/stacks/platform/prod.json`)).toEqual([
-    "deploy",
-  ]);
+  expect(
+    listAllowed("s3:GetObject", `arn:aws:s3:::${TEST_STATE_BACKEND.bucket}/.pulumi/stacks/platform/prod.json`),
+  ).toEqual(["deploy"]);
 });
 
 it.each(["talos-admin", "talos-operator", "talos-reader"])("%s opens the tunnel, and reads no key", (role) => {
   const decide = (action: string, resource: string, context = {}) => audit.decide(role, { action, resource, context });
   const local = (service: string, name: string) => `arn:aws:${service}:${region}:${id}:${name}`;
-  const backup = `arn:aws:s3:::${plan.reconcile.target.markerBucket}/${BACKUPS}recent/20261224T031500Z-4f2a`;
+  const backup = `arn:aws:s3:::${plan.reconcile.target.markerBucket}/${BACKUPS_S3_PREFIX}recent/20261224T031500Z-4f2a`;
   const bastion = { "ssm:resourceTag/palisade:environment": "prod", "ssm:resourceTag/palisade:role": "bastion" };
   expect([
     decide("ssm:StartSession", local("ssm", `document/${plan.prefix}-tunnel`)),
@@ -54,7 +54,7 @@ it.each(["talos-admin", "talos-operator", "talos-reader"])("%s opens the tunnel,
     expect(decide("secretsmanager:GetSecretValue", local("secretsmanager", `secret:${namePrefix}1-AbCdEf`))).toBe(
       "denied",
     );
-  const state = `arn:aws:s3:::${BACKEND.bucket}/.pulumi/stacks/platform/prod.json`;
+  const state = `arn:aws:s3:::${TEST_STATE_BACKEND.bucket}/.pulumi/stacks/platform/prod.json`;
   expect([
     ...[state, `${backup}/secrets.yaml.age`, `${backup}/snapshot.db.age`].flatMap((object) =>
       ["s3:GetObject", "s3:GetObjectVersion"].map((action) => decide(action, object)),
@@ -90,16 +90,16 @@ it("no role becomes os:admin or os:operator without MFA", () => {
 it("no role that a worker can get writes to the Kubernetes audit log", () => {
   // A kubelet gets tokens only for its own pods, and cannot add the control plane label to its node.
   const accounts = plan.addOns.parts
-    .flatMap((part) => (isRelease(part) ? [] : part.objects))
+    .flatMap((part) => (isHelmRelease(part) ? [] : part.objects))
     .filter(({ kind }) => kind === "DaemonSet")
-    .map((daemonSet) => ["spec", "template", "spec"].reduce<unknown>(partOf, daemonSet))
-    .filter((pod) => partOf(partOf(pod, "nodeSelector"), CONTROL_PLANE) === undefined)
-    .map((pod) => `:${partOf(pod, "serviceAccountName")}"`);
+    .map((daemonSet) => ["spec", "template", "spec"].reduce<unknown>(getOwnProperty, daemonSet))
+    .filter((pod) => getOwnProperty(getOwnProperty(pod, "nodeSelector"), CONTROL_PLANE_LABEL) === undefined)
+    .map((pod) => `:${getOwnProperty(pod, "serviceAccountName")}"`);
   const onWorkers = plan.roles
     .filter(({ key, trust }) => key === "worker" || accounts.some((account) => JSON.stringify(trust).includes(account)))
     .map(({ key }): string => key);
   for (const action of ["logs:CreateLogStream", "logs:PutLogEvents"]) {
-    const listWriters = (group: LogGroupKey) => listAllowed(action, `${logGroupArn(prod, group)}:log-stream:one`);
+    const listWriters = (group: LogGroupKey) => listAllowed(action, `${getLogGroupArn(prod, group)}:log-stream:one`);
     expect(listWriters("kubernetes-audit").filter((role) => onWorkers.includes(role))).toEqual([]);
     const others = action === "logs:CreateLogStream" ? ["deploy"] : [];
     expect(listWriters("kubernetes-audit")).toEqual([...others, "pod-logs"]);

@@ -1,11 +1,11 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
-import { addressAt, cidrContains, cidrSize } from "../../model/network/cidr";
-import { planNetwork, segmentOf } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { cidrContains, countCidrAddresses, getAddressAtOffset } from "../../model/network/cidr";
+import { getTierPlan, planNetwork } from "../../model/network/network";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planControlPlane } from "../../model/nodes";
-import { prod, staging } from "../support/model/environments";
-import { PLAIN, stackConfig } from "../support/model/stack-config";
+import { prodConfig, stagingConfig } from "../support/model/environments";
+import { createStackConfig, DEFAULT_NETWORK_OPTIONS } from "../support/model/stack-config";
 
 const access = (config: StackConfig) => planAccess(config, planNetwork(config));
 
@@ -32,7 +32,7 @@ const allows = (parameter: Parameter) => (value: string) => new RegExp(parameter
 
 describe("bastion", () => {
   it("is in the management segment of the first zone", () => {
-    expect(access(stackConfig({ letters: ["c", "a"] })).bastion).toMatchObject({
+    expect(access(createStackConfig({ letters: ["c", "a"] })).bastion).toMatchObject({
       name: "palisade-test-bastion",
       zoneKey: "c",
       instanceType: "t3.micro",
@@ -41,12 +41,14 @@ describe("bastion", () => {
   });
 
   it("is absent unless configured", () => {
-    const { bastion: _, ...without } = prod.access;
-    expect(access({ ...prod, access: without })).not.toHaveProperty("bastion");
+    const { bastion: _, ...without } = prodConfig.access;
+    expect(access({ ...prodConfig, access: without })).not.toHaveProperty("bastion");
   });
 
   it("has documents of the environment's own, never the account-wide one", () => {
-    const names = [staging, prod].flatMap((config) => access(config).bastion?.sessionDocuments.map(({ name }) => name));
+    const names = [stagingConfig, prodConfig].flatMap((config) =>
+      access(config).bastion?.sessionDocuments.map(({ name }) => name),
+    );
     expect(names).toEqual([
       "palisade-staging-shell",
       "palisade-staging-tunnel",
@@ -56,7 +58,7 @@ describe("bastion", () => {
   });
 
   it("logs shells as they run, encrypted, and ends them after a time", () => {
-    expect(sessionDocument(staging, "shell").content).toEqual({
+    expect(sessionDocument(stagingConfig, "shell").content).toEqual({
       schemaVersion: "1.0",
       description: "Shell on the bastion of staging, logged",
       sessionType: "Standard_Stream",
@@ -78,7 +80,7 @@ describe("bastion", () => {
 
 describe("tunnel", () => {
   it("forwards to the host and port from its parameters", () => {
-    expect(sessionDocument(staging, "tunnel").content).toMatchObject({
+    expect(sessionDocument(stagingConfig, "tunnel").content).toMatchObject({
       schemaVersion: "1.0",
       sessionType: "Port",
       properties: {
@@ -91,21 +93,21 @@ describe("tunnel", () => {
   });
 
   it("allows only the ports of the two APIs", () => {
-    const port = tunnelParameter(staging, "portNumber");
+    const port = tunnelParameter(stagingConfig, "portNumber");
     const ports = ["6443", "50000", "50001", "2379", "10250", "22", "443", "64430", "6443x", ""];
     expect(ports.filter(allows(port))).toEqual(["6443", "50000"]);
     expect(allows(port)(port.default)).toBe(true);
   });
 
   it("allows only ports that the matrix opens for administrators", () => {
-    const flows = planFlows(staging).filter(({ from, to }) => from === "admin" && to !== "endpoint");
-    const port = tunnelParameter(staging, "portNumber");
+    const flows = planNetworkFlows(stagingConfig).filter(({ from, to }) => from === "admin" && to !== "endpoint");
+    const port = tunnelParameter(stagingConfig, "portNumber");
     for (const { fromPort } of flows) expect(allows(port)(String(fromPort))).toBe(true);
     expect(new Set(flows.map(({ fromPort }) => fromPort))).toEqual(new Set([6443, 50000]));
   });
 
   it("reaches the API name, control planes and workers, and nothing else", () => {
-    const host = tunnelParameter(stackConfig(), "host");
+    const host = tunnelParameter(createStackConfig(), "host");
     const reached = ["api.test.palisade.internal", "10.40.16.10", "10.40.18.11", "10.40.128.0", "10.40.143.9"];
     const closed = [
       "apixtest.palisade.internal",
@@ -130,30 +132,31 @@ describe("tunnel", () => {
   it.each([["10.40.0.0/16"], ["10.64.0.0/20"], ["172.16.64.0/18"], ["10.8.0.0/19"]])(
     "allows exactly the addresses of the worker segment of %s",
     (vpcCidr) => {
-      const config = stackConfig({ ...PLAIN, vpcCidr });
-      const worker = segmentOf(planNetwork(config), "worker").cidr;
+      const config = createStackConfig({ ...DEFAULT_NETWORK_OPTIONS, vpcCidr });
+      const worker = getTierPlan(planNetwork(config), "worker").cidr;
       const reaches = allows(tunnelParameter(config, "host"));
       const wrong: string[] = [];
       const { nodes } = planControlPlane(config, planNetwork(config));
       const controlPlanes = new Set(nodes.map(({ address }) => address));
-      for (let offset = 0; offset < cidrSize(vpcCidr); offset += 7) {
-        const address = addressAt(vpcCidr, offset);
+      for (let offset = 0; offset < countCidrAddresses(vpcCidr); offset += 7) {
+        const address = getAddressAtOffset(vpcCidr, offset);
         if (controlPlanes.has(address)) continue;
         if (reaches(address) !== cidrContains(worker, address)) wrong.push(address);
       }
-      for (const edge of [0, cidrSize(worker) - 1]) expect(reaches(addressAt(worker, edge))).toBe(true);
+      for (const edge of [0, countCidrAddresses(worker) - 1])
+        expect(reaches(getAddressAtOffset(worker, edge))).toBe(true);
       expect(wrong).toEqual([]);
     },
   );
 
   it("lets the administrator choose a local port", () => {
-    const local = tunnelParameter(staging, "localPortNumber");
+    const local = tunnelParameter(stagingConfig, "localPortNumber");
     expect(["0", "6443", "65535", "123456", "-1", "a"].filter(allows(local))).toEqual(["0", "6443", "65535"]);
   });
 });
 
 describe("Client VPN", () => {
-  const config = stackConfig();
+  const config = createStackConfig();
   const clientVpn = {
     clientCidr: "10.250.0.0/22",
     serverCertificateArn: "arn:aws:acm:eu-central-1:111122223333:certificate/server",
@@ -194,7 +197,7 @@ describe("Client VPN", () => {
   });
 
   it.each([["public-egress"], ["isolated"]] as const)("never authorizes the VPC or more, %s", (mode) => {
-    const from = stackConfig({ mode });
+    const from = createStackConfig({ mode });
     const cidrs = plan({}, from)?.authorizations.map(({ cidr }) => cidr) ?? [];
     expect(cidrs).toHaveLength(4);
     expect(cidrs.filter((cidr) => cidrContains(cidr, from.network.vpcCidr))).toEqual([]);

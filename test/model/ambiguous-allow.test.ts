@@ -1,18 +1,18 @@
 /** Entries of `allow` that 27369fb read as pod labels. */
 import type { Allowed } from "../../config/schema/allow";
-import { allowObjects } from "../../model/kubernetes/allowed-traffic";
-import { resolveAllow } from "../../model/kubernetes/ambiguous-allow";
+import { buildAllowNetworkPolicies } from "../../model/kubernetes/allowed-traffic";
+import { resolveAmbiguousAllowEntries } from "../../model/kubernetes/ambiguous-allow";
 
 const ports = [8080];
 
 function resolve(entry: object, ...declared: readonly string[]) {
   const destinations = declared.map((name) => ({ name, ports }));
-  const { value, warnings } = resolveAllow({ one: entry }, { namespace: "shop", destinations });
+  const { value, warnings } = resolveAmbiguousAllowEntries({ one: entry }, { namespace: "shop", destinations });
   return { entry: value.one, warnings };
 }
 
 function renderSpecs(entry: object): readonly unknown[] {
-  return allowObjects("shop", "one", entry as Allowed, {}).map(({ spec }) => spec);
+  return buildAllowNetworkPolicies("shop", "one", entry as Allowed, {}).map(({ spec }) => spec);
 }
 
 test("a warning names a spelling for either meaning, which gets no warning", () => {

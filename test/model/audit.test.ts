@@ -1,10 +1,11 @@
 import { planAudit } from "../../model/monitoring/audit";
-import { matchesEvent } from "../../policy/monitoring/security-events";
-import { properties } from "../../policy/stack/value";
-import { disposable, prod, staging } from "../support/model/environments";
-import { decide } from "../support/model/iam-evaluator";
+import { matchesEventPattern } from "../../policy/monitoring/security-events";
+import { toResourceProperties } from "../../policy/stack/value";
+import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
-const matchesPattern = (pattern: unknown, event: unknown) => matchesEvent(properties(pattern), properties(event));
+const matchesPattern = (pattern: unknown, event: unknown) =>
+  matchesEventPattern(toResourceProperties(pattern), toResourceProperties(event));
 
 const call = (eventSource: string, eventName: string, detail: Readonly<Record<string, unknown>> = {}) => ({
   source: `aws.${eventSource}`,
@@ -33,16 +34,16 @@ const signIn = (type: string, mfa: "Yes" | "No", result = "Success") => ({
 
 /** Keys of the rules that match an event. */
 function raised(event: unknown): readonly string[] {
-  return planAudit(prod)
+  return planAudit(prodConfig)
     .rules.filter((rule) => matchesPattern(rule.pattern, event))
     .map((rule) => rule.key);
 }
 
 describe("log groups", () => {
   it("exist for what the configuration uses, with its retention", () => {
-    const groups = (config: typeof prod) =>
+    const groups = (config: typeof prodConfig) =>
       planAudit(config).logGroups.map((group) => [group.name, group.retentionDays]);
-    expect(groups(staging)).toEqual([
+    expect(groups(stagingConfig)).toEqual([
       ["/palisade/staging/flow-logs", 90],
       ["/palisade/staging/trail", 90],
       ["/palisade/staging/sessions", 90],
@@ -59,8 +60,8 @@ describe("log groups", () => {
       ["/palisade/staging/alert-falco", 90],
       ["/palisade/staging/alert-kube-bench", 90],
     ]);
-    expect(groups(prod).map(([name]) => name)).toContain("/palisade/prod/client-vpn");
-    expect(groups(disposable).map(([name]) => name)).toEqual([
+    expect(groups(prodConfig).map(([name]) => name)).toContain("/palisade/prod/client-vpn");
+    expect(groups(disposableConfig).map(([name]) => name)).toEqual([
       "/palisade/drill/flow-logs",
       "/palisade/drill/client-vpn",
       "/palisade/drill/reconcile",
@@ -81,7 +82,7 @@ describe("log groups", () => {
 
 describe("trail", () => {
   it("is planned with events for backup objects, or only referenced", () => {
-    expect(planAudit(prod).trail).toEqual({
+    expect(planAudit(prodConfig).trail).toEqual({
       mode: "own",
       name: "palisade-prod-trail",
       arn: "arn:aws:cloudtrail:eu-central-1:111122223333:trail/palisade-prod-trail",
@@ -89,7 +90,7 @@ describe("trail", () => {
       bucketArn: "arn:aws:s3:::palisade-prod-audit-111122223333-eu-central-1",
       dataEventBuckets: ["arn:aws:s3:::palisade-prod-backups-111122223333-eu-central-1"],
     });
-    expect(planAudit(disposable).trail).toEqual({
+    expect(planAudit(disposableConfig).trail).toEqual({
       mode: "existing",
       arn: "arn:aws:cloudtrail:us-east-1:999988887777:trail/organization",
     });
@@ -98,15 +99,15 @@ describe("trail", () => {
 
 describe("GuardDuty", () => {
   it("is only switched on if the configuration says so", () => {
-    const own: typeof prod = { ...prod, logs: { ...prod.logs, threatDetection: "own" } };
-    expect([planAudit(prod).ownDetector, planAudit(own).ownDetector]).toEqual([false, true]);
+    const own: typeof prodConfig = { ...prodConfig, logs: { ...prodConfig.logs, threatDetection: "own" } };
+    expect([planAudit(prodConfig).ownDetector, planAudit(own).ownDetector]).toEqual([false, true]);
   });
 });
 
 describe("topic policy", () => {
-  const { policy, arn } = planAudit(prod).topic;
+  const { policy, arn } = planAudit(prodConfig).topic;
   const publish = (principal: string, context: Readonly<Record<string, string>>) =>
-    decide(policy, {
+    simulateSinglePolicy(policy, {
       principal,
       action: "sns:Publish",
       resource: arn,
@@ -206,7 +207,7 @@ describe("event rules", () => {
     expect(read("deploy")).toEqual(["bundle-read"]);
     expect([read("deploy", oidc), read("talosconfig"), read("etcd-backup")]).toEqual([[], [], []]);
     expect([read("talos-admin"), read("pod-logs", oidc)]).toEqual([["secret-read"], ["secret-read"]]);
-    const { rules } = planAudit({ ...prod, requirements: { version: "0.3.0" } });
+    const { rules } = planAudit({ ...prodConfig, requirements: { version: "0.3.0" } });
     expect(rules.map(({ key }) => key)).not.toContain("bundle-read");
   });
 
@@ -241,7 +242,7 @@ describe("event rules", () => {
 });
 
 describe("forwarding to the home region", () => {
-  const forwarding = planAudit(prod).forwardings.find(({ region }) => region === "us-east-1");
+  const forwarding = planAudit(prodConfig).forwardings.find(({ region }) => region === "us-east-1");
   const forwarded = (event: unknown) => matchesPattern(forwarding?.rule.pattern, event);
 
   it("sends the home bus exactly what its rules for the root user and sign-ins would match", () => {
@@ -258,14 +259,17 @@ describe("forwarding to the home region", () => {
   });
 
   it("is absent if the home region gets the events itself, or can't reach us-east-1", () => {
-    expect(planAudit(disposable).forwardings).toEqual([]);
-    const gov = { ...prod, account: { ...prod.account, region: "us-gov-west-1", backupRegions: ["us-gov-east-1"] } };
+    expect(planAudit(disposableConfig).forwardings).toEqual([]);
+    const gov = {
+      ...prodConfig,
+      account: { ...prodConfig.account, region: "us-gov-west-1", backupRegions: ["us-gov-east-1"] },
+    };
     expect(planAudit(gov).forwardings.map(({ region }) => region)).toEqual(["us-gov-east-1"]);
   });
 
   it("includes changes to the replica's key, which are events of its own region", () => {
-    const keys = planAudit(prod).forwardings.filter(({ region }) => region !== "us-east-1");
-    expect(keys.map(({ region }) => region)).toEqual(prod.account.backupRegions);
+    const keys = planAudit(prodConfig).forwardings.filter(({ region }) => region !== "us-east-1");
+    expect(keys.map(({ region }) => region)).toEqual(prodConfig.account.backupRegions);
     const forwardsKey = (name: string) => matchesPattern(keys[0]?.rule.pattern, call("kms", name));
     expect(["DisableKey", "ScheduleKeyDeletion", "Decrypt"].map(forwardsKey)).toEqual([true, true, false]);
   });

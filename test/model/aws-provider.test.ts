@@ -1,15 +1,18 @@
 import { checkConfig } from "../../config/read/check";
 import { planIgnoredTags } from "../../model/aws-provider";
 import { buildPlan } from "../../model/plan";
-import { flat } from "../support/config/arbitrary";
-import { sample } from "../support/config/sample";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createSampleConfig } from "../support/config/sample";
 
 function load(settings: Readonly<Record<string, unknown>>, secretKeys: readonly string[] = []) {
   const given = Object.entries(settings).map(([key, value]) => [
     key,
     typeof value === "string" ? value : JSON.stringify(value),
   ]);
-  const values = { ...flat({ ...sample(), tags: { owner: "platform" } }), ...Object.fromEntries(given) };
+  const values = {
+    ...toFlatConfigMap({ ...createSampleConfig(), tags: { owner: "platform" } }),
+    ...Object.fromEntries(given),
+  };
   const { config } = checkConfig({ environment: "staging", values, isSecret: (key) => secretKeys.includes(key) });
   return {
     ignored: planIgnoredTags(config),

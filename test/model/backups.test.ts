@@ -1,12 +1,12 @@
 /** Who may do what with backups and evidence, and which settings are refused. */
 
-import { refuseSampleRecipients } from "../../components/run/sample-recipients";
-import { backupsSchema, SAMPLE_RECIPIENTS } from "../../config/schema/backups-schema";
+import { rejectSampleBackupRecipients } from "../../components/run/sample-recipients";
+import { backupsSchema, SAMPLE_AGE_RECIPIENTS } from "../../config/schema/backups-schema";
 import { planRoles } from "../../model/iam/roles";
 import { buildPlan } from "../../model/plan";
-import { may } from "../support/model/deploy-role/decision";
-import { prod } from "../support/model/environments";
-import { decide } from "../support/model/iam-evaluator";
+import { simulateDeployRoleRequest } from "../support/model/deploy-role/decision";
+import { prodConfig } from "../support/model/environments";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const resource = "arn:aws:s3:::palisade-prod-backups-111122223333-eu-central-1/etcd/recent/1/snapshot.db.age";
 const ACTIONS = ["PutObject", "GetObject", "DeleteObject", "DeleteObjectVersion", "BypassGovernanceRetention"];
@@ -16,20 +16,20 @@ it.each([
   ["restore-test", ["GetObject"]],
   ["provisioning", []],
 ])("the role %s may only %j", (name, wanted) => {
-  const Statement = planRoles(prod)
+  const Statement = planRoles(prodConfig)
     .filter(({ key }) => key === name)
     .flatMap(({ policies }) => policies.flatMap(({ document }) => document.Statement));
-  expect(ACTIONS.filter((action) => decide({ Statement }, { action: `s3:${action}`, resource }) === "allowed")).toEqual(
-    wanted,
-  );
+  expect(
+    ACTIONS.filter((action) => simulateSinglePolicy({ Statement }, { action: `s3:${action}`, resource }) === "allowed"),
+  ).toEqual(wanted);
 });
 
 it("the deploy role only reads backups and their copies", () => {
-  for (const region of [prod.account.region, ...prod.account.backupRegions]) {
+  for (const region of [prodConfig.account.region, ...prodConfig.account.backupRegions]) {
     const there = resource.replace("eu-central-1", region);
-    expect(ACTIONS.filter((action) => may({ action: `s3:${action}`, resource: there }) === "allowed")).toEqual([
-      "GetObject",
-    ]);
+    expect(
+      ACTIONS.filter((action) => simulateDeployRoleRequest({ action: `s3:${action}`, resource: there }) === "allowed"),
+    ).toEqual(["GetObject"]);
   }
 });
 
@@ -38,34 +38,41 @@ it.each([
   ["evidence", "not allowed"],
 ])("deleting a snapshot of %s is %s for the deploy role", (role, wanted) => {
   const context = { "aws:ResourceTag/palisade:environment": "prod", "aws:ResourceTag/palisade:role": role };
-  expect(may({ action: "ec2:DeleteSnapshot", resource: "arn:aws:ec2:eu-central-1::snapshot/snap-1", context })).toBe(
-    wanted,
-  );
+  expect(
+    simulateDeployRoleRequest({
+      action: "ec2:DeleteSnapshot",
+      resource: "arn:aws:ec2:eu-central-1::snapshot/snap-1",
+      context,
+    }),
+  ).toBe(wanted);
 });
 
 it.each([
   [[], "no backup is written without encryption"],
   [["ssh-ed25519 AAAA"], "must be an age recipient"],
-  [[SAMPLE_RECIPIENTS.secrets], "is also a recipient of snapshots"],
+  [[SAMPLE_AGE_RECIPIENTS.secrets], "is also a recipient of snapshots"],
 ])("the recipients %j are refused", (recipients, why) => {
   expect(
-    backupsSchema.safeParse({ recipients, secretsRecipients: [SAMPLE_RECIPIENTS.secrets] }).error?.message,
+    backupsSchema.safeParse({ recipients, secretsRecipients: [SAMPLE_AGE_RECIPIENTS.secrets] }).error?.message,
   ).toContain(why);
 });
 
 it("a real account may not use the samples' recipients", () => {
-  const plan = buildPlan(prod);
-  refuseSampleRecipients(plan);
-  expect(() => refuseSampleRecipients({ ...plan, account: { ...prod.account, id: "987654321098" } })).toThrow(
-    "nobody has",
-  );
+  const plan = buildPlan(prodConfig);
+  rejectSampleBackupRecipients(plan);
+  expect(() =>
+    rejectSampleBackupRecipients({ ...plan, account: { ...prodConfig.account, id: "987654321098" } }),
+  ).toThrow("nobody has");
 });
 
 it.each([0, 511, 10_241, 512.5])("rejects %d MiB of memory", (memoryMiB) => {
-  expect(backupsSchema.safeParse({ ...prod.backups, memoryMiB }).error?.message).toContain("memoryMiB");
+  expect(backupsSchema.safeParse({ ...prodConfig.backups, memoryMiB }).error?.message).toContain("memoryMiB");
 });
 
 it("gives both functions the configured memory", () => {
-  const { backups } = buildPlan({ ...prod, backups: prod.backups && { ...prod.backups, memoryMiB: 640 } });
+  const { backups } = buildPlan({
+    ...prodConfig,
+    backups: prodConfig.backups && { ...prodConfig.backups, memoryMiB: 640 },
+  });
   expect([backups?.backup.memoryMiB, backups?.restoreTest.memoryMiB]).toEqual([640, 640]);
 });

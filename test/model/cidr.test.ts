@@ -1,40 +1,40 @@
 import fc from "fast-check";
 import {
-  addressAt,
-  canonicalCidr,
   cidrContains,
-  cidrKey,
-  cidrSize,
+  countCidrAddresses,
+  getAddressAtOffset,
+  getCidrSubBlock,
   isPrivateCidr,
   mergeCidrs,
-  subCidr,
+  toCanonicalCidr,
+  toCidrResourceKey,
 } from "../../model/network/cidr";
 
 const cidr = fc
   .tuple(fc.nat(0xffffffff), fc.integer({ min: 0, max: 32 }))
   .map(([n, prefix]) =>
-    canonicalCidr(`${[24, 16, 8, 0].map((bits) => Math.floor(n / 2 ** bits) % 256).join(".")}/${prefix}`),
+    toCanonicalCidr(`${[24, 16, 8, 0].map((bits) => Math.floor(n / 2 ** bits) % 256).join(".")}/${prefix}`),
   );
 
 test("splits, sizes and addresses at the edges of the address space", () => {
-  expect(canonicalCidr("10.1.2.3/16")).toBe("10.1.0.0/16");
-  expect(subCidr("255.255.0.0/16", 24, 255)).toBe("255.255.255.0/24");
-  expect(subCidr("0.0.0.0/0", 1, 1)).toBe("128.0.0.0/1");
-  expect(cidrSize("0.0.0.0/0")).toBe(4294967296);
-  expect(addressAt("10.0.0.0/16", 2)).toBe("10.0.0.2");
-  expect(addressAt("255.255.255.254/31", 1)).toBe("255.255.255.255");
-  expect(cidrKey("10.8.0.0/16")).toBe("10-8-0-0-16");
+  expect(toCanonicalCidr("10.1.2.3/16")).toBe("10.1.0.0/16");
+  expect(getCidrSubBlock("255.255.0.0/16", 24, 255)).toBe("255.255.255.0/24");
+  expect(getCidrSubBlock("0.0.0.0/0", 1, 1)).toBe("128.0.0.0/1");
+  expect(countCidrAddresses("0.0.0.0/0")).toBe(4294967296);
+  expect(getAddressAtOffset("10.0.0.0/16", 2)).toBe("10.0.0.2");
+  expect(getAddressAtOffset("255.255.255.254/31", 1)).toBe("255.255.255.255");
+  expect(toCidrResourceKey("10.8.0.0/16")).toBe("10-8-0-0-16");
 });
 
 test("refuses invalid blocks, and sub-blocks and addresses outside a block", () => {
   for (const text of ["10.1/16", "010.0.0.0/8", "10.0.0.0/33", "::/0", "10.0.0.256/8", "ten"]) {
-    expect(() => canonicalCidr(text)).toThrow(`not an IPv4 block: ${text}`);
+    expect(() => toCanonicalCidr(text)).toThrow(`not an IPv4 block: ${text}`);
   }
-  expect(() => subCidr("10.0.0.0/16", 20, 16)).toThrow(
+  expect(() => getCidrSubBlock("10.0.0.0/16", 20, 16)).toThrow(
     "10.0.0.0/16 has 16 sub-blocks of prefix length 20, none numbered 16",
   );
-  expect(() => subCidr("10.0.0.0/16", 15, 0)).toThrow("10.0.0.0/16 has no sub-block of prefix length 15");
-  expect(() => addressAt("10.0.0.0/30", 4)).toThrow("10.0.0.0/30 has no address at offset 4");
+  expect(() => getCidrSubBlock("10.0.0.0/16", 15, 0)).toThrow("10.0.0.0/16 has no sub-block of prefix length 15");
+  expect(() => getAddressAtOffset("10.0.0.0/30", 4)).toThrow("10.0.0.0/30 has no address at offset 4");
 });
 
 test("private means RFC 1918 and RFC 6598", () => {
@@ -65,10 +65,10 @@ test("sub-blocks tile their block", () => {
     fc.property(cidr, fc.integer({ min: 0, max: 3 }), (block, bits) => {
       const prefix = Number(block.split("/")[1]) + bits;
       fc.pre(prefix <= 32);
-      const parts = Array.from({ length: 2 ** bits }, (_, index) => subCidr(block, prefix, index));
+      const parts = Array.from({ length: 2 ** bits }, (_, index) => getCidrSubBlock(block, prefix, index));
       expect(parts.every((part) => cidrContains(block, part))).toBe(true);
       expect(mergeCidrs(parts)).toEqual(parts);
-      expect(parts.reduce((sum, part) => sum + cidrSize(part), 0)).toBe(cidrSize(block));
+      expect(parts.reduce((sum, part) => sum + countCidrAddresses(part), 0)).toBe(countCidrAddresses(block));
     }),
   );
 });

@@ -1,31 +1,31 @@
 /** The plan in an existing VPC, and with central egress. */
 import { checkConfig } from "../../config/read/check";
-import { listRejections } from "../../model/change/compare";
-import { describePlan } from "../../model/change/configuration";
-import { readDeployed } from "../../model/change/deployed";
-import { cidrContains, coverCidrs } from "../../model/network/cidr";
+import { listRejectedChanges } from "../../model/change/compare";
+import { buildSnapshotFromPlan } from "../../model/change/config-snapshot";
+import { readDeployedEnvironment } from "../../model/change/deployed";
+import { cidrContains, findSmallestEnclosingCidr } from "../../model/network/cidr";
 import { planHostFirewall } from "../../model/network/host-firewall";
 import { buildPlan, planProblems } from "../../model/plan";
-import { flat } from "../support/config/arbitrary";
-import { describeNetwork } from "../support/config/existing-vpc";
-import { type Edit, edited } from "../support/config/sample";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createExistingVpcSection } from "../support/config/existing-vpc";
+import { type ConfigEdit, createEditedSample } from "../support/config/sample";
 
-function load(...edits: readonly Edit[]) {
+function load(...edits: readonly ConfigEdit[]) {
   const { config } = checkConfig(
-    { environment: "prod", values: flat(edited(edits)), isSecret: () => false },
+    { environment: "prod", values: toFlatConfigMap(createEditedSample(edits)), isSecret: () => false },
     planProblems,
   );
   return { config, plan: buildPlan(config) };
 }
 
-const inVpc = (...edits: readonly Edit[]) => load(["network", describeNetwork()], ...edits);
+const inVpc = (...edits: readonly ConfigEdit[]) => load(["network", createExistingVpcSection()], ...edits);
 
 test.each([
   [["10.60.0.0/28"], "10.60.0.0/28"],
   [["10.60.1.0/24", "10.60.3.0/24"], "10.60.0.0/22"],
   [["192.168.0.128/27", "192.168.0.192/27"], "192.168.0.128/25"],
 ])("%j are covered by %s", (cidrs, cover) => {
-  expect(coverCidrs(cidrs)).toBe(cover);
+  expect(findSmallestEnclosingCidr(cidrs)).toBe(cover);
 });
 
 describe("an existing VPC", () => {
@@ -66,14 +66,16 @@ describe("an existing VPC", () => {
 });
 
 describe("up, with the state of an existing VPC", () => {
-  const TWO: Edit = ["account.zones", ["eu-central-1a", "eu-central-1b"]];
-  const ONLY_TWO: Edit = ["network", describeNetwork(2)];
-  const reject = (before: readonly Edit[], after: ReturnType<typeof load>) => {
+  const TWO: ConfigEdit = ["account.zones", ["eu-central-1a", "eu-central-1b"]];
+  const ONLY_TWO: ConfigEdit = ["network", createExistingVpcSection(2)];
+  const reject = (before: readonly ConfigEdit[], after: ReturnType<typeof load>) => {
     const { account, network } = inVpc(...before).plan;
     const outputs = { account, vpcId: network.vpcId, vpcCidr: network.vpcCidr, subnets: network.declaredSubnets };
     const urn = "urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:ExistingNetwork::network";
-    const { settings } = readDeployed([{ urn, outputs }]).configuration;
-    return listRejections({ settings }, describePlan(after.plan, false)).map((line) => line.split(":")[1]);
+    const { settings } = readDeployedEnvironment([{ urn, outputs }]).configuration;
+    return listRejectedChanges({ settings }, buildSnapshotFromPlan(after.plan, false)).map(
+      (line) => line.split(":")[1],
+    );
   };
 
   test("accepts a zone whose subnets were deployed before", () => {

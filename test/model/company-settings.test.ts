@@ -1,22 +1,22 @@
 /** What an organization brings to a stack file: its tags, and the roles of its Identity Center. */
 import { checkConfig } from "../../config/read/check";
-import { readValue } from "../../config/read/schema-walk";
+import { getNestedValue } from "../../config/read/schema-walk";
 import type { StackConfig } from "../../config/schema/schema";
-import { applyOverrides } from "../../model/add-ons/values";
-import { planVolumeDriver } from "../../model/add-ons/volumes";
-import { volumeDriverPolicy } from "../../model/iam/pod-role-policies";
+import { applyReleaseOverrides } from "../../model/add-ons/values";
+import { planEbsDriver } from "../../model/add-ons/volumes";
+import { buildEbsDriverPolicy } from "../../model/iam/pod-role-policies";
 import { buildPlan, planProblems } from "../../model/plan";
-import { flat } from "../support/config/arbitrary";
-import { type Edit, edited } from "../support/config/sample";
-import { decide } from "../support/model/iam-evaluator";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample } from "../support/config/sample";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
-function load(...edits: readonly Edit[]): StackConfig {
-  const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false };
+function load(...edits: readonly ConfigEdit[]): StackConfig {
+  const source = { environment: "staging", values: toFlatConfigMap(createEditedSample(edits)), isSecret: () => false };
   return checkConfig(source, planProblems).config;
 }
 
 function readVolumeTags(config: StackConfig): unknown {
-  return readValue(applyOverrides(config, planVolumeDriver(config)).values, ["controller", "extraVolumeTags"]);
+  return getNestedValue(applyReleaseOverrides(config, planEbsDriver(config)).values, ["controller", "extraVolumeTags"]);
 }
 
 it("warns of a tag name outside GuardDuty's pattern", () => {
@@ -42,9 +42,11 @@ describe("the volumes of PVCs", () => {
       "aws:TagKeys": Object.keys(requested),
       "ec2:CreateAction": call,
     };
-    const policy = volumeDriverPolicy(load(["tags", tags]));
+    const policy = buildEbsDriverPolicy(load(["tags", tags]));
     for (const action of [`ec2:${call}`, "ec2:CreateTags"])
-      expect(decide(policy, { action, resource: `arn:aws:ec2:eu-central-1:${resource}`, context })).toBe("allowed");
+      expect(simulateSinglePolicy(policy, { action, resource: `arn:aws:ec2:eu-central-1:${resource}`, context })).toBe(
+        "allowed",
+      );
   });
 
   it.each(["CSIVolumeName", "kubernetes.io/team", "ebs.csi.aws.com/cluster", "a=b"])("don't get %s", (key) => {
@@ -60,7 +62,7 @@ describe("the volumes of PVCs", () => {
   });
 
   it("keep a value that the stack file gives the chart", () => {
-    const values: Edit = ["addOns.aws-ebs-csi-driver.values.controller.extraVolumeTags", { owner: "storage" }];
+    const values: ConfigEdit = ["addOns.aws-ebs-csi-driver.values.controller.extraVolumeTags", { owner: "storage" }];
     expect(readVolumeTags(load(["tags", tags], values))).toEqual({ ...tags, owner: "storage" });
   });
 });

@@ -1,6 +1,6 @@
 import { loadEnvironment } from "../../cli/lib/environment";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
-import { planDashboard, type Widget } from "../../model/monitoring/dashboard";
+import { type DashboardWidget, planDashboard } from "../../model/monitoring/dashboard";
 import type { Plan } from "../../model/plan";
 
 const load = (environment: string, file: string): Plan => loadEnvironment({ environment, file }).plan;
@@ -10,7 +10,7 @@ const PLANS = {
   isolated: load("prod", "examples/air-gapped/Pulumi.prod.yaml"),
 };
 
-function listProperties(plan: Plan, type: Widget["type"]): readonly Widget["properties"][] {
+function listProperties(plan: Plan, type: DashboardWidget["type"]): readonly DashboardWidget["properties"][] {
   return planDashboard(plan).body.widgets.flatMap((widget) => (widget.type === type ? [widget.properties] : []));
 }
 

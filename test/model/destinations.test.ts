@@ -2,30 +2,30 @@
 import { MAX_DESTINATION_CIDRS } from "../../config/schema/destination-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { planHostFirewall } from "../../model/network/host-firewall";
-import { planNetwork, segmentOf } from "../../model/network/network";
+import { getTierPlan, planNetwork } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
-import { planFlows } from "../../model/network/ports";
-import { findQuotaProblems } from "../../model/network/quotas";
+import { planNetworkFlows } from "../../model/network/ports";
+import { findNetworkQuotaProblems } from "../../model/network/quotas";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { type Switches, stackConfig } from "../support/model/stack-config";
+import { createStackConfig, type NetworkOptions } from "../support/model/stack-config";
 import { aclAllows, hostAllows } from "./packets";
 
 type Destination = NonNullable<StackConfig["network"]["destinations"]>[number];
 
-function planWith(entries: readonly Partial<Destination>[], switches: Partial<Switches> = {}) {
-  const base = stackConfig({ adminCidrs: ["10.200.0.0/16"], ...switches });
+function planWith(entries: readonly Partial<Destination>[], switches: Partial<NetworkOptions> = {}) {
+  const base = createStackConfig({ adminCidrs: ["10.200.0.0/16"], ...switches });
   const destinations = entries.map(
     (entry, index): Destination => ({ name: `d${index}`, reason: "Test", protocol: "tcp", ports: [5432], ...entry }),
   );
   const config = { ...base, network: { ...base.network, destinations } };
-  return { config, network: planNetwork(config), flows: planFlows(config) };
+  return { config, network: planNetwork(config), flows: planNetworkFlows(config) };
 }
 
 test("database subnets move no other subnet, have no route, and change no host firewall", () => {
   const [before, after] = [planWith([]), planWith([{ subnets: "database" }])];
   expect(after.network.segments.slice(0, -1)).toEqual(before.network.segments);
   expect(after.network.provisioning).toEqual(before.network.provisioning);
-  expect(segmentOf(after.network, "database").subnets.map(({ cidr }) => cidr)).toEqual([
+  expect(getTierPlan(after.network, "database").subnets.map(({ cidr }) => cidr)).toEqual([
     "10.40.80.0/23",
     "10.40.82.0/23",
     "10.40.84.0/23",
@@ -41,7 +41,7 @@ test.each([
   ["c", ["c", "a"]],
 ])("an environment in zone %s has database subnets in %j", (letter, zones) => {
   const { network } = planWith([{ subnets: "database" }], { letters: [letter] });
-  expect(segmentOf(network, "database").subnets.map(({ zoneKey }) => zoneKey)).toEqual(zones);
+  expect(getTierPlan(network, "database").subnets.map(({ zoneKey }) => zoneKey)).toEqual(zones);
 });
 
 test("databaseZones replaces the account's zones", () => {
@@ -108,7 +108,7 @@ test("a reason becomes a description that EC2 accepts", () => {
 test("reports each exceeded quota", () => {
   const cidrs = Array.from({ length: 52 }, (_, index) => `10.60.${index}.0/24`);
   const { config, network, flows } = planWith([{ cidrs }]);
-  expect(findQuotaProblems(config, network, flows).map(({ path, message }) => `${path}: ${message}`)).toEqual([
+  expect(findNetworkQuotaProblems(config, network, flows).map(({ path, message }) => `${path}: ${message}`)).toEqual([
     expect.stringMatching(/^palisade:network.destinations: the network ACL of the worker subnets .* AWS allows 20$/),
     expect.stringMatching(/^palisade:network.destinations: the security group of worker .* AWS allows 60$/),
     "palisade:network.destinations: the route tables of the worker subnets would need 54 routes, AWS allows 50",
@@ -121,14 +121,14 @@ test("the limits of the stack file fit into the quotas", () => {
     { cidrs, ports: [5432, 6379, 9092] },
     { subnets: "database", ports: [1433, 1521, 2049, 3306, 5432, 6379, 9094, 9098, 11211, 27017] },
   ]);
-  expect(findQuotaProblems(config, network, flows)).toEqual([]);
+  expect(findNetworkQuotaProblems(config, network, flows)).toEqual([]);
 });
 
 test.each([true, false])("host firewalls admit workers and pods on 10250 and 9100: %s", (isOpen) => {
-  const base = stackConfig();
+  const base = createStackConfig();
   const scraper = { namespace: "monitoring", serviceAccount: "prometheus" };
   const config = isOpen ? { ...base, applications: { ...base.applications, scraper } } : base;
-  const firewall = planHostFirewall(config, planNetwork(config), planFlows(config));
+  const firewall = planHostFirewall(config, planNetwork(config), planNetworkFlows(config));
   for (const documents of Object.values(firewall)) {
     for (const port of [9100, 10250]) {
       expect(hostAllows(documents, "10.40.128.9", "tcp", port)).toBe(isOpen);

@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { ADD_ONS } from "../../model/add-ons/catalog";
 import { planImages } from "../../model/images";
-import { listLayerBuckets, planEndpoints } from "../../model/network/endpoints";
+import { listRegistryLayerBuckets, planEndpoints } from "../../model/network/endpoints";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../support/model/environments";
-import { decide } from "../support/model/iam-evaluator";
-import { stackConfig, switches } from "../support/model/stack-config";
+import { prodConfig } from "../support/model/environments";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
+import { createStackConfig, networkOptionsArbitrary } from "../support/model/stack-config";
 
 test("both modes have the same services, because the management segment never has a way to the internet", () => {
   const services = (mode: "public-egress" | "isolated") =>
-    planEndpoints(stackConfig({ mode })).interfaces.map(({ service }) => service);
+    planEndpoints(createStackConfig({ mode })).interfaces.map(({ service }) => service);
   expect(services("public-egress")).toEqual([
     "ec2",
     "kms",
@@ -28,12 +28,12 @@ test("both modes have the same services, because the management segment never ha
 });
 
 test("none but the one of S3 where the configuration leaves them out", () => {
-  const plan = planEndpoints(stackConfig({ endpoints: "s3" }));
+  const plan = planEndpoints(createStackConfig({ endpoints: "s3" }));
   expect([plan.interfaces, plan.s3.serviceName]).toEqual([[], "com.amazonaws.eu-central-1.s3"]);
 });
 
 test("an interface endpoint allows only callers of this account, and only its resources unless the service also needs others", () => {
-  const byService = new Map(planEndpoints(stackConfig()).interfaces.map((plan) => [plan.service, plan]));
+  const byService = new Map(planEndpoints(createStackConfig()).interfaces.map((plan) => [plan.service, plan]));
   expect(byService.get("kms")).toEqual({
     service: "kms",
     serviceName: "com.amazonaws.eu-central-1.kms",
@@ -61,7 +61,8 @@ test("an interface endpoint allows only callers of this account, and only its re
 });
 
 test("S3: the environment's own buckets, and read access to a few named buckets of others", () => {
-  const statements = (mode: "public-egress" | "isolated") => planEndpoints(stackConfig({ mode })).s3.policy.Statement;
+  const statements = (mode: "public-egress" | "isolated") =>
+    planEndpoints(createStackConfig({ mode })).s3.policy.Statement;
   expect(statements("isolated").map(({ Sid }) => Sid)).toEqual(["OwnBuckets", "EcrLayers"]);
   expect(statements("public-egress").map(({ Sid }) => Sid)).toEqual(["OwnBuckets", "EcrLayers", "RegistryLayers"]);
   expect(statements("isolated")[0]?.Resource).toEqual([
@@ -71,8 +72,8 @@ test("S3: the environment's own buckets, and read access to a few named buckets 
     "arn:aws:s3:::palisade-test-backups-111122223333-eu-central-1/*",
   ]);
   const elsewhere = {
-    ...stackConfig(),
-    logs: { ...stackConfig().logs, trail: { mode: "existing", arn: "arn:x" } },
+    ...createStackConfig(),
+    logs: { ...createStackConfig().logs, trail: { mode: "existing", arn: "arn:x" } },
   } as const;
   expect(JSON.stringify(planEndpoints(elsewhere).s3.policy)).not.toContain("palisade-test-audit");
   expect(statements("public-egress").slice(1)).toEqual([
@@ -98,13 +99,13 @@ test("S3: the environment's own buckets, and read access to a few named buckets 
 });
 
 test("S3: callers of the account use workload buckets as IAM allows, and others may read them", () => {
-  const config = stackConfig();
+  const config = createStackConfig();
   const { policy } = planEndpoints({
     ...config,
     network: { ...config.network, workloadBuckets: ["example-shop-images"] },
   }).s3;
   const ask = (action: string, bucket: string, account: string) =>
-    decide(policy, {
+    simulateSinglePolicy(policy, {
       action,
       resource: `arn:aws:s3:::${bucket}/1.png`,
       context: { "aws:PrincipalAccount": account, "aws:ResourceAccount": "999988887777" },
@@ -117,8 +118,8 @@ test("S3: callers of the account use workload buckets as IAM allows, and others 
 
 test("no statement allows everything to everyone: without a condition on the account it only allows reading named buckets", () => {
   fc.assert(
-    fc.property(switches, (on) => {
-      const { interfaces, s3 } = planEndpoints(stackConfig(on));
+    fc.property(networkOptionsArbitrary, (on) => {
+      const { interfaces, s3 } = planEndpoints(createStackConfig(on));
       for (const statement of [...interfaces.flatMap(({ policy }) => policy.Statement), ...s3.policy.Statement]) {
         const resources = [statement.Resource].flat();
         const into = statement.Condition?.["StringEquals"]?.["aws:ResourceAccount"];
@@ -140,15 +141,17 @@ test.each([
   ["eu-west-1", "prod-registry-k8s-io-eu-west-1"],
   ["eu-west-2", "767373bbdcb8270361b96548387bf2a9ad0d48758c35-eu-west-2"],
 ])("S3: nodes in %s can pull image layers from %s", (region, bucket) => {
-  const { policy } = planEndpoints({ ...prod, account: { ...prod.account, region } }).s3;
-  expect(decide(policy, { action: "s3:GetObject", resource: `arn:aws:s3:::${bucket}/layer` })).toBe("allowed");
+  const { policy } = planEndpoints({ ...prodConfig, account: { ...prodConfig.account, region } }).s3;
+  expect(simulateSinglePolicy(policy, { action: "s3:GetObject", resource: `arn:aws:s3:::${bucket}/layer` })).toBe(
+    "allowed",
+  );
 });
 
 test("the registry of every planned or pinned image has an entry in the table of layer buckets", () => {
-  const planned = planImages(prod, buildPlan(prod).addOns).filter(({ kind }) => kind === "container-image");
+  const planned = planImages(prodConfig, buildPlan(prodConfig).addOns).filter(({ kind }) => kind === "container-image");
   const registries = JSON.stringify([planned, ADD_ONS]).match(/(?<=")[a-z0-9-]+(?:\.[a-z0-9-]+)+(?=\/)/g);
   // Applications pull from these two as well.
   expect(new Set([...(registries ?? []), "docker.io", "public.ecr.aws"])).toEqual(
-    new Set(Object.keys(listLayerBuckets("us-east-1"))),
+    new Set(Object.keys(listRegistryLayerBuckets("us-east-1"))),
   );
 });

@@ -1,15 +1,15 @@
 import { addOnsSchema } from "../../config/schema/add-ons-schema";
 import { gitOpsSchema } from "../../config/schema/git-ops-schema";
 import { planFlux } from "../../model/add-ons/flux";
-import { findAddOnProblems, planAddOns, releasesOf, warnOfAddOnValues } from "../../model/add-ons/plan";
-import { listPlannedPods } from "../../model/add-ons/requests";
-import { gitOpsNamespaces } from "../../model/kubernetes/git-ops";
+import { findAddOnProblems, listAddOnValueWarnings, listHelmReleases, planAddOns } from "../../model/add-ons/plan";
+import { listPlannedWorkloadRequests } from "../../model/add-ons/requests";
+import { planRepositoryNamespaces } from "../../model/kubernetes/git-ops";
 import { planNetwork } from "../../model/network/network";
-import { stackConfig } from "../support/model/stack-config";
+import { createStackConfig } from "../support/model/stack-config";
 
 function planRepository(settings: object): Readonly<Record<string, unknown>> {
   const repositories = [{ namespace: "shop", url: "https://git.example.com/shop", ...settings }];
-  const groups = gitOpsNamespaces({ ...stackConfig(), gitOps: gitOpsSchema.parse({ repositories }) }, {});
+  const groups = planRepositoryNamespaces({ ...createStackConfig(), gitOps: gitOpsSchema.parse({ repositories }) }, {});
   return Object.fromEntries(
     groups.flatMap(({ objects }) => objects).map((one) => [`${one.kind}/${one.metadata.name}`, one]),
   );
@@ -62,11 +62,17 @@ test("the Kustomization decrypts and substitutes as the account flux, and drops 
 describe("the Helm controller", () => {
   function plan(helmController?: boolean) {
     const repositories = [{ namespace: "shop", url: "https://git.example.com/shop" }];
-    const config = { ...stackConfig(), gitOps: gitOpsSchema.parse({ repositories, helmController }) };
+    const config = { ...createStackConfig(), gitOps: gitOpsSchema.parse({ repositories, helmController }) };
     const addOns = planAddOns(config, planNetwork(config));
     const objects = addOns.parts.flatMap((part) => ("objects" in part ? part.objects : []));
     const names = objects.map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? ""}/${metadata.name}`);
-    return { addOns, objects, names, flux: planFlux(config), pods: listPlannedPods(addOns).map(({ name }) => name) };
+    return {
+      addOns,
+      objects,
+      names,
+      flux: planFlux(config),
+      pods: listPlannedWorkloadRequests(addOns).map(({ name }) => name),
+    };
   }
 
   it("leaves no trace unless it is turned on", () => {
@@ -105,22 +111,26 @@ describe("the Helm controller", () => {
 describe("lists that a stack file sets in Flux's values", () => {
   function configure(kustomizeController: object) {
     const gitOps = gitOpsSchema.parse({ repositories: [{ namespace: "shop", url: "https://git.example.com/shop" }] });
-    return { ...stackConfig(), gitOps, addOns: addOnsSchema.parse({ flux: { values: { kustomizeController } } }) };
+    return {
+      ...createStackConfig(),
+      gitOps,
+      addOns: addOnsSchema.parse({ flux: { values: { kustomizeController } } }),
+    };
   }
 
   it("follow the planned entries, which confine builds", () => {
     const config = configure({ container: { additionalArgs: ["--concurrent=10"] } });
     const network = planNetwork(config);
     expect(findAddOnProblems(config, network)).toEqual([]);
-    expect(releasesOf(planAddOns(config, network)).find(({ name }) => name === "flux")?.values).toHaveProperty(
+    expect(listHelmReleases(planAddOns(config, network)).find(({ name }) => name === "flux")?.values).toHaveProperty(
       "kustomizeController.container.additionalArgs",
       [expect.stringContaining("--http-retry"), expect.stringContaining("--metrics-addr"), "--concurrent=10"],
     );
   });
 
   it("get a warning if they set a proxy for plain HTTP", () => {
-    expect(warnOfAddOnValues(configure({ extraEnv: [{ name: "HTTPS_PROXY", value: "x" }] }))).toEqual([]);
-    expect(warnOfAddOnValues(configure({ extraEnv: [{ name: "NO_PROXY", value: ".svc" }] }))).toMatchObject([
+    expect(listAddOnValueWarnings(configure({ extraEnv: [{ name: "HTTPS_PROXY", value: "x" }] }))).toEqual([]);
+    expect(listAddOnValueWarnings(configure({ extraEnv: [{ name: "NO_PROXY", value: ".svc" }] }))).toMatchObject([
       { message: expect.stringContaining("other teams' artifacts") },
     ]);
   });

@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import { cidrContains } from "../../model/network/cidr";
 import { planBootFirewall, planHostFirewall } from "../../model/network/host-firewall";
-import { planNetwork, segmentOf } from "../../model/network/network";
-import { peerCidrs } from "../../model/network/peers";
-import { planFlows, ROLE_SEGMENTS } from "../../model/network/ports";
-import { stackConfig, switches } from "../support/model/stack-config";
+import { getTierPlan, planNetwork } from "../../model/network/network";
+import { listPeerCidrs } from "../../model/network/peers";
+import { planNetworkFlows, SUBNET_TIER_BY_ROLE } from "../../model/network/ports";
+import { createStackConfig, networkOptionsArbitrary } from "../support/model/stack-config";
 import { hostAllows, interestingPorts, matrixAllows, packets, parties } from "./packets";
 
-function planOf(on: Parameters<typeof stackConfig>[0]) {
-  const config = stackConfig(on);
+function planOf(on: Parameters<typeof createStackConfig>[0]) {
+  const config = createStackConfig(on);
   const network = planNetwork(config);
-  const flows = planFlows(config);
+  const flows = planNetworkFlows(config);
   return { config, network, flows, firewall: planHostFirewall(config, network, flows) };
 }
 
@@ -79,7 +79,7 @@ test("a service with two port ranges is refused", () => {
 
 test("subnets of a rule never overlap and names are DNS labels", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { firewall } = planOf(on);
       for (const document of [...firewall["control-plane"], ...firewall.worker]) {
         if (document.kind !== "NetworkRuleConfig") continue;
@@ -95,7 +95,7 @@ test("subnets of a rule never overlap and names are DNS labels", () => {
 
 test("allows what the matrix allows, and otherwise only what a flow from the source's segment explains", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, flows, firewall } = planOf(on);
       for (const role of ["control-plane", "worker"] as const) {
         const wrong = packets(config, network, flows).filter((packet) => {
@@ -110,7 +110,7 @@ test("allows what the matrix allows, and otherwise only what a flow from the sou
 
       function explained(source: string, protocol: string, port: number, role: string): boolean {
         const holds = (peer: (typeof flows)[number]["from"]) =>
-          peerCidrs(config, network, peer).some((cidr) => cidrContains(cidr, source));
+          listPeerCidrs(config, network, peer).some((cidr) => cidrContains(cidr, source));
         return flows.some(
           (flow) =>
             flow.to === role &&
@@ -129,13 +129,15 @@ test("allows what the matrix allows, and otherwise only what a flow from the sou
 
 test("every client of an API load balancer is allowed by its own address on 6443, and on no other port of the load balancer", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, flows, firewall } = planOf(on);
       const clients = flows.filter(({ to }) => /^api-.*load-balancer$/.test(to)).map(({ from }) => from);
       for (const { address } of parties(config, network).filter(({ peer }) => clients.includes(peer))) {
         expect(hostAllows(firewall["control-plane"], address, "tcp", 6443)).toBe(true);
       }
-      const balancers = [segmentOf(network, ROLE_SEGMENTS["api-load-balancer"]).subnets[0]?.cidr.split("/")[0] ?? ""];
+      const balancers = [
+        getTierPlan(network, SUBNET_TIER_BY_ROLE["api-load-balancer"]).subnets[0]?.cidr.split("/")[0] ?? "",
+      ];
       const open = balancers.flatMap((address) =>
         interestingPorts(flows).filter((port) => hostAllows(firewall["control-plane"], address, "tcp", port)),
       );
@@ -147,7 +149,7 @@ test("every client of an API load balancer is allowed by its own address on 6443
 
 test("a node that waits for its configuration can be reached only from the provisioning subnets, whatever the configuration says", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, flows } = planOf(on);
       const rule = {
         apiVersion: "v1alpha1",
@@ -163,7 +165,7 @@ test("a node that waits for its configuration can be reached only from the provi
       expect(network.segments.flatMap(({ subnets }) => subnets).filter(isAdmitted)).toEqual([]);
       expect(new Set(network.provisioning.subnets.map(isAdmitted))).toEqual(new Set([true]));
       // Running nodes of earlier releases admit the function only from there.
-      expect(rule.ingress.every(({ subnet }) => cidrContains(segmentOf(network, "management").cidr, subnet))).toBe(
+      expect(rule.ingress.every(({ subnet }) => cidrContains(getTierPlan(network, "management").cidr, subnet))).toBe(
         true,
       );
     }),

@@ -1,27 +1,27 @@
 /** No valid configuration exceeds a size limit of IAM or of a resource policy. */
 import fc from "fast-check";
-import { MOST_NAMES } from "../../config/schema/applications-schema";
-import { arnPartition } from "../../config/schema/regions";
+import { MAX_ADDITIONAL_DNS_NAMES } from "../../config/schema/applications-schema";
+import { getArnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import { boundaryPolicy } from "../../model/deploy-role/boundary";
-import { deployPolicies } from "../../model/deploy-role/policies";
-import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { findIamProblems, warnOfTrustPolicies } from "../../model/iam/iam-problems";
+import { buildPermissionsBoundary } from "../../model/deploy-role/boundary";
+import { buildDeployRolePolicies } from "../../model/deploy-role/policies";
+import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../model/deploy-role/type-actions";
+import { findIamProblems, warnOfOversizedTrustPolicies } from "../../model/iam/iam-problems";
 import { planRoles } from "../../model/iam/roles";
 import { buildPlan, planProblems } from "../../model/plan";
-import { prod } from "../support/model/environments";
-import { ownEnvironment } from "../support/stack/own-environments";
+import { prodConfig } from "../support/model/environments";
+import { loadTestEnvironment } from "../support/stack/test-environments";
 
 const REGIONS = [
   ["ap-southeast-3", "ap-southeast-1", "ap-southeast-2", "ap-northeast-1", "ap-northeast-2"],
   ["us-gov-west-1", "us-gov-east-1"],
   ["ap-southeast-3"],
 ];
-const workers = ownEnvironment("prod").config.workers.map((pool) => ({ ...pool, max: pool.min + 9 }));
+const workers = loadTestEnvironment("prod").config.workers.map((pool) => ({ ...pool, max: pool.min + 9 }));
 const measure = (document: unknown): number => JSON.stringify(document).length;
 
 function nameGateway(letter: string) {
-  const additionalNames = Array.from({ length: MOST_NAMES }, (_, index) => ({
+  const additionalNames = Array.from({ length: MAX_ADDITIONAL_DNS_NAMES }, (_, index) => ({
     name: `*.${String(index).padEnd(200, letter)}`,
     hostedZoneId: `Z${index}`.padEnd(32, letter),
   }));
@@ -30,12 +30,12 @@ function nameGateway(letter: string) {
 
 /** Every feature, and the longest value of every key that appears in a policy. `roles`: lengths of deploy role names. */
 function buildLargest([region = "", ...backupRegions]: readonly string[], roles: readonly number[]): StackConfig {
-  const iam = `arn:${arnPartition(region)}:iam::111122223333:`;
+  const iam = `arn:${getArnPartition(region)}:iam::111122223333:`;
   return {
-    ...prod,
+    ...prodConfig,
     environment: "e".repeat(12),
     account: {
-      ...prod.account,
+      ...prodConfig.account,
       region,
       zones: [`${region}a`, `${region}b`],
       backupRegions,
@@ -45,19 +45,19 @@ function buildLargest([region = "", ...backupRegions]: readonly string[], roles:
       podBoundaryArn: `${iam}policy/${"p".repeat(128)}`,
     },
     network: {
-      ...prod.network,
+      ...prodConfig.network,
       dnsZone: "z".repeat(200),
       workloadBuckets: Array.from({ length: 50 }, (_, index) => String(index).padEnd(63, "b")),
     },
-    access: { ...prod.access, transitGatewayId: "tgw-0123456789abcdef0" },
-    talos: { ...prod.talos, image: { owner: "540036508848", name: "talos" } },
+    access: { ...prodConfig.access, transitGatewayId: "tgw-0123456789abcdef0" },
+    talos: { ...prodConfig.talos, image: { owner: "540036508848", name: "talos" } },
     workers,
-    backups: prod.backups && {
-      ...prod.backups,
-      secondAccount: { keyArn: `arn:${arnPartition(region)}:kms:ap-southeast-4:777788889999:key/${"0".repeat(36)}` },
+    backups: prodConfig.backups && {
+      ...prodConfig.backups,
+      secondAccount: { keyArn: `arn:${getArnPartition(region)}:kms:ap-southeast-4:777788889999:key/${"0".repeat(36)}` },
     },
     applications: {
-      ...prod.applications,
+      ...prodConfig.applications,
       images: [`111122223333.dkr.ecr.${region}.amazonaws.com/`],
       ...nameGateway("d"),
       secondGateway: nameGateway("e"),
@@ -67,17 +67,19 @@ function buildLargest([region = "", ...backupRegions]: readonly string[], roles:
 }
 
 function isWithinQuotas(config: StackConfig): boolean {
-  return findIamProblems(config).length + warnOfTrustPolicies(config).length === 0;
+  return findIamProblems(config).length + warnOfOversizedTrustPolicies(config).length === 0;
 }
 
 function expectToFit(config: StackConfig): void {
   const { region } = config.account;
-  const key = `arn:${arnPartition(region)}:kms:${region}:111122223333:key/${"0".repeat(36)}`;
+  const key = `arn:${getArnPartition(region)}:kms:${region}:111122223333:key/${"0".repeat(36)}`;
   const backend = { bucket: "s".repeat(63), stateKeyArn: key, configKeyArn: key };
-  const policies = deployPolicies(config, Object.keys(TYPE_ACTIONS), backend);
+  const policies = buildDeployRolePolicies(config, Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE), backend);
   expect(policies.length).toBeLessThanOrEqual(10);
   expect(
-    [...policies, boundaryPolicy(config)].filter(({ document }) => measure(document) > 6144).map(({ name }) => name),
+    [...policies, buildPermissionsBoundary(config)]
+      .filter(({ document }) => measure(document) > 6144)
+      .map(({ name }) => name),
   ).toEqual([]);
   // A statement can move to any of the policies, and IAM rejects a policy that repeats a Sid.
   const sids = policies.flatMap(({ document }) => document.Statement.map(({ Sid }) => Sid));
@@ -127,7 +129,7 @@ it("names the key if the deploy role's own policies cannot hold the deploy roles
 });
 
 it("only warns of a trust policy above the default quota", () => {
-  const config = { ...prod, account: { ...prod.account, deployRoleArns: Array(4).fill("r".repeat(500)) } };
+  const config = { ...prodConfig, account: { ...prodConfig.account, deployRoleArns: Array(4).fill("r".repeat(500)) } };
   expect(planProblems(config)).toEqual([]);
   expect(buildPlan(config).warnings).toContainEqual(expect.stringContaining("trust policy, 2048 characters"));
 });
@@ -139,5 +141,7 @@ it.each([
   [{ podPermissions: [entry] }, "no effect without account.podBoundaryArn"],
   [{ podBoundaryArn: "arn:aws:iam::111122223333:policy/pods" }, "needs a different policy"],
 ])("rejects configuration %#", (account, message) => {
-  expect(planProblems({ ...prod, account: { ...prod.account, ...account } })[0]?.message).toContain(message);
+  expect(planProblems({ ...prodConfig, account: { ...prodConfig.account, ...account } })[0]?.message).toContain(
+    message,
+  );
 });

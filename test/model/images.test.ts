@@ -1,24 +1,24 @@
-import { CONTRACTS } from "../../config/schema/contracts";
-import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
+import { SUPPORTED_TALOS_CONTRACTS } from "../../config/schema/contracts";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../config/schema/registry-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { KUBE_BENCH } from "../../model/add-ons/kube-bench";
-import { FLUENT_BIT } from "../../model/add-ons/log-forwarder";
-import { planAddOns, releasesOf } from "../../model/add-ons/plan";
-import { IMAGE_PINS, type ImageReference, pinsOf, planImages } from "../../model/images";
+import { KUBE_BENCH_ADD_ON } from "../../model/add-ons/kube-bench";
+import { LOG_FORWARDER_ADD_ON } from "../../model/add-ons/log-forwarder";
+import { listHelmReleases, planAddOns } from "../../model/add-ons/plan";
+import { getTalosImageTags, type ImageReference, planImages, TALOS_IMAGE_TAGS } from "../../model/images";
 import { planEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
-import { stackConfig } from "../support/model/stack-config";
+import { createStackConfig } from "../support/model/stack-config";
 
 const schematic = "0".repeat(64);
 
 function config(change: Partial<StackConfig> = {}, mode: "public-egress" | "isolated" = "public-egress"): StackConfig {
-  const plain = stackConfig({ mode });
+  const plain = createStackConfig({ mode });
   return { ...plain, talos: { ...plain.talos, version: "v1.14.1" }, ...change };
 }
 
 const isolated = config(
   {
-    registryMirrors: REQUIRED_MIRRORS.map((registry) => ({
+    registryMirrors: REGISTRIES_REQUIRING_MIRRORS.map((registry) => ({
       registry,
       endpoint: `https://mirror.example.com/v2/${registry}`,
       cidrs: ["10.40.112.0/28"],
@@ -34,8 +34,8 @@ const references = (kind: ImageReference["kind"], from: StackConfig) =>
 
 /** The images of the add-ons. */
 const addOns = planAddOns(config(), planNetwork(config()));
-const cilium = releasesOf(addOns).find(({ name }) => name === "cilium");
-const ofAddOns = [addOns.certificateApprover.image, ...releasesOf(addOns).flatMap(({ images }) => images)];
+const cilium = listHelmReleases(addOns).find(({ name }) => name === "cilium");
+const ofAddOns = [addOns.certificateApprover.image, ...listHelmReleases(addOns).flatMap(({ images }) => images)];
 
 describe("container images", () => {
   it("are those of Talos 1.14.1, its Kubernetes, and the add-ons", () => {
@@ -48,7 +48,7 @@ describe("container images", () => {
       "registry.k8s.io/pause:3.10.2",
       "registry.k8s.io/coredns/coredns:v1.14.7",
       `factory.talos.dev/aws-installer/${schematic}:v1.14.1`,
-      ...ofAddOns.toSpliced(1, 0, FLUENT_BIT.image, KUBE_BENCH.image),
+      ...ofAddOns.toSpliced(1, 0, LOG_FORWARDER_ADD_ON.image, KUBE_BENCH_ADD_ON.image),
     ]);
   });
 
@@ -64,8 +64,8 @@ describe("container images", () => {
   });
 
   it("have pins for every contract that the configuration accepts", () => {
-    expect(Object.keys(IMAGE_PINS)).toEqual(CONTRACTS.map(({ talos }) => talos));
-    expect(() => pinsOf("v1.15.0")).toThrow(
+    expect(Object.keys(TALOS_IMAGE_TAGS)).toEqual(SUPPORTED_TALOS_CONTRACTS.map(({ talos }) => talos));
+    expect(() => getTalosImageTags("v1.15.0")).toThrow(
       "talos.version: has no image pins, got v1.15.0; add them beside those of 1.13 and 1.14",
     );
   });
@@ -95,7 +95,7 @@ test("charts have the address where they are published, and the file that Pulumi
     reference: cilium?.chart.url,
     source: expect.stringContaining(cilium?.chart.digest ?? "?"),
   });
-  expect(of("chart", isolated)).toHaveLength(releasesOf(addOns).length);
+  expect(of("chart", isolated)).toHaveLength(listHelmReleases(addOns).length);
 });
 
 describe("machine images", () => {
@@ -174,7 +174,7 @@ describe("endpoints", () => {
   });
 
   it("name the log collector", () => {
-    const withCollector = stackConfig({ siem: { cidrs: ["192.0.2.128/26"], port: 6514 } });
+    const withCollector = createStackConfig({ siem: { cidrs: ["192.0.2.128/26"], port: 6514 } });
     expect(of("endpoint", withCollector)).toContainEqual({
       kind: "endpoint",
       reference: "tls://collector.example.com:6514",

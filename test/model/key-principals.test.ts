@@ -1,8 +1,8 @@
 /** What a key's own policy allows the roles that run Pulumi, whatever the account's IAM policies say. */
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { planKeys, planReplicaKey } from "../../model/keys";
-import { prod } from "../support/model/environments";
-import { decide, type Request } from "../support/model/iam-evaluator";
+import { planKmsKeys, planReplicaKey } from "../../model/keys";
+import { prodConfig } from "../support/model/environments";
+import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const ROOT = "arn:aws:iam::111122223333:root";
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";
@@ -23,7 +23,7 @@ describe("the roles that run Pulumi, before a new key's tag counts for their IAM
       return { ...statement, Principal: Object.fromEntries(named) as Record<string, readonly string[]> };
     }),
   });
-  const keys = [...planKeys(prod), planReplicaKey(prod, "eu-west-1")];
+  const keys = [...planKmsKeys(prodConfig), planReplicaKey(prodConfig, "eu-west-1")];
 
   it.each([
     "EnableKeyRotation",
@@ -34,17 +34,21 @@ describe("the roles that run Pulumi, before a new key's tag counts for their IAM
     "CreateAlias",
   ])("may %s", (name) => {
     const action = `kms:${name}`;
-    const may = (principal: string) => keys.map(({ policy }) => decide(byName(policy), { principal, action }));
+    const may = (principal: string) =>
+      keys.map(({ policy }) => simulateSinglePolicy(byName(policy), { principal, action }));
     expect(may(DEPLOY)).toEqual(keys.map(() => "allowed"));
     expect(may(OPERATOR)).toEqual(keys.map(() => "not allowed"));
   });
 
   it("use the volumes key for an instance, only through EC2", () => {
     const policy = byName(
-      planKeys(prod).find(({ purpose }) => purpose === "volumes")?.policy ?? { Version: "2012-10-17", Statement: [] },
+      planKmsKeys(prodConfig).find(({ purpose }) => purpose === "volumes")?.policy ?? {
+        Version: "2012-10-17",
+        Statement: [],
+      },
     );
-    const use = (principal: string, action: string, context: Request["context"] = throughEc2) =>
-      decide(policy, { principal, action, context: { ...context, "kms:GrantIsForAWSResource": "true" } });
+    const use = (principal: string, action: string, context: SimulatedRequest["context"] = throughEc2) =>
+      simulateSinglePolicy(policy, { principal, action, context: { ...context, "kms:GrantIsForAWSResource": "true" } });
     expect([use(DEPLOY, "kms:GenerateDataKeyWithoutPlaintext"), use(DEPLOY, "kms:CreateGrant")]).toEqual([
       "allowed",
       "allowed",
@@ -54,7 +58,7 @@ describe("the roles that run Pulumi, before a new key's tag counts for their IAM
   });
 
   it("use no other key than those of volumes, their snapshots and secrets", () => {
-    const used = planKeys(prod).filter(({ policy }) =>
+    const used = planKmsKeys(prodConfig).filter(({ policy }) =>
       byName(policy).Statement.some(
         ({ Sid, Principal: to }) => Sid !== "Administration" && JSON.stringify(to ?? "").includes(DEPLOY),
       ),

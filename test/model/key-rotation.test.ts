@@ -1,7 +1,7 @@
-import { readDeployed } from "../../model/change/deployed";
+import { readDeployedEnvironment } from "../../model/change/deployed";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { listRotationRejections } from "../../model/control-plane/key-rotation";
-import { describeHealth } from "../../operations/status";
+import { buildHealthRows } from "../../operations/status";
 
 function reject(
   stored: string,
@@ -54,7 +54,7 @@ it.each([
     "1-issue, but a and 1 more are at 1-accept; the old keys still work",
   ],
 ])("status names the stage of %j", (rotation, detail) => {
-  const rows = describeHealth({ status: { rotation } as unknown as ClusterStatus, errors: [] });
+  const rows = buildHealthRows({ status: { rotation } as unknown as ClusterStatus, errors: [] });
   expect(rows.find(({ name }) => name === "keys")?.detail).toBe(detail);
 });
 
@@ -65,6 +65,6 @@ it("a run that only repairs nodes may retry or revert a stage, but not begin one
 
 it("the keys of a rotation don't count as generated ones that an imported bundle would delete", () => {
   const prefix = "urn:pulumi:a::b::palisade:index:Environment$palisade:talos:Secrets$tls:index/privateKey:PrivateKey::";
-  const countStores = (name: string) => readDeployed([{ urn: prefix + name }]).configuration.stores?.length;
+  const countStores = (name: string) => readDeployedEnvironment([{ urn: prefix + name }]).configuration.stores?.length;
   expect(["talos-secrets-etcd", "talos-secrets-1-etcd"].map(countStores)).toEqual([1, 0]);
 });

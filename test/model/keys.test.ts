@@ -1,9 +1,9 @@
 import type { StackConfig } from "../../config/schema/schema";
-import type { KeyPurpose } from "../../model/arns";
+import type { KmsKeyPurpose } from "../../model/arns";
 import type { PolicyDocument } from "../../model/iam/iam-document";
-import { planKeys, planReplicaKey } from "../../model/keys";
-import { disposable, prod, staging } from "../support/model/environments";
-import { decide, type Request } from "../support/model/iam-evaluator";
+import { planKmsKeys, planReplicaKey } from "../../model/keys";
+import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const ROOT = "arn:aws:iam::111122223333:root";
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";
@@ -13,16 +13,22 @@ const AUTOSCALING =
 const HOME = { "kms:CallerAccount": "111122223333" };
 const USES = ["kms:Encrypt", "kms:Decrypt", "kms:GenerateDataKey", "kms:ReEncryptFrom", "kms:CreateGrant"];
 
-function policyOf(config: StackConfig, purpose: KeyPurpose): PolicyDocument {
-  const key = planKeys(config).find((plan) => plan.purpose === purpose);
+function policyOf(config: StackConfig, purpose: KmsKeyPurpose): PolicyDocument {
+  const key = planKmsKeys(config).find((plan) => plan.purpose === purpose);
   if (key === undefined) throw new Error(`no key for ${purpose}`);
   return key.policy;
 }
 
-const judge = (purpose: KeyPurpose, request: Request, config = prod) => decide(policyOf(config, purpose), request);
+const simulateKeyRequest = (purpose: KmsKeyPurpose, request: SimulatedRequest, config = prodConfig) =>
+  simulateSinglePolicy(policyOf(config, purpose), request);
 
 describe("every key", () => {
-  const keys = [...planKeys(prod), ...planKeys(staging), ...planKeys(disposable), planReplicaKey(prod, "eu-west-1")];
+  const keys = [
+    ...planKmsKeys(prodConfig),
+    ...planKmsKeys(stagingConfig),
+    ...planKmsKeys(disposableConfig),
+    planReplicaKey(prodConfig, "eu-west-1"),
+  ];
 
   it("can be recovered for 30 days", () => {
     expect(keys.map((key) => key.deletionWindowDays)).toEqual(keys.map(() => 30));
@@ -31,14 +37,16 @@ describe("every key", () => {
   it.each(["kms:PutKeyPolicy", "kms:ScheduleKeyDeletion", "kms:EnableKeyRotation", "kms:CreateAlias"])(
     "lets administrators of the account %s",
     (action) => {
-      expect(keys.map((key) => decide(key.policy, { principal: ROOT, action }))).toEqual(keys.map(() => "allowed"));
+      expect(keys.map((key) => simulateSinglePolicy(key.policy, { principal: ROOT, action }))).toEqual(
+        keys.map(() => "allowed"),
+      );
     },
   );
 
   it.each(USES)("lets nobody %s directly, not even the account's root", (action) => {
     for (const key of keys) {
-      expect(decide(key.policy, { principal: ROOT, action, context: HOME })).toBe("not allowed");
-      expect(decide(key.policy, { principal: OPERATOR, action, context: HOME })).toBe("not allowed");
+      expect(simulateSinglePolicy(key.policy, { principal: ROOT, action, context: HOME })).toBe("not allowed");
+      expect(simulateSinglePolicy(key.policy, { principal: OPERATOR, action, context: HOME })).toBe("not allowed");
     }
   });
 
@@ -50,8 +58,8 @@ describe("every key", () => {
       "kms:GrantIsForAWSResource": "true",
     };
     for (const key of keys) {
-      expect(decide(key.policy, { principal: root, action, context })).toBe("not allowed");
-      expect(decide(key.policy, { principal: STRANGER, action, context })).toBe("not allowed");
+      expect(simulateSinglePolicy(key.policy, { principal: root, action, context })).toBe("not allowed");
+      expect(simulateSinglePolicy(key.policy, { principal: STRANGER, action, context })).toBe("not allowed");
     }
   });
 
@@ -73,42 +81,49 @@ describe("volumes key", () => {
 
   it("is used by the account through EC2 of the home region only", () => {
     const use = { principal: OPERATOR, action: "kms:GenerateDataKeyWithoutPlaintext" };
-    expect(judge("volumes", { ...use, context: throughEc2 })).toBe("allowed");
-    expect(judge("volumes", { ...use, context: { ...HOME, "kms:ViaService": "ec2.eu-west-1.amazonaws.com" } })).toBe(
-      "not allowed",
-    );
-    expect(judge("volumes", { ...use, context: { ...HOME, "kms:ViaService": "s3.eu-central-1.amazonaws.com" } })).toBe(
-      "not allowed",
-    );
+    expect(simulateKeyRequest("volumes", { ...use, context: throughEc2 })).toBe("allowed");
+    expect(
+      simulateKeyRequest("volumes", { ...use, context: { ...HOME, "kms:ViaService": "ec2.eu-west-1.amazonaws.com" } }),
+    ).toBe("not allowed");
+    expect(
+      simulateKeyRequest("volumes", {
+        ...use,
+        context: { ...HOME, "kms:ViaService": "s3.eu-central-1.amazonaws.com" },
+      }),
+    ).toBe("not allowed");
   });
 
   it("checks the caller's account as well as its principal", () => {
     const context = { ...throughEc2, "kms:CallerAccount": "999988887777" };
-    expect(judge("volumes", { principal: OPERATOR, action: "kms:Decrypt", context })).toBe("not allowed");
+    expect(simulateKeyRequest("volumes", { principal: OPERATOR, action: "kms:Decrypt", context })).toBe("not allowed");
   });
 
   it("lets Auto Scaling of this environment use it and create grants for AWS resources", () => {
     const grant = { principal: AUTOSCALING, action: "kms:CreateGrant" };
-    expect(judge("volumes", { principal: AUTOSCALING, action: "kms:Decrypt", context: HOME })).toBe("allowed");
-    expect(judge("volumes", { ...grant, context: { ...HOME, "kms:GrantIsForAWSResource": "true" } })).toBe("allowed");
-    expect(judge("volumes", { ...grant, context: HOME })).toBe("not allowed");
-    expect(judge("volumes", { ...grant, context: { ...HOME, "kms:GrantIsForAWSResource": "false" } })).toBe(
-      "not allowed",
+    expect(simulateKeyRequest("volumes", { principal: AUTOSCALING, action: "kms:Decrypt", context: HOME })).toBe(
+      "allowed",
     );
+    expect(simulateKeyRequest("volumes", { ...grant, context: { ...HOME, "kms:GrantIsForAWSResource": "true" } })).toBe(
+      "allowed",
+    );
+    expect(simulateKeyRequest("volumes", { ...grant, context: HOME })).toBe("not allowed");
+    expect(
+      simulateKeyRequest("volumes", { ...grant, context: { ...HOME, "kms:GrantIsForAWSResource": "false" } }),
+    ).toBe("not allowed");
   });
 
   it("refuses grants that are not for an AWS resource through EC2 too", () => {
     const grant = { principal: OPERATOR, action: "kms:CreateGrant" };
-    expect(judge("volumes", { ...grant, context: throughEc2 })).toBe("not allowed");
-    expect(judge("volumes", { ...grant, context: { ...throughEc2, "kms:GrantIsForAWSResource": "true" } })).toBe(
-      "allowed",
-    );
+    expect(simulateKeyRequest("volumes", { ...grant, context: throughEc2 })).toBe("not allowed");
+    expect(
+      simulateKeyRequest("volumes", { ...grant, context: { ...throughEc2, "kms:GrantIsForAWSResource": "true" } }),
+    ).toBe("allowed");
   });
 
   it("is closed to the Auto Scaling role of another environment and to the account's default one", () => {
     for (const suffix of ["_palisade-staging", ""]) {
       const principal = AUTOSCALING.replace("_palisade-prod", suffix);
-      expect(judge("volumes", { principal, action: "kms:Decrypt", context: HOME })).toBe("not allowed");
+      expect(simulateKeyRequest("volumes", { principal, action: "kms:Decrypt", context: HOME })).toBe("not allowed");
     }
   });
 });
@@ -129,20 +144,20 @@ describe("secrets key", () => {
   const MACHINE_CONFIG = "prod/machine-config-a-20261125-AbCdEf";
 
   it("of the bundle is used by the deploying role through Secrets Manager for the bundle, and by no other", () => {
-    expect(judge("secrets", use(role("deploy"), BUNDLE))).toBe("allowed");
-    expect(judge("secrets", use(role("deploy"), MACHINE_CONFIG))).toBe("not allowed");
-    expect(judge("secrets", use(role("deploy"), BUNDLE.replace("prod", "staging")))).toBe("not allowed");
-    expect(judge("secrets", use(role("provisioning"), BUNDLE))).toBe("not allowed");
-    expect(judge("secrets", use(OPERATOR, BUNDLE))).toBe("not allowed");
+    expect(simulateKeyRequest("secrets", use(role("deploy"), BUNDLE))).toBe("allowed");
+    expect(simulateKeyRequest("secrets", use(role("deploy"), MACHINE_CONFIG))).toBe("not allowed");
+    expect(simulateKeyRequest("secrets", use(role("deploy"), BUNDLE.replace("prod", "staging")))).toBe("not allowed");
+    expect(simulateKeyRequest("secrets", use(role("provisioning"), BUNDLE))).toBe("not allowed");
+    expect(simulateKeyRequest("secrets", use(OPERATOR, BUNDLE))).toBe("not allowed");
     const { "kms:ViaService": _, ...direct } = use(role("deploy"), BUNDLE).context;
-    expect(judge("secrets", { ...use(role("deploy"), BUNDLE), context: direct })).toBe("not allowed");
+    expect(simulateKeyRequest("secrets", { ...use(role("deploy"), BUNDLE), context: direct })).toBe("not allowed");
   });
 
   it("passes Secrets Manager's test of a new secret's key, only for its own roles", () => {
     const test = (principal: string, action: string) => {
       const { context } = use(principal, BUNDLE);
       const tested = { ...context, "kms:EncryptionContext:SecretARN": "RequestToValidateKeyAccess" };
-      return judge("secrets", { principal, action, context: tested });
+      return simulateKeyRequest("secrets", { principal, action, context: tested });
     };
     expect(["kms:GenerateDataKey", "kms:Decrypt"].map((action) => test(role("deploy"), action))).toEqual([
       "allowed",
@@ -153,20 +168,20 @@ describe("secrets key", () => {
 
   it("of machine configurations is used by the deploying and the provisioning role, and by no node", () => {
     for (const name of ["deploy", "provisioning"]) {
-      expect(judge("machine-configs", use(role(name), MACHINE_CONFIG))).toBe("allowed");
-      expect(judge("machine-configs", use(role(name), BUNDLE))).toBe("not allowed");
+      expect(simulateKeyRequest("machine-configs", use(role(name), MACHINE_CONFIG))).toBe("allowed");
+      expect(simulateKeyRequest("machine-configs", use(role(name), BUNDLE))).toBe("not allowed");
     }
     for (const name of ["control-plane", "worker", "bastion"]) {
-      expect(judge("machine-configs", use(role(name), MACHINE_CONFIG))).toBe("not allowed");
+      expect(simulateKeyRequest("machine-configs", use(role(name), MACHINE_CONFIG))).toBe("not allowed");
     }
   });
 
   it("is used by the configured deploy roles instead of the default one", () => {
     const named = "arn:aws:iam::111122223333:role/ci/deployer";
-    const config = { ...prod, account: { ...prod.account, deployRoleArns: [named] } };
-    const policy = planKeys(config).find((key) => key.purpose === "secrets")?.policy ?? { Statement: [] };
-    expect(decide(policy, use(named, BUNDLE))).toBe("allowed");
-    expect(decide(policy, use(role("deploy"), BUNDLE))).toBe("not allowed");
+    const config = { ...prodConfig, account: { ...prodConfig.account, deployRoleArns: [named] } };
+    const policy = planKmsKeys(config).find((key) => key.purpose === "secrets")?.policy ?? { Statement: [] };
+    expect(simulateSinglePolicy(policy, use(named, BUNDLE))).toBe("allowed");
+    expect(simulateSinglePolicy(policy, use(role("deploy"), BUNDLE))).toBe("not allowed");
   });
 });
 
@@ -176,7 +191,7 @@ describe("logs key", () => {
 
   it("encrypts this environment's log groups for CloudWatch Logs of the home region, no others", () => {
     const judgeGroup = (principal: string, arn: string) =>
-      judge("logs", {
+      simulateKeyRequest("logs", {
         principal,
         action: "kms:GenerateDataKey",
         context: { "kms:EncryptionContext:aws:logs:arn": arn },
@@ -200,7 +215,7 @@ describe("logs key", () => {
       action: "kms:GenerateDataKey",
       context: { "aws:SourceArn": source, "kms:EncryptionContext:aws:cloudtrail:arn": context },
     };
-    expect(judge("logs", request)).toBe(expected);
+    expect(simulateKeyRequest("logs", request)).toBe(expected);
   });
 
   it("allows CloudTrail nothing if the environment has no trail of its own", () => {
@@ -209,18 +224,21 @@ describe("logs key", () => {
       action: "kms:DescribeKey",
       context: { "aws:SourceArn": trail },
     };
-    expect(judge("logs", request)).toBe("allowed");
-    expect(judge("logs", request, { ...prod, logs: { ...prod.logs, trail: { mode: "existing", arn: trail } } })).toBe(
-      "not allowed",
-    );
+    expect(simulateKeyRequest("logs", request)).toBe("allowed");
+    expect(
+      simulateKeyRequest("logs", request, {
+        ...prodConfig,
+        logs: { ...prodConfig.logs, trail: { mode: "existing", arn: trail } },
+      }),
+    ).toBe("not allowed");
   });
 
   it("reads trail files through S3 only", () => {
     const read = { principal: OPERATOR, action: "kms:Decrypt" };
-    expect(judge("logs", { ...read, context: { ...HOME, "kms:ViaService": "s3.eu-central-1.amazonaws.com" } })).toBe(
-      "allowed",
-    );
-    expect(judge("logs", { ...read, context: HOME })).toBe("not allowed");
+    expect(
+      simulateKeyRequest("logs", { ...read, context: { ...HOME, "kms:ViaService": "s3.eu-central-1.amazonaws.com" } }),
+    ).toBe("allowed");
+    expect(simulateKeyRequest("logs", { ...read, context: HOME })).toBe("not allowed");
   });
 
   it("lets people create a session's data key, and only the bastion decrypt it, always within a session", () => {
@@ -232,12 +250,12 @@ describe("logs key", () => {
       action: "kms:Decrypt",
       context: { ...session, "aws:PrincipalArn": role },
     });
-    expect(judge("logs", { ...make, context: session })).toBe("allowed");
-    expect(judge("logs", { ...make, context: HOME })).toBe("not allowed");
-    expect(judge("logs", open(bastion))).toBe("allowed");
-    expect(judge("logs", open(bastion.replace("prod", "staging")))).toBe("not allowed");
-    expect(judge("logs", open(OPERATOR))).toBe("not allowed");
-    expect(judge("logs", { ...make, context: session }, disposable)).toBe("not allowed");
+    expect(simulateKeyRequest("logs", { ...make, context: session })).toBe("allowed");
+    expect(simulateKeyRequest("logs", { ...make, context: HOME })).toBe("not allowed");
+    expect(simulateKeyRequest("logs", open(bastion))).toBe("allowed");
+    expect(simulateKeyRequest("logs", open(bastion.replace("prod", "staging")))).toBe("not allowed");
+    expect(simulateKeyRequest("logs", open(OPERATOR))).toBe("not allowed");
+    expect(simulateKeyRequest("logs", { ...make, context: session }, disposableConfig)).toBe("not allowed");
   });
 });
 
@@ -262,22 +280,22 @@ describe("backup keys", () => {
       action: "kms:GenerateDataKey",
       context: through("eu-central-1", arn, OPERATOR),
     };
-    expect(judge("backups", request)).toBe(expected);
+    expect(simulateKeyRequest("backups", request)).toBe(expected);
   });
 
   it("replica: written by the replication role only, read by everyone whom IAM allows", () => {
-    const { policy } = planReplicaKey(prod, "eu-west-1");
+    const { policy } = planReplicaKey(prodConfig, "eu-west-1");
     const write = (principal: string) => ({
       principal,
       action: "kms:GenerateDataKey",
       context: through("eu-west-1", copy, principal),
     });
-    expect(decide(policy, write(replication))).toBe("allowed");
-    expect(decide(policy, write(OPERATOR))).toBe("not allowed");
-    expect(decide(policy, { ...write(OPERATOR), action: "kms:Decrypt" })).toBe("allowed");
-    expect(decide(policy, { ...write(replication), context: through("eu-central-1", copy, replication) })).toBe(
-      "not allowed",
-    );
+    expect(simulateSinglePolicy(policy, write(replication))).toBe("allowed");
+    expect(simulateSinglePolicy(policy, write(OPERATOR))).toBe("not allowed");
+    expect(simulateSinglePolicy(policy, { ...write(OPERATOR), action: "kms:Decrypt" })).toBe("allowed");
+    expect(
+      simulateSinglePolicy(policy, { ...write(replication), context: through("eu-central-1", copy, replication) }),
+    ).toBe("not allowed");
   });
 });
 
@@ -289,13 +307,17 @@ describe("alarms key", () => {
   it("works for EventBridge, which passes no source account or ARN to KMS, for this topic only", () => {
     const use = { principal: "events.amazonaws.com", action: "kms:GenerateDataKey" };
     const other = { "kms:EncryptionContext:aws:sns:topicArn": "arn:aws:sns:eu-central-1:111122223333:other" };
-    expect(judge("alarms", { ...use, context: ours })).toBe("allowed");
-    expect(judge("alarms", { ...use, context: other })).toBe("not allowed");
+    expect(simulateKeyRequest("alarms", { ...use, context: ours })).toBe("allowed");
+    expect(simulateKeyRequest("alarms", { ...use, context: other })).toBe("not allowed");
   });
 
   it("works for CloudWatch alarms of this account only", () => {
     const use = { principal: "cloudwatch.amazonaws.com", action: "kms:Decrypt" };
-    expect(judge("alarms", { ...use, context: { ...ours, "aws:SourceAccount": "111122223333" } })).toBe("allowed");
-    expect(judge("alarms", { ...use, context: { ...ours, "aws:SourceAccount": "999988887777" } })).toBe("not allowed");
+    expect(simulateKeyRequest("alarms", { ...use, context: { ...ours, "aws:SourceAccount": "111122223333" } })).toBe(
+      "allowed",
+    );
+    expect(simulateKeyRequest("alarms", { ...use, context: { ...ours, "aws:SourceAccount": "999988887777" } })).toBe(
+      "not allowed",
+    );
   });
 });

@@ -1,24 +1,30 @@
 import fc from "fast-check";
-import { NETWORK_ACL_ROOM } from "../../config/schema/access-schema";
+import { NETWORK_ACL_CIDR_CAPACITY } from "../../config/schema/access-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { cidrContains, isPrivateCidr } from "../../model/network/cidr";
 import { planNetwork } from "../../model/network/network";
-import { networkAclProblems, PATH_MTU_RULE, planNetworkAcls } from "../../model/network/network-acl";
-import { isRole } from "../../model/network/peers";
-import { planFlows, ROLE_SEGMENTS } from "../../model/network/ports";
-import { ADMIN_POOL, CLIENT_POOL, stackConfig, switches } from "../support/model/stack-config";
+import { findNetworkAclProblems, PATH_MTU_RULE, planNetworkAcls } from "../../model/network/network-acl";
+import { isSecurityGroupRole } from "../../model/network/peers";
+import { planNetworkFlows, SUBNET_TIER_BY_ROLE } from "../../model/network/ports";
+import {
+  ADMIN_CIDR_CHOICES,
+  API_CLIENT_CIDR_CHOICES,
+  createStackConfig,
+  networkOptionsArbitrary,
+} from "../support/model/stack-config";
 import { aclAllows, matrixAllows, type Packet, type Party, packets, parties, STRANGER } from "./packets";
 
-function planOf(on: Parameters<typeof stackConfig>[0]) {
-  const config = stackConfig(on);
+function planOf(on: Parameters<typeof createStackConfig>[0]) {
+  const config = createStackConfig(on);
   const network = planNetwork(config);
-  const flows = planFlows(config);
+  const flows = planNetworkFlows(config);
   return { config, network, flows, acls: planNetworkAcls(config, network, flows) };
 }
 
-const problemsOf = (config: StackConfig) => networkAclProblems(config, planNetwork(config), planFlows(config));
+const problemsOf = (config: StackConfig) =>
+  findNetworkAclProblems(config, planNetwork(config), planNetworkFlows(config));
 
-const rows = (on: Parameters<typeof stackConfig>[0], segment: string, direction: string) =>
+const rows = (on: Parameters<typeof createStackConfig>[0], segment: string, direction: string) =>
   planOf(on)
     .acls.filter((acl) => acl.segment === segment)
     .flatMap(({ entries }) => entries)
@@ -91,7 +97,7 @@ const NODE_REPLY = [32768, 49999, 50002, 60999];
 
 test("every packet of the matrix and its reply can cross every border on their way", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, flows, acls } = planOf(on);
       const wrong = packets(config, network, flows)
         // The internet has no private address: such a one has a flow of its own or none.
@@ -112,8 +118,13 @@ test("every packet of the matrix and its reply can cross every border on their w
       type Step = Parameters<typeof aclAllows> extends [unknown, ...infer Rest] ? Rest : never;
 
       function journeys({ from, to, protocol, port }: Packet): readonly Step[] {
-        const reply = protocol === "udp" ? [] : isRole(from.peer) && !isRole(to.peer) ? NODE_REPLY : SERVER_REPLY;
-        const [a, b] = [segment(from), segment(to)];
+        const reply =
+          protocol === "udp"
+            ? []
+            : isSecurityGroupRole(from.peer) && !isSecurityGroupRole(to.peer)
+              ? NODE_REPLY
+              : SERVER_REPLY;
+        const [a, b] = [findTierOfParty(from), findTierOfParty(to)];
         const steps: Step[] = [];
         if (a !== undefined) {
           steps.push([a, "egress", protocol, to.address, port]);
@@ -157,7 +168,7 @@ test("every packet of the matrix and its reply can cross every border on their w
 
 test("a packet that an API load balancer forwards has its client's address, and so does the reply", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, flows, acls } = planOf(on);
       const clients = flows.filter(({ to }) => /^api-.*load-balancer$/.test(to)).map(({ from }) => from);
       for (const { address } of parties(config, network).filter(({ peer }) => clients.includes(peer))) {
@@ -172,9 +183,11 @@ test("a packet that an API load balancer forwards has its client's address, and 
 
 test("outside the VPC, only administrators reach etcd, kubelets and Talos on nodes, and only they and listed clients reach the API", () => {
   fc.assert(
-    fc.property(switches, (on) => {
+    fc.property(networkOptionsArbitrary, (on) => {
       const { config, network, acls } = planOf(on);
-      const outside = parties(config, network).filter(({ peer }) => !isRole(peer) && peer !== "admin-network");
+      const outside = parties(config, network).filter(
+        ({ peer }) => !isSecurityGroupRole(peer) && peer !== "admin-network",
+      );
       const reached = ["control-plane", "worker"].flatMap((name) =>
         outside.flatMap(({ peer, address }) =>
           [2379, 2380, 6443, 10250, 50000, 50001]
@@ -191,7 +204,7 @@ test("outside the VPC, only administrators reach etcd, kubelets and Talos on nod
 
 test("entries only allow, so their order doesn't matter; numbers are unique, valid, and depend only on the entry", () => {
   fc.assert(
-    fc.property(switches, fc.nat(3), (on, dropped) => {
+    fc.property(networkOptionsArbitrary, fc.nat(3), (on, dropped) => {
       const { acls } = planOf(on);
       for (const { entries } of acls) {
         expect(
@@ -219,8 +232,10 @@ test("entries only allow, so their order doesn't matter; numbers are unique, val
 
 test("more networks than an ACL has room for are a problem in the configuration", () => {
   const more = ["198.18.0.0/24", "198.18.1.0/24", "198.18.2.0/24"];
-  expect(problemsOf(stackConfig({ adminCidrs: ADMIN_POOL, clients: CLIENT_POOL }))).toEqual([]);
-  const tooMany = stackConfig({ adminCidrs: ADMIN_POOL, clients: [...CLIENT_POOL, ...more] });
+  expect(problemsOf(createStackConfig({ adminCidrs: ADMIN_CIDR_CHOICES, clients: API_CLIENT_CIDR_CHOICES }))).toEqual(
+    [],
+  );
+  const tooMany = createStackConfig({ adminCidrs: ADMIN_CIDR_CHOICES, clients: [...API_CLIENT_CIDR_CHOICES, ...more] });
   expect(problemsOf(tooMany)).toEqual([
     {
       path: "palisade:access",
@@ -229,7 +244,7 @@ test("more networks than an ACL has room for are a problem in the configuration"
       fix: "join neighbouring blocks into a wider one, up to /16, or remove 3",
     },
   ]);
-  expect(() => planNetworkAcls(tooMany, planNetwork(tooMany), planFlows(tooMany))).toThrow(
+  expect(() => planNetworkAcls(tooMany, planNetwork(tooMany), planNetworkFlows(tooMany))).toThrow(
     "network ACL of control-plane needs 23 ingress entries, AWS allows 20",
   );
 });
@@ -242,9 +257,11 @@ test.each([
 ] as const)("the room that the documentation promises is there: %s", (_, on, admins, clients, siem, mirrors) => {
   const blocks = (start: string, count: number) =>
     Array.from({ length: count }, (_, index) => `${start}.${index}.0/24`);
-  expect(admins + clients).toBeLessThanOrEqual(NETWORK_ACL_ROOM.sources);
-  expect([NETWORK_ACL_ROOM.sources, NETWORK_ACL_ROOM.all]).toContain(admins + clients + siem + mirrors);
-  const config = stackConfig({
+  expect(admins + clients).toBeLessThanOrEqual(NETWORK_ACL_CIDR_CAPACITY.sources);
+  expect([NETWORK_ACL_CIDR_CAPACITY.sources, NETWORK_ACL_CIDR_CAPACITY.all]).toContain(
+    admins + clients + siem + mirrors,
+  );
+  const config = createStackConfig({
     ...on,
     adminCidrs: blocks("10.200", admins),
     clients: clients === 0 ? undefined : blocks("198.18", clients),
@@ -255,12 +272,12 @@ test.each([
 });
 
 test("one client more than the documentation promises is a problem", () => {
-  const clients = Array.from({ length: NETWORK_ACL_ROOM.sources + 1 }, (_, index) => `198.18.${index}.0/24`);
-  expect(problemsOf(stackConfig({ clients }))).toHaveLength(1);
+  const clients = Array.from({ length: NETWORK_ACL_CIDR_CAPACITY.sources + 1 }, (_, index) => `198.18.${index}.0/24`);
+  expect(problemsOf(createStackConfig({ clients }))).toHaveLength(1);
 });
 
 test("Path MTU Discovery passes the ACLs of tiers with peers outside the VPC, and no others", () => {
-  const list = (on: Parameters<typeof stackConfig>[0]) =>
+  const list = (on: Parameters<typeof createStackConfig>[0]) =>
     Object.fromEntries(planOf(on).acls.map(({ segment, pathMtu }) => [segment, pathMtu.join()]));
   const both = "ingress,egress";
   expect(list({})).toMatchObject({ public: both, "control-plane": both, worker: both, endpoints: "" });
@@ -272,7 +289,7 @@ test.each([
   [19, ["egress"]],
   [20, ["egress"]],
 ])("Path MTU Discovery never takes the last rule: %i ingress entries", (count, directions) => {
-  const length = NETWORK_ACL_ROOM.sources - (20 - count);
+  const length = NETWORK_ACL_CIDR_CAPACITY.sources - (20 - count);
   const { acls } = planOf({ clients: Array.from({ length }, (_, index) => `198.18.${index}.0/24`) });
   const { entries = [], pathMtu } = acls.find(({ segment }) => segment === "control-plane") ?? {};
   expect(entries.filter(({ direction }) => direction === "ingress")).toHaveLength(count);
@@ -280,6 +297,6 @@ test.each([
   expect(Math.max(...entries.map(({ ruleNumber }) => ruleNumber))).toBeLessThan(PATH_MTU_RULE.ruleNumber);
 });
 
-function segment(party: Party): string | undefined {
-  return isRole(party.peer) ? ROLE_SEGMENTS[party.peer] : undefined;
+function findTierOfParty(party: Party): string | undefined {
+  return isSecurityGroupRole(party.peer) ? SUBNET_TIER_BY_ROLE[party.peer] : undefined;
 }

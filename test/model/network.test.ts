@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { cidrContains } from "../../model/network/cidr";
-import { planNetwork, segmentOf } from "../../model/network/network";
-import { stackConfig, switches } from "../support/model/stack-config";
+import { getTierPlan, planNetwork } from "../../model/network/network";
+import { createStackConfig, networkOptionsArbitrary } from "../support/model/stack-config";
 
 test("places segments by block and subnets by zone letter", () => {
-  const network = planNetwork(stackConfig({ letters: ["a", "h"] }));
+  const network = planNetwork(createStackConfig({ letters: ["a", "h"] }));
   expect(network.segments.map(({ name, cidr }) => [name, cidr])).toEqual([
     ["public", "10.40.0.0/20"],
     ["control-plane", "10.40.16.0/20"],
@@ -12,8 +12,8 @@ test("places segments by block and subnets by zone letter", () => {
     ["management", "10.40.32.0/20"],
     ["endpoints", "10.40.48.0/20"],
   ]);
-  expect(segmentOf(network, "worker").subnets.map(({ cidr }) => cidr)).toEqual(["10.40.128.0/20", "10.40.240.0/20"]);
-  expect(segmentOf(network, "control-plane").subnets).toEqual([
+  expect(getTierPlan(network, "worker").subnets.map(({ cidr }) => cidr)).toEqual(["10.40.128.0/20", "10.40.240.0/20"]);
+  expect(getTierPlan(network, "control-plane").subnets).toEqual([
     { segment: "control-plane", zone: "eu-central-1a", zoneKey: "a", cidr: "10.40.16.0/23" },
     { segment: "control-plane", zone: "eu-central-1h", zoneKey: "h", cidr: "10.40.30.0/23" },
   ]);
@@ -22,7 +22,7 @@ test("places segments by block and subnets by zone letter", () => {
 });
 
 test("without interface endpoints bastion and functions leave by the NAT gateway of their zone", () => {
-  const { routeTables } = planNetwork(stackConfig({ letters: ["a", "b"], endpoints: "s3" }));
+  const { routeTables } = planNetwork(createStackConfig({ letters: ["a", "b"], endpoints: "s3" }));
   expect(routeTables.filter(({ segment }) => segment === "management")).toEqual(
     ["a", "b"].map((zoneKey) => ({
       key: `management-${zoneKey}`,
@@ -35,7 +35,7 @@ test("without interface endpoints bastion and functions leave by the NAT gateway
 });
 
 test("routes: NAT in the same zone, the transit gateway for administrators, and none in management", () => {
-  const config = stackConfig({
+  const config = createStackConfig({
     letters: ["a", "b"],
     adminCidrs: ["10.200.0.0/16"],
     siem: { cidrs: ["10.220.4.0/24", "192.0.2.128/26"], port: 6514 },
@@ -86,7 +86,7 @@ test("routes: NAT in the same zone, the transit gateway for administrators, and 
 });
 
 test("a collector inside the VPC has no route to the transit gateway: AWS refuses a more specific one than the VPC's own", () => {
-  const network = planNetwork(stackConfig({ siem: { cidrs: ["10.40.112.0/24"], port: 6514 } }));
+  const network = planNetwork(createStackConfig({ siem: { cidrs: ["10.40.112.0/24"], port: 6514 } }));
   expect(network.transitGateway?.cidrs).toEqual([]);
   expect(network.routeTables.flatMap(({ routes }) => routes).filter(({ cidr }) => cidr === "10.40.112.0/24")).toEqual(
     [],
@@ -94,14 +94,14 @@ test("a collector inside the VPC has no route to the transit gateway: AWS refuse
 });
 
 test("the segment for the transit gateway's attachment exists only with a gateway, and moves no other segment", () => {
-  const segments = (adminCidrs: readonly string[]) => planNetwork(stackConfig({ adminCidrs })).segments;
+  const segments = (adminCidrs: readonly string[]) => planNetwork(createStackConfig({ adminCidrs })).segments;
   expect(segments([]).map(({ name }) => name)).not.toContain("transit");
   expect(segments(["10.200.0.0/16"]).slice(0, -1)).toEqual(segments([]));
   expect(segments(["10.200.0.0/16"]).at(-1)).toMatchObject({ name: "transit", cidr: "10.40.64.0/20" });
 });
 
 test("a single NAT gateway is in the first zone", () => {
-  const network = planNetwork(stackConfig({ nat: "single" }));
+  const network = planNetwork(createStackConfig({ nat: "single" }));
   expect(network.natZoneKeys).toEqual(["a"]);
   expect(network.routeTables.find(({ key }) => key === "worker-c")?.routes).toEqual([
     { cidr: "0.0.0.0/0", target: { kind: "nat-gateway", zoneKey: "a" } },
@@ -109,7 +109,7 @@ test("a single NAT gateway is in the first zone", () => {
 });
 
 test("isolated has no gateway, no public segment and no default route", () => {
-  const network = planNetwork(stackConfig({ mode: "isolated" }));
+  const network = planNetwork(createStackConfig({ mode: "isolated" }));
   expect(network.internetGateway).toBe(false);
   expect(network.natZoneKeys).toEqual([]);
   expect(network.segments.map(({ name }) => name)).not.toContain("public");
@@ -117,13 +117,13 @@ test("isolated has no gateway, no public segment and no default route", () => {
   expect(network.routeTables.filter(({ s3Gateway }) => s3Gateway).map(({ segment }) => segment)).toContain(
     "management",
   );
-  expect(() => segmentOf(network, "public")).toThrow("the isolated network has no public segment");
+  expect(() => getTierPlan(network, "public")).toThrow("the isolated network has no public segment");
 });
 
 test("every subnet is in its segment, every segment is in the VPC, and none overlap", () => {
   fc.assert(
-    fc.property(switches, (on) => {
-      const network = planNetwork(stackConfig(on));
+    fc.property(networkOptionsArbitrary, (on) => {
+      const network = planNetwork(createStackConfig(on));
       const subnets = network.segments.flatMap((segment) => segment.subnets);
       for (const segment of network.segments) {
         expect(cidrContains(network.vpcCidr, segment.cidr)).toBe(true);
@@ -141,12 +141,12 @@ test("every subnet is in its segment, every segment is in the VPC, and none over
 
 test("a new zone moves no other subnet, and changes no route except to a zone's own NAT gateway", () => {
   fc.assert(
-    fc.property(switches, fc.constantFrom("e", "g"), (on, letter) => {
-      const before = planNetwork(stackConfig(on));
-      const after = planNetwork(stackConfig({ ...on, letters: [...on.letters, letter] }));
+    fc.property(networkOptionsArbitrary, fc.constantFrom("e", "g"), (on, letter) => {
+      const before = planNetwork(createStackConfig(on));
+      const after = planNetwork(createStackConfig({ ...on, letters: [...on.letters, letter] }));
       for (const segment of before.segments) {
-        expect(segmentOf(after, segment.name).cidr).toBe(segment.cidr);
-        expect(segmentOf(after, segment.name).subnets).toEqual(expect.arrayContaining([...segment.subnets]));
+        expect(getTierPlan(after, segment.name).cidr).toBe(segment.cidr);
+        expect(getTierPlan(after, segment.name).subnets).toEqual(expect.arrayContaining([...segment.subnets]));
       }
       const perZone = before.routeTables.filter(({ key, segment }) => key !== segment);
       expect(after.routeTables).toEqual(expect.arrayContaining(perZone));
@@ -156,8 +156,8 @@ test("a new zone moves no other subnet, and changes no route except to a zone's 
 
 test("every subnet has exactly one route table", () => {
   fc.assert(
-    fc.property(switches, (on) => {
-      const network = planNetwork(stackConfig(on));
+    fc.property(networkOptionsArbitrary, (on) => {
+      const network = planNetwork(createStackConfig(on));
       for (const { segment, zoneKey } of network.segments.flatMap(({ subnets }) => subnets)) {
         const tables = network.routeTables.filter(
           (table) => table.segment === segment && table.zoneKeys.includes(zoneKey),

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import type { StackConfig, WorkerPool } from "../../config/schema/schema";
 import { cidrContains } from "../../model/network/cidr";
-import { planNetwork, segmentOf } from "../../model/network/network";
-import { planControlPlane, planWorkers } from "../../model/nodes";
-import { stackConfig } from "../support/model/stack-config";
+import { getTierPlan, planNetwork } from "../../model/network/network";
+import { planControlPlane, planWorkerGroups } from "../../model/nodes";
+import { createStackConfig } from "../support/model/stack-config";
 
 function withControlPlane(change: Partial<StackConfig["controlPlane"]>, letters = ["a", "b", "c"]): StackConfig {
-  const config = stackConfig({ letters });
+  const config = createStackConfig({ letters });
   return { ...config, controlPlane: { ...config.controlPlane, ...change } };
 }
 
@@ -30,8 +30,8 @@ function pool(change: Partial<WorkerPool> = {}): WorkerPool {
 }
 
 function workers(letters: readonly string[], ...pools: readonly WorkerPool[]) {
-  const config = { ...stackConfig({ letters }), workers: [...pools] };
-  return planWorkers(config, planNetwork(config));
+  const config = { ...createStackConfig({ letters }), workers: [...pools] };
+  return planWorkerGroups(config, planNetwork(config));
 }
 
 describe("planControlPlane", () => {
@@ -99,12 +99,12 @@ describe("planControlPlane", () => {
         fc.subarray(["a", "b", "c", "d", "f", "h"], { minLength: 1 }),
         fc.constantFrom("10.40.0.0/16", "10.64.0.0/20", "172.16.64.0/18"),
         (count, letters, vpcCidr) => {
-          const config = stackConfig({ letters, vpcCidr });
+          const config = createStackConfig({ letters, vpcCidr });
           const network = planNetwork(config);
           const { nodes } = planControlPlane({ ...config, controlPlane: { ...config.controlPlane, count } }, network);
           expect(new Set(nodes.map(({ address }) => address)).size).toBe(count);
           for (const node of nodes) {
-            const subnet = segmentOf(network, "control-plane").subnets.find(({ zone }) => zone === node.zone);
+            const subnet = getTierPlan(network, "control-plane").subnets.find(({ zone }) => zone === node.zone);
             expect(subnet && cidrContains(subnet.cidr, node.address)).toBe(true);
           }
         },

@@ -1,16 +1,21 @@
 /** Packets to test the port matrix exhaustively, and what each layer does with them. Written independently of the code for those layers. */
 import type { StackConfig } from "../../config/schema/schema";
-import { addressAt, cidrContains } from "../../model/network/cidr";
+import { cidrContains, getAddressAtOffset } from "../../model/network/cidr";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import type { NetworkPlan } from "../../model/network/network";
 import type { NetworkAclEntry, NetworkAclPlan } from "../../model/network/network-acl";
-import { activeRoles, isDestination, isRole } from "../../model/network/peers";
-import { type ExternalPeer, type Flow, ROLE_SEGMENTS, type Role } from "../../model/network/ports";
+import { isDestinationPeer, isSecurityGroupRole, listActiveSecurityGroupRoles } from "../../model/network/peers";
+import {
+  type ExternalPeer,
+  type NetworkFlow,
+  type SecurityGroupRole,
+  SUBNET_TIER_BY_ROLE,
+} from "../../model/network/ports";
 import type { SecurityGroupPlan, SecurityGroupRulePlan } from "../../model/network/security-groups";
 
 /** An interface, or a machine outside the VPC: its address, and its role or its service (for S3, which security groups know by prefix list). */
 export interface Party {
-  readonly peer: Role | ExternalPeer;
+  readonly peer: SecurityGroupRole | ExternalPeer;
   readonly address: string;
 }
 
@@ -26,14 +31,14 @@ const S3: Party = { peer: "s3", address: "52.219.10.20" };
 
 /** One party for every role in the first and the last zone, one for every external block, S3, and an unknown one. */
 export function parties(config: StackConfig, network: NetworkPlan): readonly Party[] {
-  const inside = activeRoles(config).flatMap((peer) => {
-    const subnets = network.segments.find(({ name }) => name === ROLE_SEGMENTS[peer])?.subnets ?? [];
+  const inside = listActiveSecurityGroupRoles(config).flatMap((peer) => {
+    const subnets = network.segments.find(({ name }) => name === SUBNET_TIER_BY_ROLE[peer])?.subnets ?? [];
     return [...new Set([subnets.at(0), subnets.at(-1)])].flatMap((subnet) =>
-      subnet === undefined ? [] : [{ peer, address: addressAt(subnet.cidr, 9) }],
+      subnet === undefined ? [] : [{ peer, address: getAddressAtOffset(subnet.cidr, 9) }],
     );
   });
   const outside = (["admin-network", "api-client", "web-client", "siem", "registry-mirror"] as const).flatMap((peer) =>
-    blocksOf(config, peer).map((cidr) => ({ peer, address: addressAt(cidr, 0) })),
+    blocksOf(config, peer).map((cidr) => ({ peer, address: getAddressAtOffset(cidr, 0) })),
   );
   return [...inside, ...outside, S3, STRANGER];
 }
@@ -56,7 +61,7 @@ function blocksOf(config: StackConfig, peer: ExternalPeer): readonly string[] {
 }
 
 /** Ports of every open or closed flow, their neighbours, and the limits of ranges that are often opened by mistake. */
-export function interestingPorts(flows: readonly Flow[]): readonly number[] {
+export function interestingPorts(flows: readonly NetworkFlow[]): readonly number[] {
   const edges = flows.flatMap(({ fromPort, toPort }) => [fromPort - 1, fromPort, toPort, toPort + 1]);
   const fixed = [
     22, 80, 443, 1024, 2379, 2380, 3389, 4240, 4244, 6443, 7445, 8472, 10250, 30000, 50000, 50001, 51820, 51871, 65535,
@@ -64,12 +69,12 @@ export function interestingPorts(flows: readonly Flow[]): readonly number[] {
   return [...new Set([...edges, ...fixed])].filter((port) => port >= 1 && port <= 65535);
 }
 
-export function packets(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): readonly Packet[] {
+export function packets(config: StackConfig, network: NetworkPlan, flows: readonly NetworkFlow[]): readonly Packet[] {
   const all = parties(config, network);
   const ports = interestingPorts(flows);
   return all.flatMap((from) =>
     all
-      .filter((to) => isRole(from.peer) || isRole(to.peer))
+      .filter((to) => isSecurityGroupRole(from.peer) || isSecurityGroupRole(to.peer))
       .flatMap((to) =>
         ports.flatMap((port) => (["tcp", "udp"] as const).map((protocol) => ({ from, to, protocol, port }))),
       ),
@@ -78,12 +83,12 @@ export function packets(config: StackConfig, network: NetworkPlan, flows: readon
 
 export function matrixAllows(
   config: StackConfig,
-  flows: readonly Flow[],
+  flows: readonly NetworkFlow[],
   { from, to, protocol, port }: Packet,
 ): boolean {
-  const is = (peer: Flow["to"], party: Party) => {
-    if (isRole(peer) || isDestination(peer) || peer === "s3") return peer === party.peer;
-    return !isRole(party.peer) && blocksOf(config, peer).some((cidr) => cidrContains(cidr, party.address));
+  const is = (peer: NetworkFlow["to"], party: Party) => {
+    if (isSecurityGroupRole(peer) || isDestinationPeer(peer) || peer === "s3") return peer === party.peer;
+    return !isSecurityGroupRole(party.peer) && blocksOf(config, peer).some((cidr) => cidrContains(cidr, party.address));
   };
   return flows.some(
     (flow) =>
@@ -97,7 +102,7 @@ export function matrixAllows(
 
 export function groupsAllow(groups: readonly SecurityGroupPlan[], { from, to, protocol, port }: Packet): boolean {
   const side = (own: Party, other: Party, direction: "ingress" | "egress") =>
-    !isRole(own.peer) ||
+    !isSecurityGroupRole(own.peer) ||
     (groups.find(({ role }) => role === own.peer)?.rules ?? []).some(
       (rule) =>
         rule.direction === direction &&

@@ -3,8 +3,8 @@ import { ConfigError, type Problem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, planProblems } from "../../model/plan";
-import { environmentName, flat, validConfig } from "../support/config/arbitrary";
-import { changedConfig } from "../support/config/changed-config";
+import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../support/config/arbitrary";
+import { mutatedConfigArbitrary } from "../support/config/changed-config";
 
 function check(environment: string, values: Record<string, string>): StackConfig | readonly Problem[] {
   try {
@@ -23,10 +23,10 @@ test("generated configurations give a plan, or an error whose every problem has 
   const seen = { planned: 0, refused: 0 };
   fc.assert(
     fc.property(
-      environmentName,
-      fc.oneof({ arbitrary: changedConfig, weight: 9 }, { arbitrary: validConfig, weight: 1 }),
+      environmentNameArbitrary,
+      fc.oneof({ arbitrary: mutatedConfigArbitrary, weight: 9 }, { arbitrary: validConfigArbitrary, weight: 1 }),
       (environment, input) => {
-        const checked = check(environment, flat(input));
+        const checked = check(environment, toFlatConfigMap(input));
         if (isConfig(checked)) {
           seen.planned++;
           const plan = buildPlan(checked);

@@ -1,15 +1,15 @@
 import { formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
-import { parseRequests } from "../../model/add-ons/requests";
+import { parseResourceRequests } from "../../model/add-ons/requests";
 import { buildPlan, planProblems } from "../../model/plan";
 import { checkPodFit } from "../../model/pod-fit";
-import { flat } from "../support/config/arbitrary";
-import { type Edit, edited } from "../support/config/sample";
-import { prod, staging } from "../support/model/environments";
-import { everyAddOn } from "../support/model/stack-config";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample } from "../support/config/sample";
+import { prodConfig, stagingConfig } from "../support/model/environments";
+import { enableAllAddOns } from "../support/model/stack-config";
 
-function load(...edits: readonly Edit[]): ReturnType<typeof checkConfig>["config"] {
-  const values = flat(edited([["protection.disposable", true], ...edits]));
+function load(...edits: readonly ConfigEdit[]): ReturnType<typeof checkConfig>["config"] {
+  const values = toFlatConfigMap(createEditedSample([["protection.disposable", true], ...edits]));
   return checkConfig({ environment: "staging", values, isSecret: () => false }).config;
 }
 
@@ -19,12 +19,12 @@ function check(config: ReturnType<typeof load>): readonly string[] {
   return [...problems, ...warnings].map(formatProblem);
 }
 
-const controlPlane = (instanceType: string, count = 3): Edit => ["controlPlane", { instanceType, count }];
-const pool = (instanceType: string): Edit => ["workers.0.instanceType", instanceType];
-const falco = (requests: object): Edit => ["addOns.falco.values.resources", { requests, limits: requests }];
+const controlPlane = (instanceType: string, count = 3): ConfigEdit => ["controlPlane", { instanceType, count }];
+const pool = (instanceType: string): ConfigEdit => ["workers.0.instanceType", instanceType];
+const falco = (requests: object): ConfigEdit => ["addOns.falco.values.resources", { requests, limits: requests }];
 
 test("the samples fit", () => {
-  expect([checkPodFit(staging), checkPodFit(prod)]).toEqual(Array(2).fill({ problems: [], warnings: [] }));
+  expect([checkPodFit(stagingConfig), checkPodFit(prodConfig)]).toEqual(Array(2).fill({ problems: [], warnings: [] }));
 });
 
 test("a control plane node with 2 GiB is rejected", () => {
@@ -36,12 +36,12 @@ test("a control plane node with 2 GiB is rejected", () => {
 test("a single t3.medium is tight with cert-manager and Flux", () => {
   const config = load(controlPlane("t3.medium", 1));
   expect(check(config)).toEqual([]);
-  expect(buildPlan(everyAddOn(config)).warnings).toEqual([
+  expect(buildPlan(enableAllAddOns(config)).warnings).toEqual([
     `palisade:controlPlane.instanceType: may be too small: Palisade's own pods request 3032 MiB of memory on a node (about 3176 allocatable), got "t3.medium"; use for example t3.large`,
   ]);
 });
 
-test.each<[string, readonly Edit[], RegExp | undefined]>([
+test.each<[string, readonly ConfigEdit[], RegExp | undefined]>([
   ["five control plane nodes with 2 GiB", [controlPlane("c7a.medium", 5)], /is too small.* c7a.large$/],
   ["three with 4 GiB", [controlPlane("c7i.large")], undefined],
   ["a worker with 2 GiB", [pool("t3.small")], undefined],
@@ -87,5 +87,5 @@ test.each([
   [2, "1e9", 2000, 954],
   ["many", "1E", 0, 953_674_316_406],
 ])("the quantities %s and %s", (cpu, memory, millicores, mib) => {
-  expect(parseRequests({ cpu, memory })).toEqual({ cpu: millicores, memory: mib });
+  expect(parseResourceRequests({ cpu, memory })).toEqual({ cpu: millicores, memory: mib });
 });

@@ -1,11 +1,11 @@
 import fc from "fast-check";
-import { portMatrixDocument } from "../../dev/port-docs";
-import { isRole } from "../../model/network/peers";
-import { MATRIX, planFlows } from "../../model/network/ports";
-import { PLAIN, stackConfig, switches } from "../support/model/stack-config";
+import { renderPortMatrixPage } from "../../dev/port-docs";
+import { isSecurityGroupRole } from "../../model/network/peers";
+import { PORT_MATRIX, planNetworkFlows } from "../../model/network/ports";
+import { createStackConfig, DEFAULT_NETWORK_OPTIONS, networkOptionsArbitrary } from "../support/model/stack-config";
 
 const EVERYTHING = {
-  ...PLAIN,
+  ...DEFAULT_NETWORK_OPTIONS,
   adminCidrs: ["10.200.0.0/16"],
   clients: ["198.51.100.0/24"],
   siem: { cidrs: ["10.220.4.0/24"], port: 6514 },
@@ -14,7 +14,7 @@ const EVERYTHING = {
 };
 
 const sources = (service: string, to: string, on = EVERYTHING) =>
-  planFlows(stackConfig(on))
+  planNetworkFlows(createStackConfig(on))
     .filter((flow) => flow.service === service && flow.to === to)
     .map(({ from }) => from);
 
@@ -42,7 +42,7 @@ test("who reaches what with all settings on", () => {
 
 test("ports of every service", () => {
   const ports = new Map(
-    planFlows(stackConfig(EVERYTHING)).map(({ service, protocol, fromPort, toPort }) => [
+    planNetworkFlows(createStackConfig(EVERYTHING)).map(({ service, protocol, fromPort, toPort }) => [
       service,
       [protocol, fromPort, toPort],
     ]),
@@ -63,7 +63,8 @@ test("ports of every service", () => {
 });
 
 test("each setting opens only its own rows", () => {
-  const ids = (on: object) => planFlows(stackConfig({ ...PLAIN, ...on })).map(({ id }) => id);
+  const ids = (on: object) =>
+    planNetworkFlows(createStackConfig({ ...DEFAULT_NETWORK_OPTIONS, ...on })).map(({ id }) => id);
   const opened = (on: object) => ids(on).filter((id) => !ids({}).includes(id));
   expect(opened({ adminCidrs: ["10.200.0.0/16"] })).toEqual([
     "admin-network-to-api-load-balancer-kubernetes-api",
@@ -87,40 +88,42 @@ test("each setting opens only its own rows", () => {
 });
 
 test("a control plane never calls a load balancer of the API", () => {
-  expect(MATRIX.filter(({ from, to }) => from === "control-plane" && /^api-.*load-balancer$/.test(to))).toEqual([]);
+  expect(PORT_MATRIX.filter(({ from, to }) => from === "control-plane" && /^api-.*load-balancer$/.test(to))).toEqual(
+    [],
+  );
 });
 
 test("IDs are unique, AWS accepts the reasons, a service has one protocol and range, and UDP goes both ways", () => {
-  for (const { reason } of MATRIX) expect(reason).toMatch(/^[a-zA-Z0-9. _\-:/()#,@[\]+=&;{}!$*]{10,255}$/);
-  for (const row of MATRIX) {
-    for (const other of MATRIX.filter(({ service }) => service === row.service)) {
+  for (const { reason } of PORT_MATRIX) expect(reason).toMatch(/^[a-zA-Z0-9. _\-:/()#,@[\]+=&;{}!$*]{10,255}$/);
+  for (const row of PORT_MATRIX) {
+    for (const other of PORT_MATRIX.filter(({ service }) => service === row.service)) {
       expect([other.protocol, other.ports]).toEqual([row.protocol, row.ports]);
     }
     if (row.protocol === "udp") {
       // Network ACLs open no replies for UDP.
-      expect(MATRIX).toContainEqual(expect.objectContaining({ from: row.to, to: row.from, service: row.service }));
+      expect(PORT_MATRIX).toContainEqual(expect.objectContaining({ from: row.to, to: row.from, service: row.service }));
     }
   }
   fc.assert(
-    fc.property(switches, (on) => {
-      const flows = planFlows(stackConfig(on));
+    fc.property(networkOptionsArbitrary, (on) => {
+      const flows = planNetworkFlows(createStackConfig(on));
       expect(new Set(flows.map(({ id }) => id)).size).toBe(flows.length);
-      expect(flows.every(({ from, to }) => isRole(from) || isRole(to))).toBe(true);
+      expect(flows.every(({ from, to }) => isSecurityGroupRole(from) || isSecurityGroupRole(to))).toBe(true);
     }),
   );
 });
 
 test("a collector without a port is refused", () => {
-  const config = stackConfig({ siem: { cidrs: ["10.220.4.0/24"], port: 6514 } });
+  const config = createStackConfig({ siem: { cidrs: ["10.220.4.0/24"], port: 6514 } });
   const broken = {
     ...config,
     logs: { ...config.logs, siem: { endpoint: "tls://collector", cidrs: ["10.220.4.0/24"] } },
   };
-  expect(() => planFlows(broken)).toThrow("logs.siem.endpoint has no port: tls://collector");
+  expect(() => planNetworkFlows(broken)).toThrow("logs.siem.endpoint has no port: tls://collector");
 });
 
 test("the page says at KubeSpan's condition that the matrix doesn't apply between nodes then, and why", () => {
-  const page = portMatrixDocument();
+  const page = renderPortMatrixPage();
   expect(page).toMatch(
     /^\| kubespan \| encryption\.kubeSpan is true: the matrix then doesn't apply between nodes .*\|$/m,
   );
@@ -131,7 +134,7 @@ test("the page says at KubeSpan's condition that the matrix doesn't apply betwee
 });
 
 test("the page gives each port as a number, or names the key that sets it", () => {
-  const [matrix = ""] = portMatrixDocument().split("\n## ");
+  const [matrix = ""] = renderPortMatrixPage().split("\n## ");
   const ports = [...matrix.matchAll(/^(?:\|[^|]*){3}\| ([^|]*) \|/gm)].slice(2).map(([, port = ""]) => port);
   expect(ports.length).toBeGreaterThan(50);
   expect([...new Set(ports.filter((port) => !/^\d+(?:-\d+)?\/(?:tcp|udp)$/.test(port)))]).toEqual([

@@ -1,10 +1,10 @@
 /** network.provisioningCidr */
 import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, planProblems } from "../../model/plan";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 
 function move(provisioningCidr: string): StackConfig {
-  return { ...prod, network: { ...prod.network, vpcCidr: "10.20.0.0/16", provisioningCidr } };
+  return { ...prodConfig, network: { ...prodConfig.network, vpcCidr: "10.20.0.0/16", provisioningCidr } };
 }
 
 test("moves the function's subnets, and the boot firewall admits only their block", () => {

@@ -1,17 +1,17 @@
 import type { StackConfig } from "../../config/schema/schema";
-import type { RoleKey } from "../../model/arns";
-import { autoscalingRoleArn } from "../../model/arns";
-import { NODE_SECRETS_READS } from "../../model/iam/role-policies";
+import type { IamRoleKey } from "../../model/arns";
+import { getAutoScalingRoleArn } from "../../model/arns";
+import { NODE_SECRET_READ_ACTIONS } from "../../model/iam/role-policies";
 import { planRoles, type RolePlan } from "../../model/iam/roles";
-import { disposable, prod, staging } from "../support/model/environments";
-import { type Decision, decide, type Request } from "../support/model/iam-evaluator";
+import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { type IamDecision, type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 import { UNSCOPED_ACTIONS } from "../support/model/unscoped-actions";
 
 const worker = { name: "general", instanceType: "m7i.large", spot: 0, size: 1, min: 1, max: 3, labels: {}, taints: [] };
 /** With every role: its pools change their size, and its applications have certificates and images in ECR. */
 const busy: StackConfig = {
-  ...prod,
-  workers: [{ ...worker, volume: prod.controlPlane.volume }],
+  ...prodConfig,
+  workers: [{ ...worker, volume: prodConfig.controlPlane.volume }],
   applications: {
     exposure: "internet",
     cidrs: [],
@@ -21,22 +21,25 @@ const busy: StackConfig = {
     hostedZoneId: "Z0123456789ABCDEFGHIJ",
   },
 };
-const configs = [staging, prod, disposable, busy];
+const configs = [stagingConfig, prodConfig, disposableConfig, busy];
 
-function roleOf(key: RoleKey, config = prod): RolePlan {
+function roleOf(key: IamRoleKey, config = prodConfig): RolePlan {
   const role = planRoles(config).find((plan) => plan.key === key);
   if (role === undefined) throw new Error(`no role ${key}`);
   return role;
 }
 
 /** Evaluates all inline policies of the role: a deny in one overrides an allow in another. */
-function may(key: RoleKey, request: Request): Decision {
-  return decide({ Statement: roleOf(key).policies.flatMap((policy) => policy.document.Statement) }, request);
+function may(key: IamRoleKey, request: SimulatedRequest): IamDecision {
+  return simulateSinglePolicy(
+    { Statement: roleOf(key).policies.flatMap((policy) => policy.document.Statement) },
+    request,
+  );
 }
 
 describe("planRoles", () => {
   it("plans only the roles that the configuration uses", () => {
-    expect(planRoles(staging).map((role) => role.key)).toEqual([
+    expect(planRoles(stagingConfig).map((role) => role.key)).toEqual([
       "control-plane",
       "worker",
       "bastion",
@@ -56,8 +59,8 @@ describe("planRoles", () => {
       "pod-log-forwarder-worker",
       "pod-volumes",
     ]);
-    expect(planRoles(prod).map((role) => role.key)).toContain("backup-replication");
-    expect(planRoles(disposable).map((role) => role.key)).toEqual([
+    expect(planRoles(prodConfig).map((role) => role.key)).toContain("backup-replication");
+    expect(planRoles(disposableConfig).map((role) => role.key)).toEqual([
       "control-plane",
       "worker",
       "flow-logs",
@@ -80,8 +83,11 @@ describe("planRoles", () => {
   });
 
   it("keeps names within IAM's 64 characters for long environment names", () => {
-    const config = { ...prod, environment: "e".repeat(18) };
-    const names = [...planRoles(config).map((role) => role.name), autoscalingRoleArn(config).split("/").at(-1) ?? ""];
+    const config = { ...prodConfig, environment: "e".repeat(18) };
+    const names = [
+      ...planRoles(config).map((role) => role.name),
+      getAutoScalingRoleArn(config).split("/").at(-1) ?? "",
+    ];
     expect(names.filter((name) => name.length > 64 || name.length === 0)).toEqual([]);
   });
 
@@ -107,13 +113,13 @@ describe("planRoles", () => {
   });
 
   it("gives instance profiles to instance roles only", () => {
-    const profiles = planRoles(prod).flatMap((role) => role.instanceProfile ?? []);
+    const profiles = planRoles(prodConfig).flatMap((role) => role.instanceProfile ?? []);
     expect(profiles).toEqual(["palisade-prod-control-plane", "palisade-prod-worker", "palisade-prod-bastion"]);
   });
 });
 
 describe("instance roles", () => {
-  it.each(NODE_SECRETS_READS)("are denied %s, whatever is attached later", (action) => {
+  it.each(NODE_SECRET_READ_ACTIONS)("are denied %s, whatever is attached later", (action) => {
     expect(may("control-plane", { action, resource: "*" })).toBe("denied");
     expect(may("worker", { action, resource: "*" })).toBe("denied");
     expect(may("bastion", { action, resource: "*" })).toBe("denied");
@@ -197,8 +203,8 @@ describe("the role of the function", () => {
 });
 
 describe("service roles", () => {
-  const assume = (key: RoleKey, principal: string, context: Readonly<Record<string, string>>) =>
-    decide(roleOf(key).trust, { principal, action: "sts:AssumeRole", context });
+  const assume = (key: IamRoleKey, principal: string, context: Readonly<Record<string, string>>) =>
+    simulateSinglePolicy(roleOf(key).trust, { principal, action: "sts:AssumeRole", context });
 
   it("flow logs: assumed for this account's flow logs only", () => {
     const source = (account: string) => ({
@@ -284,8 +290,8 @@ describe("roles of pods", () => {
     });
   });
 
-  const does = (key: RoleKey, action: string, resource: string, context: Request["context"] = {}) =>
-    decide(
+  const does = (key: IamRoleKey, action: string, resource: string, context: SimulatedRequest["context"] = {}) =>
+    simulateSinglePolicy(
       { Statement: roleOf(key, busy).policies.flatMap((policy) => policy.document.Statement) },
       { action, resource, context },
     );

@@ -1,12 +1,12 @@
-import { checkedEnvironment } from "../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
 import { planBackupAlarms } from "../../model/backups/backup-alarms";
-import { changed } from "../support/stack/changed-settings";
-import { ownEnvironment, ownStackFile } from "../support/stack/own-environments";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { loadTestEnvironment, readTestStackFile } from "../support/stack/test-environments";
 
 const KEY = "arn:aws:kms:eu-north-1:777788889999:key/1234abcd-12ab-34cd-56ef-1234567890ab";
-const { account } = ownEnvironment("staging").config;
+const { account } = loadTestEnvironment("staging").config;
 const load = (settings: Readonly<Record<string, unknown>>) =>
-  checkedEnvironment(changed(ownStackFile("staging"), "backups", settings));
+  validateAndPlanEnvironment(changeStackFileSection(readTestStackFile("staging"), "backups", settings));
 
 it("a second account gets a replication role and an alarm, also without backup regions", () => {
   const { plan } = load({ secondAccount: { keyArn: KEY } });

@@ -1,10 +1,10 @@
 import type { StackConfig } from "../../config/schema/schema";
-import { secretArnPattern } from "../../model/arns";
+import { getSecretArnPattern } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
-import { planKeys } from "../../model/keys";
-import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET, planSecrets, type SecretPlan } from "../../model/secrets";
-import { disposable, prod, staging } from "../support/model/environments";
-import { type Decision, decide } from "../support/model/iam-evaluator";
+import { planKmsKeys } from "../../model/keys";
+import { BUNDLE_SECRET_PREFIX, MACHINE_CONFIG_SECRET_PREFIX, planSecrets, type SecretPlan } from "../../model/secrets";
+import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { type IamDecision, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const ACCOUNT = "111122223333";
 const FOREIGN = "999988887777";
@@ -37,7 +37,7 @@ const OTHERS = [
   `arn:aws:iam::${ACCOUNT}:root`,
 ];
 
-const plan = planSecrets(prod);
+const plan = planSecrets(prodConfig);
 const machineConfig = (identity = "a"): SecretPlan => {
   const found = plan.machineConfigs[identity];
   if (found === undefined) throw new Error(`no secret of control plane ${identity}`);
@@ -49,9 +49,9 @@ const SECRETS: readonly (readonly [name: string, plan: SecretPlan])[] = [
 ];
 
 /** What a resource policy decides for a caller. No caller is an AWS service without an account. */
-function said(secret: SecretPlan, principal: string, action: string, tls = true): Decision {
+function simulateSecretRequest(secret: SecretPlan, principal: string, action: string, tls = true): IamDecision {
   const account = /^arn:aws:iam::(\d{12}):/.exec(principal)?.[1];
-  return decide(secret.policy, {
+  return simulateSinglePolicy(secret.policy, {
     principal,
     action,
     context: {
@@ -65,28 +65,33 @@ describe("the resource policy", () => {
   it("of a control plane's configuration lets the deploy and the provisioning role read it, if their own policies do", () => {
     for (const action of READING) {
       for (const principal of [DEPLOY, PROVISIONING]) {
-        expect([principal, said(machineConfig("b"), principal, action)]).toEqual([principal, "not allowed"]);
+        expect([principal, simulateSecretRequest(machineConfig("b"), principal, action)]).toEqual([
+          principal,
+          "not allowed",
+        ]);
       }
     }
   });
 
   it("of the bundle lets only the deploy role read it", () => {
     for (const action of READING) {
-      expect(said(plan.bundle, DEPLOY, action)).toBe("not allowed");
-      expect(said(plan.bundle, PROVISIONING, action)).toBe("denied");
+      expect(simulateSecretRequest(plan.bundle, DEPLOY, action)).toBe("not allowed");
+      expect(simulateSecretRequest(plan.bundle, PROVISIONING, action)).toBe("denied");
     }
   });
 
   it.each(SECRETS)("of %s denies reading to everyone else, whatever their own policies say", (_, secret) => {
     for (const action of READING) {
-      expect(OTHERS.filter((principal) => said(secret, principal, action) !== "denied")).toEqual([]);
-      expect(said(secret, "lambda.amazonaws.com", action)).toBe("denied");
+      expect(OTHERS.filter((principal) => simulateSecretRequest(secret, principal, action) !== "denied")).toEqual([]);
+      expect(simulateSecretRequest(secret, "lambda.amazonaws.com", action)).toBe("denied");
     }
   });
 
   it.each(SECRETS)("of %s denies administration to nobody in the account, and allows nothing itself", (_, secret) => {
     for (const action of ADMINISTRATION) {
-      const wrong = [...OTHERS, DEPLOY, PROVISIONING].filter((one) => said(secret, one, action) !== "not allowed");
+      const wrong = [...OTHERS, DEPLOY, PROVISIONING].filter(
+        (one) => simulateSecretRequest(secret, one, action) !== "not allowed",
+      );
       expect([action, wrong]).toEqual([action, []]);
     }
     expect(secret.policy.Statement.filter(({ Effect }) => Effect !== "Deny")).toEqual([]);
@@ -95,24 +100,26 @@ describe("the resource policy", () => {
   it.each(SECRETS)("of %s denies other accounts, even with the same role names", (_, secret) => {
     for (const action of [...READING, ...ADMINISTRATION]) {
       for (const name of ["palisade-prod-deploy", "palisade-prod-provisioning", "Administrator"]) {
-        expect(said(secret, role(name, FOREIGN), action)).toBe("denied");
+        expect(simulateSecretRequest(secret, role(name, FOREIGN), action)).toBe("denied");
       }
     }
   });
 
   it.each(SECRETS)("of %s denies everyone without TLS, including the readers", (_, secret) => {
     for (const action of [...READING, ...ADMINISTRATION]) {
-      const heard = [...OTHERS, DEPLOY, PROVISIONING].filter((one) => said(secret, one, action, false) !== "denied");
+      const heard = [...OTHERS, DEPLOY, PROVISIONING].filter(
+        (one) => simulateSecretRequest(secret, one, action, false) !== "denied",
+      );
       expect([action, heard]).toEqual([action, []]);
     }
   });
 
   it("names the configured deploy roles instead of the default one", () => {
     const named = [role("ci/deployer"), role("people/operator")];
-    const own = planSecrets({ ...prod, account: { ...prod.account, deployRoleArns: named } });
+    const own = planSecrets({ ...prodConfig, account: { ...prodConfig.account, deployRoleArns: named } });
     for (const secret of [own.bundle, own.machineConfigs["a"] ?? own.bundle]) {
-      for (const principal of named) expect(said(secret, principal, READING[0])).toBe("not allowed");
-      expect(said(secret, DEPLOY, READING[0])).toBe("denied");
+      for (const principal of named) expect(simulateSecretRequest(secret, principal, READING[0])).toBe("not allowed");
+      expect(simulateSecretRequest(secret, DEPLOY, READING[0])).toBe("denied");
     }
   });
 });
@@ -120,17 +127,18 @@ describe("the resource policy", () => {
 describe("reading, with all policies combined", () => {
   const arnOf = (secret: SecretPlan) =>
     `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:${secret.namePrefix}20261125010203-AbCdEf`;
-  const inlineOf = (key: string, config: StackConfig = prod) =>
+  const inlineOf = (key: string, config: StackConfig = prodConfig) =>
     (planRoles(config).find((one) => one.key === key)?.policies ?? []).map(({ document }) => document);
   /** The role's own policies allow it, and the secret's doesn't deny it. */
   const reads = (key: string, secret: SecretPlan) =>
-    inlineOf(key).some((document) => decide(document, { action: READING[0], resource: arnOf(secret) }) === "allowed") &&
-    said(secret, role(`palisade-prod-${key}`), READING[0]) !== "denied";
+    inlineOf(key).some(
+      (document) => simulateSinglePolicy(document, { action: READING[0], resource: arnOf(secret) }) === "allowed",
+    ) && simulateSecretRequest(secret, role(`palisade-prod-${key}`), READING[0]) !== "denied";
   const keyAllows = (secret: SecretPlan, principal: string) => {
-    const key = planKeys(prod).find(({ purpose }) => purpose === secret.keyPurpose);
+    const key = planKmsKeys(prodConfig).find(({ purpose }) => purpose === secret.keyPurpose);
     return (
       key !== undefined &&
-      decide(key.policy, {
+      simulateSinglePolicy(key.policy, {
         principal,
         action: "kms:Decrypt",
         context: {
@@ -150,7 +158,7 @@ describe("reading, with all policies combined", () => {
       true,
     ]);
     expect(reads("provisioning", plan.bundle)).toBe(false);
-    const staged = planSecrets(staging);
+    const staged = planSecrets(stagingConfig);
     expect(Object.values(staged.machineConfigs).some((secret) => reads("provisioning", secret))).toBe(false);
   });
 
@@ -159,7 +167,9 @@ describe("reading, with all policies combined", () => {
   });
 
   it("is allowed to no other role in the plan", () => {
-    const others = planRoles(prod).filter(({ key }) => !["provisioning", "etcd-backup", "talosconfig"].includes(key));
+    const others = planRoles(prodConfig).filter(
+      ({ key }) => !["provisioning", "etcd-backup", "talosconfig"].includes(key),
+    );
     expect(others.length).toBeGreaterThan(5);
     expect(others.filter(({ key }) => SECRETS.some(([, secret]) => reads(key, secret))).map(({ key }) => key)).toEqual(
       [],
@@ -189,16 +199,17 @@ describe("names", () => {
   });
 
   it("are distinct in policies: none is a prefix of another", () => {
-    expect(BUNDLE_SECRET.startsWith(MACHINE_CONFIG_SECRET) || MACHINE_CONFIG_SECRET.startsWith(BUNDLE_SECRET)).toBe(
-      false,
-    );
-    expect(secretArnPattern(prod, BUNDLE_SECRET)).toBe(
+    expect(
+      BUNDLE_SECRET_PREFIX.startsWith(MACHINE_CONFIG_SECRET_PREFIX) ||
+        MACHINE_CONFIG_SECRET_PREFIX.startsWith(BUNDLE_SECRET_PREFIX),
+    ).toBe(false);
+    expect(getSecretArnPattern(prodConfig, BUNDLE_SECRET_PREFIX)).toBe(
       `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:/palisade/prod/talos-secrets*`,
     );
   });
 
   it("and policies belong to one environment", () => {
-    const other = planSecrets(staging);
+    const other = planSecrets(stagingConfig);
     expect(JSON.stringify(plan)).not.toContain("staging");
     expect(JSON.stringify(other)).not.toContain("prod");
   });
@@ -214,12 +225,12 @@ describe("deletion", () => {
   };
 
   it("is refused by Pulumi, and can be undone for as long as AWS allows", () => {
-    expect(facts(prod)).toEqual({ protect: true, days: [30, 30, 30, 30] });
-    expect(facts(staging)).toEqual({ protect: true, days: [30, 30, 30, 30] });
+    expect(facts(prodConfig)).toEqual({ protect: true, days: [30, 30, 30, 30] });
+    expect(facts(stagingConfig)).toEqual({ protect: true, days: [30, 30, 30, 30] });
   });
 
   it("of a disposable environment isn't refused, and takes effect as soon as AWS allows", () => {
-    const { protect, days } = facts(disposable);
+    const { protect, days } = facts(disposableConfig);
     expect(protect).toBe(false);
     expect(new Set(days)).toEqual(new Set([7]));
   });

@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { planNetworkFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { stackConfig, switches } from "../support/model/stack-config";
+import { createStackConfig, networkOptionsArbitrary } from "../support/model/stack-config";
 import { groupsAllow, matrixAllows, packets } from "./packets";
 
-const groupsOf = (config: ReturnType<typeof stackConfig>) => planSecurityGroups(config, planFlows(config));
+const groupsOf = (config: ReturnType<typeof createStackConfig>) => planSecurityGroups(config, planNetworkFlows(config));
 
 test("one group per existing role, named after it", () => {
-  expect(groupsOf(stackConfig()).map(({ role, name }) => [role, name])).toEqual([
+  expect(groupsOf(createStackConfig()).map(({ role, name }) => [role, name])).toEqual([
     ["admin", "palisade-test-admin"],
     ["api-load-balancer", "palisade-test-api-load-balancer"],
     ["control-plane", "palisade-test-control-plane"],
@@ -16,13 +16,13 @@ test("one group per existing role, named after it", () => {
     ["management-function", "palisade-test-management-function"],
     ["endpoint", "palisade-test-endpoint"],
   ]);
-  expect(groupsOf(stackConfig({ clients: ["198.51.100.0/24"] })).map(({ role }) => role)).toContain(
+  expect(groupsOf(createStackConfig({ clients: ["198.51.100.0/24"] })).map(({ role }) => role)).toContain(
     "api-public-load-balancer",
   );
 });
 
 test("one rule per address block of an external peer, a prefix list for S3, and any address only for the internet", () => {
-  const config = stackConfig({ adminCidrs: ["10.201.0.0/16", "10.200.0.0/16"] });
+  const config = createStackConfig({ adminCidrs: ["10.201.0.0/16", "10.200.0.0/16"] });
   const rules = groupsOf(config).find(({ role }) => role === "worker")?.rules ?? [];
   const talos = { protocol: "tcp", fromPort: 50000, toPort: 50000, direction: "ingress" };
   expect(rules.filter(({ fromPort }) => fromPort === 50000)).toEqual([
@@ -58,8 +58,8 @@ test("one rule per address block of an external peer, a prefix list for S3, and 
 
 test("keys and rules are unique in a group and direction", () => {
   fc.assert(
-    fc.property(switches, (on) => {
-      for (const { rules } of groupsOf(stackConfig(on))) {
+    fc.property(networkOptionsArbitrary, (on) => {
+      for (const { rules } of groupsOf(createStackConfig(on))) {
         const keys = rules.map(({ direction, key }) => `${direction} ${key}`);
         const identities = rules.map(({ direction, protocol, fromPort, toPort, peer }) =>
           JSON.stringify([direction, protocol, fromPort, toPort, peer]),
@@ -73,8 +73,8 @@ test("keys and rules are unique in a group and direction", () => {
 });
 
 test("a rule that two flows need exists only once", () => {
-  const config = stackConfig();
-  const [flow] = planFlows(config).filter(({ id }) => id === "worker-to-internet-https");
+  const config = createStackConfig();
+  const [flow] = planNetworkFlows(config).filter(({ id }) => id === "worker-to-internet-https");
   if (flow === undefined) throw new Error("the matrix lost its internet flow");
   const groups = planSecurityGroups(config, [flow, { ...flow, id: "again" }]);
   expect(groups.find(({ role }) => role === "worker")?.rules.map(({ key }) => key)).toEqual([
@@ -84,9 +84,9 @@ test("a rule that two flows need exists only once", () => {
 
 test("security groups allow exactly what the matrix says, packet by packet", () => {
   fc.assert(
-    fc.property(switches, (on) => {
-      const config = stackConfig(on);
-      const flows = planFlows(config);
+    fc.property(networkOptionsArbitrary, (on) => {
+      const config = createStackConfig(on);
+      const flows = planNetworkFlows(config);
       const groups = planSecurityGroups(config, flows);
       const wrong = packets(config, planNetwork(config), flows).filter(
         (packet) => groupsAllow(groups, packet) !== matrixAllows(config, flows, packet),

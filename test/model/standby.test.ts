@@ -1,10 +1,11 @@
-import { planRedirections } from "../../model/standby";
-import { prod } from "../support/model/environments";
+import { planStandbyRedirections } from "../../model/standby";
+import { prodConfig } from "../support/model/environments";
 
-const OWN = prod.account.id;
+const OWN = prodConfig.account.id;
 const OTHER = "999988887777";
 const lost = (account: string, path = "shop/") => `${account}.dkr.ecr.eu-north-1.amazonaws.com/${path}`;
-const local = (account: string, path = "shop/") => `${account}.dkr.ecr.${prod.account.region}.amazonaws.com/${path}`;
+const local = (account: string, path = "shop/") =>
+  `${account}.dkr.ecr.${prodConfig.account.region}.amazonaws.com/${path}`;
 
 test.each([
   ["the account's own repositories", [lost(OWN), local(OWN)], [[lost(OWN), local(OWN)]]],
@@ -16,6 +17,6 @@ test.each([
   ["a path into a whole registry", [lost(OWN), local(OWN, "")], [[lost(OWN), local(OWN)]]],
 ])("images are redirected only to an allowed source: %s", (_, images, expected) => {
   const standby = { region: "eu-north-1", stage: "waiting" } as const;
-  const config = { ...prod, standby, registryMirrors: [], applications: { ...prod.applications, images } };
-  expect(planRedirections(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
+  const config = { ...prodConfig, standby, registryMirrors: [], applications: { ...prodConfig.applications, images } };
+  expect(planStandbyRedirections(config).images.map(({ from, to }) => [from, to])).toEqual(expected);
 });

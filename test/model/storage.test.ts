@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../config/schema/schema";
-import { type BucketPlan, issuerUrl, planStorage } from "../../model/storage";
-import { disposable, prod, staging } from "../support/model/environments";
-import { decide, type Request } from "../support/model/iam-evaluator";
+import { type BucketPlan, getTokenIssuerUrl, planStorage } from "../../model/storage";
+import { disposableConfig, prodConfig, stagingConfig } from "../support/model/environments";
+import { type SimulatedRequest, simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";
 const TRAIL = "arn:aws:cloudtrail:eu-central-1:111122223333:trail/palisade-prod-trail";
@@ -19,32 +19,36 @@ function bucketOf(config: StackConfig, key: BucketPlan["key"]): BucketPlan {
 
 describe("planStorage", () => {
   it("plans an audit bucket only if the environment has its own trail", () => {
-    expect(planStorage(prod).buckets.map((bucket) => bucket.key)).toEqual(["audit", "backups", "issuer"]);
-    expect(planStorage(disposable).buckets.map((bucket) => bucket.key)).toEqual(["backups", "issuer"]);
+    expect(planStorage(prodConfig).buckets.map((bucket) => bucket.key)).toEqual(["audit", "backups", "issuer"]);
+    expect(planStorage(disposableConfig).buckets.map((bucket) => bucket.key)).toEqual(["backups", "issuer"]);
   });
 
   it("locks the trail's files for as long as they're kept, and backups for 30 days", () => {
-    expect(bucketOf(prod, "audit").lockDays).toBe(365);
-    expect(bucketOf(prod, "audit").lifecycle).toEqual({
+    expect(bucketOf(prodConfig, "audit").lockDays).toBe(365);
+    expect(bucketOf(prodConfig, "audit").lifecycle).toEqual({
       expireDays: 365,
       noncurrentExpireDays: 30,
       abortMultipartDays: 7,
     });
-    expect(bucketOf(staging, "audit").lockDays).toBe(90);
-    expect(bucketOf(prod, "backups").lockDays).toBe(30);
-    expect("expireDays" in bucketOf(prod, "backups").lifecycle).toBe(false);
+    expect(bucketOf(stagingConfig, "audit").lockDays).toBe(90);
+    expect(bucketOf(prodConfig, "backups").lockDays).toBe(30);
+    expect("expireDays" in bucketOf(prodConfig, "backups").lifecycle).toBe(false);
   });
 
   it("uses S3 bucket keys except for the trail, whose encryption context they would change", () => {
-    expect(planStorage(prod).buckets.map((bucket) => bucket.bucketKey)).toEqual([false, true, false]);
+    expect(planStorage(prodConfig).buckets.map((bucket) => bucket.bucketKey)).toEqual([false, true, false]);
   });
 
   it("protects everything but a disposable environment", () => {
-    expect([prod, staging, disposable].map((config) => planStorage(config).protect)).toEqual([true, true, false]);
+    expect([prodConfig, stagingConfig, disposableConfig].map((config) => planStorage(config).protect)).toEqual([
+      true,
+      true,
+      false,
+    ]);
   });
 
   it("gives each backup region a bucket, a key and a priority of its own", () => {
-    const { replicas } = planStorage(prod);
+    const { replicas } = planStorage(prodConfig);
     expect(replicas.map((replica) => [replica.region, replica.bucket.name, replica.priority])).toEqual([
       ["eu-west-1", "palisade-prod-backups-111122223333-eu-west-1", 1],
       ["eu-north-1", "palisade-prod-backups-111122223333-eu-north-1", 2],
@@ -58,9 +62,9 @@ describe("planStorage", () => {
 
   it("keeps bucket names within S3's 63 characters for environment names of 18", () => {
     const config = {
-      ...prod,
+      ...prodConfig,
       environment: "e".repeat(18),
-      account: { ...prod.account, region: "ap-southeast-1", backupRegions: ["ap-northeast-1"] },
+      account: { ...prodConfig.account, region: "ap-southeast-1", backupRegions: ["ap-northeast-1"] },
     };
     const { buckets, replicas } = planStorage(config);
     const names = [...buckets, ...replicas.map((replica) => replica.bucket)].map((bucket) => bucket.name);
@@ -69,20 +73,22 @@ describe("planStorage", () => {
 });
 
 test("the token issuer is the address of its bucket, also in GovCloud", () => {
-  expect(bucketOf(prod, "issuer").name).toBe("palisade-prod-issuer-111122223333-eu-central-1");
-  expect(issuerUrl(prod)).toBe("https://palisade-prod-issuer-111122223333-eu-central-1.s3.eu-central-1.amazonaws.com");
-  const government = { ...prod, account: { ...prod.account, region: "us-gov-west-1" } };
-  expect(issuerUrl(government)).toBe(
+  expect(bucketOf(prodConfig, "issuer").name).toBe("palisade-prod-issuer-111122223333-eu-central-1");
+  expect(getTokenIssuerUrl(prodConfig)).toBe(
+    "https://palisade-prod-issuer-111122223333-eu-central-1.s3.eu-central-1.amazonaws.com",
+  );
+  const government = { ...prodConfig, account: { ...prodConfig.account, region: "us-gov-west-1" } };
+  expect(getTokenIssuerUrl(government)).toBe(
     "https://palisade-prod-issuer-111122223333-us-gov-west-1.s3.us-gov-west-1.amazonaws.com",
   );
 });
 
 describe("the policy of every bucket but the token issuer's", () => {
-  const ownBuckets = planStorage(prod).buckets.filter(({ key }) => key !== "issuer");
-  const buckets = [...ownBuckets, ...planStorage(prod).replicas.map((replica) => replica.bucket)];
+  const ownBuckets = planStorage(prodConfig).buckets.filter(({ key }) => key !== "issuer");
+  const buckets = [...ownBuckets, ...planStorage(prodConfig).replicas.map((replica) => replica.bucket)];
   const judge = (action: string, context: Readonly<Record<string, string>>) =>
     buckets.map((bucket) =>
-      decide(bucket.policy, { principal: OPERATOR, action, resource: `${bucket.arn}/x`, context }),
+      simulateSinglePolicy(bucket.policy, { principal: OPERATOR, action, resource: `${bucket.arn}/x`, context }),
     );
   const each = (decision: string) => buckets.map(() => decision);
 
@@ -101,9 +107,9 @@ describe("the policy of every bucket but the token issuer's", () => {
 
   it("refuses to bypass retention, except in a disposable environment", () => {
     expect(judge("s3:BypassGovernanceRetention", OURS)).toEqual(each("denied"));
-    const { policy, arn } = bucketOf(disposable, "backups");
+    const { policy, arn } = bucketOf(disposableConfig, "backups");
     const bypass = { principal: OPERATOR, action: "s3:BypassGovernanceRetention", resource: `${arn}/x`, context: OURS };
-    expect(decide(policy, bypass)).toBe("not allowed");
+    expect(simulateSinglePolicy(policy, bypass)).toBe("not allowed");
   });
 
   it("allows nobody anything but CloudTrail", () => {
@@ -116,10 +122,10 @@ describe("the policy of every bucket but the token issuer's", () => {
 });
 
 describe("the token issuer's bucket policy", () => {
-  const { arn, policy } = bucketOf(prod, "issuer");
+  const { arn, policy } = bucketOf(prodConfig, "issuer");
   const anybody = { "aws:SecureTransport": "true" };
   const read = (path: string, context: Readonly<Record<string, string>> = anybody, action = "s3:GetObject") =>
-    decide(policy, { principal: "*", action, resource: `${arn}/${path}`, context });
+    simulateSinglePolicy(policy, { principal: "*", action, resource: `${arn}/${path}`, context });
 
   it("lets everybody read its two files, by TLS", () => {
     expect(read(".well-known/openid-configuration")).toBe("allowed");
@@ -131,13 +137,13 @@ describe("the token issuer's bucket policy", () => {
     expect(read("other")).toBe("not allowed");
     expect(read("openid/v1/jwks", anybody, "s3:PutObject")).toBe("not allowed");
     const list = { principal: "*", action: "s3:ListBucket", resource: arn, context: anybody };
-    expect(decide(policy, list)).toBe("denied");
+    expect(simulateSinglePolicy(policy, list)).toBe("denied");
   });
 });
 
 describe("audit bucket policy", () => {
-  const { policy, arn } = bucketOf(prod, "audit");
-  const write = (source: string, over: Partial<Request> = {}): Request => ({
+  const { policy, arn } = bucketOf(prodConfig, "audit");
+  const write = (source: string, over: Partial<SimulatedRequest> = {}): SimulatedRequest => ({
     principal: "cloudtrail.amazonaws.com",
     action: "s3:PutObject",
     resource: `${arn}/AWSLogs/111122223333/CloudTrail/eu-central-1/file.json.gz`,
@@ -152,35 +158,39 @@ describe("audit bucket policy", () => {
   });
 
   it("lets the environment's trail write below its account's prefix", () => {
-    expect(decide(policy, write(TRAIL))).toBe("allowed");
-    expect(decide(policy, write(TRAIL, { resource: `${arn}/AWSLogs/999988887777/x` }))).toBe("not allowed");
+    expect(simulateSinglePolicy(policy, write(TRAIL))).toBe("allowed");
+    expect(simulateSinglePolicy(policy, write(TRAIL, { resource: `${arn}/AWSLogs/999988887777/x` }))).toBe(
+      "not allowed",
+    );
   });
 
   it.each([TRAIL.replace("prod", "staging"), TRAIL.replace("111122223333", "999988887777")])(
     "refuses the trail %s",
     (source) => {
-      expect(decide(policy, write(source))).toBe("not allowed");
-      expect(decide(policy, write(source, { action: "s3:GetBucketAcl", resource: arn }))).toBe("not allowed");
+      expect(simulateSinglePolicy(policy, write(source))).toBe("not allowed");
+      expect(simulateSinglePolicy(policy, write(source, { action: "s3:GetBucketAcl", resource: arn }))).toBe(
+        "not allowed",
+      );
     },
   );
 
   it("lets the trail check the bucket's ACL, which happens when it's created", () => {
-    expect(decide(policy, write(TRAIL, { action: "s3:GetBucketAcl", resource: arn }))).toBe("allowed");
+    expect(simulateSinglePolicy(policy, write(TRAIL, { action: "s3:GetBucketAcl", resource: arn }))).toBe("allowed");
   });
 
   it("refuses a forged log file from the account itself", () => {
-    expect(decide(policy, write(TRAIL, { principal: OPERATOR, context: OURS }))).toBe("denied");
+    expect(simulateSinglePolicy(policy, write(TRAIL, { principal: OPERATOR, context: OURS }))).toBe("denied");
   });
 });
 
 describe("backups bucket policy", () => {
-  const { policy, arn } = bucketOf(prod, "backups");
+  const { policy, arn } = bucketOf(prodConfig, "backups");
   const as = (role: string) => ({
     ...OURS,
     "aws:PrincipalArn": `arn:aws:iam::111122223333:role/palisade-prod-${role}`,
   });
   const put = (headers: Readonly<Record<string, string>>) =>
-    decide(policy, {
+    simulateSinglePolicy(policy, {
       principal: OPERATOR,
       action: "s3:PutObject",
       resource: `${arn}/x`,
@@ -200,13 +210,13 @@ describe("backups bucket policy", () => {
   });
 
   it("doesn't prevent replication, which names the replica's key", () => {
-    const replica = planStorage(prod).replicas[0]?.bucket;
+    const replica = planStorage(prodConfig).replicas[0]?.bucket;
     const request = {
       principal: OPERATOR,
       action: "s3:ReplicateObject",
       resource: `${replica?.arn}/x`,
       context: { ...as("backup-replication"), "s3:x-amz-server-side-encryption": "aws:kms" },
     };
-    expect(decide(replica?.policy ?? { Statement: [] }, request)).toBe("not allowed");
+    expect(simulateSinglePolicy(replica?.policy ?? { Statement: [] }, request)).toBe("not allowed");
   });
 });

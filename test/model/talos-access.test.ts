@@ -1,10 +1,10 @@
 /** Who gets which role of Talos, and who can sign, as IAM decides it. */
-import { signingKeyPolicy } from "../../model/iam/key-policies";
+import { buildSigningKeyPolicy } from "../../model/iam/key-policies";
 import { planRoles } from "../../model/iam/roles";
-import { talosRoleTrust } from "../../model/talos-access";
+import { buildTalosRoleTrustPolicy } from "../../model/talos-access";
 import { TALOS_ROLE_NAMES } from "../../model/talos-roles";
-import { prod } from "../support/model/environments";
-import { decide } from "../support/model/iam-evaluator";
+import { prodConfig } from "../support/model/environments";
+import { simulateSinglePolicy } from "../support/model/iam-evaluator";
 
 const SSO = "aws-reserved/sso.amazonaws.com/eu-central-1/AWSReservedSSO_Platform_";
 const role = (name: string) => `arn:aws:iam::111122223333:role/${name}`;
@@ -28,22 +28,34 @@ it.each([
     kubectl: false,
     identityCenterRequiresMfa,
   };
-  const config = { ...prod, access: { ...prod.access, talos } };
+  const config = { ...prodConfig, access: { ...prodConfig.access, talos } };
   const context = {
     "aws:PrincipalArn": role(name),
     ...(mfa === undefined ? {} : { "aws:MultiFactorAuthPresent": mfa }),
   };
   expect(
     TALOS_ROLE_NAMES.filter(
-      (one) => decide(talosRoleTrust(config, one), { principal, action: "sts:AssumeRole", context }) === "allowed",
+      (one) =>
+        simulateSinglePolicy(buildTalosRoleTrustPolicy(config, one), {
+          principal,
+          action: "sts:AssumeRole",
+          context,
+        }) === "allowed",
     ),
   ).toEqual(wanted);
 });
 
 it("only the two functions can sign", () => {
-  const signers = [...planRoles(prod).map(({ arn }) => arn), role("palisade-prod-deploy")].filter((arn) => {
+  const signers = [...planRoles(prodConfig).map(({ arn }) => arn), role("palisade-prod-deploy")].filter((arn) => {
     const context = { "aws:PrincipalArn": arn, "kms:CallerAccount": "111122223333" };
-    return decide(signingKeyPolicy(prod), { principal, action: "kms:Sign", resource: "*", context }) === "allowed";
+    return (
+      simulateSinglePolicy(buildSigningKeyPolicy(prodConfig), {
+        principal,
+        action: "kms:Sign",
+        resource: "*",
+        context,
+      }) === "allowed"
+    );
   });
   expect(signers).toEqual([role("palisade-prod-certificate-monitor"), role("palisade-prod-talosconfig")]);
 });

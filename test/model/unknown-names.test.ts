@@ -1,17 +1,21 @@
 /** Regions and instance families that AWS adds after a release. */
 import { formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
-import { architectureOf, estimateSize } from "../../config/schema/instance-type";
-import { warnOfUnknownNames } from "../../model/unknown-names";
-import { flat } from "../support/config/arbitrary";
-import { type Edit, edited, messagesAfter } from "../support/config/sample";
+import { estimateCpuAndMemory, getInstanceArchitecture } from "../../config/schema/instance-type";
+import { warnOfUnknownRegionsAndTypes } from "../../model/unknown-names";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample, listMessagesAfterEdits } from "../support/config/sample";
 
-function listWarnings(...edits: readonly Edit[]): readonly string[] {
-  const { config } = checkConfig({ environment: "staging", values: flat(edited(edits)), isSecret: () => false });
-  return warnOfUnknownNames(config).map(formatProblem);
+function listWarnings(...edits: readonly ConfigEdit[]): readonly string[] {
+  const { config } = checkConfig({
+    environment: "staging",
+    values: toFlatConfigMap(createEditedSample(edits)),
+    isSecret: () => false,
+  });
+  return warnOfUnknownRegionsAndTypes(config).map(formatProblem);
 }
 
-const NEW_REGION: readonly Edit[] = [
+const NEW_REGION: readonly ConfigEdit[] = [
   ["account.region", "nz-north-1"],
   ["account.zones", ["nz-north-1a", "nz-north-1b", "nz-north-1d"]],
 ];
@@ -21,7 +25,7 @@ test("known names get no warning", () => {
   expect(listWarnings(["account.backupRegions", ["eu-west-1"]])).toEqual([]);
 });
 
-test.each<[string, readonly Edit[]]>([
+test.each<[string, readonly ConfigEdit[]]>([
   ["account.region", NEW_REGION],
   ["account.backupRegions[1]", [["account.backupRegions", ["eu-west-1", "nz-north-1"]]]],
   ["applications.images[0]", [["applications.images", ["111122223333.dkr.ecr.nz-north-1.amazonaws.com/shop/"]]]],
@@ -43,7 +47,7 @@ test("a warning suggests the near match", () => {
   ]);
 });
 
-test.each<[string, readonly Edit[], string]>([
+test.each<[string, readonly ConfigEdit[], string]>([
   ["a zone of another region", [...NEW_REGION, ["account.zones", ["eu-west-1a", "nz-north-1b"]]], "not a zone of"],
   ["a backup region of GovCloud", [["account.backupRegions", ["us-gov-north-1"]]], "not in the AWS partition"],
   ["a new region of China", [["account.backupRegions", ["cn-south-1"]]], "does not support"],
@@ -71,19 +75,19 @@ test.each<[string, readonly Edit[], string]>([
     "network.databaseZones: must be set",
   ],
 ])("%s stays an error", (_, edits, message) => {
-  expect(messagesAfter(...edits)).toEqual([expect.stringContaining(message)]);
+  expect(listMessagesAfterEdits(...edits)).toEqual([expect.stringContaining(message)]);
 });
 
 test("a pool's architecture decides if the name of an unknown family has no processor", () => {
-  const arm: readonly Edit[] = [
+  const arm: readonly ConfigEdit[] = [
     ["workers.0.architecture", "arm64"],
     ["workers.0.image", { id: "ami-0f1e2d3c4b5a69789" }],
   ];
-  expect(messagesAfter(["workers.0.instanceType", "p9e-xy100.36xlarge"], ...arm)).toEqual([]);
-  expect(architectureOf("p9e-gb900.36xlarge")).toBe("arm64");
+  expect(listMessagesAfterEdits(["workers.0.instanceType", "p9e-xy100.36xlarge"], ...arm)).toEqual([]);
+  expect(getInstanceArchitecture("p9e-gb900.36xlarge")).toBe("arm64");
 });
 
 test("the size of an unknown family is an estimate, so it rejects nothing", () => {
-  expect(estimateSize("c12i.large")).toEqual({ vCpus: 2, memoryMiB: 4096, isExact: false });
-  expect(estimateSize("t9i.small").isExact).toBe(false);
+  expect(estimateCpuAndMemory("c12i.large")).toEqual({ vCpus: 2, memoryMiB: 4096, isExact: false });
+  expect(estimateCpuAndMemory("t9i.small").isExact).toBe(false);
 });

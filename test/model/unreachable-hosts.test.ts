@@ -1,11 +1,11 @@
 import { ConfigError, formatProblem } from "../../config/error";
 import { checkConfig } from "../../config/read/check";
 import { buildPlan, planProblems } from "../../model/plan";
-import { flat } from "../support/config/arbitrary";
-import { edited } from "../support/config/sample";
+import { toFlatConfigMap } from "../support/config/arbitrary";
+import { createEditedSample } from "../support/config/sample";
 
 function evaluate(keys: object, pin = "0.4.0"): string {
-  const values = flat(edited(Object.entries({ "requirements.version": pin, ...keys })));
+  const values = toFlatConfigMap(createEditedSample(Object.entries({ "requirements.version": pin, ...keys })));
   try {
     const { config } = checkConfig({ environment: "staging", values, isSecret: () => false }, planProblems);
     const warnings = buildPlan(config).warnings.filter((one) => /hides|be reached|port 53/.test(one));

@@ -3,18 +3,18 @@ import { gunzipSync } from "node:zlib";
 import { parseAllDocuments } from "yaml";
 import { planHostFirewall } from "../../model/network/host-firewall";
 import { planNetwork } from "../../model/network/network";
-import { planFlows } from "../../model/network/ports";
+import { planNetworkFlows } from "../../model/network/ports";
 import {
   encodeUserData,
-  renderDocuments,
-  SECRETS_RESERVE,
+  findUserDataProblems,
+  renderYamlDocuments,
+  SECRETS_RESERVE_BYTES,
   UserDataError,
-  userDataProblems,
 } from "../../model/user-data";
-import { stackConfig } from "../support/model/stack-config";
+import { createStackConfig } from "../support/model/stack-config";
 
-const config = stackConfig({ adminCidrs: ["10.200.0.0/16"], wireGuard: true });
-const firewall = planHostFirewall(config, planNetwork(config), planFlows(config));
+const config = createStackConfig({ adminCidrs: ["10.200.0.0/16"], wireGuard: true });
+const firewall = planHostFirewall(config, planNetwork(config), planNetworkFlows(config));
 
 const read = (encoded: string) => gunzipSync(Buffer.from(encoded, "base64")).toString("utf8");
 
@@ -30,7 +30,7 @@ function incompressible(bytes: number): string {
 describe("renderDocuments", () => {
   it("writes separate documents in their order, with keys in their own order", () => {
     expect(
-      renderDocuments([
+      renderYamlDocuments([
         { kind: "B", ingress: "block" },
         { kind: "A", ports: [6443, "2379-2380"] },
       ]),
@@ -38,14 +38,14 @@ describe("renderDocuments", () => {
   });
 
   it.each([["control-plane"], ["worker"]] as const)("writes documents of a %s that can be read back", (role) => {
-    const documents = parseAllDocuments(renderDocuments(firewall[role]));
+    const documents = parseAllDocuments(renderYamlDocuments(firewall[role]));
     expect(documents.map((document) => document.toJS())).toEqual(firewall[role]);
   });
 
   it("folds no lines, uses no aliases, and quotes what older YAML would read as something else", () => {
     const shared = { subnet: "10.0.0.0/8" };
     const long = "word ".repeat(60).trim();
-    expect(renderDocuments([{ on: "yes", long, first: shared, second: shared, time: "12:30:45" }])).toBe(
+    expect(renderYamlDocuments([{ on: "yes", long, first: shared, second: shared, time: "12:30:45" }])).toBe(
       `"on": "yes"\nlong: ${long}\nfirst:\n  subnet: 10.0.0.0/8\nsecond:\n  subnet: 10.0.0.0/8\ntime: "12:30:45"\n`,
     );
   });
@@ -53,7 +53,7 @@ describe("renderDocuments", () => {
 
 describe("encodeUserData", () => {
   it("is base64 of gzip, which Node's zlib reads too", () => {
-    const text = renderDocuments(firewall["control-plane"]);
+    const text = renderYamlDocuments(firewall["control-plane"]);
     const encoded = encodeUserData(text, "controlPlane");
     expect(read(encoded)).toBe(text);
     expect(Buffer.from(encoded, "base64").subarray(0, 3)).toEqual(Buffer.from([0x1f, 0x8b, 0x08]));
@@ -105,8 +105,8 @@ describe("encodeUserData", () => {
 
 describe("userDataProblems", () => {
   it("names the configuration key whose nodes have too much, with the size and what to do", () => {
-    expect(userDataProblems("palisade:controlPlane", firewall["control-plane"])).toEqual([]);
-    const problems = userDataProblems("palisade:workers", [{ kind: "Big", text: incompressible(30_000) }]);
+    expect(findUserDataProblems("palisade:controlPlane", firewall["control-plane"])).toEqual([]);
+    const problems = findUserDataProblems("palisade:workers", [{ kind: "Big", text: incompressible(30_000) }]);
     expect(problems).toEqual([
       {
         path: "palisade:workers",
@@ -119,11 +119,11 @@ describe("userDataProblems", () => {
 
   it("leaves room for what isn't known yet", () => {
     const documents = [{ kind: "Big", text: incompressible(20_000) }];
-    expect(userDataProblems("palisade:workers", documents)).toEqual([]);
-    expect(userDataProblems("palisade:workers", documents, SECRETS_RESERVE).map(({ path }) => path)).toEqual([
+    expect(findUserDataProblems("palisade:workers", documents)).toEqual([]);
+    expect(findUserDataProblems("palisade:workers", documents, SECRETS_RESERVE_BYTES).map(({ path }) => path)).toEqual([
       "palisade:workers",
     ]);
     // Small enough without compression.
-    expect(userDataProblems("palisade:workers", [{ text: "short" }], 16384 - 20)).toEqual([]);
+    expect(findUserDataProblems("palisade:workers", [{ text: "short" }], 16384 - 20)).toEqual([]);
   });
 });

@@ -2,17 +2,17 @@
 import { runInNewContext } from "node:vm";
 import { backupsSchema } from "../../config/schema/backups-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { planOverdueAlarms } from "../../model/backups/backup-alarms";
+import { planOverdueSnapshotAlarms } from "../../model/backups/backup-alarms";
 import { planBackups } from "../../model/backups/backups";
-import { warnOfSnapshotQuota } from "../../model/backups/volume-schedule";
-import { prod } from "../support/model/environments";
+import { listSnapshotQuotaWarnings } from "../../model/backups/volume-schedule";
+import { prodConfig } from "../support/model/environments";
 
 function configure(backups: object, regions = 1): StackConfig {
   const backupRegions = (["eu-west-1", "eu-north-1", "eu-west-3"] as const).slice(0, regions);
   return {
-    ...prod,
-    account: { ...prod.account, backupRegions },
-    backups: backupsSchema.parse({ ...prod.backups, ...backups }),
+    ...prodConfig,
+    account: { ...prodConfig.account, backupRegions },
+    backups: backupsSchema.parse({ ...prodConfig.backups, ...backups }),
   };
 }
 
@@ -25,13 +25,13 @@ test.each([0, 5, 48])("an interval of %i hours is rejected", (volumesEveryHours)
 });
 
 test("a schedule warns if 100 volumes would exceed the snapshot quota", () => {
-  expect(warnOfSnapshotQuota(configure({ volumesEveryHours: 24, keepDays: 365 }))).toEqual([]);
-  expect(warnOfSnapshotQuota(configure({ volumesEveryHours: 1, keepDays: 30 }))).toEqual([]);
+  expect(listSnapshotQuotaWarnings(configure({ volumesEveryHours: 24, keepDays: 365 }))).toEqual([]);
+  expect(listSnapshotQuotaWarnings(configure({ volumesEveryHours: 1, keepDays: 30 }))).toEqual([]);
   const dense = configure({ volumesEveryHours: 1, keepDays: 365 });
-  expect(warnOfSnapshotQuota(dense)).toMatchObject([
+  expect(listSnapshotQuotaWarnings(dense)).toMatchObject([
     { message: expect.stringMatching(/8760 snapshots.*only 11 volumes/) },
   ]);
-  expect(warnOfSnapshotQuota({ ...dense, disabledParts: ["volume-snapshots"] })).toEqual([]);
+  expect(listSnapshotQuotaWarnings({ ...dense, disabledParts: ["volume-snapshots"] })).toEqual([]);
 });
 
 interface History {
@@ -62,7 +62,7 @@ describe.each([1, 6, 24])("with a snapshot every %i hours", (everyHours) => {
       SnapshotsCopiedRegionStarted: copyRules * countSnapshots(hour),
       SnapshotsCopiedRegionCompleted: copiesHang ? 0 : copyRules * countSnapshots(hour - 2),
     });
-    return planOverdueAlarms("policy-1", "prod", plan)
+    return planOverdueSnapshotAlarms("policy-1", "prod", plan)
       .filter((alarm) => {
         const breaches = hours.map((hour) => {
           const values = Object.entries(alarm.metrics).map(([id, { metricName }]) => [id, read(hour)[metricName]]);

@@ -7,14 +7,15 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { S3 } from "@aws-sdk/client-s3";
-import { ROOT } from "../../cli/lib/root";
-import { type ClientOptions, createClient } from "../../operations/aws-client";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { type AwsClientOptions, createClient } from "../../operations/aws-client";
 import { awsVariables } from "../rigs/aws-api/aws-api";
 
 const OBJECT = { Bucket: "bucket", Key: "key" };
 let answer: RequestListener;
 const server = createServer((request, response) => answer(request, response));
-const connect = (options: ClientOptions) => createClient(S3, { region: "eu-central-1" }, { attempts: 1, ...options });
+const connect = (options: AwsClientOptions) =>
+  createClient(S3, { region: "eu-central-1" }, { attempts: 1, ...options });
 
 beforeAll(async () => {
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -32,7 +33,9 @@ it("lets a command name the action of a call whose caller expected no failure", 
   answer = (_, response) => response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
   const call = `require("./operations/aws-client").createClient(require("@aws-sdk/client-s3").S3, { region: "eu-central-1" }).getObject(${JSON.stringify(OBJECT)})`;
   const args = ["--require", "./cli/loader.cjs", "-e", `require("./cli/lib/run-command").runCommand(() => ${call})`];
-  await expect(promisify(execFile)(process.execPath, args, { cwd: ROOT, env: process.env })).rejects.toMatchObject({
+  await expect(
+    promisify(execFile)(process.execPath, args, { cwd: PALISADE_ROOT, env: process.env }),
+  ).rejects.toMatchObject({
     code: 2,
     stderr: expect.stringMatching(/^AWS denied s3:GetObject \(AccessDenied\); give the caller this permission/),
   });
@@ -61,13 +64,13 @@ it("completes an upload that takes longer than the limit", async () => {
 
 it("is the only module that constructs a client", () => {
   const product = ["cli", "components", "config", "model", "operations", "pki", "policy", "program"];
-  const files = execFileSync("git", ["grep", "-l", "@aws-sdk/client-", "--", ...product], { cwd: ROOT });
+  const files = execFileSync("git", ["grep", "-l", "@aws-sdk/client-", "--", ...product], { cwd: PALISADE_ROOT });
   // Of the SDK's classes, only commands and uploads are left to its callers.
   const constructed = String(files)
     .trim()
     .split("\n")
     .flatMap((file) => {
-      const text = readFileSync(join(ROOT, file), "utf8");
+      const text = readFileSync(join(PALISADE_ROOT, file), "utf8");
       const imports = text.matchAll(/\{([^{}]*)\}\s*(?:from |=\s*require\()"@aws-sdk\/client-/g);
       const names = [...imports].flatMap(([, list = ""]) => list.match(/\w+/g) ?? []);
       return names

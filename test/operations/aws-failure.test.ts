@@ -1,5 +1,5 @@
 /** The causes that no mock of a service produces. test/e2e/package checks the others in every command. */
-import { diagnose } from "../../operations/aws-failure";
+import { diagnoseAwsFailure } from "../../operations/aws-failure";
 
 it.each([
   [{ name: "CredentialsProviderError", message: "Token is expired. To refresh this SSO session" }, "have expired"],
@@ -12,10 +12,10 @@ it.each([
   [{ name: "AggregateError", code: "ECONNREFUSED" }, "network connection"],
   [{ name: "Error", code: "ENOTFOUND" }, "network connection"],
 ])("%j: %s", (error, expected) => {
-  const { cause, next } = diagnose("ec2:DescribeImages", error);
+  const { cause, next } = diagnoseAwsFailure("ec2:DescribeImages", error);
   expect(`${cause}; ${next}`).toContain(expected);
 });
 
 it("never quotes AWS' message, which may repeat a secret", () => {
-  expect(JSON.stringify(diagnose("s3:PutObject", new Error("bad value hunter2")))).not.toContain("hunter2");
+  expect(JSON.stringify(diagnoseAwsFailure("s3:PutObject", new Error("bad value hunter2")))).not.toContain("hunter2");
 });

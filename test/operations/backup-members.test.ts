@@ -1,7 +1,7 @@
-import { connectMembers } from "../../operations/backup/members";
+import { createEtcdMemberReader } from "../../operations/backup/members";
 import { TalosClient } from "../../operations/talos/client";
 import type { SecretsBundle } from "../../pki/bundle";
-import { certificateAuthority } from "../../pki/certificate-authority";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { createObservation } from "../support/operations/observations";
 
 const ADDRESS = "127.0.0.1";
@@ -12,8 +12,8 @@ async function readRaftIndex(node: string, survivor?: string): Promise<number> {
   const talos = { etcdStatus: async () => etcd, close: () => {} };
   jest.spyOn(TalosClient, "configured").mockReturnValue(talos as unknown as TalosClient);
   const now = new Date();
-  const bundle = { certs: { os: await certificateAuthority({ algorithm: "Ed25519", now }) } } as SecretsBundle;
-  const members = await connectMembers({ bundle, role: "os:etcd:backup", addresses: [ADDRESS], survivor }, now);
+  const bundle = { certs: { os: await createSelfSignedCa({ algorithm: "Ed25519", now }) } } as SecretsBundle;
+  const members = await createEtcdMemberReader({ bundle, role: "os:etcd:backup", addresses: [ADDRESS], survivor }, now);
   return await members.raftIndexOf(ADDRESS);
 }
 

@@ -3,27 +3,36 @@ import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { S3Client } from "@aws-sdk/client-s3";
-import { NAMED_SECRETS } from "../../model/machine/redaction";
-import { type BackupWork, saveBackup } from "../../operations/backup/backup";
-import { type Choice, findBackup, openCatalog, type Place, storeOf } from "../../operations/backup/source";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
+import { type BackupContext, saveBackup } from "../../operations/backup/backup";
+import {
+  type BackupBucketOptions,
+  type BackupSelection,
+  createBackupStore,
+  findUsableBackup,
+  openBackupCatalog,
+} from "../../operations/backup/source";
 import type { Backup } from "../../operations/backup/store";
-import { reviewBackups } from "../../operations/backup/trust";
-import { AgeError, decrypterFor, newIdentity } from "../../pki/age";
-import { deriveSigner } from "../../pki/backup-signature";
-import { prod } from "../support/model/environments";
+import { checkBackupSignatures } from "../../operations/backup/trust";
+import { AgeError, createAgeDecrypter, generateAgeIdentity } from "../../pki/age";
+import { deriveBackupSigner } from "../../pki/backup-signature";
+import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../pki/bundle-yaml", () => ({ renderBundle: () => "bundle" }));
 
-const createBundle = () => ({ ...NAMED_SECRETS, secretboxEncryptionSecret: randomBytes(32).toString("base64") });
+const createBundle = () => ({
+  ...PLACEHOLDER_SECRETS_BUNDLE,
+  secretboxEncryptionSecret: randomBytes(32).toString("base64"),
+});
 const [bundle, foreign] = [createBundle(), createBundle()];
-const signer = deriveSigner(bundle);
-const identity = newIdentity();
+const signer = deriveBackupSigner(bundle);
+const identity = generateAgeIdentity();
 const atHour = (hour: number): Date => new Date(Date.UTC(2026, 0, 1, hour));
 
 /** Newest first. */
 let versions: { Key: string; Body: Buffer; VersionId: string; LastModified: Date }[];
 let hour: number;
-let told: string[];
+let reportedMessages: string[];
 let mayListVersions: boolean;
 
 function put(Key: string, Body: Buffer): void {
@@ -52,14 +61,14 @@ async function answer(command: { readonly input: Readonly<Record<string, string>
 }
 
 beforeEach(() => {
-  [versions, hour, told, mayListVersions] = [[], 0, [], true];
+  [versions, hour, reportedMessages, mayListVersions] = [[], 0, [], true];
   jest.spyOn(S3Client.prototype, "send").mockImplementation(answer as never);
 });
 
-async function save(changes: Partial<BackupWork> = {}, dated?: Date): Promise<string> {
+async function save(changes: Partial<BackupContext> = {}, dated?: Date): Promise<string> {
   hour += 1;
   const [recipients, data] = [[(await identity).recipient], randomBytes(64)];
-  const work: BackupWork = {
+  const work: BackupContext = {
     about: { environment: "prod", talos: "v1.14.1", kubernetes: "1.36.2" },
     bundle,
     recipients,
@@ -69,7 +78,7 @@ async function save(changes: Partial<BackupWork> = {}, dated?: Date): Promise<st
     raftIndexOf: async () => 1,
     snapshotOf: () => Readable.from([data, createHash("sha256").update(data).digest()]),
     testKey: { kind: "test", wrap: async (key) => key, unwrap: async (key) => key },
-    store: storeOf(prod, {}),
+    store: createBackupStore(prodConfig, {}),
     log: () => {},
   };
   return (await saveBackup({ ...work, ...changes }, dated ?? atHour(hour))).id;
@@ -99,16 +108,16 @@ async function swap(file: string): Promise<void> {
   edit(file, () => Body);
 }
 
-async function choose(options: Place & Choice = {}): Promise<string> {
-  const catalog = await openCatalog(prod, options);
-  told.push(...catalog.warnings);
-  const source = await findBackup(
+async function choose(options: BackupBucketOptions & BackupSelection = {}): Promise<string> {
+  const catalog = await openBackupCatalog(prodConfig, options);
+  reportedMessages.push(...catalog.warnings);
+  const source = await findUsableBackup(
     catalog,
-    { ...options, decrypter: decrypterFor((await identity).file) },
+    { ...options, decrypter: createAgeDecrypter((await identity).file) },
     async ({ store, backup, manifest, decrypter }) => {
       for (const file of ["snapshot", "secrets"] as const) await buffer(store[file](backup, manifest, decrypter));
     },
-    (text) => told.push(text),
+    (text) => reportedMessages.push(text),
   );
   return source.backup.id;
 }
@@ -135,7 +144,7 @@ describe.each([{ signer }, {}])("a planted backup is not chosen, trust %#", (pla
     const real = await save();
     await plant(real);
     expect(await choose(place)).toBe(real);
-    expect(told.join()).toContain(reason);
+    expect(reportedMessages.join()).toContain(reason);
   });
 });
 
@@ -145,8 +154,11 @@ it("skips another key's backup if the signer is pinned, and otherwise asks which
   expect(await choose({ signer })).toBe(real);
   await expect(choose({ signer, backup: planted })).rejects.toThrow("no valid backup");
   await expect(choose()).rejects.toThrow(`the bucket's first is ${signer}`);
-  const { store, all, trust } = await openCatalog(prod, {});
-  expect((await reviewBackups(store, all, trust, 1)).map(({ signature }) => signature)).toEqual(["rejected", "valid"]);
+  const { store, all, trust } = await openBackupCatalog(prodConfig, {});
+  expect((await checkBackupSignatures(store, all, trust, 1)).map(({ signature }) => signature)).toEqual([
+    "rejected",
+    "valid",
+  ]);
 });
 
 it("takes the first signer by S3's time, not by the ID", async () => {
@@ -167,7 +179,7 @@ it("ignores overwrites, and an unsigned twin in the other generation", async () 
   copy(await saveFormat1(), real);
   for (const { Key } of versions.filter((one) => one.Key.includes("monthly"))) put(Key, Buffer.from("overwritten"));
   expect(await choose({ signer, backup: real })).toBe(real);
-  expect(told.join()).not.toMatch(/format 1|not used/);
+  expect(reportedMessages.join()).not.toMatch(/format 1|not used/);
 });
 
 it("keeps the signer when revoke replaces the Talos CA and the tokens", async () => {
@@ -187,20 +199,20 @@ it("restores format 1 from before the first signature, and with a pinned signer 
 });
 
 it("saves, and then fails, if backups.signers lacks the cluster's key", async () => {
-  await expect(save({ signers: [deriveSigner(foreign)] })).rejects.toThrow("is saved, but");
+  await expect(save({ signers: [deriveBackupSigner(foreign)] })).rejects.toThrow("is saved, but");
   expect(await choose({ signer })).toMatch(/^20260101T01/);
 });
 
 it("restores with a role that may not list versions, and warns", async () => {
   mayListVersions = false;
   expect(await save()).toBe(await choose());
-  expect(told.join()).toContain("denied s3:ListBucketVersions");
+  expect(reportedMessages.join()).toContain("denied s3:ListBucketVersions");
 });
 
 it.each([64, 1_000_000])("tries an identity on the start of a snapshot of %d bytes", async (length) => {
   const data = randomBytes(length);
   await save({ snapshotOf: () => Readable.from([data, createHash("sha256").update(data).digest()]) });
-  const { store, all } = await openCatalog(prod, {});
+  const { store, all } = await openBackupCatalog(prodConfig, {});
   const backup = all[0] as Backup;
   const read = store.read.bind(store);
   let received = 0;
@@ -210,18 +222,20 @@ it.each([64, 1_000_000])("tries an identity on the start of a snapshot of %d byt
       yield content.subarray(received, received + 10_000);
   });
 
-  await store.tryIdentity(backup, decrypterFor((await identity).file));
+  await store.tryIdentity(backup, createAgeDecrypter((await identity).file));
   expect(received).toBeLessThan(300_000);
-  await expect(store.tryIdentity(backup, decrypterFor((await newIdentity()).file))).rejects.toThrow(AgeError);
+  await expect(store.tryIdentity(backup, createAgeDecrypter((await generateAgeIdentity()).file))).rejects.toThrow(
+    AgeError,
+  );
 });
 
 it("trusts a rotated signer only for the backups that S3 stored before its end", async () => {
   await save();
   await save({ bundle: foreign });
   await save({}, atHour(1));
-  const signers = [`${signer} until ${atHour(2).toISOString()}`, deriveSigner(foreign)];
-  const { store, all, trust } = await openCatalog(prod, {});
-  const reviewed = await reviewBackups(store, all, { ...trust, signers, isPinned: true }, 3);
+  const signers = [`${signer} until ${atHour(2).toISOString()}`, deriveBackupSigner(foreign)];
+  const { store, all, trust } = await openBackupCatalog(prodConfig, {});
+  const reviewed = await checkBackupSignatures(store, all, { ...trust, signers, isPinned: true }, 3);
   expect(reviewed.toSorted((a, b) => +a.stored - +b.stored).map(({ signature }) => signature)).toEqual([
     "valid",
     "valid",

@@ -1,27 +1,27 @@
 /** A backup whose stream fails, and the edges of age's chunks. A map stands in for the bucket; test/e2e/lab/backups.lab.ts has the rest. */
 import { createHash, randomBytes } from "node:crypto";
 import { buffer } from "node:stream/consumers";
-import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../model/machine/redaction";
 import { saveBackup } from "../../operations/backup/backup";
 import type { BackupStore } from "../../operations/backup/store";
-import { decrypterFor, newIdentity } from "../../pki/age";
-import { type Bytes, encryptedStream } from "../../pki/age-stream";
+import { createAgeDecrypter, generateAgeIdentity } from "../../pki/age";
+import { type ByteStream, encryptAgeStream } from "../../pki/age-stream";
 
 jest.mock("../../pki/bundle-yaml", () => ({ renderBundle: () => "bundle" }));
 
-async function* inPieces(bytes: Buffer, size = 10_007): Bytes {
+async function* inPieces(bytes: Buffer, size = 10_007): ByteStream {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
 it.each([0, 1, 65_535, 65_536, 65_537, 131_072])("age's library reads a stream of %d bytes", async (length) => {
-  const [{ file, recipient }, data] = [await newIdentity(), randomBytes(length)];
-  const encrypted = await buffer(encryptedStream(inPieces(data), [recipient]));
-  expect(data.equals(await decrypterFor(file).decrypt(new Uint8Array(encrypted)))).toBe(true);
+  const [{ file, recipient }, data] = [await generateAgeIdentity(), randomBytes(length)];
+  const encrypted = await buffer(encryptAgeStream(inPieces(data), [recipient]));
+  expect(data.equals(await createAgeDecrypter(file).decrypt(new Uint8Array(encrypted)))).toBe(true);
 });
 
 const DATA = randomBytes(200_000);
 const SNAPSHOT = Buffer.concat([DATA, createHash("sha256").update(DATA).digest()]);
-const NODES: Record<string, () => Bytes> = {
+const NODES: Record<string, () => ByteStream> = {
   async *broken() {
     yield DATA;
     throw new Error("connection reset");
@@ -32,7 +32,7 @@ const NODES: Record<string, () => Bytes> = {
 };
 
 async function saved(...controlPlanes: string[]) {
-  const { file, recipient } = await newIdentity();
+  const { file, recipient } = await generateAgeIdentity();
   const files = new Map<string, Buffer>();
   const write: BackupStore["write"] = async (_, name, content) => {
     files.set(name, typeof content === "string" ? Buffer.from(content) : await buffer(content));
@@ -41,20 +41,20 @@ async function saved(...controlPlanes: string[]) {
   const error = await saveBackup(
     {
       about: { environment: "test", talos: "v1.14.1", kubernetes: "1.36.2" },
-      bundle: NAMED_SECRETS,
+      bundle: PLACEHOLDER_SECRETS_BUNDLE,
       recipients: [recipient],
       secretsRecipients: [recipient],
       signers: [],
       controlPlanes,
       raftIndexOf: async () => 1,
-      snapshotOf: (name) => (NODES[name] as () => Bytes)(),
+      snapshotOf: (name) => (NODES[name] as () => ByteStream)(),
       testKey: { kind: "test", wrap: same, unwrap: same },
       store: { list: async () => [], write } as unknown as BackupStore,
       log: () => {},
     },
     new Date(),
   ).then(() => undefined, String);
-  return { files, error, decrypter: decrypterFor(file) };
+  return { files, error, decrypter: createAgeDecrypter(file) };
 }
 
 it("takes the next control plane if a stream is cut, and writes the manifest last", async () => {

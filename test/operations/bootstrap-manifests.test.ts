@@ -1,8 +1,8 @@
 /** The drill version-upgrade updates the manifests of real nodes on a real API server. */
-import { type ManifestObject, omitField } from "../../operations/kubernetes/talos-objects";
-import { selectAgreed } from "../../operations/reconcile/bootstrap-manifests";
+import { type BootstrapManifestObject, omitConflictingField } from "../../operations/kubernetes/talos-objects";
+import { selectObjectsAllNodesRender } from "../../operations/reconcile/bootstrap-manifests";
 
-function createObject(kind: string, name: string, more: object = {}): ManifestObject {
+function createObject(kind: string, name: string, more: object = {}): BootstrapManifestObject {
   return { apiVersion: "v1", kind, metadata: { name, namespace: "kube-system" }, ...more };
 }
 
@@ -13,7 +13,7 @@ const NEW = createObject("Deployment", "coredns", { image: "v1.14.7" });
 describe("the objects that may be updated", () => {
   it("are those that every node renders the same", () => {
     expect(
-      selectAgreed([
+      selectObjectsAllNodesRender([
         [NEW, SERVICE],
         [SERVICE, NEW],
         [NEW, SERVICE],
@@ -26,17 +26,17 @@ describe("the objects that may be updated", () => {
     ["the last node is behind", [NEW], [NEW], [OLD]],
     ["a node does not render it yet", [NEW], [], [NEW]],
   ])("lack one if %s", (_, ...nodes) => {
-    expect(selectAgreed(nodes.map((objects) => [...objects, SERVICE]))).toEqual([SERVICE]);
+    expect(selectObjectsAllNodesRender(nodes.map((objects) => [...objects, SERVICE]))).toEqual([SERVICE]);
   });
 
   it("have only the first of two with the same name, which Talos created", () => {
-    expect(selectAgreed([[OLD, NEW]])).toEqual([OLD]);
+    expect(selectObjectsAllNodesRender([[OLD, NEW]])).toEqual([OLD]);
   });
 
   it("never include a bootstrap token, which revoke may have disabled", () => {
     const secret = createObject("Secret", "inline");
     const token = createObject("Secret", "bootstrap-token-abcdef", { type: "bootstrap.kubernetes.io/token" });
-    expect(selectAgreed([[token, secret]])).toEqual([secret]);
+    expect(selectObjectsAllNodesRender([[token, secret]])).toEqual([secret]);
   });
 });
 
@@ -67,6 +67,6 @@ describe("a field that another manager has set", () => {
     ['.ports[port=80,protocol="TCP"].name', { ports: [{ port: 80, name: "web" }] }, { ports: [{ port: 80 }] }],
     [".ports", { ports }, {}],
   ])("is left out: %s", (path, object, expected) => {
-    expect(omitField(object, path)).toEqual(expected);
+    expect(omitConflictingField(object, path)).toEqual(expected);
   });
 });

@@ -2,11 +2,11 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/lib/root";
-import { CHARTS } from "../../model/add-ons/catalog";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { ADD_ON_CHARTS } from "../../model/add-ons/catalog";
 import { buildPlan, type Plan } from "../../model/plan";
-import { functionsBundle } from "../../operations/bundle";
-import { prod } from "../support/model/environments";
+import { buildLambdaBundle } from "../../operations/bundle";
+import { prodConfig } from "../support/model/environments";
 
 const DIGEST = "z".repeat(64);
 const VERSION = "99.0.0";
@@ -25,18 +25,18 @@ it("leaves the bundle's bytes unchanged", () => {
       "package.json",
       "tsconfig.json",
     ]) {
-      cpSync(join(ROOT, path), join(copy, path), { recursive: true });
+      cpSync(join(PALISADE_ROOT, path), join(copy, path), { recursive: true });
     }
-    symlinkSync(join(ROOT, "node_modules"), join(copy, "node_modules"));
-    const before = functionsBundle({}, copy);
+    symlinkSync(join(PALISADE_ROOT, "node_modules"), join(copy, "node_modules"));
+    const before = buildLambdaBundle({}, copy);
     const folder = join(copy, "model", "add-ons");
     const texts = readdirSync(folder).map((name) => {
       const text = readFileSync(join(folder, name), "utf8");
       writeFileSync(join(folder, name), text.replaceAll(/[0-9a-f]{64}/g, DIGEST).replaceAll(/\d+\.\d+\.\d+/g, VERSION));
       return text;
     });
-    for (const { digest } of CHARTS) expect(texts.join().includes(digest)).toBe(true);
-    expect(functionsBundle({}, copy) === before).toBe(true);
+    for (const { digest } of ADD_ON_CHARTS) expect(texts.join().includes(digest)).toBe(true);
+    expect(buildLambdaBundle({}, copy) === before).toBe(true);
   } finally {
     rmSync(copy, { recursive: true });
   }
@@ -44,12 +44,12 @@ it("leaves the bundle's bytes unchanged", () => {
 
 it("leaves the plan unchanged, apart from the add-ons and the list of images", () => {
   const omitAddOns = ({ addOns, addOnsBeforeUpgrade, images, ...others }: Plan): string => JSON.stringify(others);
-  const before = omitAddOns(buildPlan(prod));
+  const before = omitAddOns(buildPlan(prodConfig));
   // A plan freezes its pins, so the update needs modules of its own.
   jest.isolateModules(() => {
     const catalog = require("../../model/add-ons/catalog") as typeof import("../../model/add-ons/catalog");
-    for (const chart of catalog.CHARTS) Object.assign(chart, { digest: DIGEST, version: VERSION });
-    const updated = (require("../../model/plan") as typeof import("../../model/plan")).buildPlan(prod);
+    for (const chart of catalog.ADD_ON_CHARTS) Object.assign(chart, { digest: DIGEST, version: VERSION });
+    const updated = (require("../../model/plan") as typeof import("../../model/plan")).buildPlan(prodConfig);
     expect(JSON.stringify(updated.addOns)).toContain(DIGEST);
     expect(omitAddOns(updated)).toBe(before);
   });

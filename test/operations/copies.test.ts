@@ -1,8 +1,8 @@
-import { awsProblem } from "../../operations/aws-call";
+import { toAwsStepError } from "../../operations/aws-call";
 import { createClient } from "../../operations/aws-client";
-import { copySources } from "../../operations/volumes/copies";
-import { connectEc2, filterByTags } from "../../operations/volumes/sources";
-import { prod } from "../support/model/environments";
+import { copyVolumeSources } from "../../operations/volumes/copies";
+import { createVolumeEc2Client, toEc2TagFilters } from "../../operations/volumes/sources";
+import { prodConfig } from "../support/model/environments";
 import { buildSource } from "./memory-cluster";
 
 jest.mock("../../operations/aws-client");
@@ -25,7 +25,7 @@ function mockEc2() {
   const start = async (request: Request) => {
     const pending = ec2.snapshots.filter(({ State }) => State === "pending").length;
     if (pending === 20)
-      throw awsProblem("find-volumes", undefined, "ec2:CopySnapshot", { name: "ResourceLimitExceeded" });
+      throw toAwsStepError("find-volumes", undefined, "ec2:CopySnapshot", { name: "ResourceLimitExceeded" });
     ec2.mostPending = Math.max(ec2.mostPending, pending + 1);
     const SnapshotId = `snap-new${ec2.requests.push(request)}`;
     ec2.snapshots.push({ SnapshotId, State: "pending", Tags: request.TagSpecifications[0]?.Tags });
@@ -37,12 +37,14 @@ function mockEc2() {
     const key = tags["palisade:copy-key"];
     return { Snapshots: ec2.snapshots.filter(({ Tags }) => JSON.stringify(Tags).includes(key ?? "")) };
   };
-  jest.mocked(filterByTags).mockImplementation((tags) => tags as never);
+  jest.mocked(toEc2TagFilters).mockImplementation((tags) => tags as never);
   jest.mocked(createClient).mockReturnValue({
     describeKey: async () => ({ KeyMetadata: { KeyId: ec2.key } }),
     listChangedBlocks: () => ec2.compare(),
   } as never);
-  jest.mocked(connectEc2).mockReturnValue({ copySnapshot: start, createSnapshot: start, describeSnapshots } as never);
+  jest
+    .mocked(createVolumeEc2Client)
+    .mockReturnValue({ copySnapshot: start, createSnapshot: start, describeSnapshots } as never);
   return ec2;
 }
 
@@ -50,7 +52,7 @@ test("copies as many at a time as EC2 accepts, reports progress, and copies none
   const ec2 = mockEc2();
   const sources = Array.from({ length: 25 }, (_, index) => buildSource(`snap-${index}`));
   const reports: string[] = [];
-  const copies = await copySources(prod, sources, { region: "eu-west-1" }, (text) => reports.push(text));
+  const copies = await copyVolumeSources(prodConfig, sources, { region: "eu-west-1" }, (text) => reports.push(text));
   expect([ec2.mostPending, new Set(copies.values()).size]).toEqual([20, 25]);
   expect(ec2.requests[0]).toMatchObject({ SourceRegion: "eu-west-1", KmsKeyId: "alias/palisade-prod-volumes" });
   expect(reports).toEqual([
@@ -58,7 +60,7 @@ test("copies as many at a time as EC2 accepts, reports progress, and copies none
     "20 of 25 copies are complete, and the slowest is at 0%",
     "25 of 25 copies are complete",
   ]);
-  expect(await copySources(prod, sources, {}, () => {})).toEqual(copies);
+  expect(await copyVolumeSources(prodConfig, sources, {}, () => {})).toEqual(copies);
   expect(ec2.requests).toHaveLength(25);
 });
 
@@ -69,25 +71,25 @@ test.each<[string, () => Promise<object>, string]>([
 ])("takes a new snapshot in each run, and copies it unless the volume is unchanged: it %s", async (_, compare, id) => {
   const ec2 = Object.assign(mockEc2(), { compare });
   for (const copy of ["snap-new2", id])
-    expect((await copySources(prod, [buildSource("vol-1")], {}, () => {})).get("vol-1")).toBe(copy);
+    expect((await copyVolumeSources(prodConfig, [buildSource("vol-1")], {}, () => {})).get("vol-1")).toBe(copy);
   expect(ec2.requests.slice(0, 3)).toMatchObject([
     { VolumeId: "vol-1" },
     { SourceSnapshotId: "snap-new1" },
     { VolumeId: "vol-1" },
   ]);
-  expect((await copySources(prod, [buildSource("vol-2")], {}, () => {})).get("vol-2")).not.toBe(id);
+  expect((await copyVolumeSources(prodConfig, [buildSource("vol-2")], {}, () => {})).get("vol-2")).not.toBe(id);
 });
 
 test("uses no copy of a destroyed environment with the same name, whose key is gone", async () => {
   const ec2 = mockEc2();
-  await copySources(prod, [buildSource("snap-1")], {}, () => {});
+  await copyVolumeSources(prodConfig, [buildSource("snap-1")], {}, () => {});
   ec2.key = "second";
-  expect((await copySources(prod, [buildSource("snap-1")], {}, () => {})).get("snap-1")).toBe("snap-new2");
+  expect((await copyVolumeSources(prodConfig, [buildSource("snap-1")], {}, () => {})).get("snap-1")).toBe("snap-new2");
 });
 
 test("names a copy that failed, and starts it again in the next run", async () => {
   const ec2 = mockEc2();
-  const copy = () => copySources(prod, [buildSource("snap-1")], {}, () => {});
+  const copy = () => copyVolumeSources(prodConfig, [buildSource("snap-1")], {}, () => {});
   ec2.end = "error";
   await expect(copy()).rejects.toThrow(/snap-new1 of snap-1.*KMS keys/);
   ec2.end = "completed";

@@ -1,6 +1,10 @@
-import { ask, type KubernetesApi, list } from "../../operations/kubernetes/api";
-import { type BootstrapTokens, planCredentials } from "../../operations/kubernetes/credentials";
-import { digestToken } from "../../pki/join-tokens";
+import {
+  type KubernetesApiConnection,
+  listKubernetesObjects,
+  sendKubernetesRequest,
+} from "../../operations/kubernetes/api";
+import { type BootstrapTokens, planTokenAndBindingChanges } from "../../operations/kubernetes/credentials";
+import { digestControlPlaneToken } from "../../pki/join-tokens";
 
 jest.mock("../../operations/kubernetes/api");
 
@@ -15,13 +19,13 @@ const NEXT = { controlPlane: "next-cp.3", worker: "next-worker.4" };
 test("both sets of tokens and groups work during a rotation, and only the new one afterwards", async () => {
   const stored = new Map<string, Stored>();
   const listSecrets = () => [...stored.values()].filter(({ data }) => data);
-  jest.mocked(list).mockImplementation(async () => listSecrets());
-  jest.mocked(ask).mockImplementation(async (_api, _method, path) => ({
+  jest.mocked(listKubernetesObjects).mockImplementation(async () => listSecrets());
+  jest.mocked(sendKubernetesRequest).mockImplementation(async (_api, _method, path) => ({
     status: stored.has(path) ? 200 : 404,
     text: JSON.stringify(stored.get(path)),
   }));
   const apply = async (tokens: BootstrapTokens) => {
-    const changes = await planCredentials({} as KubernetesApi, tokens);
+    const changes = await planTokenAndBindingChanges({} as KubernetesApiConnection, tokens);
     for (const { path, content } of changes) stored.set(path, content);
     const groups = [...stored.values()].flatMap(({ subjects = [] }) => subjects);
     return {
@@ -30,7 +34,7 @@ test("both sets of tokens and groups work during a rotation, and only the new on
         .filter(({ data }) => data?.["usage-bootstrap-authentication"] === btoa("true"))
         .map(({ data }) => atob(data?.["token-id"] ?? "")),
       bindings: [OLD, NEXT].map(
-        ({ controlPlane }) => groups.filter(({ name }) => name.endsWith(digestToken(controlPlane))).length,
+        ({ controlPlane }) => groups.filter(({ name }) => name.endsWith(digestControlPlaneToken(controlPlane))).length,
       ),
     };
   };

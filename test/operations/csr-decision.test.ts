@@ -1,15 +1,15 @@
 import {
-  CLIENT_SIGNER,
-  type Csr,
-  type CsrFacts,
-  decideCsr,
-  SERVING_SIGNER,
+  type CertificateSigningRequest,
+  type CsrDecisionContext,
+  decideCsrApproval,
+  KUBELET_CLIENT_SIGNER,
+  KUBELET_SERVING_SIGNER,
 } from "../../operations/reconcile/csr-decision";
 import { createCsr } from "../support/operations/csr";
 
 const [WORKER, CONTROL_PLANE] = ["ip-10-0-1-5.eu-west-1.compute.internal", "ip-10-0-0-5.eu-west-1.compute.internal"];
 const atMinute = (minute: number): Date => new Date(Date.UTC(2030, 0, 1, 0, minute));
-const FACTS: CsrFacts = {
+const CSR_CONTEXT: CsrDecisionContext = {
   tokens: { worker: "worker.x", controlPlane: "plane0.x" },
   region: "eu-west-1",
   controlPlanes: [{ address: "10.0.0.5" }],
@@ -22,8 +22,8 @@ interface Case {
   readonly name?: string;
   readonly minute?: number;
   readonly edit?: (pem: string) => string;
-  readonly spec?: Partial<Csr["spec"]>;
-  readonly facts?: Partial<CsrFacts>;
+  readonly spec?: Partial<CertificateSigningRequest["spec"]>;
+  readonly facts?: Partial<CsrDecisionContext>;
 }
 
 function register(created: number, heartbeat: number): Case {
@@ -48,7 +48,7 @@ const groups = ["system:bootstrappers:nodes"];
 // biome-ignore format: a table
 it.each<[string, string, Case]>([
   ["a new worker", "Approved", {}],
-  ["a worker with the other token of a rotation", "Approved", { facts: { tokens: { ...ROTATED, accepted: FACTS.tokens } } }],
+  ["a worker with the other token of a rotation", "Approved", { facts: { tokens: { ...ROTATED, accepted: CSR_CONTEXT.tokens } } }],
   ["a worker with a dropped token", "Pending", { facts: { tokens: ROTATED } }],
   ["a new worker in us-east-1", "Approved", { name: "ip-10-0-1-5.ec2.internal", facts: { region: "us-east-1" } }],
   ["a new worker with its predecessor's Node", "Approved", register(-60, -1)],
@@ -70,13 +70,13 @@ it.each<[string, string, Case]>([
   ["a revoked token", "Pending", { spec: { username: "system:bootstrap:former" } }],
   ["a token that had automatic approval", "Denied", { spec: { groups } }],
   ["the control plane nodes' token", "Pending", { spec: { groups, username: "system:bootstrap:plane0" } }],
-  ["a control plane node's server", "Approved", { spec: { signerName: SERVING_SIGNER, username: `system:node:${CONTROL_PLANE}` } }],
-  ["a worker's server", "Pending", { spec: { signerName: SERVING_SIGNER, username: `system:node:${WORKER}` } }],
+  ["a control plane node's server", "Approved", { spec: { signerName: KUBELET_SERVING_SIGNER, username: `system:node:${CONTROL_PLANE}` } }],
+  ["a worker's server", "Pending", { spec: { signerName: KUBELET_SERVING_SIGNER, username: `system:node:${WORKER}` } }],
 ])("%s: %s", async (_, expected, { name = WORKER, minute = 1, edit = String, spec, facts }) => {
   const { pem } = await createCsr(`O=system:nodes, CN=system:node:${name}`);
   const csr = {
     metadata: { name: "csr", creationTimestamp: atMinute(minute).toISOString() },
-    spec: { signerName: CLIENT_SIGNER, username: "system:bootstrap:worker", request: btoa(edit(pem)), ...spec },
+    spec: { signerName: KUBELET_CLIENT_SIGNER, username: "system:bootstrap:worker", request: btoa(edit(pem)), ...spec },
   };
-  expect(decideCsr(csr, { ...FACTS, ...facts }) ?? "Pending").toBe(expected);
+  expect(decideCsrApproval(csr, { ...CSR_CONTEXT, ...facts }) ?? "Pending").toBe(expected);
 });

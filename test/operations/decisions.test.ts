@@ -1,45 +1,45 @@
 import { parse, stringify } from "yaml";
-import type { Deployed } from "../../operations/deployed";
-import { hasQuorumWithout } from "../../operations/incidents/isolate";
-import type { Machine } from "../../operations/incidents/machines";
-import { atStage, type Stage } from "../../operations/incidents/rotation";
-import { ask, type KubernetesApi } from "../../operations/kubernetes/api";
-import { drain } from "../../operations/kubernetes/drain";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import { decide } from "../../operations/reconcile/decision";
-import type { Observation } from "../../operations/reconcile/observation";
-import { observe } from "../../operations/reconcile/observe";
-import { decideRemoval } from "../../operations/reconcile/removal-decision";
-import { createMember, createObservation } from "../support/operations/observations";
+import { applyCaRotationStage, type CaRotationStage } from "../../operations/incidents/ca-rotation";
+import { hasQuorumWithoutNode } from "../../operations/incidents/isolate";
+import type { NodeInstance } from "../../operations/incidents/machines";
+import { type KubernetesApiConnection, sendKubernetesRequest } from "../../operations/kubernetes/api";
+import { drainNodeAtAddress } from "../../operations/kubernetes/drain";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
+import { decideNextActions } from "../../operations/reconcile/decision";
+import type { ControlPlaneObservation } from "../../operations/reconcile/observation";
+import { observeControlPlane } from "../../operations/reconcile/observe";
+import { decideMemberRemoval } from "../../operations/reconcile/removal-decision";
+import type { RunningEnvironment } from "../../operations/running-environment";
+import { createEtcdMember, createObservation } from "../support/operations/observations";
 
-jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
+jest.mock("../../operations/reconcile/observe", () => ({ observeControlPlane: jest.fn() }));
 jest.mock("../../operations/kubernetes/api", () => ({
-  ask: jest.fn(),
-  nodePath: (name: string) => name,
-  nodesAt: async () => [{ metadata: { name: "node" } }],
+  sendKubernetesRequest: jest.fn(),
+  getNodeApiPath: (name: string) => name,
+  listNodesWithAddress: async () => [{ metadata: { name: "node" } }],
 }));
 
 /** `inside` is what the Lambda function sees, or "fails". */
-function mockDeployed(inside: string): Deployed {
+function mockDeployed(inside: string): RunningEnvironment {
   return {
     plan: { environment: "prod", reconcile: { name: "reconcile" } },
     session: async () => ({}),
     invoke: async () =>
-      inside === "fails" ? Promise.reject(new Error("denied")) : clusterStatusOf(createObservation(inside)),
-  } as unknown as Deployed;
+      inside === "fails" ? Promise.reject(new Error("denied")) : toClusterStatus(createObservation(inside)),
+  } as unknown as RunningEnvironment;
 }
 
 describe("reconcile", () => {
   const fresh = { hadMembers: false };
-  const startB = (seconds: number, attempt = 1): Partial<Observation> => ({
+  const startB = (seconds: number, attempt = 1): Partial<ControlPlaneObservation> => ({
     ...fresh,
     now: new Date(seconds * 1000),
     start: { node: "b", instance: "i-b", at: new Date(0), attempt },
   });
-  const addExtra = (isGone: boolean): Partial<Observation> => ({
-    extra: [{ member: createMember(3), address: "", votes: !isGone, isGone }],
+  const addExtra = (isGone: boolean): Partial<ControlPlaneObservation> => ({
+    extra: [{ member: createEtcdMember(3), address: "", votes: !isGone, isGone }],
   });
-  it.each<[string, string, Partial<Observation>]>([
+  it.each<[string, string, Partial<ControlPlaneObservation>]>([
     ["voter voter voter", "", {}],
     ["voter voter voter", "record-cluster", fresh],
     ["empty ready ready", "configure a, bootstrap b", fresh],
@@ -59,7 +59,7 @@ describe("reconcile", () => {
     ["voter voter silent", "", addExtra(false)],
     ["voter voter voter", "leave", addExtra(false)],
   ])("%#: with %s decides %j", (nodes, expected, more) => {
-    const actions = decide(createObservation(nodes, more), true).map((action) => {
+    const actions = decideNextActions(createObservation(nodes, more), true).map((action) => {
       if ("node" in action) return `${action.do} ${action.node.target.identity}`;
       return "member" in action ? `${action.do} ${action.member.hostname}` : action.do;
     });
@@ -69,19 +69,19 @@ describe("reconcile", () => {
 
 describe("removal", () => {
   const { nodes: healthy } = createObservation("voter voter voter");
-  const change = (more: object): Partial<Observation> => ({
+  const change = (more: object): Partial<ControlPlaneObservation> => ({
     nodes: healthy.map((node, index) => (index === 0 ? { ...node, ...more } : node)),
   });
-  const serve = (identities: string, nodes = healthy): Partial<Observation> => ({
+  const serve = (identities: string, nodes = healthy): Partial<ControlPlaneObservation> => ({
     nodes: nodes.map((node) => (identities.includes(node.target.identity) ? { ...node, apiRelease: "v1.36.2" } : node)),
   });
   const moving = {
     ...serve("ab", createObservation("voter voter new").nodes),
-    members: [0, 1, 3].map((index) => createMember(index)),
-    extra: [{ member: createMember(3), address: "127.0.0.4", votes: true, isGone: false }],
+    members: [0, 1, 3].map((index) => createEtcdMember(index)),
+    extra: [{ member: createEtcdMember(3), address: "127.0.0.4", votes: true, isGone: false }],
   };
-  const second = { member: createMember(0), address: "127.0.0.1", votes: true, isGone: false };
-  it.each<[string, string, Partial<Observation>]>([
+  const second = { member: createEtcdMember(0), address: "127.0.0.1", votes: true, isGone: false };
+  it.each<[string, string, Partial<ControlPlaneObservation>]>([
     ["voter voter voter", "leave", {}],
     ["silent voter voter", "evict", {}],
     ["learner voter voter", "evict", {}],
@@ -92,7 +92,7 @@ describe("removal", () => {
     ["silent voter silent", "only 1 of 3", {}],
     ["voter voter silent", "does not vote", {}],
     ["voter voter survivor", "does not vote", {}],
-    ["voter voter voter ready", "yet to join", { members: [0, 1, 2].map((index) => createMember(index)) }],
+    ["voter voter voter ready", "yet to join", { members: [0, 1, 2].map((index) => createEtcdMember(index)) }],
     ["voter voter new", "another planned node is missing", {}],
     ["voter voter", "leave", { nodes: healthy.slice(1, 2), extra: [second] }],
     ["voter", "only member", {}],
@@ -104,7 +104,7 @@ describe("removal", () => {
     ["voter voter voter", "leave", serve("b")],
     ["voter voter new", "leave", moving],
   ])("%#: of the first of %s: %s", (nodes, expected, more) => {
-    const decision = decideRemoval(createObservation(nodes, more), "127.0.0.1");
+    const decision = decideMemberRemoval(createObservation(nodes, more), "127.0.0.1");
     expect(decision.do === "refuse" ? decision.reason : decision.do).toContain(expected);
   });
 });
@@ -120,16 +120,16 @@ describe("isolate", () => {
     ["silent silent silent", "voter voter silent", false],
     ["silent silent silent", "fails", false],
   ])("the first of %s (inside: %s) keeps the quorum: %s", async (nodes, inside, expected) => {
-    jest.mocked(observe).mockResolvedValue(createObservation(nodes));
-    expect(await hasQuorumWithout(mockDeployed(inside), { identity: "a", address: "127.0.0.1" } as Machine)).toBe(
-      expected,
-    );
+    jest.mocked(observeControlPlane).mockResolvedValue(createObservation(nodes));
+    expect(
+      await hasQuorumWithoutNode(mockDeployed(inside), { identity: "a", address: "127.0.0.1" } as NodeInstance),
+    ).toBe(expected);
   });
 });
 
 describe("revoke", () => {
   const rotation = { old: { crt: "old", key: "old key" }, next: { crt: "next", key: "next key" } };
-  it.each<[Stage[], "control-plane" | "worker", string, string, string[]]>([
+  it.each<[CaRotationStage[], "control-plane" | "worker", string, string, string[]]>([
     [["accept", "accept"], "worker", "old", "", ["other", "next"]],
     [["accept", "issue"], "worker", "next", "", ["other", "old"]],
     [["accept", "issue"], "control-plane", "next", "next key", ["other", "old"]],
@@ -137,7 +137,7 @@ describe("revoke", () => {
     [["accept", "issue", "drop", "accept", "issue"], "worker", "next", "", ["other"]],
   ])("after %j a %s has the CA %s with key %j, and accepts %j", (stages, role, crt, key, accepted) => {
     const first = stringify({ machine: { ca: { crt: btoa("old"), key: "" }, acceptedCAs: [{ crt: btoa("other") }] } });
-    expect(parse(stages.reduce((text, stage) => atStage(text, rotation, stage, role), first))).toEqual({
+    expect(parse(stages.reduce((text, stage) => applyCaRotationStage(text, rotation, stage, role), first))).toEqual({
       machine: { ca: { crt: btoa(crt), key: btoa(key) }, acceptedCAs: accepted.map((one) => ({ crt: btoa(one) })) },
     });
   });
@@ -158,12 +158,15 @@ describe("drain", () => {
   ])("%s", async (_name, metadata, phase, status, expected, outcome) => {
     let items = [{ metadata: { name: "web", namespace: "shop", ...metadata }, status: { phase } }];
     const writes: string[] = [];
-    jest.mocked(ask).mockImplementation(async (_api, method) => {
+    jest.mocked(sendKubernetesRequest).mockImplementation(async (_api, method) => {
       if (method !== "GET") writes.push(method);
       if (method === "POST" && [201, 404].includes(status)) items = [];
       return { status: method === "POST" ? status : 200, text: JSON.stringify({ items }) };
     });
-    const result = drain({} as KubernetesApi, "", Date.now() + 500).then(String, ({ message }: Error) => message);
+    const result = drainNodeAtAddress({} as KubernetesApiConnection, "", Date.now() + 500).then(
+      String,
+      ({ message }: Error) => message,
+    );
     await jest.runAllTimersAsync();
     expect([writes.join(" "), await result]).toEqual([expected, outcome]);
   });
@@ -175,5 +178,5 @@ it.each([
 ])("if the last old node %s, the cluster counts as Talos %s", (_, talos, last) => {
   const seen = createObservation(`voter voter ${last}`);
   const nodes = seen.nodes.map((node, index) => ({ ...node, talosRelease: index === 2 ? "v1.13.9" : "v1.14.1" }));
-  expect(clusterStatusOf({ ...seen, nodes }).talos).toBe(talos);
+  expect(toClusterStatus({ ...seen, nodes }).talos).toBe(talos);
 });

@@ -1,11 +1,11 @@
-import type { Deployed } from "../../operations/deployed";
-import { describeKeptDisks } from "../../operations/incidents/disk-access";
-import { findRecordedUuid } from "../../operations/incidents/evidence";
-import { planIsolation } from "../../operations/incidents/isolate";
-import { Machines } from "../../operations/incidents/machines";
-import { Quarantine } from "../../operations/incidents/quarantine";
-import { nodesAt } from "../../operations/kubernetes/api";
-import { prod } from "../support/model/environments";
+import { describeOldDiskUuids } from "../../operations/incidents/disk-access";
+import { findRecordedMachineUuid } from "../../operations/incidents/evidence";
+import { planNodeIsolation } from "../../operations/incidents/isolate";
+import { NodeInstanceManager } from "../../operations/incidents/machines";
+import { NodeQuarantine } from "../../operations/incidents/quarantine";
+import { listNodesWithAddress } from "../../operations/kubernetes/api";
+import type { RunningEnvironment } from "../../operations/running-environment";
+import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../operations/incidents/evidence");
 jest.mock("../../operations/kubernetes/api");
@@ -15,8 +15,8 @@ const [A, B] = ["ec2aaaaa-1111-2222-3333-444455556666", "ec2bbbbb-1111-2222-3333
 
 test("a rebuild names the UUID of each kept disk", async () => {
   const session = { withTalos: async () => ({ uuid: A }), readyKubernetes: async () => undefined };
-  const deployed = { config: prod, session: async () => session } as unknown as Deployed;
-  expect(await describeKeptDisks(deployed, [NODE])).toContain(`  i-1  ${A}`);
+  const deployed = { config: prodConfig, session: async () => session } as unknown as RunningEnvironment;
+  expect(await describeOldDiskUuids(deployed, [NODE])).toContain(`  i-1  ${A}`);
 });
 
 test.each<[string, { recorded?: string; talos?: string; kubernetes?: string }, object, string]>([
@@ -28,19 +28,19 @@ test.each<[string, { recorded?: string; talos?: string; kubernetes?: string }, o
   ["no UUID prevents termination", {}, { end: true }, "add --discard-disk"],
   ["unless the user consents", {}, { end: true, discardDisk: true }, "will be lost"],
 ])("%s", async (_name, { recorded = "", talos, kubernetes }, options, expected) => {
-  jest.spyOn(Machines.prototype, "all").mockResolvedValue([NODE]);
-  jest.spyOn(Quarantine.prototype, "nodes").mockResolvedValue([NODE]);
-  jest.mocked(findRecordedUuid).mockResolvedValue(recorded);
+  jest.spyOn(NodeInstanceManager.prototype, "all").mockResolvedValue([NODE]);
+  jest.spyOn(NodeQuarantine.prototype, "nodes").mockResolvedValue([NODE]);
+  jest.mocked(findRecordedMachineUuid).mockResolvedValue(recorded);
   const metadata = { name: "one", creationTimestamp: "" };
   jest
-    .mocked(nodesAt)
+    .mocked(listNodesWithAddress)
     .mockResolvedValue(kubernetes ? [{ metadata, status: { nodeInfo: { systemUUID: kubernetes } } }] : []);
   const session = {
     withTalos: async () => (talos ? { uuid: talos } : Promise.reject(new Error("silent"))),
     readyKubernetes: async () => ({}),
   };
-  const deployed = { config: prod, session: async () => session } as unknown as Deployed;
-  const said = await planIsolation(deployed, NODE.id, options, "evidence").then(
+  const deployed = { config: prodConfig, session: async () => session } as unknown as RunningEnvironment;
+  const said = await planNodeIsolation(deployed, NODE.id, options, "evidence").then(
     ({ situation }) => situation.join(),
     String,
   );

@@ -1,19 +1,28 @@
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { isWiping } from "../../operations/incidents/rebuild-progress";
-import { dispatch } from "../../operations/reconcile/dispatch";
-import { heal } from "../../operations/reconcile/healing";
+import { isDiskWipeInProgress } from "../../operations/incidents/rebuild-progress";
+import { dispatchInvocation } from "../../operations/reconcile/dispatch";
+import { runAutomaticHealing } from "../../operations/reconcile/healing";
 import { reconcile } from "../../operations/reconcile/reconcile";
-import { parseRequest } from "../../operations/reconcile/request";
-import type { Dependencies } from "../../operations/reconcile/session";
+import { parseReconcileRequest } from "../../operations/reconcile/request";
+import type { ReconcileDependencies } from "../../operations/reconcile/session";
 import { StepError } from "../../operations/step-error";
 
 jest.mock("../../operations/reconcile/reconcile", () => ({ reconcile: jest.fn() }));
-jest.mock("../../operations/reconcile/healing", () => ({ heal: jest.fn(), createEc2Repairs: () => ({}) }));
-jest.mock("../../operations/reconcile/health", () => ({ checkHealth: async () => ({}), formatMetrics: () => ({}) }));
+jest.mock("../../operations/reconcile/healing", () => ({
+  runAutomaticHealing: jest.fn(),
+  createEc2RepairActions: () => ({}),
+}));
+jest.mock("../../operations/reconcile/health", () => ({
+  checkHealth: async () => ({}),
+  toMetricsLogEntry: () => ({}),
+}));
 
 function send(detail: object, instances = async () => [{ id: "i-a" }]): Promise<unknown> {
   const context = [{ controlPlanes: [] }, { cloud: { instances, workers: async () => [] }, log: () => {} }];
-  return dispatch({ source: "aws.ec2", detail }, () => context as unknown as [ClusterTarget, Dependencies]);
+  return dispatchInvocation(
+    { source: "aws.ec2", detail },
+    () => context as unknown as [ClusterTarget, ReconcileDependencies],
+  );
 }
 
 it.each([
@@ -33,7 +42,7 @@ it.each([
 ])("%j lets live members leave: %s", async (payload, expected) => {
   (reconcile as jest.Mock).mockReset().mockResolvedValue({ controlPlanes: [] });
   const context = [{ controlPlanes: [] }, { cloud: { instances: async () => [] }, log: () => {} }];
-  await dispatch(payload, () => context as unknown as [ClusterTarget, Dependencies]);
+  await dispatchInvocation(payload, () => context as unknown as [ClusterTarget, ReconcileDependencies]);
   expect(jest.mocked(reconcile).mock.calls.map((call) => call[3])).toEqual([expected]);
 });
 
@@ -49,7 +58,9 @@ it.each([
 ])("with a rebuild at %s for %i minutes, the schedule reconciles %i times", async (stage, minutes, times) => {
   (reconcile as jest.Mock).mockReset().mockResolvedValue({ controlPlanes: [] });
   const Value = `${new Date(Date.now() - minutes * 60_000).toISOString()} ${stage} backup`;
-  await send({}, async () => [{ id: "i-a", isWiping: isWiping({ Tags: [{ Key: "palisade:rebuild", Value }] }) }]);
+  await send({}, async () => [
+    { id: "i-a", isWiping: isDiskWipeInProgress({ Tags: [{ Key: "palisade:rebuild", Value }] }) },
+  ]);
   expect(reconcile).toHaveBeenCalledTimes(times);
 });
 
@@ -57,9 +68,9 @@ it.each([
   ["the schedule", 1, { source: "aws.events", resources: ["rule/palisade-test-reconcile-health"], detail: {} }],
   ["a command", 0, { request: "health" }],
 ])("a health check from %s heals %i times", async (_, times, payload) => {
-  jest.mocked(heal).mockClear();
-  await dispatch(payload, () => [{}, { log: () => {} }] as unknown as [ClusterTarget, Dependencies]);
-  expect(heal).toHaveBeenCalledTimes(times);
+  jest.mocked(runAutomaticHealing).mockClear();
+  await dispatchInvocation(payload, () => [{}, { log: () => {} }] as unknown as [ClusterTarget, ReconcileDependencies]);
+  expect(runAutomaticHealing).toHaveBeenCalledTimes(times);
 });
 
 const LAUNCH = { EC2InstanceId: "i-w", LifecycleTransition: "autoscaling:EC2_INSTANCE_LAUNCHING" };
@@ -75,5 +86,5 @@ it.each([
 ])("an event of %s for %s with %j that is %i seconds old is: %s", (source, rule, detail, seconds, expected) => {
   const time = new Date(Date.now() - seconds * 1000).toISOString();
   const event = { source, time, resources: [`rule/palisade-test-reconcile-${rule}`], detail };
-  expect(parseRequest(event, "test").request).toBe(expected);
+  expect(parseReconcileRequest(event, "test").request).toBe(expected);
 });

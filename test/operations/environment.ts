@@ -3,21 +3,21 @@ import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { LogEntry } from "../../operations/log";
-import type { Cloud, Instance } from "../../operations/reconcile/cloud";
-import type { Dependencies } from "../../operations/reconcile/session";
+import type { CloudOperations, ControlPlaneInstance } from "../../operations/reconcile/cloud";
+import type { ReconcileDependencies } from "../../operations/reconcile/session";
 import type { CertificateAndKey } from "../../pki/bundle";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { KubernetesStandIn } from "./kubernetes-stand-in";
-import { EtcdStandIn, TalosStandIn } from "./talos-stand-in";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { MockKubernetesApi } from "./kubernetes-mock";
+import { MockEtcd, MockTalosNode } from "./talos-mock";
 
 const CLUSTER = "palisade-test";
 const ENDPOINT = "https://api.test.palisade.internal:6443";
 const MINUTE = 60_000;
 
 export class Environment {
-  readonly etcd = new EtcdStandIn();
-  readonly nodes = new Map<string, TalosStandIn>();
-  instances: Instance[] = [];
+  readonly etcd = new MockEtcd();
+  readonly nodes = new Map<string, MockTalosNode>();
+  instances: ControlPlaneInstance[] = [];
   readonly secrets = new Map<string, string>();
   readonly objects = new Map<string, string>();
   readonly log: LogEntry[] = [];
@@ -27,9 +27,9 @@ export class Environment {
   readonly #kubernetes: CertificateAndKey;
   readonly #id = randomBytes(32).toString("base64");
 
-  readonly kubernetes: KubernetesStandIn;
+  readonly kubernetes: MockKubernetesApi;
 
-  private constructor(talos: CertificateAndKey, kubernetes: CertificateAndKey, api: KubernetesStandIn) {
+  private constructor(talos: CertificateAndKey, kubernetes: CertificateAndKey, api: MockKubernetesApi) {
     this.#talos = talos;
     this.#kubernetes = kubernetes;
     this.kubernetes = api;
@@ -38,19 +38,19 @@ export class Environment {
   static async make(identities: string): Promise<Environment> {
     const now = new Date();
     const [talos, kubernetes] = await Promise.all([
-      certificateAuthority({ algorithm: "Ed25519", organization: "talos", now }),
-      certificateAuthority({ algorithm: "Ed25519", organization: "kubernetes", now }),
+      createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now }),
+      createSelfSignedCa({ algorithm: "Ed25519", organization: "kubernetes", now }),
     ]);
-    const api = await KubernetesStandIn.start(new URL(ENDPOINT).hostname, kubernetes);
+    const api = await MockKubernetesApi.start(new URL(ENDPOINT).hostname, kubernetes);
     const environment = new Environment(talos, kubernetes, api);
     for (const identity of identities) await environment.launch(identity);
     return environment;
   }
 
   /** Replaces the instance with this identity. */
-  async launch(identity: string, minutesAgo = 0): Promise<TalosStandIn> {
+  async launch(identity: string, minutesAgo = 0): Promise<MockTalosNode> {
     const address = addressOf(identity);
-    const node = this.nodes.get(identity) ?? new TalosStandIn(address, this.#talos, this.etcd);
+    const node = this.nodes.get(identity) ?? new MockTalosNode(address, this.#talos, this.etcd);
     this.nodes.set(identity, node);
     this.instances = this.instances.filter((instance) => instance.identity !== identity);
     this.instances.push({
@@ -65,7 +65,7 @@ export class Environment {
     return node;
   }
 
-  node(identity: string): TalosStandIn {
+  node(identity: string): MockTalosNode {
     const node = this.nodes.get(identity);
     if (node === undefined) throw new Error(`no node ${identity}`);
     return node;
@@ -105,7 +105,7 @@ export class Environment {
     });
   }
 
-  get dependencies(): Dependencies {
+  get dependencies(): ReconcileDependencies {
     return {
       cloud: this.#cloud,
       reach: async (address, port) => {
@@ -130,7 +130,7 @@ export class Environment {
     await Promise.all([this.kubernetes, ...this.nodes.values()].map((server) => server.stop()));
   }
 
-  readonly #cloud: Cloud = {
+  readonly #cloud: CloudOperations = {
     targets: { list: async () => [], register: async () => {}, deregister: async () => {} },
     backUp: async () => {},
     instances: async () => this.instances,

@@ -1,14 +1,14 @@
-import { planRoll } from "../../model/control-plane/roll";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import type { Observation } from "../../operations/reconcile/observation";
-import { decideRemoval } from "../../operations/reconcile/removal-decision";
-import { stuck } from "../../operations/reconcile/stuck";
+import { planRollingUpdate } from "../../model/control-plane/rolling-update";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
+import type { ControlPlaneObservation } from "../../operations/reconcile/observation";
+import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { decideMemberRemoval } from "../../operations/reconcile/removal-decision";
 import { createObservation } from "../support/operations/observations";
 
 /** Node b has the member ID 1, and c has 2. Every member reports every alarm. */
 const CORRUPT_B = "memberID:1 alarm:CORRUPT";
 
-function observeAlarms(text: string, ...errors: string[]): Observation {
+function observeAlarms(text: string, ...errors: string[]): ControlPlaneObservation {
   const seen = createObservation(text);
   // etcd gives no member the ID 0.
   const renumber = (id: string): string => (id === "0" ? "18446744073709551615" : id);
@@ -32,19 +32,19 @@ test.each([
   ["memberID:2 alarm:7", "7 for control plane node c", "full-etcd.md"],
 ])("%s degrades the cluster, and holds every node", (error, message, runbook) => {
   const seen = observeAlarms("voter voter voter", error);
-  const status = clusterStatusOf(seen, stuck(seen));
+  const status = toClusterStatus(seen, findPersistentProblem(seen));
   expect(status).toMatchObject({ cluster: "degraded", settled: false });
   expect(status.problem).toMatchObject({
     message: expect.stringContaining(message),
     next: expect.stringContaining(runbook),
   });
-  expect(planRoll(status, status.controlPlanes).held.size).toBe(3);
+  expect(planRollingUpdate(status, status.controlPlanes).held.size).toBe(3);
 });
 
 test("an election is no alarm", () => {
   const seen = observeAlarms("voter voter voter", "etcdserver: no leader");
-  expect(stuck(seen)).toBeUndefined();
-  expect(clusterStatusOf(seen).cluster).toBe("whole");
+  expect(findPersistentProblem(seen)).toBeUndefined();
+  expect(toClusterStatus(seen).cluster).toBe("whole");
 });
 
 test.each<[string, string[], string]>([
@@ -60,5 +60,5 @@ test.each<[string, string[], string]>([
   ["voter voter voter voter voter", [CORRUPT_B, "memberID:2 alarm:CORRUPT"], "refuse leave leave refuse refuse"],
 ])("removal from %s with %j: %s", (nodes, errors, expected) => {
   const seen = observeAlarms(nodes, ...errors);
-  expect(seen.nodes.map(({ target }) => decideRemoval(seen, target.address).do).join(" ")).toBe(expected);
+  expect(seen.nodes.map(({ target }) => decideMemberRemoval(seen, target.address).do).join(" ")).toBe(expected);
 });

@@ -1,23 +1,23 @@
 /** Talos stops etcd before it bootstraps it, and leaves it stopped if the call ends in between. */
 import { status } from "@grpc/grpc-js";
-import { bootstrapFromSnapshot } from "../../operations/incidents/rebuild-effects";
-import { readStamp } from "../../operations/incidents/rebuild-snapshot";
-import { observe } from "../../operations/reconcile/observe";
+import { bootstrapFromSnapshot } from "../../operations/incidents/rebuild-operations";
+import { readEtcdDatabaseHeader } from "../../operations/incidents/rebuild-snapshot";
+import { observeControlPlane } from "../../operations/reconcile/observe";
 import { reconcile } from "../../operations/reconcile/reconcile";
-import { Session } from "../../operations/reconcile/session";
+import { ClusterSession } from "../../operations/reconcile/session";
 import { TalosClient } from "../../operations/talos/client";
 import { Environment } from "./environment";
-import type { TalosStandIn } from "./talos-stand-in";
+import type { MockTalosNode } from "./talos-mock";
 
 let environment: Environment;
-let node: TalosStandIn;
-let session: Session;
+let node: MockTalosNode;
+let session: ClusterSession;
 
 beforeEach(async () => {
   environment = await Environment.make("a");
   node = environment.node("a");
   await node.configure();
-  session = await Session.open(environment.target("a"), environment.dependencies);
+  session = await ClusterSession.open(environment.target("a"), environment.dependencies);
 });
 
 afterEach(async () => {
@@ -31,7 +31,9 @@ async function readMissingDatabase(): Promise<string | undefined> {
   jest.spyOn(TalosClient.prototype, "readFile").mockImplementation(() => {
     throw Object.assign(new Error("no such file"), { code: status.NOT_FOUND });
   });
-  const [stamp] = await Promise.all((await observe(session)).nodes.map((seen) => readStamp(session, seen)));
+  const [stamp] = await Promise.all(
+    (await observeControlPlane(session)).nodes.map((seen) => readEtcdDatabaseHeader(session, seen)),
+  );
   return stamp;
 }
 

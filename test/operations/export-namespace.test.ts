@@ -2,9 +2,9 @@ import { createCipheriv, randomBytes } from "node:crypto";
 import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
 import { Writer } from "protobufjs";
 import { parseAllDocuments } from "yaml";
-import { renderExport, summarizeExport } from "../../cli/commands/incidents/export-text";
+import { renderNamespaceYaml, summarizeNamespaceExport } from "../../cli/commands/incidents/export-text";
 import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
-import { type ExportOptions, exportNamespace } from "../../operations/incidents/export-namespace";
+import { exportNamespace, type NamespaceExportOptions } from "../../operations/incidents/export-namespace";
 
 type Entry = readonly [key: string, value: Buffer];
 
@@ -34,7 +34,7 @@ function encrypt([key, value]: Entry, provider: "secretbox" | "aescbc"): Entry {
   return [key, Buffer.concat([Buffer.from(`k8s:enc:${provider}:v1:key1:`), nonce, ...sealed])];
 }
 
-async function run(entries: readonly Entry[], options: Partial<ExportOptions> = {}) {
+async function run(entries: readonly Entry[], options: Partial<NamespaceExportOptions> = {}) {
   const all = [
     store("v1", "Namespace", {}, { name: "shop", namespace: undefined }, "/registry/namespaces/shop"),
     ...entries,
@@ -43,9 +43,9 @@ async function run(entries: readonly Entry[], options: Partial<ExportOptions> = 
     readValues: async (isWanted: (key: string) => boolean) => new Map(all.filter(([key]) => isWanted(key))),
   };
   const result = await exportNamespace(database, "shop", { keys: [], withRbac: false, ...options });
-  const text = renderExport(result);
+  const text = renderNamespaceYaml(result);
   const objects = parseAllDocuments(text, { version: "1.1" }).flatMap((document) => document.toJS() ?? []);
-  return { text, objects, summary: summarizeExport(result).join("\n") };
+  return { text, objects, summary: summarizeNamespaceExport(result).join("\n") };
 }
 
 test.each<[string, Entry]>([

@@ -1,16 +1,16 @@
-import { OURS } from "../../model/kubernetes/object";
+import { MANAGED_BY_PALISADE_LABEL } from "../../model/kubernetes/object";
 import type { Plan } from "../../model/plan";
-import { listUnready } from "../../operations/failover/readiness";
-import { checkGateways } from "../../operations/gateways";
-import { find, listPages } from "../../operations/kubernetes/api";
-import { Cluster } from "../../operations/kubernetes/objects";
-import { buildClaim } from "./memory-cluster";
+import { listReadinessProblems } from "../../operations/failover/readiness";
+import { checkGatewayTargets } from "../../operations/gateways";
+import { findKubernetesObject, listKubernetesObjectPages } from "../../operations/kubernetes/api";
+import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
+import { buildPvc } from "./memory-cluster";
 
 jest.mock("../../operations/gateways");
 jest.mock("../../operations/kubernetes/api", () => ({
   ...jest.requireActual("../../operations/kubernetes/api"),
-  find: jest.fn(),
-  listPages: jest.fn(),
+  findKubernetesObject: jest.fn(),
+  listKubernetesObjectPages: jest.fn(),
 }));
 
 const metadata = { namespace: "shop", name: "db" };
@@ -31,14 +31,17 @@ const HEALTHY = {
 function check(changes: object): Promise<readonly string[]> {
   const answers = { ...HEALTHY, ...changes };
   jest
-    .mocked(find)
+    .mocked(findKubernetesObject)
     .mockImplementation(async (_, path) => Object.entries(answers).find(([end]) => path.endsWith(end))?.[1]);
-  jest.mocked(listPages).mockImplementation(async function* () {
+  jest.mocked(listKubernetesObjectPages).mockImplementation(async function* () {
     yield { items: answers.pods, next: "" };
   });
-  jest.mocked(checkGateways).mockResolvedValue([answers.areTargetsHealthy, "public: 0 of 1 healthy"]);
-  const cluster = new Cluster({ config: {}, session: async () => ({ readyKubernetes: async () => ({}) }) } as never);
-  return listUnready(cluster, PLAN, [buildClaim()]);
+  jest.mocked(checkGatewayTargets).mockResolvedValue([answers.areTargetsHealthy, "public: 0 of 1 healthy"]);
+  const cluster = new KubernetesObjectClient({
+    config: {},
+    session: async () => ({ readyKubernetes: async () => ({}) }),
+  } as never);
+  return listReadinessProblems(cluster, PLAN, [buildPvc()]);
 }
 
 test("accepts a cluster that serves, whatever its Jobs, suspended releases and kube-system do", async () => {
@@ -50,7 +53,11 @@ test.each<[string, object]>([
   [
     "Kustomization shop/db is suspended",
     {
-      kustomizations: { items: [{ metadata: { ...metadata, labels: OURS }, spec: { suspend: true }, status: READY }] },
+      kustomizations: {
+        items: [
+          { metadata: { ...metadata, labels: MANAGED_BY_PALISADE_LABEL }, spec: { suspend: true }, status: READY },
+        ],
+      },
     },
   ],
   ["Application shop/db is not synced yet", { "v1alpha1/applications": { items: [{ metadata }] } }],

@@ -1,19 +1,19 @@
 import type { StandbyStage } from "../../config/schema/standby-schema";
 import { buildPlan } from "../../model/plan";
-import { readContents } from "../../operations/failover/contents";
+import { readFailoverObjects } from "../../operations/failover/contents";
 import {
   DeploymentError,
-  type FailoverChoices,
-  type FailoverEffects,
-  isUnfinished,
+  type FailoverOperations,
+  type FailoverStepOptions,
+  isFailoverUnfinished,
   planFailover,
 } from "../../operations/failover/failover";
-import { listUnready } from "../../operations/failover/readiness";
-import { chooseSources, type SourceChoices } from "../../operations/failover/sources";
-import { Cluster } from "../../operations/kubernetes/objects";
+import { listReadinessProblems } from "../../operations/failover/readiness";
+import { chooseFailoverPvcSources, type PvcSourceOptions } from "../../operations/failover/sources";
+import { KubernetesObjectClient } from "../../operations/kubernetes/objects";
 import { listVolumeSources, type VolumeSource } from "../../operations/volumes/sources";
-import { prod } from "../support/model/environments";
-import { buildClaim, buildSource, buildVolume, MemoryCluster, storeObjects } from "./memory-cluster";
+import { prodConfig } from "../support/model/environments";
+import { buildPvc, buildSource, buildVolume, MemoryCluster, storeObjects } from "./memory-cluster";
 
 jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/volumes/sources");
@@ -47,7 +47,7 @@ const buildPod = (owner: string | undefined, restartPolicy = "Always") =>
   );
 const database = storeObjects(
   build("Namespace", "shop", { namespace: undefined, labels: { team: "shop" } }),
-  buildClaim(),
+  buildPvc(),
   buildVolume(),
   ROLE,
   build("ConfigMap", "only-in-the-primary", { labels: { "app.kubernetes.io/managed-by": "palisade" } }),
@@ -70,7 +70,10 @@ const listNames = (objects: readonly { metadata: { name: string } }[]) => object
 
 describe("the backup", () => {
   test("gives Secrets early, and of the rest only what no deployer creates again", async () => {
-    const { namespaces, claims, secrets, objects, guards, mounted, unsupported } = await readContents(database, []);
+    const { namespaces, claims, secrets, objects, guards, mounted, unsupported } = await readFailoverObjects(
+      database,
+      [],
+    );
     expect([mounted, secrets, objects, guards].map(listNames)).toEqual([
       ["data"],
       ["of-chart", "by-hand"],
@@ -91,7 +94,7 @@ describe("the backup", () => {
     [undefined, "Always"],
   ])("expects no pod for a PVC whose pod had the controller %s", async (owner, restartPolicy) => {
     expect(
-      (await readContents(storeObjects(buildClaim(), buildVolume(), buildPod(owner, restartPolicy)), [])).mounted,
+      (await readFailoverObjects(storeObjects(buildPvc(), buildVolume(), buildPod(owner, restartPolicy)), [])).mounted,
     ).toEqual([]);
   });
 
@@ -99,12 +102,12 @@ describe("the backup", () => {
     "gives the Secret of a hook or of a chart without a release, which has only the label %j",
     async (labels) => {
       const secret = build("Secret", "password", { ...by("pulumi-kubernetes-1"), labels });
-      expect(listNames((await readContents(storeObjects(secret), [])).secrets)).toEqual(["password"]);
+      expect(listNames((await readFailoverObjects(storeObjects(secret), [])).secrets)).toEqual(["password"]);
     },
   );
 
   test("gives only PVCs without the keys, and no label that sets a namespace's Pod Security level", async () => {
-    const { namespaces, claims, secrets, objects } = await readContents(database, undefined);
+    const { namespaces, claims, secrets, objects } = await readFailoverObjects(database, undefined);
     expect([namespaces.map(({ metadata }) => metadata), claims.length, secrets, objects]).toEqual([
       [{ name: "shop" }],
       1,
@@ -114,17 +117,17 @@ describe("the backup", () => {
   });
 });
 
-async function choose(sources: readonly VolumeSource[], choices: Partial<SourceChoices> = {}) {
+async function choose(sources: readonly VolumeSource[], choices: Partial<PvcSourceOptions> = {}) {
   jest.mocked(listVolumeSources).mockResolvedValue(sources);
-  const { claims } = await readContents(database, undefined);
+  const { claims } = await readFailoverObjects(database, undefined);
   const defaults = { from: "lost", region: "eu-west-1", fromSnapshots: false, allowEmpty: false, wanted: new Map() };
-  return await chooseSources(prod, claims, { ...defaults, ...choices });
+  return await chooseFailoverPvcSources(prodConfig, claims, { ...defaults, ...choices });
 }
 
 describe("the source of a PVC", () => {
   const attached = [buildSource("snap-2"), buildSource("snap-1"), buildSource("vol-1", { state: "in-use" })];
 
-  test.each<[string, readonly VolumeSource[], Partial<SourceChoices>]>([
+  test.each<[string, readonly VolumeSource[], Partial<PvcSourceOptions>]>([
     ["vol-1", [buildSource("snap-1"), buildSource("vol-1")], {}],
     ["snap-2", attached, { fromSnapshots: true }],
     ["snap-1", attached, { wanted: new Map([["shop/data", "snap-1"]]) }],
@@ -132,7 +135,7 @@ describe("the source of a PVC", () => {
     expect((await choose(sources, choices)).restores).toMatchObject([{ source: { id } }]);
   });
 
-  test.each<[RegExp, readonly VolumeSource[], Partial<SourceChoices>]>([
+  test.each<[RegExp, readonly VolumeSource[], Partial<PvcSourceOptions>]>([
     [/still attached.*--from-snapshots/, attached, { allowEmpty: true }],
     [/no completed snapshot in eu-west-1.*--allow-empty/, [buildSource("snap-1", { persistentVolume: "pvc-0" })], {}],
     [/no PVC shop\/typo.*\n.*still attached/, attached, { wanted: new Map([["shop/typo", "snap-1"]]) }],
@@ -149,7 +152,7 @@ describe("the source of a PVC", () => {
 });
 
 describe("the steps", () => {
-  const plan = buildPlan(prod);
+  const plan = buildPlan(prodConfig);
   let memory: MemoryCluster;
   let adoptions: boolean[];
   let onDeploy: (stage: string) => Promise<void>;
@@ -158,15 +161,18 @@ describe("the steps", () => {
     memory = new MemoryCluster();
     adoptions = [];
     onDeploy = async () => {};
-    jest.mocked(listUnready).mockResolvedValue([]);
+    jest.mocked(listReadinessProblems).mockResolvedValue([]);
   });
   afterEach(() => jest.useRealTimers());
 
-  async function failOver(choices: FailoverChoices = {}, stage: StandbyStage = "waiting"): Promise<readonly string[]> {
-    const effects: FailoverEffects = {
-      config: { ...prod, standby: { stage } },
+  async function failOver(
+    choices: FailoverStepOptions = {},
+    stage: StandbyStage = "waiting",
+  ): Promise<readonly string[]> {
+    const effects: FailoverOperations = {
+      config: { ...prodConfig, standby: { stage } },
       plan,
-      cluster: new Cluster(memory.deployed),
+      cluster: new KubernetesObjectClient(memory.deployed),
       deploy: async (stage, options) => {
         memory.changes.push(`up ${stage}`);
         adoptions.push(options?.adopts === true);
@@ -179,7 +185,12 @@ describe("the steps", () => {
       report: () => {},
     };
     const volumes = await choose([buildSource("snap-1")]);
-    const restoration = { origin: "prod/1", description: "", contents: await readContents(database, []), volumes };
+    const restoration = {
+      origin: "prod/1",
+      description: "",
+      contents: await readFailoverObjects(database, []),
+      volumes,
+    };
     const problems: string[] = [];
     for (const { run } of planFailover(effects, restoration, choices).steps) await run((one) => problems.push(one));
     return problems;
@@ -225,7 +236,7 @@ describe("the steps", () => {
   });
 
   test("never take an existing PVC for a restored one", async () => {
-    memory.add("/api/v1/namespaces/shop/persistentvolumeclaims", buildClaim());
+    memory.add("/api/v1/namespaces/shop/persistentvolumeclaims", buildPvc());
     await expect(failOver()).rejects.toThrow("shop/data: exists in prod without restored data");
     expect(listEvents()).toEqual(["up waiting"]);
   });
@@ -238,7 +249,7 @@ describe("the steps", () => {
 
   test("write no DNS record while a workload is not ready, unless the user accepts that", async () => {
     jest.useFakeTimers({ advanceTimers: true });
-    jest.mocked(listUnready).mockImplementation(async () => {
+    jest.mocked(listReadinessProblems).mockImplementation(async () => {
       jest.setSystemTime(Date.now() + 16 * 60_000);
       return ["db is down"];
     });
@@ -249,16 +260,16 @@ describe("the steps", () => {
   });
 
   test("stay unfinished after --ignore-unready, and restore the rest without taking the DNS records back", async () => {
-    const cluster = new Cluster(memory.deployed);
+    const cluster = new KubernetesObjectClient(memory.deployed);
     memory.fault = /POST .*statefulsets/;
     expect(await failOver({ ignoreUnready: true })).toEqual([expect.stringContaining("by-helm")]);
-    expect(await isUnfinished(cluster)).toBe(true);
+    expect(await isFailoverUnfinished(cluster)).toBe(true);
     memory.fault = undefined;
     memory.changes.length = 0;
     await expect(failOver({ dns: false }, "active")).rejects.toThrow("--no-dns: prod is active already");
     expect(await failOver({}, "active")).toEqual([]);
     expect(listEvents().filter((one) => /^up|by-helm/.test(one))).toEqual(["up active", "POST by-helm", "up active"]);
-    expect([await isUnfinished(cluster), adoptions.slice(-2)]).toEqual([false, [true, false]]);
+    expect([await isFailoverUnfinished(cluster), adoptions.slice(-2)]).toEqual([false, [true, false]]);
   });
 
   test.each([
@@ -268,8 +279,8 @@ describe("the steps", () => {
     [{ hostedZoneId: undefined }, /^Mark the environment as active/, /^Point \*\.apps\.example\.com to/],
   ])("say what happens to the names with %j", (keys, step, advice) => {
     const gateway = { exposure: "internet", domain: "apps.example.com", hostedZoneId: "Z1", ...keys };
-    const effects = { config: { ...prod, applications: { ...prod.applications, ...gateway } }, plan };
-    const { steps, afterwards } = planFailover(effects as FailoverEffects, undefined, {});
+    const effects = { config: { ...prodConfig, applications: { ...prodConfig.applications, ...gateway } }, plan };
+    const { steps, afterwards } = planFailover(effects as FailoverOperations, undefined, {});
     expect([steps[0]?.text, afterwards[0]]).toEqual([expect.stringMatching(step), expect.stringMatching(advice)]);
   });
 

@@ -1,10 +1,10 @@
 import { loadEnvironment } from "../../cli/lib/environment";
 import { planGateways } from "../../model/applications";
-import { listGatewayTargetGroups } from "../../model/control-plane/cluster-target";
-import { gateway } from "../../model/kubernetes/gateway";
-import { AwsTargets } from "../../operations/reconcile/api-targets";
-import { readStatus } from "../../operations/status";
-import { type Subject, verifyGateways } from "../../operations/verify/checks";
+import { listGatewayTargetGroupNames } from "../../model/control-plane/cluster-target";
+import { planGatewayObjects } from "../../model/kubernetes/gateway";
+import { AwsTargetGroups } from "../../operations/reconcile/api-targets";
+import { readStatusRows } from "../../operations/status";
+import { type VerifyContext, verifyGateways } from "../../operations/verify/checks";
 
 jest.mock("@aws-sdk/client-cloudwatch-logs", () => ({ paginateFilterLogEvents: () => [] }));
 jest.mock("../../operations/aws-client", () => ({ createClient: () => ({}) }));
@@ -24,7 +24,7 @@ test.each<[Record<string, string> | undefined, string, string]>([
   [undefined, "failed", "no target group palisade-prod-web2-pub"],
 ])("with the second gateway's targets %j, status is %s", async (states, state, detail) => {
   jest
-    .spyOn(AwsTargets.prototype, "list")
+    .spyOn(AwsTargetGroups.prototype, "list")
     .mockResolvedValueOnce(HEALTHY)
     .mockResolvedValueOnce(states ? [{ arn: "", states }] : []);
   const fail = () => Promise.reject(new Error("down"));
@@ -37,7 +37,7 @@ test.each<[Record<string, string> | undefined, string, string]>([
     volumes: fail,
     readsReplicas: true,
   };
-  expect(await readStatus({ ...plan, gateways }, sources)).toContainEqual({
+  expect(await readStatusRows({ ...plan, gateways }, sources)).toContainEqual({
     name: "gateways",
     state,
     detail: expect.stringContaining(`internal: 1 of 1 healthy; public: ${detail}`),
@@ -45,8 +45,8 @@ test.each<[Record<string, string> | undefined, string, string]>([
 });
 
 test("verify fails for a healthy gateway whose access log doesn't arrive", async () => {
-  jest.spyOn(AwsTargets.prototype, "list").mockResolvedValue(HEALTHY);
-  expect(await verifyGateways({ config, seconds: 0 } as Subject)).toEqual([
+  jest.spyOn(AwsTargetGroups.prototype, "list").mockResolvedValue(HEALTHY);
+  expect(await verifyGateways({ config, seconds: 0 } as VerifyContext)).toEqual([
     false,
     expect.stringContaining("no request of the public gateway in /palisade/prod/gateway"),
   ]);
@@ -54,10 +54,11 @@ test("verify fails for a healthy gateway whose access log doesn't arrive", async
 
 test("the function knows every target group that a gateway can have", () => {
   const names = (["networks", "internet"] as const).flatMap(planBoth).map(({ loadBalancer }) => loadBalancer.name);
-  expect(listGatewayTargetGroups(plan.reconcile.target.clusterName).toSorted()).toEqual(names.toSorted());
+  expect(listGatewayTargetGroupNames(plan.reconcile.target.clusterName).toSorted()).toEqual(names.toSorted());
 });
 
 test("a Gateway changes only after its class exists", () => {
-  const find = (kind: string) => gateway(config).find(({ objects }) => objects.some((one) => one.kind === kind));
+  const find = (kind: string) =>
+    planGatewayObjects(config).find(({ objects }) => objects.some((one) => one.kind === kind));
   expect(find("Gateway")?.after).toContain(find("GatewayClass")?.name);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
-import { functionsBundle } from "../../operations/bundle";
+import { buildLambdaBundle } from "../../operations/bundle";
 import { answerFrom } from "../rigs/aws-api/answers";
 import { AwsApi } from "../rigs/aws-api/aws-api";
 import { type FunctionResult, runFunction } from "../rigs/aws-api/function-run";
@@ -12,13 +12,13 @@ import { Environment } from "./environment";
 const folder = mkdtempSync(join(tmpdir(), "palisade-handler-"));
 const bundle = join(folder, "index.js");
 const socket = join(folder, "aws");
-const refused = new Set<string>();
+const deniedActions = new Set<string>();
 const volumes: Record<string, [string, string]> = {};
 let environment: Environment;
 let aws: AwsApi;
 
 beforeAll(async () => {
-  writeFileSync(bundle, functionsBundle());
+  writeFileSync(bundle, buildLambdaBundle());
   environment = await Environment.make("");
   const [node] = environment.target("a").controlPlanes;
   const configuration = environment.configuration();
@@ -32,7 +32,7 @@ beforeAll(async () => {
         throw new Error("nothing is to be written");
       },
       volumes: () => volumes,
-      refuses: (action) => refused.has(action),
+      refuses: (action) => deniedActions.has(action),
     }),
     socket,
   );
@@ -41,7 +41,7 @@ afterAll(async () => {
   await Promise.all([aws.stop(), environment.stop()]);
   rmSync(folder, { recursive: true });
 });
-beforeEach(() => refused.clear());
+beforeEach(() => deniedActions.clear());
 
 function call(payload: unknown, variable = JSON.stringify(environment.target("a"))): Promise<FunctionResult> {
   return runFunction({ bundle, payload, aws: socket, timeout: 60, variables: { PALISADE_CLUSTER: variable } });
@@ -90,14 +90,14 @@ test.each([
   ["secretsmanager:GetSecretValue", "read-configuration"],
   ["s3:GetObject", "read-record"],
 ])("without the permission for %s, the answer names it", async (action, step) => {
-  refused.add(action);
+  deniedActions.add(action);
   const { problem, settled } = await answer({ request: "reconcile", seconds: 1 });
   expect(settled).toBe(false);
   expect(problem).toMatchObject({ step, message: expect.stringContaining(`AWS denied ${action}`) });
 });
 
 test("an event fails with the problem, so that Lambda counts it", async () => {
-  refused.add("ec2:DescribeInstances");
+  deniedActions.add("ec2:DescribeInstances");
   const { error } = await call({ source: "aws.events", detail: {} });
   expect(error?.message).toContain("find-instances: AWS denied ec2:DescribeInstances (UnauthorizedOperation); give");
 });

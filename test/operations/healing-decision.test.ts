@@ -1,10 +1,15 @@
 import { decideHealing } from "../../operations/reconcile/healing-decision";
-import type { Observation } from "../../operations/reconcile/observation";
-import { stuck } from "../../operations/reconcile/stuck";
-import { createMember, createObservation } from "../support/operations/observations";
+import type { ControlPlaneObservation } from "../../operations/reconcile/observation";
+import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { createEtcdMember, createObservation } from "../support/operations/observations";
 
 /** `history`: "EVENT NODE MINUTES_AGO", with commas between. `leases`: their ages in seconds, by node. */
-function decide(seen: Observation, history = "", quota?: number, leases: Record<string, number> = { a: 0 }): string {
+function decide(
+  seen: ControlPlaneObservation,
+  history = "",
+  quota?: number,
+  leases: Record<string, number> = { a: 0 },
+): string {
   const records = [...history.matchAll(/([\w-]+) (\S) (\d+)/g)].map(([, event = "", node, minutes]) => ({
     do: event,
     instance: node === "-" ? undefined : `i-${node}`,
@@ -19,7 +24,7 @@ function decide(seen: Observation, history = "", quota?: number, leases: Record<
 }
 
 const HUNG = "voter silent voter";
-const UNDER_WAY = "a repair is under way";
+const REPAIR_IN_PROGRESS = "a repair is under way";
 const NO_QUORUM = "etcd has no healthy quorum";
 
 test.each([
@@ -32,9 +37,9 @@ test.each([
   ["voter stopped voter", "down b 5", "start b"],
   ["voter stopped voter", "reboot b 10", "start b"],
   [HUNG, "start b 10", "reboot b"],
-  [HUNG, "reboot b 9", UNDER_WAY],
+  [HUNG, "reboot b 9", REPAIR_IN_PROGRESS],
   [HUNG, "reboot b 10", "reboot b"],
-  [HUNG, "defragment b 9", UNDER_WAY],
+  [HUNG, "defragment b 9", REPAIR_IN_PROGRESS],
   [HUNG, "defragment b 9, recovered b 8", "down b"],
   [HUNG, "reboot x 10", "down b"],
   [HUNG, "reboot b 30, reimage b 20, failed b 20", "reboot b"],
@@ -51,7 +56,7 @@ test.each([
   ["survivor silent stopped", "down b 5, down c 5", NO_QUORUM],
   ["voter silent silent", "reboot b 10", NO_QUORUM],
   ["stopped", "down a 5", NO_QUORUM],
-  ["voter silent silent voter voter", "down c 9, reboot b 2", UNDER_WAY],
+  ["voter silent silent voter voter", "down c 9, reboot b 2", REPAIR_IN_PROGRESS],
   ["voter silent silent voter voter", "down c 15, reboot b 10", "reboot c"],
   ["voter isolated silent voter voter", "down c 5", "reboot c"],
 ])("%s after [%s]: %s", (nodes, history, expected) => {
@@ -97,14 +102,14 @@ test.each([
 });
 
 test("a node that left etcd in an interrupted update is rebooted", () => {
-  const members = [createMember(0), createMember(2)];
+  const members = [createEtcdMember(0), createEtcdMember(2)];
   expect(decide(createObservation("voter restarted voter", { members }), "down b 5", 100, {})).toBe("reboot b");
 });
 
 test("a stuck learner is not rebooted, and the advice is to replace it", () => {
   const seen = createObservation("voter learner voter");
   expect(decide(seen, "down b 5")).toMatch(/^b is a learner/);
-  expect(stuck(seen)?.next).toMatch(/ up .*--replace '\S+::control-plane-b'$/);
+  expect(findPersistentProblem(seen)?.next).toMatch(/ up .*--replace '\S+::control-plane-b'$/);
 });
 
 test("a flapping node stops adding records", () => {
@@ -117,7 +122,7 @@ test.each([
   ["5/30 5/30 5/30", "", "", "nothing"],
   ["50/60 50/60 50/60", "", "", "nothing"],
   ["20/60 20/60 20/60", "", "", "defragment a"],
-  ["20/60 20/60 20/60", "", "defragment a 1", UNDER_WAY],
+  ["20/60 20/60 20/60", "", "defragment a 1", REPAIR_IN_PROGRESS],
   ["20/60 20/60 20/60", "", "defragment a 1439", "defragment c"],
   ["20/60 20/60 20/60", "", "defragment a 1440", "defragment a"],
   ["20/20 20/60 20/60", "", "defragment a 1, recovered a 1", "defragment c"],
@@ -127,7 +132,7 @@ test.each([
   ["20/20 20/100 20/20", "NOSPACE", "defragment b 30, full a 1", "defragment b"],
   ["69/69 69/69 69/69", "NOSPACE", "full a 1", "disarm a"],
   ["100/100 100/100 100/100", "NOSPACE", "full a 1", "defragment a"],
-  ["100/100 100/100 100/100", "NOSPACE", "full a 2, defragment a 1", UNDER_WAY],
+  ["100/100 100/100 100/100", "NOSPACE", "full a 2, defragment a 1", REPAIR_IN_PROGRESS],
   ["100/100 100/100 100/100", "NOSPACE", "full a 720", "still-full a"],
   [
     "69/69 69/70 69/69",

@@ -1,13 +1,13 @@
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { dispatch } from "../../operations/reconcile/dispatch";
+import { dispatchInvocation } from "../../operations/reconcile/dispatch";
 import { decideHealing } from "../../operations/reconcile/healing-decision";
-import { readJournal } from "../../operations/reconcile/healing-journal";
-import { findPause } from "../../operations/reconcile/healing-pause";
-import type { Dependencies } from "../../operations/reconcile/session";
+import { readHealingJournal } from "../../operations/reconcile/healing-journal";
+import { findActivePause } from "../../operations/reconcile/healing-pause";
+import type { ReconcileDependencies } from "../../operations/reconcile/session";
 import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/reconcile", () => ({
-  look: async () => ({ cluster: "whole", controlPlanes: [] }),
+  readClusterStatus: async () => ({ cluster: "whole", controlPlanes: [] }),
 }));
 
 function createFunction(autoHeal = true) {
@@ -21,14 +21,14 @@ function createFunction(autoHeal = true) {
   const cloud = {
     record: async (key: string) => objects.get(key),
     createRecord: async (key: string, text: string) => !objects.has(key) && objects.set(key, text).has(key),
-  } as Dependencies["cloud"];
+  } as ReconcileDependencies["cloud"];
   return {
     pause: (minutes: unknown) =>
-      dispatch({ request: "pause", minutes, reason: `for ${minutes}` }, () => [
+      dispatchInvocation({ request: "pause", minutes, reason: `for ${minutes}` }, () => [
         target,
-        { cloud, log: () => {} } as unknown as Dependencies,
+        { cloud, log: () => {} } as unknown as ReconcileDependencies,
       ]),
-    read: async () => (await readJournal({ target, cloud })).records,
+    read: async () => (await readHealingJournal({ target, cloud })).records,
   };
 }
 
@@ -44,7 +44,7 @@ test.each([
 ])("after pauses of %j minutes, the pause at minute %i is %s", async (pauses, minute, reason) => {
   const { pause, read } = createFunction();
   for (const minutes of pauses) expect(await pause(minutes)).toMatchObject({ cluster: "whole" });
-  expect(findPause(await read(), inMinutes(minute))?.reason).toBe(reason);
+  expect(findActivePause(await read(), inMinutes(minute))?.reason).toBe(reason);
 });
 
 test("without autoHeal, a pause only reports the status", async () => {

@@ -1,8 +1,8 @@
 import { status } from "@grpc/grpc-js";
-import { checkQuotaRaise } from "../../operations/incidents/raise-quota";
-import { heal } from "../../operations/reconcile/healing";
+import { requireSafeQuotaRaise } from "../../operations/incidents/raise-quota";
+import { runAutomaticHealing } from "../../operations/reconcile/healing";
 import { pauseHealing } from "../../operations/reconcile/healing-journal";
-import { releaseInstance } from "../../operations/reconcile/removal";
+import { prepareInstanceDeletion } from "../../operations/reconcile/removal";
 import { createObservation } from "../support/operations/observations";
 import { Environment } from "./environment";
 
@@ -31,7 +31,10 @@ describe("healing", () => {
   async function runAfter(minutes: number, autoHeal = true): Promise<void> {
     const backdate = (time: string): string => new Date(Date.parse(time) - minutes * 60_000).toISOString();
     for (const [key, text] of site.objects) site.objects.set(key, text.replace(/(?<="at":")[^"]+/, backdate));
-    await heal(getTarget(autoHeal), site.dependencies, { start: record("start"), reboot: record("reboot") });
+    await runAutomaticHealing(getTarget(autoHeal), site.dependencies, {
+      start: record("start"),
+      reboot: record("reboot"),
+    });
   }
 
   beforeEach(async () => {
@@ -106,7 +109,7 @@ describe("healing", () => {
 
     test.each<[string, () => unknown]>([
       ["a pause", () => pauseHealing({ target: getTarget(), ...site.dependencies }, "test")],
-      ["palisade up", () => releaseInstance("b", getTarget(), site.dependencies)],
+      ["palisade up", () => prepareInstanceDeletion("b", getTarget(), site.dependencies)],
       ["an API that is not ready", () => Object.assign(site.kubernetes, { isReady: false })],
       ["a damaged record", () => site.objects.set([...site.objects.keys()].join().replace("1.json", "2.json"), "{")],
       ["a record that cannot be written", () => Object.assign(site.dependencies.cloud, { createRecord: record("") })],
@@ -125,5 +128,5 @@ test.each([
 ])("raise-quota rejects %s with %j", (nodes, etcd, message) => {
   const seen = createObservation(nodes);
   Object.assign(seen.nodes[0]?.etcd ?? {}, etcd);
-  expect(() => checkQuotaRaise(seen, 2 ** 30)).toThrow(message);
+  expect(() => requireSafeQuotaRaise(seen, 2 ** 30)).toThrow(message);
 });

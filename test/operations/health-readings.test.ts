@@ -1,13 +1,13 @@
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
-import { evaluateExpiries } from "../../operations/certificates/expiries";
-import { describeWaits, type KubeletCsr } from "../../operations/kubernetes/waiting-kubelets";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import { CLIENT_SIGNER, SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
-import type { Health } from "../../operations/reconcile/health";
-import { describeHealth, type StatusRow } from "../../operations/status";
-import { measureEtcdVolume } from "../../operations/talos/etcd-volume";
-import { CA_HOURS } from "../../pki/bundle";
-import { certificateAuthority } from "../../pki/certificate-authority";
+import { summarizeExpiries } from "../../operations/certificates/expiries";
+import { describeOverdueCsrs, type KubeletCsr } from "../../operations/kubernetes/waiting-kubelets";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
+import { KUBELET_CLIENT_SIGNER, KUBELET_SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
+import type { HealthCheckResult } from "../../operations/reconcile/health";
+import { buildHealthRows, type StatusRow } from "../../operations/status";
+import { computeEtcdDiskUsedPercent } from "../../operations/talos/etcd-volume";
+import { CA_LIFETIME_HOURS } from "../../pki/bundle";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { createObservation } from "../support/operations/observations";
 
 const NOW = new Date("2027-01-10T12:00:00Z");
@@ -20,23 +20,23 @@ describe("kubelets' CSRs", () => {
       spec: { signerName, username },
       status: age.startsWith("+") ? { certificate: "issued" } : {},
     }));
-  const ONE = ["system:node:one", SERVING_SIGNER] as const;
-  const JOINING = ["system:bootstrap:abcdef", CLIENT_SIGNER] as const;
+  const ONE = ["system:node:one", KUBELET_SERVING_SIGNER] as const;
+  const JOINING = ["system:bootstrap:abcdef", KUBELET_CLIENT_SIGNER] as const;
 
   test.each<[string, string, readonly [string, string], string?]>([
     ["a new one", "14", ONE],
     ["one that is pending", "16", ONE, "one has waited 16 min for a serving certificate"],
     ["one every 15 minutes", "1 46 16 31", ONE, "one has waited 46 min for a serving certificate"],
-    ["a client certificate", "20", [ONE[0], CLIENT_SIGNER], "one has waited 20 min for a client certificate"],
+    ["a client certificate", "20", [ONE[0], KUBELET_CLIENT_SIGNER], "one has waited 20 min for a client certificate"],
     ["abandoned ones before a success", "40 25 +10", ONE],
     ["abandoned ones whose success was cleaned up", "130 115", ONE],
     ["an abandoned one of an earlier node with that name", "600 1", ONE],
-    ["a node that is gone", "31 16", ["system:node:gone", SERVING_SIGNER]],
+    ["a node that is gone", "31 16", ["system:node:gone", KUBELET_SERVING_SIGNER]],
     ["a worker that was terminated while it joined", "20", JOINING],
     ["a worker that asks again", "20 5", JOINING, "a joining node has waited 20 min for a client certificate"],
     ["another signer", "31 16", [ONE[0], "example.com/signer"]],
   ])("%s", (...[, ages, [username, signer], expected]) => {
-    expect(describeWaits(createCsrs(ages, username, signer), new Set(["one"]), NOW)).toEqual(
+    expect(describeOverdueCsrs(createCsrs(ages, username, signer), new Set(["one"]), NOW)).toEqual(
       expected ? [expected] : [],
     );
   });
@@ -53,7 +53,7 @@ test.each<[Record<string, readonly [size: number, available: number]>, number | 
     size: `${size}`,
     available: `${available}`,
   }));
-  expect(measureEtcdVolume(mounts)).toBe(expected);
+  expect(computeEtcdDiskUsedPercent(mounts)).toBe(expected);
 });
 
 test.each([
@@ -62,22 +62,25 @@ test.each([
   [-1, 1, "it expired on 2027-01-09"],
 ])("a certificate with %i of 14 days left", async (days, value, detail) => {
   const issue = (left: number) =>
-    certificateAuthority({ algorithm: "Ed25519", now: new Date(NOW.getTime() + (left * 24 - CA_HOURS) * 3_600_000) });
+    createSelfSignedCa({
+      algorithm: "Ed25519",
+      now: new Date(NOW.getTime() + (left * 24 - CA_LIFETIME_HOURS) * 3_600_000),
+    });
   const certificates = [
     { name: "another", pem: (await issue(100)).crt, days: 30 },
     { name: "it", pem: (await issue(days)).crt, days: 14 },
   ];
-  expect(evaluateExpiries(certificates, NOW)).toEqual({ value, detail });
+  expect(summarizeExpiries(certificates, NOW)).toEqual({ value, detail });
 });
 
 describe("status", () => {
   const status = {
-    ...clusterStatusOf(createObservation("voter voter voter")),
+    ...toClusterStatus(createObservation("voter voter voter")),
     talos: "v1.14.1",
     kubernetes: "v1.34.3",
   };
-  const findRow = (name: string, health: Partial<Health>): StatusRow | undefined =>
-    describeHealth({ status, errors: [], ...health }, NOW).find((row) => row.name === name);
+  const findRow = (name: string, health: Partial<HealthCheckResult>): StatusRow | undefined =>
+    buildHealthRows({ status, errors: [], ...health }, NOW).find((row) => row.name === name);
 
   test.each(HEALTH_ALARMS.filter(({ row }) => row))("$row fails at the threshold of $key", (alarm) => {
     const read = (value: number) =>

@@ -1,11 +1,11 @@
-import { planRoll } from "../../model/control-plane/roll";
+import { planRollingUpdate } from "../../model/control-plane/rolling-update";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
-import type { Cloud } from "../../operations/reconcile/cloud";
-import { SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
-import { checkHealth, type Health } from "../../operations/reconcile/health";
-import { look } from "../../operations/reconcile/reconcile";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { serverCertificate } from "../support/operations/certificates";
+import type { CloudOperations } from "../../operations/reconcile/cloud";
+import { KUBELET_SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
+import { checkHealth, type HealthCheckResult } from "../../operations/reconcile/health";
+import { readClusterStatus } from "../../operations/reconcile/reconcile";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { issueTestServerCertificate } from "../support/operations/certificates";
 import { Environment } from "./environment";
 
 const GIB = 2 ** 30;
@@ -25,7 +25,7 @@ const renewLease = (name: string, secondsAgo: number) =>
   site.kubernetes.objects.set(`${LEASES}/${name}`, {
     spec: { leaseDurationSeconds: 15, renewTime: new Date(Date.now() - secondsAgo * 1000).toISOString() },
   });
-const check = (): Promise<Health> => checkHealth(site.target("abc"), site.dependencies);
+const check = (): Promise<HealthCheckResult> => checkHealth(site.target("abc"), site.dependencies);
 
 async function listBreaches(): Promise<string> {
   const { metrics } = await check();
@@ -56,7 +56,7 @@ test("a healthy cluster reports 0 to every alarm", async () => {
 
 test("with backups, the check reports whether the cluster has volumes, or that it could not tell", async () => {
   const target = { ...site.target("abc"), backupFunction: "palisade-test-etcd-backup" };
-  const measure = async (claimedVolumes: Cloud["claimedVolumes"]): Promise<readonly unknown[]> => {
+  const measure = async (claimedVolumes: CloudOperations["claimedVolumes"]): Promise<readonly unknown[]> => {
     const cloud = { ...site.dependencies.cloud, claimedVolumes };
     const { metrics } = await checkHealth(target, { ...site.dependencies, cloud });
     return [metrics.HasVolumes, metrics.FailedChecks];
@@ -87,7 +87,7 @@ const serveSecret =
 const serveCsr = (minutes: number) => () =>
   serve(
     "/apis/certificates.k8s.io/v1/certificatesigningrequests",
-    createObject("csr", minutes, "", { signerName: SERVING_SIGNER, username: "system:node:one" }),
+    createObject("csr", minutes, "", { signerName: KUBELET_SERVING_SIGNER, username: "system:node:one" }),
   );
 const breakFalco = (minutes: number) => () =>
   serve(PODS, createObject("falco", minutes, "False"), createObject("log-forwarder", 90));
@@ -118,8 +118,12 @@ test.each<[string, string, () => unknown]>([
   ["a disk at 79%", "", setEtcd({ diskPercent: 79 })],
   ["a disk at 80%", "disk", setEtcd({ diskPercent: 80 })],
   ["a full disk that has stopped etcd", "voters,disk", setEtcd({ diskPercent: 100, member: undefined })],
-  ["a gateway certificate of the team's that expires", "certificates", serveSecret(() => serverCertificate("apps"))],
-  ["one that lasts", "", serveSecret(() => certificateAuthority({ algorithm: "Ed25519", now: new Date() }))],
+  [
+    "a gateway certificate of the team's that expires",
+    "certificates",
+    serveSecret(() => issueTestServerCertificate("apps")),
+  ],
+  ["one that lasts", "", serveSecret(() => createSelfSignedCa({ algorithm: "Ed25519", now: new Date() }))],
   ["one that cannot be read", "certificates", serveSecret(async () => ({ crt: "text" }))],
   ["a CSR that nobody answers", "csrs", serveCsr(16)],
   ["a new CSR", "", serveCsr(1)],
@@ -231,7 +235,7 @@ test("what could not be read has no value", async () => {
 
 test("a full etcd is degraded, and none of its nodes is replaced", async () => {
   site.node("b").etcdErrors = [NOSPACE];
-  const status = await look(site.target("abc"), site.dependencies);
+  const status = await readClusterStatus(site.target("abc"), site.dependencies);
   expect(status).toMatchObject({ cluster: "degraded", problem: { next: expect.stringContaining("full-etcd.md") } });
-  expect(planRoll(status, status.controlPlanes).held.size).toBe(3);
+  expect(planRollingUpdate(status, status.controlPlanes).held.size).toBe(3);
 });

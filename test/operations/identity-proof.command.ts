@@ -2,12 +2,12 @@
 import { createHash, createHmac } from "node:crypto";
 import { STS } from "@aws-sdk/client-sts";
 import { createClient } from "../../operations/aws-client";
-import { proofOf, provenBy } from "../../operations/certificates/identity-proof";
-import { issue, purposeOf } from "../../operations/certificates/issue";
-import { newClientKey, signerOf } from "../../pki/client-certificate";
-import { authoritiesOf } from "../../pki/issuer";
+import { createIdentityProof, verifyIdentityProof } from "../../operations/certificates/identity-proof";
+import { buildProofPurpose, issueClientCertificate } from "../../operations/certificates/issue";
+import { createCaSigner, generateClientKeyPair } from "../../pki/client-certificate";
+import { extractCaPublicData } from "../../pki/issuer";
 import { AwsApi, type Call, nest, reject } from "../rigs/aws-api/aws-api";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const region = "eu-central-1";
 const rolePrefix = "arn:aws:sts::111122223333:assumed-role/palisade-prod-talos-";
@@ -16,7 +16,7 @@ const CALLERS: Readonly<Record<string, string>> = {
   SESSION: `${rolePrefix}reader/alice`,
 };
 const secretAccessKey = crypto.randomUUID();
-const { publicKey } = newClientKey();
+const { publicKey } = generateClientKeyPair();
 let aws: AwsApi;
 
 /** Returns the caller's ARN if the request has a valid Signature Version 4. It doesn't use the SDK's signer. */
@@ -41,19 +41,19 @@ async function requestCertificate(purpose: string) {
     Object.keys(CALLERS).map((accessKeyId) => {
       const expiration = new Date(Date.now() + 3_600_000);
       const credentials = { accessKeyId, secretAccessKey, sessionToken: "token", expiration };
-      return proofOf(createClient(STS, { region, credentials }), purpose);
+      return createIdentityProof(createClient(STS, { region, credentials }), purpose);
     }),
   );
-  const bundle = await sharedBundle();
-  return await issue(
+  const bundle = await getCachedSecretsBundle();
+  return await issueClientCertificate(
     { role: "reader", hours: 1, publicKey, person, session },
     {
       rolePrefix,
-      signer: await signerOf(bundle.certs.os),
-      authorities: authoritiesOf(bundle),
+      signer: await createCaSigner(bundle.certs.os),
+      authorities: extractCaPublicData(bundle),
       kubectlRoles: [],
       readBundle: async () => bundle,
-      provenBy: (proof, expected) => provenBy(proof, expected, region),
+      provenBy: (proof, expected) => verifyIdentityProof(proof, expected, region),
       log: () => {},
     },
   );
@@ -71,12 +71,12 @@ beforeAll(async () => {
 afterAll(() => aws.stop());
 
 it("issues a certificate for the key and the environment that the proofs were signed for", async () => {
-  expect((await requestCertificate(purposeOf(rolePrefix, publicKey))).crt).toContain("BEGIN CERTIFICATE");
+  expect((await requestCertificate(buildProofPurpose(rolePrefix, publicKey))).crt).toContain("BEGIN CERTIFICATE");
 });
 
 it.each([
-  ["key", purposeOf(rolePrefix, newClientKey().publicKey)],
-  ["environment", purposeOf(rolePrefix.replace("prod", "staging"), publicKey)],
+  ["key", buildProofPurpose(rolePrefix, generateClientKeyPair().publicKey)],
+  ["environment", buildProofPurpose(rolePrefix.replace("prod", "staging"), publicKey)],
 ])("rejects proofs that were signed for another %s", async (_, purpose) => {
   await expect(requestCertificate(purpose)).rejects.toThrow("STS did not confirm the caller's identity");
 });

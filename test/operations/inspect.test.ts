@@ -1,7 +1,7 @@
 import { EC2Client } from "@aws-sdk/client-ec2";
-import { type Inspection, inspect } from "../../operations/certificates/inspect";
+import { type ClusterInspectionOptions, inspectClusterCertificates } from "../../operations/certificates/inspect";
 
-jest.mock("../../operations/talos/peer", () => ({ peerCertificate: async () => undefined }));
+jest.mock("../../operations/talos/peer", () => ({ fetchServerCertificate: async () => undefined }));
 afterEach(() => jest.restoreAllMocks());
 
 test.each([
@@ -19,12 +19,12 @@ test.each([
   jest.spyOn(EC2Client.prototype, "send").mockImplementation(async ({ input }) => ({
     Reservations: [{ Instances: all.filter(({ State }) => JSON.stringify(input).includes(State.Name)) }],
   }));
-  const findings = await inspect({
+  const findings = await inspectClusterCertificates({
     region: "eu-central-1",
     controlPlaneCount: 3,
     authorities: { talos: "", kubernetes: { keys: [] }, ends: {} },
     reach: async (host: string, port: number) => ({ host, port }),
-  } as unknown as Inspection);
+  } as unknown as ClusterInspectionOptions);
   const problems = findings.filter(({ isFine, text }) => !isFine && !text.endsWith("does not answer"));
   expect(problems.map(({ text }) => text)).toEqual(expected);
 });

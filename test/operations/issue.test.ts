@@ -1,13 +1,13 @@
 /** What the issuer signs and refuses. A local key stands in for KMS, and a table for STS. */
 
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import { issue, purposeOf } from "../../operations/certificates/issue";
+import { buildProofPurpose, issueClientCertificate } from "../../operations/certificates/issue";
 import type { LogEntry } from "../../operations/log";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { newClientKey } from "../../pki/client-certificate";
-import { authoritiesOf, issuerCertificate, remoteSigner } from "../../pki/issuer";
-import { deriveControlPlaneToken, digestToken } from "../../pki/join-tokens";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { generateClientKeyPair } from "../../pki/client-certificate";
+import { createIntermediateCaCertificate, createRemoteSigner, extractCaPublicData } from "../../pki/issuer";
+import { deriveControlPlaneJoinToken, digestControlPlaneToken } from "../../pki/join-tokens";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const rolePrefix = "arn:aws:sts::111122223333:assumed-role/palisade-prod-talos-";
 const CALLERS: Record<string, string> = {
@@ -22,9 +22,9 @@ const CALLERS: Record<string, string> = {
 };
 const kms = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const half = kms.publicKey.export({ type: "spki", format: "der" }).toString("base64");
-const { publicKey } = newClientKey();
+const { publicKey } = generateClientKeyPair();
 
-const newRoot = () => certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: new Date() });
+const newRoot = () => createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now: new Date() });
 const proof = (who: string, signed = "host;x-palisade-for") => ({
   authorization: `AWS4-HMAC-SHA256 Credential=${who}, SignedHeaders=${signed}, Signature=${"0".repeat(64)}`,
   "x-amz-date": "20261224T000000Z",
@@ -34,23 +34,25 @@ const NOW = new Date();
 const KUBECTL = { api: "kubernetes", hours: 1 };
 
 async function asked(change: object) {
-  const bundle = await sharedBundle(NOW);
+  const bundle = await getCachedSecretsBundle(NOW);
   const readBundle = jest.fn(async () => bundle);
   const records: LogEntry[] = [];
-  const signer = remoteSigner(await issuerCertificate(await newRoot(), half), async (message) =>
+  const signer = createRemoteSigner(await createIntermediateCaCertificate(await newRoot(), half), async (message) =>
     sign("sha256", message, kms.privateKey),
   );
-  const issued = await issue(
+  const issued = await issueClientCertificate(
     { role: "reader", hours: 24, publicKey, person: proof("person"), session: proof("reader"), ...change },
     {
       rolePrefix,
       signer,
       readBundle,
-      authorities: authoritiesOf(bundle),
+      authorities: extractCaPublicData(bundle),
       kubectlRoles: ["admin", "reader"],
       log: (entry) => void records.push(entry),
       provenBy: async ({ authorization }, purpose) =>
-        purpose === purposeOf(rolePrefix, publicKey) ? CALLERS[authorization.split(/[=,]/)[1] ?? ""] : undefined,
+        purpose === buildProofPurpose(rolePrefix, publicKey)
+          ? CALLERS[authorization.split(/[=,]/)[1] ?? ""]
+          : undefined,
     },
   ).catch(() => undefined);
   return { crt: issued?.crt, issued, records, bundle, reads: readBundle.mock.calls.length };
@@ -79,7 +81,7 @@ it.each([
   expect(certificate.verify(new X509Certificate(bundle.certs.k8s.crt).publicKey)).toBe(true);
   expect(certificate.toLegacyObject().subject).toEqual({
     CN: CALLERS["long"],
-    O: prefix + digestToken(deriveControlPlaneToken(bundle)),
+    O: prefix + digestControlPlaneToken(deriveControlPlaneJoinToken(bundle)),
   });
   expect(records).toMatchObject([{ what: "issued", api: "kubernetes" }]);
   expect(JSON.stringify([issued, records]).includes("PRIVATE")).toBe(false);
@@ -93,7 +95,7 @@ it.each([
   ["a higher role than the session's", { role: "admin", hours: 1 }, "does not grant os:admin"],
   ["a role of that name in another account", { session: proof("foreign") }, "does not grant"],
   ["a role whose name only begins alike", { session: proof("similar") }, "does not grant"],
-  ["proofs for another key", { publicKey: newClientKey().publicKey }, "did not confirm"],
+  ["proofs for another key", { publicKey: generateClientKeyPair().publicKey }, "did not confirm"],
   ["a proof that is for anything", { session: proof("reader", "host;x-amz-date") }, "cannot be read"],
   ["the role's session in place of the person", { person: proof("reader") }, "is a Talos role, not a user"],
   ["more hours", { hours: 25 }, "24 hours at most"],
@@ -109,7 +111,9 @@ it.each([
 it("the issuer's certificate is the same in every run, and has another name after a revoke", async () => {
   const root = await newRoot();
   const [one, again, later] = await Promise.all(
-    [root, root, await newRoot()].map(async (by) => new X509Certificate(await issuerCertificate(by, half))),
+    [root, root, await newRoot()].map(
+      async (by) => new X509Certificate(await createIntermediateCaCertificate(by, half)),
+    ),
   );
   expect(again?.fingerprint256).toBe(one?.fingerprint256);
   expect(later?.subject).not.toBe(one?.subject);

@@ -2,13 +2,17 @@ import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { ask, type KubernetesApi, list } from "../../operations/kubernetes/api";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { serverCertificate } from "../support/operations/certificates";
+import {
+  type KubernetesApiConnection,
+  listKubernetesObjects,
+  sendKubernetesRequest,
+} from "../../operations/kubernetes/api";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { issueTestServerCertificate } from "../support/operations/certificates";
 
-async function withServer<T>(answer: RequestListener, use: (api: KubernetesApi) => Promise<T>): Promise<T> {
-  const authority = await certificateAuthority({ algorithm: "Ed25519", now: new Date() });
-  const client = await serverCertificate("api.test", authority);
+async function withServer<T>(answer: RequestListener, use: (api: KubernetesApiConnection) => Promise<T>): Promise<T> {
+  const authority = await createSelfSignedCa({ algorithm: "Ed25519", now: new Date() });
+  const client = await issueTestServerCertificate("api.test", authority);
   const server = createServer({ cert: client.crt, key: client.key }, answer);
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
@@ -23,14 +27,16 @@ function listAfter(busy: number, isSilent = false): Promise<readonly object[]> {
     if (requests++ >= busy) response.end(JSON.stringify({ items: [{}] }));
     else if (!isSilent) response.writeHead(429, { "retry-after": "1" }).end();
   };
-  return withServer(answer, (api) => list<object>(api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshots"));
+  return withServer(answer, (api) =>
+    listKubernetesObjects<object>(api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshots"),
+  );
 }
 
 test("the preconditions of a DELETE reach the server", async () => {
   const content = { preconditions: { uid: "ü" } };
   const { text } = await withServer(
     (request, response) => void request.pipe(response),
-    (api) => ask(api, "DELETE", "/api/v1/nodes/a", { type: "application/json", content }),
+    (api) => sendKubernetesRequest(api, "DELETE", "/api/v1/nodes/a", { type: "application/json", content }),
   );
   expect(text).toBe(JSON.stringify(content));
 });

@@ -20,24 +20,24 @@ jest.mock("@pulumi/random", () => ({}));
 jest.mock("../../components/functions/reconcile-function", () => jest.requireActual("./simulated-pulumi"));
 jest.mock("../../components/run/unfinished", () => jest.requireActual("./simulated-pulumi"));
 jest.mock("../../operations/reconcile/session", () => ({
-  Session: { open: async (_: unknown, session: unknown) => session },
+  ClusterSession: { open: async (_: unknown, session: unknown) => session },
 }));
 jest.mock("../../operations/kubernetes/api", () => ({
-  readyRelease: async ({ release }: SimulatedApi) => release,
-  list: async (api: SimulatedApi, path: string) => (path.includes("/pods") ? api.pods : api.leases),
-  nodePath: String,
+  readVersionIfReady: async ({ release }: SimulatedApi) => release,
+  listKubernetesObjects: async (api: SimulatedApi, path: string) => (path.includes("/pods") ? api.pods : api.leases),
+  getNodeApiPath: String,
   // The model has no pods to drain.
-  nodesAt: async () => [],
-  find: async (api: SimulatedApi) => api,
-  isReady: ({ isNodeReady }: SimulatedApi) => isNodeReady,
+  listNodesWithAddress: async () => [],
+  findKubernetesObject: async (api: SimulatedApi) => api,
+  hasReadyCondition: ({ isNodeReady }: SimulatedApi) => isNodeReady,
 }));
 // Rendering the configurations again would take most of a run's time.
 jest.mock("../../model/machine/digests", () => {
   const actual = jest.requireActual("../../model/machine/digests");
   const known = new Map<unknown, unknown>();
-  const configurationDigests = (plan: unknown): unknown =>
-    known.get(plan) ?? known.set(plan, actual.configurationDigests(plan)).get(plan);
-  return { ...actual, configurationDigests };
+  const computeControlPlaneConfigDigests = (plan: unknown): unknown =>
+    known.get(plan) ?? known.set(plan, actual.computeControlPlaneConfigDigests(plan)).get(plan);
+  return { ...actual, computeControlPlaneConfigDigests };
 });
 
 interface Scene {
@@ -119,7 +119,13 @@ const COMMANDS = {
 type Command = keyof typeof COMMANDS;
 type Events = readonly (readonly [event: keyof typeof EVENTS, node: number])[];
 /** Events, a command, its node, and what happens after how many of its effects: events, a kill or another command. */
-type Step = readonly [before: Events, command: Command, node: number, midway: Events | Command | "kill", delay: number];
+type ScenarioStep = readonly [
+  before: Events,
+  command: Command,
+  node: number,
+  midway: Events | Command | "kill",
+  delay: number,
+];
 
 const UNDISTURBED: OnEffect = async (speed) => (speed === "slow" ? sleep(10_000) : undefined);
 const reached = new Set<string>();
@@ -134,7 +140,7 @@ class Scenario {
     this.file = { release: "old", count };
   }
 
-  async take([before, command, index, midway, delay]: Step): Promise<void> {
+  async take([before, command, index, midway, delay]: ScenarioStep): Promise<void> {
     const { cluster } = this;
     this.apply([["write", index], ...before]);
     let left = delay;
@@ -178,7 +184,7 @@ class Scenario {
 function play(
   count: StackFile["count"],
   hasBackups: boolean,
-  steps: readonly Step[],
+  steps: readonly ScenarioStep[],
   finish?: (scenario: Scenario) => Promise<void>,
 ): Promise<void> {
   return runInSimulatedTime(async () => {
@@ -234,7 +240,7 @@ const events = fc.array(fc.oneof(fc.tuple(event, fc.nat(4)), fc.tuple(event, fc.
 const kill = fc.constant("kill" as const);
 
 /** Mostly the commands with this prefix. */
-function createSteps(prefix: string, longestDelay: number, maxLength: number): fc.Arbitrary<readonly Step[]> {
+function createSteps(prefix: string, longestDelay: number, maxLength: number): fc.Arbitrary<readonly ScenarioStep[]> {
   const command = fc.oneof(pickCommand(prefix), pickCommand(prefix), pickCommand("up"), pickCommand("", "up"));
   const midway = fc.oneof(events, events, kill, pickCommand(""), pickCommand("", "up"));
   return fc.array(fc.tuple(events, command, fc.nat(4), midway, fc.nat(longestDelay)), { minLength: 1, maxLength });
@@ -269,7 +275,7 @@ describe.each(SEEDS)("with the seed %i, the invariants hold", (seed) => {
 
   // The wide properties rarely hit the one effect that matters in these two.
   it("when the cluster changes during a repair", async () => {
-    const abandoned = fc.nat(14).map((delay): Step => [[], "rebuild --replace-running", 0, "kill", delay]);
+    const abandoned = fc.nat(14).map((delay): ScenarioStep => [[], "rebuild --replace-running", 0, "kill", delay]);
     const change = fc.oneof(fc.tuple(pickEvent("hang", "hang all but", "restart all")), fc.constant("pause" as const));
     const step = fc.tuple(
       fc.tuple(pickEvent("stop", "stop", "hang")),
@@ -287,7 +293,7 @@ describe.each(SEEDS)("with the seed %i, the invariants hold", (seed) => {
   });
 
   it("when the cluster changes during a removal", async () => {
-    const failed: Step = [[], "up, unbootable patch", 0, [], 0];
+    const failed: ScenarioStep = [[], "up, unbootable patch", 0, [], 0];
     const before = fc.oneof({ arbitrary: fc.constant([]), weight: 6 }, fc.constant([failed]));
     const fault = fc.constantFrom<Events>(
       [],
@@ -456,7 +462,7 @@ it("a scale-down keeps an isolated node", () =>
   ]));
 
 describe("without tolerance for the known gaps", () => {
-  const playStrictly = (step: Step): Promise<void> =>
+  const playStrictly = (step: ScenarioStep): Promise<void> =>
     play(3, true, [], (scenario) => {
       scenario.cluster.toleratesKnownGaps = false;
       return scenario.take(step);
@@ -587,7 +593,7 @@ it("the add-ons wait for a held node that doesn't report its version", () =>
 it("nodes whose pods can't be read are held", () =>
   play(3, false, [], async ({ run }) => {
     const list = jest
-      .spyOn(jest.requireMock("../../operations/kubernetes/api"), "list")
+      .spyOn(jest.requireMock("../../operations/kubernetes/api"), "listKubernetesObjects")
       .mockRejectedValue(new Error("429"));
     const up = run.up(UNDISTURBED, { release: "patched", count: 3 }).finally(() => list.mockRestore());
     await expect(up).rejects.toThrow(/node a keeps its earlier AMI.*status unreadable/s);

@@ -3,10 +3,10 @@
  * it binds PVCs and enforces the guard's probe. test/e2e/lab/volumes.lab.ts runs the same code against a real one.
  */
 import { randomUUID } from "node:crypto";
-import type { Deployed } from "../../operations/deployed";
-import { ask, find } from "../../operations/kubernetes/api";
+import { findKubernetesObject, sendKubernetesRequest } from "../../operations/kubernetes/api";
+import type { RunningEnvironment } from "../../operations/running-environment";
 import type { VolumeSource } from "../../operations/volumes/sources";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 
 /** Tests read any field of an object. */
 type Json = ReturnType<typeof JSON.parse>;
@@ -22,15 +22,15 @@ export class MemoryCluster {
   fault: RegExp | undefined;
   readonly disabledParts: string[] = [];
   readonly deployed = {
-    config: prod,
+    config: prodConfig,
     plan: { environment: "prod", disabledParts: this.disabledParts },
     session: async () => ({ readyKubernetes: async () => ({}) }),
     dependencies: { log: () => {} },
-  } as unknown as Deployed;
+  } as unknown as RunningEnvironment;
 
   constructor() {
-    jest.mocked(find).mockImplementation(async (_, path) => this.#read(path));
-    jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
+    jest.mocked(findKubernetesObject).mockImplementation(async (_, path) => this.#read(path));
+    jest.mocked(sendKubernetesRequest).mockImplementation(async (_, method, path, body) => {
       const [status, answer] = this.#change(method, path, JSON.parse(String(body?.content)));
       return { status, text: JSON.stringify(answer) };
     });
@@ -82,7 +82,7 @@ export function buildSource(id: string, more: Partial<VolumeSource> = {}): Volum
 }
 
 /** A bound PVC of a Helm release. */
-export function buildClaim(name = "data", volumeName = "pvc-1") {
+export function buildPvc(name = "data", volumeName = "pvc-1") {
   const annotations = { "meta.helm.sh/release-name": "db", "pv.kubernetes.io/bind-completed": "yes" };
   return {
     apiVersion: "v1",

@@ -1,14 +1,29 @@
 /** How a rebuild keeps DNS and the gateway up. The drill `busy-cluster` counts the failed lookups on real nodes. */
 import { moveDnsToWorkers } from "../../operations/incidents/rebuild-dns";
-import { restartWatchers } from "../../operations/incidents/rebuild-watchers";
-import { allNodes, ask, type KubernetesApi, list, listPages, nodesAt } from "../../operations/kubernetes/api";
+import { restartApiWatchers } from "../../operations/incidents/rebuild-watchers";
+import {
+  type KubernetesApiConnection,
+  listKubernetesNodes,
+  listKubernetesObjectPages,
+  listKubernetesObjects,
+  listNodesWithAddress,
+  sendKubernetesRequest,
+} from "../../operations/kubernetes/api";
 
 jest.mock("../../operations/kubernetes/api", () => ({
   ...jest.requireActual("../../operations/kubernetes/api"),
-  ...Object.fromEntries(["allNodes", "ask", "list", "listPages", "nodesAt"].map((name) => [name, jest.fn()])),
+  ...Object.fromEntries(
+    [
+      "listKubernetesNodes",
+      "sendKubernetesRequest",
+      "listKubernetesObjects",
+      "listKubernetesObjectPages",
+      "listNodesWithAddress",
+    ].map((name) => [name, jest.fn()]),
+  ),
 }));
 
-const API = {} as KubernetesApi;
+const API = {} as KubernetesApiConnection;
 const withReady = (status: string) => ({ conditions: [{ type: "Ready", status }] });
 let events: string[];
 
@@ -34,23 +49,23 @@ describe("the restart of what watches the API", () => {
   function restart(readAgents: (annotations: object, look: number) => readonly object[]) {
     let annotations = {};
     let looks = 0;
-    jest.mocked(listPages).mockImplementation(async function* () {
+    jest.mocked(listKubernetesObjectPages).mockImplementation(async function* () {
       yield { items: [buildPod("coredns"), buildDaemon("cilium-envoy"), buildDaemon("cilium")], next: "" };
     });
-    jest.mocked(ask).mockImplementation(async (_, __, path, body) => {
+    jest.mocked(sendKubernetesRequest).mockImplementation(async (_, __, path, body) => {
       events.push(path.split("/").at(-1) ?? "");
       annotations = JSON.parse(JSON.stringify(body)).content.spec.template.metadata.annotations;
       return { status: 200, text: '{"spec":{}}' };
     });
-    jest.mocked(allNodes).mockResolvedValue([
+    jest.mocked(listKubernetesNodes).mockResolvedValue([
       { metadata: { name: "one" }, status: withReady("True") },
       { metadata: { name: "dead" }, status: withReady("Unknown") },
     ] as never);
-    jest.mocked(list).mockImplementation(async () => {
+    jest.mocked(listKubernetesObjects).mockImplementation(async () => {
       events.push("look");
       return readAgents(annotations, ++looks);
     });
-    return restartWatchers(API, ["kube-system"], true);
+    return restartApiWatchers(API, ["kube-system"], true);
   }
 
   test("begins with Cilium's agents, waits for those of live nodes, and leaves Envoy alone", async () => {
@@ -78,9 +93,9 @@ describe("the move of CoreDNS", () => {
       spec: { unschedulable: isCordoned },
       status: { addresses: [{ type: "InternalIP", address: "10.0.0.1" }] },
     };
-    jest.mocked(allNodes).mockResolvedValue([node, { metadata: { name: "worker", creationTimestamp: "" } }]);
-    jest.mocked(nodesAt).mockResolvedValue([node]);
-    jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
+    jest.mocked(listKubernetesNodes).mockResolvedValue([node, { metadata: { name: "worker", creationTimestamp: "" } }]);
+    jest.mocked(listNodesWithAddress).mockResolvedValue([node]);
+    jest.mocked(sendKubernetesRequest).mockImplementation(async (_, method, path, body) => {
       if (method === "GET") return { status: 200, text: JSON.stringify({ items: pods }) };
       const { spec, metadata } = JSON.parse(JSON.stringify(body)).content;
       Object.assign(annotations, metadata.annotations);

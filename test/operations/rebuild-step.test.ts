@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { selectFirstMember } from "../../operations/reconcile/rebuild-step";
+import { selectFirstEtcdMember } from "../../operations/reconcile/rebuild-step";
 import { createObservation } from "../support/operations/observations";
 
 it.each([
@@ -15,5 +15,5 @@ it.each([
     const minor = minors.split(" ")["abc".indexOf(identity)];
     return readFileSync(join(__dirname, `../golden/machine/full-1.${minor}/control-plane-a.yaml`), "utf8");
   };
-  expect((await selectFirstMember({ configuration }, createObservation(nodes)))?.target.identity).toBe(expected);
+  expect((await selectFirstEtcdMember({ configuration }, createObservation(nodes)))?.target.identity).toBe(expected);
 });

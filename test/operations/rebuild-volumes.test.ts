@@ -4,13 +4,22 @@
  */
 import { createHash } from "node:crypto";
 import { paginateDescribeVolumes } from "@aws-sdk/client-ec2";
-import { clusterTags } from "../../model/names";
-import type { Deployed } from "../../operations/deployed";
-import { type Machine, Machines } from "../../operations/incidents/machines";
-import { ATTACHMENTS, NODE_ID, type VolumeAttachment } from "../../operations/incidents/rebuild-storage";
-import { repairVolumes } from "../../operations/incidents/rebuild-volumes";
-import { allNodes, ask, list, listPages } from "../../operations/kubernetes/api";
-import { prod } from "../support/model/environments";
+import { getClusterTags } from "../../model/names";
+import { type NodeInstance, NodeInstanceManager } from "../../operations/incidents/machines";
+import {
+  CSI_NODE_ID_ANNOTATION,
+  VOLUME_ATTACHMENTS_API_PATH,
+  type VolumeAttachment,
+} from "../../operations/incidents/rebuild-storage";
+import { repairVolumeAttachments } from "../../operations/incidents/rebuild-volumes";
+import {
+  listKubernetesNodes,
+  listKubernetesObjectPages,
+  listKubernetesObjects,
+  sendKubernetesRequest,
+} from "../../operations/kubernetes/api";
+import type { RunningEnvironment } from "../../operations/running-environment";
+import { prodConfig } from "../support/model/environments";
 
 jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/incidents/procedure", () => ({
@@ -55,7 +64,7 @@ function attach(node: string, attached = true): Attachment {
     metadata: {
       name: `csi-${hash(`vol-1${DRIVER}${node}`)}`,
       uid: `${node}-${seconds}`,
-      annotations: { [NODE_ID]: `i-${node}` },
+      annotations: { [CSI_NODE_ID_ANNOTATION]: `i-${node}` },
       finalizers: ["external-attacher/ebs-csi-aws-com"],
     },
     spec: { nodeName: node, source: { persistentVolumeName: "pv-1" } },
@@ -96,20 +105,20 @@ const talos = (address: string) => {
 };
 
 const deployed = {
-  config: prod,
+  config: prodConfig,
   dependencies: { log: () => {} },
   session: async () => ({
     readyKubernetes: async () => ({}),
     withTalos: async (address: string, use: (client: object) => unknown) =>
       address === world.silent ? Promise.reject(new Error("timeout")) : use(talos(address)),
   }),
-} as unknown as Deployed;
+} as unknown as RunningEnvironment;
 
 beforeEach(() => {
   jest.useFakeTimers();
   [seconds, events] = [0, []];
   const tags = {
-    ...clusterTags(prod),
+    ...getClusterTags(prodConfig),
     "ebs.csi.aws.com/cluster": "true",
     "kubernetes.io/created-for/pvc/namespace": "shop",
     "kubernetes.io/created-for/pvc/name": "data",
@@ -117,9 +126,9 @@ beforeEach(() => {
   };
   world = { attachments: [], busy: { until: 30, mounts: [STAGED] }, phase: "Bound", tags };
   jest
-    .spyOn(Machines.prototype, "all")
+    .spyOn(NodeInstanceManager.prototype, "all")
     .mockImplementation(async () =>
-      ["a", "b"].map((one) => ({ id: `i-${one}`, address: one, isIsolated: one === world.isolated }) as Machine),
+      ["a", "b"].map((one) => ({ id: `i-${one}`, address: one, isIsolated: one === world.isolated }) as NodeInstance),
     );
   jest.mocked(paginateDescribeVolumes).mockImplementation(async function* () {
     yield { Volumes: [] };
@@ -129,15 +138,15 @@ beforeEach(() => {
     yield { Volumes: [{ VolumeId: "vol-1", Tags, Attachments }] };
   } as never);
   jest
-    .mocked(allNodes)
+    .mocked(listKubernetesNodes)
     .mockResolvedValue(["a", "b"].map((name) => ({ metadata: { name }, spec: { providerID: `/i-${name}` } })) as never);
-  jest.mocked(list).mockImplementation(async (_, path) => {
-    if (path === ATTACHMENTS) return world.attachments;
+  jest.mocked(listKubernetesObjects).mockImplementation(async (_, path) => {
+    if (path === VOLUME_ATTACHMENTS_API_PATH) return world.attachments;
     const spec = { csi: { driver: DRIVER, volumeHandle: "vol-1" }, claimRef: { namespace: "shop", name: "data" } };
     const other = { metadata: { name: "pv-other" }, spec: { csi: { driver: "other", volumeHandle: "other" } } };
     return [other, ...(world.phase ? [{ metadata: { name: "pv-1" }, spec, status: { phase: world.phase } }] : [])];
   });
-  jest.mocked(listPages).mockImplementation(async function* () {
+  jest.mocked(listKubernetesObjectPages).mockImplementation(async function* () {
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     const items = [
       { metadata: { namespace: "shop", name: "db-0", uid: "db" }, spec: { nodeName: world.pod, volumes } },
@@ -146,7 +155,7 @@ beforeEach(() => {
     ];
     yield { items, next: "" };
   });
-  jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
+  jest.mocked(sendKubernetesRequest).mockImplementation(async (_, method, path, body) => {
     if (method === "POST") {
       const given = body?.content as Attachment;
       const created = { ...given, metadata: { ...given.metadata, uid: "created" } };
@@ -174,7 +183,9 @@ async function repair(changes: Partial<World>, from?: string): Promise<{ failed:
   Object.assign(world, changes);
   const problems: string[] = [];
   const clock = setInterval(runControllers, 1000);
-  const done = repairVolumes(deployed, (problem) => problems.push(problem), from).finally(() => clearInterval(clock));
+  const done = repairVolumeAttachments(deployed, (problem) => problems.push(problem), from).finally(() =>
+    clearInterval(clock),
+  );
   const [lines] = await Promise.all([done, jest.runAllTimersAsync()]);
   return { failed: problems.join(), said: lines.join("\n") };
 }
@@ -240,8 +251,8 @@ test("one outdated answer of EC2 deletes no VolumeAttachment", async () => {
 });
 
 test("a VolumeAttachment that was created but not deleted is deleted in the next round", async () => {
-  const send = jest.mocked(ask).getMockImplementation() as typeof ask;
-  jest.mocked(ask).mockImplementationOnce(send).mockRejectedValueOnce(new Error("connection reset"));
+  const send = jest.mocked(sendKubernetesRequest).getMockImplementation() as typeof sendKubernetesRequest;
+  jest.mocked(sendKubernetesRequest).mockImplementationOnce(send).mockRejectedValueOnce(new Error("connection reset"));
   expect((await repair({ instance: "i-b" })).said).toBe(ALL_WELL);
   expect(events).toEqual(["create b", "delete b", "detach i-b"]);
 });

@@ -1,17 +1,17 @@
 /** The real decisions on a mock cluster whose data is one word. test/e2e/lab runs them on real nodes. */
 import { NoBackupError } from "../../operations/backup/source";
-import { planRebuild, type RebuildEffects } from "../../operations/incidents/rebuild";
-import { ensureMarker, mergeViews } from "../../operations/incidents/rebuild-effects";
-import { type Progress, readProgress } from "../../operations/incidents/rebuild-progress";
-import type { RebuildOptions, Snapshot } from "../../operations/incidents/rebuild-source";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
+import { planRebuild, type RebuildOperations } from "../../operations/incidents/rebuild";
+import { ensureClusterExistsMarker, mergeNodeObservations } from "../../operations/incidents/rebuild-operations";
+import { type RebuildProgress, readRebuildProgress } from "../../operations/incidents/rebuild-progress";
+import type { RebuildOptions, RestorableSnapshot } from "../../operations/incidents/rebuild-source";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
 import type { NodeObservation } from "../../operations/reconcile/observation";
 import { createObservation } from "../support/operations/observations";
 
 let nodes: string[];
 /** Newest first. The ID names the data: "old", "live", "restored", or a survivor's letter. */
-let backups: Snapshot[];
-let files: Snapshot[];
+let backups: RestorableSnapshot[];
+let files: RestorableSnapshot[];
 let events: string[];
 let tag: string | undefined;
 let uploaded: string;
@@ -28,13 +28,13 @@ function getState(node: NodeObservation): string {
   return nodes["abc".indexOf(node.target.identity)] ?? "";
 }
 
-function createSnapshot(node: NodeObservation | undefined): Snapshot {
+function createSnapshot(node: NodeObservation | undefined): RestorableSnapshot {
   const [state, index = 1] = node === undefined ? ["voter"] : getState(node).split(":");
   const running = events.join().includes("restore ") ? "restored" : "live";
-  return { id: state === "voter" ? running : node?.target.identity, raftIndex: Number(index) } as Snapshot;
+  return { id: state === "voter" ? running : node?.target.identity, raftIndex: Number(index) } as RestorableSnapshot;
 }
 
-const EFFECTS: RebuildEffects = {
+const EFFECTS: RebuildOperations = {
   environment: "prod",
   hasBackups: true,
   log: () => {},
@@ -42,9 +42,12 @@ const EFFECTS: RebuildEffects = {
   observe: async () => createObservation(nodes.join(" ")),
   readProgress: () => {
     const Reservations = [{ Instances: [{ Tags: [{ Key: "palisade:rebuild", Value: tag }] }] }];
-    return readProgress({ own: () => ({}), ec2: { describeInstances: async () => ({ Reservations }) } } as never);
+    return readRebuildProgress({
+      own: () => ({}),
+      ec2: { describeInstances: async () => ({ Reservations }) },
+    } as never);
   },
-  recordProgress: async (stage: Progress["stage"], id) => {
+  recordProgress: async (stage: RebuildProgress["stage"], id) => {
     act("tag");
     tag = `${new Date().toISOString()} ${stage} ${id}`;
   },
@@ -83,10 +86,10 @@ const EFFECTS: RebuildEffects = {
   },
   readStamp: async (node) => (node.isReadyForEtcd ? undefined : getState(node)),
   ensureMarker: () =>
-    ensureMarker({
+    ensureClusterExistsMarker({
       plan: { reconcile: {} },
       session: async () => ({ records: { recordFirstMember: async () => act("marker") } }),
-      invoke: async () => clusterStatusOf(createObservation(nodes.join(" "), { hadMembers })),
+      invoke: async () => toClusterStatus(createObservation(nodes.join(" "), { hadMembers })),
     } as never),
   wipe: async (id) => {
     act(`wipe ${id.slice(2)}`);
@@ -112,7 +115,7 @@ const EFFECTS: RebuildEffects = {
 beforeEach(() => {
   jest.useFakeTimers();
   [files, events, tag, fails, hadMembers] = [[], [], undefined, () => false, true];
-  backups = [{ id: "old", raftIndex: 10, taken: new Date() } as Snapshot];
+  backups = [{ id: "old", raftIndex: 10, taken: new Date() } as RestorableSnapshot];
 });
 afterEach(() => jest.useRealTimers());
 
@@ -277,7 +280,7 @@ it.each(["copy a", "keep a"])("wipes nothing if a database changes during %s", a
 
 it("lets the function tell an empty node from a dead one and from a broken tunnel", () => {
   const merge = (inside: string): string[] =>
-    mergeViews(createObservation("silent silent"), clusterStatusOf(createObservation(inside))).nodes.map(
+    mergeNodeObservations(createObservation("silent silent"), toClusterStatus(createObservation(inside))).nodes.map(
       ({ talos }) => talos,
     );
   expect(merge("empty silent")).toEqual(["waiting", "silent"]);

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { parse, stringify } from "yaml";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import { look, reconcile } from "../../operations/reconcile/reconcile";
-import { certificateAuthority } from "../../pki/certificate-authority";
+import { readClusterStatus, reconcile } from "../../operations/reconcile/reconcile";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { addressOf, Environment } from "./environment";
 
 const SECONDS = 30;
@@ -15,21 +15,21 @@ const states = ({ controlPlanes }: ClusterStatus) => controlPlanes.map(({ state 
 const bootstraps = () =>
   [...environment.nodes.values()].flatMap(({ calls }) => calls).filter((name) => name === "Bootstrap");
 
-async function made(identities: string): Promise<void> {
+async function startHealthyCluster(identities: string): Promise<void> {
   environment = await Environment.make(identities);
-  expect(await reconcile(environment.target(identities), environment.dependencies, SECONDS)).toMatchObject(WHOLE);
+  expect(await reconcile(environment.target(identities), environment.dependencies, SECONDS)).toMatchObject(HEALTHY);
   environment.log.length = 0;
 }
 
-const WHOLE = { cluster: "whole", settled: true, apiReady: true, extraMembers: [] };
+const HEALTHY = { cluster: "whole", settled: true, apiReady: true, extraMembers: [] };
 
 test("three waiting control planes become three voting members with a single bootstrap", async () => {
   environment = await Environment.make("abc");
   const target = environment.target("abc");
-  expect(await look(target, environment.dependencies)).toMatchObject({ cluster: "none" });
+  expect(await readClusterStatus(target, environment.dependencies)).toMatchObject({ cluster: "none" });
 
   const clusterStatus = await reconcile(target, environment.dependencies, SECONDS);
-  expect(clusterStatus).toMatchObject(WHOLE);
+  expect(clusterStatus).toMatchObject(HEALTHY);
   expect(clusterStatus.problem).toBeUndefined();
   expect(states(clusterStatus)).toEqual(["voting", "voting", "voting"]);
   expect(bootstraps()).toHaveLength(1);
@@ -47,13 +47,13 @@ test("if two calls find no record at the same time, only one starts etcd", async
   };
   const call = () =>
     reconcile(environment.target("abc"), { ...dependencies, cloud: { ...cloud, createRecord } }, SECONDS);
-  for (const clusterStatus of await Promise.all([call(), call()])) expect(clusterStatus).toMatchObject(WHOLE);
+  for (const clusterStatus of await Promise.all([call(), call()])) expect(clusterStatus).toMatchObject(HEALTHY);
   expect(environment.log.filter(({ what }) => what === "done by another call")).toHaveLength(1);
   expect(bootstraps()).toHaveLength(1);
 });
 
 test("a new control plane replaces a lost one and votes, and nothing is left of the old one", async () => {
-  await made("abc");
+  await startHealthyCluster("abc");
   const former = environment.etcd.members.find(({ id }) => id === environment.node("b").member?.id);
   environment.kubernetes.nodes = [
     { name: "old", address: addressOf("b"), created: new Date(0) },
@@ -61,9 +61,11 @@ test("a new control plane replaces a lost one and votes, and nothing is left of 
     { name: "new", address: addressOf("b"), created: new Date(Date.now() + 60_000) },
   ];
   await environment.launch("b");
-  expect(await look(environment.target("abc"), environment.dependencies)).toMatchObject({ cluster: "degraded" });
+  expect(await readClusterStatus(environment.target("abc"), environment.dependencies)).toMatchObject({
+    cluster: "degraded",
+  });
 
-  expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS)).toMatchObject(WHOLE);
+  expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS)).toMatchObject(HEALTHY);
   expect(environment.done).toEqual(["remove-member b", "delete-node b", "configure b"]);
   expect(environment.etcd.members.map(({ id }) => id)).not.toContain(former?.id);
   expect(environment.kubernetes.nodes.map(({ name }) => name)).toEqual(["other", "new"]);
@@ -71,12 +73,12 @@ test("a new control plane replaces a lost one and votes, and nothing is left of 
 });
 
 test("a cluster grows from one to five, and shrinks to three one by one", async () => {
-  await made("a");
+  await startHealthyCluster("a");
   for (const identity of "bcde") await environment.launch(identity);
-  expect(await reconcile(environment.target("abcde"), environment.dependencies, SECONDS)).toMatchObject(WHOLE);
+  expect(await reconcile(environment.target("abcde"), environment.dependencies, SECONDS)).toMatchObject(HEALTHY);
 
   environment.log.length = 0;
-  const clusterStatus = await look(environment.target("abc"), environment.dependencies);
+  const clusterStatus = await readClusterStatus(environment.target("abc"), environment.dependencies);
   expect(clusterStatus).toMatchObject({
     cluster: "degraded",
     extraMembers: [`ip-${addressOf("d")}`, `ip-${addressOf("e")}`],
@@ -85,23 +87,23 @@ test("a cluster grows from one to five, and shrinks to three one by one", async 
     cluster: "degraded",
   });
   expect(environment.done).toEqual([]);
-  expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS, true)).toMatchObject(WHOLE);
+  expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS, true)).toMatchObject(HEALTHY);
   expect(environment.done).toEqual(["deregister", "leave", "deregister", "leave"]);
   expect(bootstraps()).toHaveLength(1);
 });
 
 test("reports the oldest releases, and members whose API server is down", async () => {
-  await made("ab");
+  await startHealthyCluster("ab");
   environment.kubernetes.release = "v1.35.9";
   environment.node("b").release = "v1.13.10";
-  const seen = () => look(environment.target("ab"), environment.dependencies);
-  expect(await seen()).toMatchObject({ ...WHOLE, kubernetes: "v1.35.9", talos: "v1.13.10" });
+  const seen = () => readClusterStatus(environment.target("ab"), environment.dependencies);
+  expect(await seen()).toMatchObject({ ...HEALTHY, kubernetes: "v1.35.9", talos: "v1.13.10" });
   environment.kubernetes.isReady = false;
   expect((await seen()).controlPlanes.map(({ apiDown }) => apiDown)).toEqual([true, true]);
 });
 
 test("an isolated control plane gets no configuration", async () => {
-  await made("ab");
+  await startHealthyCluster("ab");
   const node = await environment.launch("c");
   environment.instances = environment.instances.map((one) => ({ ...one, isIsolated: one.identity === "c" }));
   const { problem } = await reconcile(environment.target("abc"), environment.dependencies, 0.2);
@@ -110,7 +112,7 @@ test("an isolated control plane gets no configuration", async () => {
 });
 
 test("a member stays if its address answers with a certificate that its console doesn't show", async () => {
-  await made("abc");
+  await startHealthyCluster("abc");
   const { console } = environment.node("c");
   await environment.node("c").wait();
   environment.node("c").console = console;
@@ -119,13 +121,16 @@ test("a member stays if its address answers with a certificate that its console 
 });
 
 test("a dead member that left the plan is removed before another joins, while a running one stays", async () => {
-  await made("abc");
+  await startHealthyCluster("abc");
   // b and c move; other identities stand for their new addresses. The instance of b is replaced first.
   await environment.node("b").stop();
   environment.node("b").port = 9;
   await environment.launch("d");
   const target = environment.target("ade");
-  expect(await look(target, environment.dependencies)).toMatchObject({ cluster: "degraded", settled: false });
+  expect(await readClusterStatus(target, environment.dependencies)).toMatchObject({
+    cluster: "degraded",
+    settled: false,
+  });
   const end = Date.now() + SECONDS * 1000;
   let clusterStatus = await reconcile(target, environment.dependencies, 2);
   while (!clusterStatus.settled && Date.now() < end)
@@ -135,7 +140,7 @@ test("a dead member that left the plan is removed before another joins, while a 
 });
 
 test("a cluster that lost all its members is never started again", async () => {
-  await made("abc");
+  await startHealthyCluster("abc");
   environment.etcd.members = [];
   for (const identity of "abc") await environment.launch(identity, 10);
   const clusterStatus = await reconcile(environment.target("abc"), environment.dependencies, 2);
@@ -205,9 +210,9 @@ test("Talos' reason for refusing a configuration is reported without its secrets
 test.each([..."ac"])(
   "node %s gets no configuration in which a running up has stored a revoked CA",
   async (identity) => {
-    await made("abc");
+    await startHealthyCluster("abc");
     await environment.launch(identity);
-    const revoked = await certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: new Date() });
+    const revoked = await createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now: new Date() });
     const stored = parse(environment.configuration());
     stored.machine.ca = { crt: btoa(revoked.crt), key: btoa(revoked.key) };
     const target = environment.target("abc");

@@ -1,14 +1,14 @@
-import { beginCancelableDrain, cancelDrain, drain } from "../../operations/kubernetes/drain";
+import { beginCancelableDrain, cancelDrain, drainNodeAtAddress } from "../../operations/kubernetes/drain";
 import { handler } from "../../operations/lambda/reconcile";
-import { checkTargets } from "../../operations/reconcile/api-targets";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import { observe } from "../../operations/reconcile/observe";
-import { removeMember } from "../../operations/reconcile/removal";
-import type { Session } from "../../operations/reconcile/session";
+import { reconcileApiTargets } from "../../operations/reconcile/api-targets";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
+import { observeControlPlane } from "../../operations/reconcile/observe";
+import { removeNodeFromEtcd } from "../../operations/reconcile/removal";
+import type { ClusterSession } from "../../operations/reconcile/session";
 import { StepError } from "../../operations/step-error";
 import { createObservation } from "../support/operations/observations";
 
-jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
+jest.mock("../../operations/reconcile/observe", () => ({ observeControlPlane: jest.fn() }));
 jest.mock("../../operations/kubernetes/drain");
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
@@ -18,13 +18,13 @@ let events: string[];
 let states: Record<string, string>;
 
 /** `fault` is an event that fails. */
-function createSession(fault = ""): Session {
+function createSession(fault = ""): ClusterSession {
   const act = async (event: string): Promise<void> => {
     if (event === fault) throw new StepError("look", undefined, `${event} failed`, "");
     events.push(event);
   };
   jest.mocked(beginCancelableDrain).mockResolvedValue(true);
-  jest.mocked(drain).mockImplementation(() => act("move-pods").then(() => []));
+  jest.mocked(drainNodeAtAddress).mockImplementation(() => act("move-pods").then(() => []));
   jest.mocked(cancelDrain).mockImplementation(() => act("uncordon"));
   let polls = 0;
   const targets = {
@@ -56,7 +56,7 @@ function createSession(fault = ""): Session {
     kubernetes: async () => ({}),
     readyKubernetes: async () => ({}),
     withTalos: (_: string, use: (client: object) => unknown) => use(talos),
-  } as unknown as Session;
+  } as unknown as ClusterSession;
 }
 
 beforeEach(() => {
@@ -74,9 +74,12 @@ it.each([
   [HEALTHY, "voter voter silent", "", "backup deregister drained move-pods uncordon", "does not vote"],
   ["silent voter voter", HEALTHY, "", "backup deregister", "come back"],
 ])("removes the first of %s, later %s (fault: %j): %s", async (first, later, fault, expected, outcome) => {
-  jest.mocked(observe).mockResolvedValue(createObservation(later)).mockResolvedValueOnce(createObservation(first));
+  jest
+    .mocked(observeControlPlane)
+    .mockResolvedValue(createObservation(later))
+    .mockResolvedValueOnce(createObservation(first));
   if (fault === "other target") states[B] = "initial";
-  const result = await removeMember(createSession(fault), { address: A }).then(() => "done", String);
+  const result = await removeNodeFromEtcd(createSession(fault), { address: A }).then(() => "done", String);
   expect([events.join(" "), result]).toEqual([expected, expect.stringContaining(outcome)]);
 });
 
@@ -89,7 +92,7 @@ it.each([
   const seen = createObservation(HEALTHY);
   const nodes = seen.nodes.map((node) => (node.target.address === C ? node : { ...node, apiRelease: "v1.36.2" }));
   const session = createSession(fault);
-  const { unregistered } = await checkTargets(clusterStatusOf({ ...seen, nodes }), session.target, session, {
+  const { unregistered } = await reconcileApiTargets(toClusterStatus({ ...seen, nodes }), session.target, session, {
     register,
   });
   expect([events, unregistered]).toEqual([expected, missing]);

@@ -1,25 +1,25 @@
-import { planNamespaceRestore, readNamespace } from "../../operations/incidents/restore-namespace";
+import { planNamespaceRestore, readSavedNamespace } from "../../operations/incidents/restore-namespace";
 import { listVolumeSources, type VolumeSource } from "../../operations/volumes/sources";
-import { buildClaim, buildSource, buildVolume, MemoryCluster, storeObjects } from "./memory-cluster";
+import { buildPvc, buildSource, buildVolume, MemoryCluster, storeObjects } from "./memory-cluster";
 
 jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/volumes/sources");
 
 const NAMESPACE = { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } };
 const OWNER = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db", uid: "old", controller: true };
-const claim = buildClaim();
+const samplePvc = buildPvc();
 const database = storeObjects(
   NAMESPACE,
   { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db", namespace: "shop" } },
-  { ...claim, metadata: { ...claim.metadata, ownerReferences: [OWNER] } },
-  { ...claim, metadata: { name: "scratch", namespace: "shop", ownerReferences: [{ ...OWNER, kind: "Pod" }] } },
+  { ...samplePvc, metadata: { ...samplePvc.metadata, ownerReferences: [OWNER] } },
+  { ...samplePvc, metadata: { name: "scratch", namespace: "shop", ownerReferences: [{ ...OWNER, kind: "Pod" }] } },
   { apiVersion: "v1", kind: "Secret", metadata: { name: "password", namespace: "shop", ownerReferences: [OWNER] } },
   buildVolume(),
 );
 
 async function restore(cluster: MemoryCluster, sources: readonly VolumeSource[], withoutVolumes = false) {
   jest.mocked(listVolumeSources).mockResolvedValue(sources);
-  const saved = await readNamespace(database, "shop");
+  const saved = await readSavedNamespace(database, "shop");
   const { steps } = await planNamespaceRestore(cluster.deployed, "shop", saved, withoutVolumes);
   const problems: string[] = [];
   for (const { run } of steps) await run((problem) => problems.push(problem));
@@ -60,7 +60,7 @@ test("restores workloads and no PVC with --without-volumes", async () => {
 test("skips VolumeSnapshots, which would never bind again, or would save today's data under an old name", async () => {
   const metadata = { name: "nightly", namespace: "shop" };
   const snapshot = { apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", metadata };
-  const { objects } = await readNamespace(storeObjects(NAMESPACE, snapshot), "shop");
+  const { objects } = await readSavedNamespace(storeObjects(NAMESPACE, snapshot), "shop");
   expect(objects.map(({ kind }) => kind)).toEqual(["Namespace"]);
 });
 

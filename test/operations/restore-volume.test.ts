@@ -1,26 +1,26 @@
-import { describeClaim, type SavedClaim } from "../../operations/volumes/claims";
-import { copySources } from "../../operations/volumes/copies";
+import { copyVolumeSources } from "../../operations/volumes/copies";
+import { type SavedPvc, toSavedPvc } from "../../operations/volumes/pvcs";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../operations/volumes/restore";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../../operations/volumes/sources";
-import { buildClaim, buildSource, buildVolume, MemoryCluster } from "./memory-cluster";
+import { buildPvc, buildSource, buildVolume, MemoryCluster } from "./memory-cluster";
 
 jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/volumes/copies");
 jest.mock("../../operations/volumes/sources");
 
-const CLAIMS = "/api/v1/namespaces/shop/persistentvolumeclaims";
+const PVCS_PATH = "/api/v1/namespaces/shop/persistentvolumeclaims";
 const VOLUMES = "/api/v1/persistentvolumes";
 let cluster: MemoryCluster;
 
 beforeEach(() => {
   cluster = new MemoryCluster();
   jest
-    .mocked(copySources)
+    .mocked(copyVolumeSources)
     .mockImplementation(async (_, sources) => new Map(sources.map(({ id }) => [id, `snap-copy-of-${id}`])));
 });
 
 /** Returns what the user is told. */
-async function restore(sources: readonly VolumeSource[], options: RestoreVolumeOptions, saved?: SavedClaim) {
+async function restore(sources: readonly VolumeSource[], options: RestoreVolumeOptions, saved?: SavedPvc) {
   jest.mocked(listVolumeSources).mockResolvedValue(sources);
   const { situation, steps, afterwards } = await planVolumeRestore(cluster.deployed, "shop/data", options, saved);
   for (const { run } of steps) await run(() => {});
@@ -28,13 +28,13 @@ async function restore(sources: readonly VolumeSource[], options: RestoreVolumeO
 }
 
 const readHandles = () => cluster.list("/volumesnapshotcontents").map(({ spec }) => spec.source.snapshotHandle);
-const saveClaim = () => describeClaim(buildClaim(), buildVolume() as never);
+const describeSamplePvc = () => toSavedPvc(buildPvc(), buildVolume() as never);
 
 describe("a deleted PVC", () => {
   test("is the backup's object with a new source, and no field manager owns its values", async () => {
-    await restore([buildSource("snap-1")], {}, saveClaim());
-    const [{ metadata, spec }] = cluster.list(CLAIMS);
-    expect(metadata.labels).toEqual(buildClaim().metadata.labels);
+    await restore([buildSource("snap-1")], {}, describeSamplePvc());
+    const [{ metadata, spec }] = cluster.list(PVCS_PATH);
+    expect(metadata.labels).toEqual(buildPvc().metadata.labels);
     expect(metadata.annotations).toEqual({
       "meta.helm.sh/release-name": "db",
       "palisade/restored-from": "prod/snap-1",
@@ -48,30 +48,30 @@ describe("a deleted PVC", () => {
   });
 
   test("gets the size of a volume that has grown since the backup", async () => {
-    await restore([buildSource("snap-1", { sizeGiB: 3 })], {}, saveClaim());
-    expect(cluster.list(CLAIMS)[0].spec.resources.requests.storage).toBe("3Gi");
+    await restore([buildSource("snap-1", { sizeGiB: 3 })], {}, describeSamplePvc());
+    expect(cluster.list(PVCS_PATH)[0].spec.resources.requests.storage).toBe("3Gi");
   });
 
   test.each([
     ["snap-1", "50Gi"],
     ["vol-1", "1Gi"],
   ])("that was expanded after %s requests %s", async (id, expected) => {
-    const { manifest, ...saved } = saveClaim();
+    const { manifest, ...saved } = describeSamplePvc();
     const spec = { ...manifest.spec, resources: { requests: { storage: "50Gi" } } };
     await restore([buildSource(id)], {}, { ...saved, manifest: { ...manifest, spec } });
-    expect(cluster.list(CLAIMS)[0].spec.resources.requests.storage).toBe(expected);
+    expect(cluster.list(PVCS_PATH)[0].spec.resources.requests.storage).toBe(expected);
   });
 
   test("gets its volume even before Kubernetes has released that", async () => {
     cluster.add(VOLUMES, buildVolume());
     expect(await restore([buildSource("snap-1"), buildSource("vol-1")], {})).toContain("add --identity");
-    expect([cluster.list(CLAIMS)[0].spec.volumeName, readHandles()]).toEqual(["pvc-1", []]);
+    expect([cluster.list(PVCS_PATH)[0].spec.volumeName, readHandles()]).toEqual(["pvc-1", []]);
   });
 
   test("has none of the labels under another name", async () => {
-    const told = await restore([buildSource("snap-1"), buildSource("vol-1")], { as: "old" }, saveClaim());
+    const told = await restore([buildSource("snap-1"), buildSource("vol-1")], { as: "old" }, describeSamplePvc());
     expect(told).toContain("NOT its volume vol-1");
-    expect(cluster.list(CLAIMS)[0].metadata).not.toHaveProperty("labels");
+    expect(cluster.list(PVCS_PATH)[0].metadata).not.toHaveProperty("labels");
   });
 });
 
@@ -112,7 +112,7 @@ describe("an existing PVC", () => {
   ];
 
   beforeEach(() => {
-    cluster.add(CLAIMS, buildClaim());
+    cluster.add(PVCS_PATH, buildPvc());
     cluster.add(VOLUMES, buildVolume());
     for (const claimName of ["data", "other"]) {
       const spec = { nodeName: "a", volumes: [{ persistentVolumeClaim: { claimName } }] };
@@ -149,8 +149,8 @@ describe("an existing PVC", () => {
       cluster.fault = undefined;
       await expect(restore(sources, {})).rejects.toThrow("add --replace to continue");
       await restore(sources, { replace: true });
-      expect(cluster.list(CLAIMS)).toMatchObject([{ metadata: { labels: buildClaim().metadata.labels } }]);
-      expect(cluster.changes.filter((change) => change.startsWith(`DELETE ${CLAIMS}`))).toHaveLength(1);
+      expect(cluster.list(PVCS_PATH)).toMatchObject([{ metadata: { labels: buildPvc().metadata.labels } }]);
+      expect(cluster.changes.filter((change) => change.startsWith(`DELETE ${PVCS_PATH}`))).toHaveLength(1);
       expect([readHandles(), cluster.list("/validatingadmissionpolicies")]).toEqual([["snap-1"], []]);
     },
   );

@@ -6,31 +6,31 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
-import { selectKeys } from "../../components/nodes/cluster-keys";
-import { KEYS_ANNOTATION } from "../../model/control-plane/key-rotation";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { buildActiveSecretsBundle } from "../../components/nodes/cluster-keys";
+import { ROTATION_STAGE_ANNOTATION } from "../../model/control-plane/key-rotation";
 import { renderMachineConfig } from "../../model/machine/documents";
-import { planTrust } from "../../operations/kubernetes/trust";
-import type { Cloud } from "../../operations/reconcile/cloud";
-import { dispatch } from "../../operations/reconcile/dispatch";
-import { Session } from "../../operations/reconcile/session";
+import { planCaTrustChanges } from "../../operations/kubernetes/trust";
+import type { CloudOperations } from "../../operations/reconcile/cloud";
+import { dispatchInvocation } from "../../operations/reconcile/dispatch";
+import { ClusterSession } from "../../operations/reconcile/session";
 import type { SecretsBundle } from "../../pki/bundle";
-import { certificateAuthority } from "../../pki/certificate-authority";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
 import { AwsApi, nest, type Reply } from "../rigs/aws-api/aws-api";
-import { run } from "../support/cli/command";
-import { sharedBundle } from "../support/pki/shared-bundle";
-import { KubernetesStandIn } from "./kubernetes-stand-in";
+import { runCliCommand } from "../support/cli/command";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
+import { MockKubernetesApi } from "./kubernetes-mock";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-rotate-"));
 const file = join(folder, "Pulumi.staging.yaml");
-const FIRST = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
+const FIRST = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
 const STATUS = { version: 1, cluster: "whole", settled: true, apiReady: true, controlPlanes, extraMembers: [] };
 const TOKEN_MOUNT = { mountPath: "/var/run/secrets/kubernetes.io/serviceaccount" };
 
 let aws: AwsApi;
-let kubernetes: KubernetesStandIn;
-let context: Parameters<typeof Session.open>;
+let kubernetes: MockKubernetesApi;
+let context: Parameters<typeof ClusterSession.open>;
 
 beforeAll(async () => {
   aws = await AwsApi.start({
@@ -39,7 +39,7 @@ beforeAll(async () => {
       const payload = JSON.parse(String(body)) as { readonly request: string };
       if (payload.request === "look") return STATUS;
       return (response) =>
-        void dispatch(payload, () => context).then(
+        void dispatchInvocation(payload, () => context).then(
           (answer) => response.end(JSON.stringify(answer)),
           ({ message: errorMessage }: Error) =>
             response.writeHead(200, { "x-amz-function-error": "Unhandled" }).end(JSON.stringify({ errorMessage })),
@@ -57,8 +57,8 @@ afterAll(async () => {
 
 /** The mock of the Kubernetes API needs an Ed25519 CA. TLS tells the CAs of a rotation apart by their subjects. */
 async function createKeys(organization: "kubernetes" | "etcd", created?: Date): Promise<SecretsBundle> {
-  const bundle = await sharedBundle(created);
-  const k8s = await certificateAuthority({ algorithm: "Ed25519", organization, now: new Date() });
+  const bundle = await getCachedSecretsBundle(created);
+  const k8s = await createSelfSignedCa({ algorithm: "Ed25519", organization, now: new Date() });
   return { ...bundle, certs: { ...bundle.certs, k8s } };
 }
 
@@ -70,9 +70,9 @@ async function deploy(rotation: string): Promise<void> {
     await createKeys("kubernetes"),
     await createKeys("etcd", new Date(new Date().toDateString())),
   ] as const;
-  const bundle = await selectKeys(machines.cluster, generations, "");
+  const bundle = await buildActiveSecretsBundle(machines.cluster, generations, "");
   const [configuration] = machines.controlPlanes.map((node) => renderMachineConfig(machines.cluster, node, bundle));
-  kubernetes = await KubernetesStandIn.start(new URL(reconcile.target.endpoint).hostname, bundle.certs.k8s);
+  kubernetes = await MockKubernetesApi.start(new URL(reconcile.target.endpoint).hostname, bundle.certs.k8s);
   const nodes = [..."abc"].map((name, index) => ({
     identity: name,
     name,
@@ -83,7 +83,7 @@ async function deploy(rotation: string): Promise<void> {
   context = [
     { ...reconcile.target, controlPlanes: nodes },
     {
-      cloud: cloud as unknown as Cloud,
+      cloud: cloud as unknown as CloudOperations,
       reach: async () => ({ host: "127.0.0.1", port: kubernetes.port }),
       log: () => {},
     },
@@ -91,19 +91,19 @@ async function deploy(rotation: string): Promise<void> {
   kubernetes.lists.set("/api/v1/configmaps", []).set(
     "/api/v1/nodes",
     nodes.map(({ name, address }) => ({
-      metadata: { name, annotations: { [KEYS_ANNOTATION]: rotation } },
+      metadata: { name, annotations: { [ROTATION_STAGE_ANNOTATION]: rotation } },
       status: { addresses: [{ type: "InternalIP", address }] },
     })),
   );
-  const session = await Session.open(...context);
+  const session = await ClusterSession.open(...context);
   const api = await session.readyKubernetes();
   if (api === undefined) throw new Error("the mock of the Kubernetes API is not ready");
-  const { changes } = await planTrust(api, session.keys.trusted, true);
+  const { changes } = await planCaTrustChanges(api, session.keys.trusted, true);
   for (const { path, content } of changes) kubernetes.objects.set(path, content);
 }
 
 async function rotate(): Promise<{ code: number | null; stage: string | undefined; said: string }> {
-  const { code, stdout, stderr } = await run("rotate", "staging", "--config", file);
+  const { code, stdout, stderr } = await runCliCommand("rotate", "staging", "--config", file);
   const stage = /rotation: (\S+)/.exec(readFileSync(file, "utf8"))?.[1];
   return { code, stage, said: (stdout + stderr).replace(/\s+/g, " ") };
 }

@@ -3,18 +3,18 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { respectLock } from "../../cli/commands/incidents/lock";
-import { ROOT } from "../../cli/lib/root";
-import type { Deployed } from "../../operations/deployed";
-import { planRevocation } from "../../operations/incidents/revoke";
+import { addPulumiLockChecks } from "../../cli/commands/incidents/lock";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { planTalosCaRevocation } from "../../operations/incidents/revoke";
+import type { RunningEnvironment } from "../../operations/running-environment";
 import { AwsApi, nest, reject } from "../rigs/aws-api/aws-api";
-import { run } from "../support/cli/command";
-import { prod } from "../support/model/environments";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { runCliCommand } from "../support/cli/command";
+import { prodConfig } from "../support/model/environments";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-rotate-"));
 const file = join(folder, "Pulumi.staging.yaml");
-const FIRST = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
+const FIRST = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
 const atStage = (stage: string): string => `${FIRST}  palisade:keys:\n    rotation: ${stage}\n`;
 const [OLD, NEW] = [..."01"].map((digit) => `ed25519-${digit.repeat(64)}`);
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
@@ -58,7 +58,7 @@ afterAll(async () => {
 async function rotate(before: string, state: Cluster = {}, ...args: string[]) {
   [stored, cluster, rewrites] = [/rotation: (\S+)/.exec(before)?.[1] ?? "original", state, []];
   writeFileSync(file, before);
-  const { code, stdout, stderr } = await run("rotate", "staging", "--config", file, ...args);
+  const { code, stdout, stderr } = await runCliCommand("rotate", "staging", "--config", file, ...args);
   expect((stdout + stderr).split("\n").filter((line) => line.length > 80)).toEqual([]);
   const text = readFileSync(file, "utf8");
   return { code, text, config: parse(text).config, said: (stdout + stderr).replace(/\s+/g, " ") };
@@ -126,9 +126,9 @@ test("asks for up if the function is of an earlier release", async () => {
 
 describe("revoke", () => {
   const plan = async (isRotating = false) => {
-    const bundle = await sharedBundle();
-    const deployed = { config: prod, target: prod.account } as unknown as Deployed;
-    return await planRevocation(
+    const bundle = await getCachedSecretsBundle();
+    const deployed = { config: prodConfig, target: prodConfig.account } as unknown as RunningEnvironment;
+    return await planTalosCaRevocation(
       deployed,
       { arn: "bundle", bundle: isRotating ? { ...bundle, accepted: bundle } : bundle },
       { path: "", write: () => {} },
@@ -137,9 +137,9 @@ describe("revoke", () => {
 
   it("stops on Pulumi's lock, also on one that is taken later", async () => {
     lock = "none";
-    const { steps } = await respectLock(prod, await plan());
+    const { steps } = await addPulumiLockChecks(prodConfig, await plan());
     lock = "held";
-    await expect(respectLock(prod, await plan())).rejects.toThrow("Pulumi has locked prod");
+    await expect(addPulumiLockChecks(prodConfig, await plan())).rejects.toThrow("Pulumi has locked prod");
     for (const step of steps) await expect(step.run(() => {})).rejects.toThrow("Pulumi has locked prod");
   });
 
@@ -149,7 +149,7 @@ describe("revoke", () => {
 
   it("does not need the state bucket", async () => {
     lock = "denied";
-    expect((await respectLock(prod, await plan())).situation.join()).toContain("lock cannot be read");
+    expect((await addPulumiLockChecks(prodConfig, await plan())).situation.join()).toContain("lock cannot be read");
   });
 
   it("does not run while nodes trust two sets of keys", async () => {
@@ -159,6 +159,6 @@ describe("revoke", () => {
 
 test("other procedures only warn of the lock", async () => {
   lock = "held";
-  const { situation } = await respectLock(prod, { situation: [], steps: [], afterwards: [] });
+  const { situation } = await addPulumiLockChecks(prodConfig, { situation: [], steps: [], afterwards: [] });
   expect(situation.join()).toContain("WARNING: Pulumi has locked prod");
 });

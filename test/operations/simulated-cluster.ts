@@ -1,5 +1,5 @@
 /** A model of instances, disks and etcd that knows where each acknowledged write is stored. It decides nothing. */
-import type { Instance } from "../../operations/reconcile/cloud";
+import type { ControlPlaneInstance } from "../../operations/reconcile/cloud";
 import type { EtcdMember } from "../../operations/talos/machine-service";
 
 export type Writes = readonly number[];
@@ -68,7 +68,7 @@ export class SimulatedCluster {
   /** The number of the newest acknowledged write. */
   lastWrite = 0;
   #lastQuorum = 0;
-  #stale = { until: 0, instances: [] as readonly Instance[] };
+  #stale = { until: 0, instances: [] as readonly ControlPlaneInstance[] };
   #ids = 0;
 
   find(name: string): SimulatedNode {
@@ -204,7 +204,7 @@ export class SimulatedCluster {
   }
 
   /** Tags are never stale, because nothing else could show what they say. */
-  listInstances(mayBeStale: boolean): readonly Instance[] {
+  listInstances(mayBeStale: boolean): readonly ControlPlaneInstance[] {
     const { isRebuilding } = this;
     if (mayBeStale && Date.now() < this.#stale.until)
       return this.#stale.instances.map((one) => ({

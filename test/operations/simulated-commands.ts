@@ -1,25 +1,25 @@
 /** Runs the real decisions and procedures on a SimulatedCluster. The test file has the mocks that lead them there. */
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { NoBackupError } from "../../operations/backup/source";
-import type { Deployed } from "../../operations/deployed";
-import { hasQuorumWithout } from "../../operations/incidents/isolate";
-import { planRebuild, type RebuildEffects } from "../../operations/incidents/rebuild";
-import type { Progress } from "../../operations/incidents/rebuild-progress";
-import type { RebuildOptions, Snapshot } from "../../operations/incidents/rebuild-source";
-import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import { type Action, decide } from "../../operations/reconcile/decision";
-import { heal } from "../../operations/reconcile/healing";
+import { hasQuorumWithoutNode } from "../../operations/incidents/isolate";
+import { planRebuild, type RebuildOperations } from "../../operations/incidents/rebuild";
+import type { RebuildProgress } from "../../operations/incidents/rebuild-progress";
+import type { RebuildOptions, RestorableSnapshot } from "../../operations/incidents/rebuild-source";
+import { toClusterStatus } from "../../operations/reconcile/cluster-status";
+import { decideNextActions, type ReconcileAction } from "../../operations/reconcile/decision";
+import { runAutomaticHealing } from "../../operations/reconcile/healing";
 import { pauseHealing } from "../../operations/reconcile/healing-journal";
-import { observe } from "../../operations/reconcile/observe";
-import { observeReadiness } from "../../operations/reconcile/readiness";
-import { releaseInstance, removeMember } from "../../operations/reconcile/removal";
-import { stuck } from "../../operations/reconcile/stuck";
+import { observeControlPlane } from "../../operations/reconcile/observe";
+import { findPersistentProblem } from "../../operations/reconcile/persistent-problems";
+import { observeControlPlaneReadiness } from "../../operations/reconcile/readiness";
+import { prepareInstanceDeletion, removeNodeFromEtcd } from "../../operations/reconcile/removal";
+import type { RunningEnvironment } from "../../operations/running-environment";
 import { MINUTE, type OnEffect, sleep } from "./simulated-clock";
 import { isReachable, type SimulatedCluster, type SimulatedNode, type Writes } from "./simulated-cluster";
 import { createSession, type SimulatedSession } from "./simulated-session";
 import { SimulatedStack, type StackFile } from "./simulated-stack";
 
-type Copy = Snapshot & { readonly writes: Writes };
+type Copy = RestorableSnapshot & { readonly writes: Writes };
 
 export class SimulatedCommands {
   isBucketDown = false;
@@ -30,7 +30,7 @@ export class SimulatedCommands {
   readonly #stored: Copy[] = [];
   readonly #journal = new Map<string, string>();
   #pausedUntil = 0;
-  #progress: Progress | undefined;
+  #progress: RebuildProgress | undefined;
   /** The newest write when a rebuild last saved a member. */
   #savedAt = -1;
   #copies = 0;
@@ -51,10 +51,10 @@ export class SimulatedCommands {
   async reconcile(onEffect: OnEffect, rounds = 5, scaleDown = false): Promise<ClusterStatus> {
     for (let round = 0; ; round++) {
       const session = this.#open("reconcile", onEffect);
-      const seen = await observeReadiness(session);
-      const actions = round < rounds ? decide(seen, scaleDown) : [];
+      const seen = await observeControlPlaneReadiness(session);
+      const actions = round < rounds ? decideNextActions(seen, scaleDown) : [];
       this.#cluster.require(scaleDown || actions.every((one) => one.do !== "leave"), "a live member left without up");
-      if (actions.length === 0) return clusterStatusOf(seen, stuck(seen));
+      if (actions.length === 0) return toClusterStatus(seen, findPersistentProblem(seen));
       await onEffect("fast");
       // A step that fails is tried again, and a kill shows at the next effect.
       for (const action of actions) await this.#take(action, session).catch(rethrowCrash);
@@ -64,7 +64,7 @@ export class SimulatedCommands {
   up(onEffect: OnEffect, file: StackFile, replaced?: SimulatedNode): Promise<void> {
     const release = ({ identity }: SimulatedNode): Promise<void> => {
       const session = this.#open("up", onEffect);
-      return releaseInstance(identity, session.target, session);
+      return prepareInstanceDeletion(identity, session.target, session);
     };
     let last = "";
     const invoke = async (input: string): Promise<string> => {
@@ -105,7 +105,7 @@ export class SimulatedCommands {
     for (let check = 0; check < 5; check++) {
       if (check > 0) await sleep(6 * MINUTE);
       const session = this.#open("heal", onEffect);
-      await heal(session.target, session, { start: repair("start"), reboot: repair("reboot") });
+      await runAutomaticHealing(session.target, session, { start: repair("start"), reboot: repair("reboot") });
     }
   }
 
@@ -120,9 +120,9 @@ export class SimulatedCommands {
     }
     const session = async () => this.#open("isolate", onEffect, false);
     // The second view, at the same moment as the first.
-    const invoke = async () => clusterStatusOf(await observe(this.#open("isolate", async () => {})));
-    const deployed = { plan: { reconcile: {} }, session, invoke } as unknown as Deployed;
-    const keepsQuorum = await hasQuorumWithout(deployed, node as never);
+    const invoke = async () => toClusterStatus(await observeControlPlane(this.#open("isolate", async () => {})));
+    const deployed = { plan: { reconcile: {} }, session, invoke } as unknown as RunningEnvironment;
+    const keepsQuorum = await hasQuorumWithoutNode(deployed, node as never);
     if (node.power === "absent" || (!keepsQuorum && !loseQuorum)) return;
     node.isIsolated = true;
     cluster.reached.add("isolate");
@@ -141,18 +141,18 @@ export class SimulatedCommands {
     return createSession(this.#cluster, { by, onEffect, isFunction, journal: this.#journal, backUp });
   }
 
-  async #take(action: Action, session: SimulatedSession): Promise<void> {
+  async #take(action: ReconcileAction, session: SimulatedSession): Promise<void> {
     const cluster = this.#cluster;
     if (action.do === "configure") cluster.configure(cluster.find(action.node.target.identity));
     if (action.do === "remove-member") cluster.evict(action.member.id, "reconcile");
-    if (action.do === "leave") await removeMember(session, action.extra);
+    if (action.do === "leave") await removeNodeFromEtcd(session, action.extra);
     if (action.do === "bootstrap") {
       cluster.require(cluster.members.length === 0, "reconcile started an empty etcd");
       cluster.addMember(cluster.find(action.node.target.identity), []);
     }
   }
 
-  #createRebuildEffects({ discardUnsaved, replaceRunning }: RebuildOptions, onEffect: OnEffect): RebuildEffects {
+  #createRebuildEffects({ discardUnsaved, replaceRunning }: RebuildOptions, onEffect: OnEffect): RebuildOperations {
     const cluster = this.#cluster;
     const begun = cluster.lastWrite;
     let uploaded: Writes = [];
@@ -160,7 +160,7 @@ export class SimulatedCommands {
       this.#savedAt = cluster.lastWrite;
       return id;
     };
-    const load: RebuildEffects["load"] = async (wanted, since) => {
+    const load: RebuildOperations["load"] = async (wanted, since) => {
       const found = this.#stored.find(
         ({ id, taken }) => id === wanted || (taken && (wanted === undefined || (since && taken > since))),
       );
@@ -171,7 +171,7 @@ export class SimulatedCommands {
       environment: "prod",
       hasBackups: this.#hasBackups,
       log: () => {},
-      observe: () => observe(this.#open("rebuild", onEffect, false)),
+      observe: () => observeControlPlane(this.#open("rebuild", onEffect, false)),
       readProgress: async () => this.#progress,
       recordProgress: async (stage, backup) => {
         await onEffect("fast");

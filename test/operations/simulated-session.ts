@@ -1,6 +1,6 @@
 /** AWS, Talos and Kubernetes as one command sees them on a SimulatedCluster. The real `observe` runs on top of this. */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import type { Dependencies, Session } from "../../operations/reconcile/session";
+import type { ClusterSession, ReconcileDependencies } from "../../operations/reconcile/session";
 import type { OnEffect } from "./simulated-clock";
 import { isReachable, NO_SCHEDULER, type SimulatedCluster, type SimulatedNode } from "./simulated-cluster";
 
@@ -26,7 +26,7 @@ export interface SessionOptions {
 }
 
 /** A session is its own dependencies, and the test's mock of `Session.open` returns those. */
-export type SimulatedSession = Session & Dependencies;
+export type SimulatedSession = ClusterSession & ReconcileDependencies;
 
 export function createSession(cluster: SimulatedCluster, options: SessionOptions): SimulatedSession {
   const { by, onEffect, isFunction, journal, backUp } = options;

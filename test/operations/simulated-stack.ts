@@ -5,15 +5,15 @@
  */
 
 import { NodeSecrets } from "../../components/nodes/node-secrets";
-import { makeNodes, type NodesArgs } from "../../components/nodes/nodes";
+import { createNodeComponents, type NodeComponentsArgs } from "../../components/nodes/nodes";
 import { ClusterWatch } from "../../components/run/cluster-watch";
-import { partOf } from "../../config/read/schema-walk";
+import { getOwnProperty } from "../../config/read/schema-walk";
 import type { StackConfig } from "../../config/schema/schema";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
-import type { Deployed } from "../../model/change/deployed";
-import { CONFIGURATION_TAG } from "../../model/control-plane/cluster-target";
+import type { DeployedEnvironment } from "../../model/change/deployed";
+import { CONFIGURATION_DIGEST_TAG } from "../../model/control-plane/cluster-target";
 import { buildPlan, type Plan } from "../../model/plan";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 import { type OnEffect, sleep } from "./simulated-clock";
 import {
   NEVER_READY,
@@ -56,7 +56,7 @@ interface Entry {
   readonly trigger: string | undefined;
 }
 
-const DIGEST = `tags["${CONFIGURATION_TAG}"]`;
+const DIGEST = `tags["${CONFIGURATION_DIGEST_TAG}"]`;
 const plans = new Map<string, Plan>();
 
 function getPlan({ release, count }: StackFile): Plan {
@@ -64,7 +64,7 @@ function getPlan({ release, count }: StackFile): Plan {
   const known = plans.get(key);
   if (known !== undefined) return known;
   const [id, version, instanceType] = RELEASES[release];
-  const { volume } = prod.controlPlane;
+  const { volume } = prodConfig.controlPlane;
   const pool = {
     name: "general",
     instanceType: "m7i.large",
@@ -76,10 +76,10 @@ function getPlan({ release, count }: StackFile): Plan {
     spot: 0,
     volume,
   };
-  const placement = Array.from({ length: count }, (_, index) => prod.account.zones[index % 2]);
+  const placement = Array.from({ length: count }, (_, index) => prodConfig.account.zones[index % 2]);
   const plan = buildPlan({
-    ...prod,
-    talos: { ...prod.talos, image: { id } },
+    ...prodConfig,
+    talos: { ...prodConfig.talos, image: { id } },
     kubernetes: { version },
     controlPlane: { count, instanceType, volume, placement },
     workers: [pool],
@@ -222,7 +222,7 @@ class Run implements Engine {
     return answer;
   }
 
-  async #runProgram(deployed: Deployed): Promise<void> {
+  async #runProgram(deployed: DeployedEnvironment): Promise<void> {
     const plan = getPlan(this.file);
     const opts = { parent: { engine: this } } as never;
     const kubernetes = plan.versions.kubernetes;
@@ -242,12 +242,12 @@ class Run implements Engine {
       keyArns: {},
       reconcileSetting: {},
     };
-    const nodes = makeNodes(args as unknown as NodesArgs, opts);
+    const nodes = createNodeComponents(args as unknown as NodeComponentsArgs, opts);
     const addOns = Promise.all([nodes.addOns, nodes.ready]).then(([selected]) => this.#install(selected));
     await Promise.all([addOns, ...this.#registered]);
   }
 
-  #readDeployed({ workers }: Plan): Deployed {
+  #readDeployed({ workers }: Plan): DeployedEnvironment {
     const { state, groupVersion: version } = this.stack;
     const controlPlane = [...state].flatMap(([key, { inputs, trigger }]) =>
       key.startsWith("Instance ") ? [{ ...inputs, trigger, name: key.slice("Instance ".length) }] : [],
@@ -256,7 +256,12 @@ class Run implements Engine {
     const groups = workers.map(({ name }) => [name, { templateId: "LaunchTemplate", version }]);
     const workerGroups = version === undefined ? {} : Object.fromEntries(groups);
     const cloudController = this.cluster.clients.get("the cloud controller");
-    return { configuration: { controlPlane }, cloudController, workerGroups, triggers } as unknown as Deployed;
+    return {
+      configuration: { controlPlane },
+      cloudController,
+      workerGroups,
+      triggers,
+    } as unknown as DeployedEnvironment;
   }
 
   async #apply({ type, name, inputs: given, opts }: Registration): Promise<Values> {
@@ -295,7 +300,7 @@ class Run implements Engine {
     }
     if (type === "Group") {
       const path = ["mixedInstancesPolicy", "launchTemplate", "launchTemplateSpecification", "version"];
-      stack.groupVersion = String(path.reduce<unknown>((value, key) => partOf(value, key), inputs));
+      stack.groupVersion = String(path.reduce<unknown>((value, key) => getOwnProperty(value, key), inputs));
       this.#changeWorkers("the group of workers", stack.templates[Number(stack.groupVersion) - 1]);
     }
   }
@@ -309,15 +314,15 @@ class Run implements Engine {
   }
 
   async #install({ parts }: AddOnsPlan): Promise<void> {
-    const release = parts.find((part) => partOf(part, "name") === "aws-cloud-controller-manager");
-    const tag = partOf(partOf(partOf(release, "values"), "image"), "tag");
+    const release = parts.find((part) => getOwnProperty(part, "name") === "aws-cloud-controller-manager");
+    const tag = getOwnProperty(getOwnProperty(getOwnProperty(release, "values"), "image"), "tag");
     if (typeof tag !== "string") throw new TypeError("the add-ons have no cloud controller");
     if (!this.#isStopped) this.cluster.clients.set("the cloud controller", tag);
   }
 
   async #changeInstance(node: SimulatedNode, old: Entry | undefined, next: Entry, onDigest: boolean): Promise<void> {
     const { cluster, effects } = this;
-    const getDigest = ({ inputs }: Entry): string => String(partOf(inputs["tags"], CONFIGURATION_TAG));
+    const getDigest = ({ inputs }: Entry): string => String(getOwnProperty(inputs["tags"], CONFIGURATION_DIGEST_TAG));
     const differs = (name: string): boolean => old?.inputs[name] !== next.inputs[name];
     const isReplaced =
       old === undefined ||

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Session } from "../../operations/reconcile/session";
+import { ClusterSession } from "../../operations/reconcile/session";
 import { Environment } from "./environment";
 
 jest.mock("node:timers/promises", () => ({
@@ -12,7 +12,7 @@ test("staging gives Talos time to write the configuration, before any caller can
     const node = await site.launch("a", 90);
     await node.configure();
     node.configure = async () => {};
-    const session = await Session.open(site.target("a"), site.dependencies);
+    const session = await ClusterSession.open(site.target("a"), site.dependencies);
     jest.mocked(sleep).mockRejectedValueOnce(new Error("waits"));
     await expect(session.withTalos(node.address, (talos) => talos.stageConfiguration("next"))).rejects.toThrow("waits");
     expect(node.configurations).toEqual(["next"]);

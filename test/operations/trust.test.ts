@@ -1,23 +1,32 @@
 /** The drill rotate-keys shows what Kubernetes does with these objects. */
-import { find, type KubernetesApi, list } from "../../operations/kubernetes/api";
-import { planTrust } from "../../operations/kubernetes/trust";
+import {
+  findKubernetesObject,
+  type KubernetesApiConnection,
+  listKubernetesObjects,
+} from "../../operations/kubernetes/api";
+import { planCaTrustChanges } from "../../operations/kubernetes/trust";
 
-jest.mock("../../operations/kubernetes/api", () => ({ find: jest.fn(), list: jest.fn() }));
+jest.mock("../../operations/kubernetes/api", () => ({
+  findKubernetesObject: jest.fn(),
+  listKubernetesObjects: jest.fn(),
+}));
 
 const objects = new Map<string, { data?: object }>();
 const NAMES = ["kube-root-ca.crt", "extension-apiserver-authentication"];
 const locate = (name: string) => `/api/v1/namespaces/kube-system/configmaps/${name}`;
 
 async function reconcile(ca: string, isRotated: boolean, hasPolicies = true): Promise<number> {
-  jest.mocked(find).mockImplementation(async (_, path) => (path.includes("?") && hasPolicies ? {} : objects.get(path)));
-  jest.mocked(list).mockImplementation(async (_, path) =>
+  jest
+    .mocked(findKubernetesObject)
+    .mockImplementation(async (_, path) => (path.includes("?") && hasPolicies ? {} : objects.get(path)));
+  jest.mocked(listKubernetesObjects).mockImplementation(async (_, path) =>
     NAMES.filter((name) => path.includes(name)).map((name) => ({
       ...objects.get(locate(name)),
       metadata: { name, namespace: "kube-system" },
     })),
   );
-  const { changes, obsolete } = await planTrust(
-    {} as KubernetesApi,
+  const { changes, obsolete } = await planCaTrustChanges(
+    {} as KubernetesApiConnection,
     { kubernetes: ca, aggregator: `front ${ca}` },
     isRotated,
   );

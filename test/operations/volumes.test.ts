@@ -1,11 +1,12 @@
-import { volumeClasses } from "../../model/kubernetes/volume-classes";
-import { chooseSource } from "../../operations/volumes/choice";
+import { planVolumeClasses } from "../../model/kubernetes/volume-classes";
+import { choosePvcSource } from "../../operations/volumes/choice";
 import type { VolumeSource } from "../../operations/volumes/sources";
-import { prod } from "../support/model/environments";
+import { prodConfig } from "../support/model/environments";
 import { buildSource as build } from "./memory-cluster";
 
 const choose = (sources: readonly VolumeSource[], wanted?: string): string =>
-  chooseSource(sources, { title: "shop/data" }, wanted, ({ id }) => (id === "vol-bound" ? "is bound" : undefined)).id;
+  choosePvcSource(sources, { title: "shop/data" }, wanted, ({ id }) => (id === "vol-bound" ? "is bound" : undefined))
+    .id;
 
 test.each<[string, VolumeSource[], string | undefined]>([
   ["vol-1", [build("snap-1"), build("vol-1")], undefined],
@@ -30,6 +31,6 @@ test.each([
   [false, "Retain"],
   [true, "Delete"],
 ])("with disposable %s, VolumeSnapshots have the policy %s", (disposable, deletionPolicy) => {
-  const { objects } = volumeClasses({ ...prod, protection: { ...prod.protection, disposable } });
+  const { objects } = planVolumeClasses({ ...prodConfig, protection: { ...prodConfig.protection, disposable } });
   expect(objects.at(-1)).toMatchObject({ kind: "VolumeSnapshotClass", deletionPolicy });
 });

@@ -2,15 +2,19 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NetworkInterface, Route, RouteTable, Subnet } from "@aws-sdk/client-ec2";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { ROOT } from "../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { formatProblem } from "../../config/error";
 import { parseStackFile } from "../../config/read/stack-file";
 import type { DescribedVpc } from "../../operations/network/describe-vpc";
-import { checkInterfaces, findVpcProblems, type VpcSettings } from "../../operations/network/vpc-problems";
+import {
+  checkForeignInterfaces,
+  type ExistingVpcSettings,
+  findVpcProblems,
+} from "../../operations/network/vpc-problems";
 
-const text = readFileSync(join(ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml"), "utf8");
-const { config, plan } = checkedEnvironment(parseStackFile("Pulumi.prod.yaml", "prod", text));
+const text = readFileSync(join(PALISADE_ROOT, "examples", "existing-vpc", "Pulumi.prod.yaml"), "utf8");
+const { config, plan } = validateAndPlanEnvironment(parseStackFile("Pulumi.prod.yaml", "prod", text));
 const { vpcId: VpcId = "", subnets: pinned = [] } = config.network;
 const FIRST = pinned[0]?.id ?? "";
 const INTERNET: Route = { DestinationCidrBlock: "0.0.0.0/0", GatewayId: "igw-1", State: "active" };
@@ -26,7 +30,10 @@ const GOOD: DescribedVpc = {
   endpoints: undefined,
 };
 
-function list(changes: Partial<DescribedVpc>, network: Partial<VpcSettings["network"]> = {}): readonly string[] {
+function list(
+  changes: Partial<DescribedVpc>,
+  network: Partial<ExistingVpcSettings["network"]> = {},
+): readonly string[] {
   const settings = { account: config.account, network: { ...config.network, ...network } };
   return findVpcProblems(settings, { ...GOOD, ...changes }).map(formatProblem);
 }
@@ -112,7 +119,7 @@ describe("network interfaces", () => {
   const atNode: NetworkInterface = { NetworkInterfaceId: "eni-1", SubnetId: FIRST, PrivateIpAddress: "10.60.0.10" };
   const tag = (Value: string): NetworkInterface => ({ TagSet: [{ Key: "palisade:environment", Value }] });
   const count = (changes: NetworkInterface): readonly number[] => {
-    const { problems, warnings } = checkInterfaces(config, plan, [{ ...atNode, ...changes }]);
+    const { problems, warnings } = checkForeignInterfaces(config, plan, [{ ...atNode, ...changes }]);
     return [problems.length, warnings.length];
   };
 

@@ -1,4 +1,11 @@
-import { AgeError, checkRecipients, decryptWith, encryptFor, isAgeFile, lineOfAge } from "../../pki/age";
+import {
+  AgeError,
+  decryptAgeFile,
+  encryptTextWithAge,
+  findAgeHeaderLine,
+  isAgeFile,
+  validateAgeRecipients,
+} from "../../pki/age";
 
 const age = () => require("age-encryption") as typeof import("age-encryption");
 
@@ -38,21 +45,21 @@ async function fault(work: () => Promise<unknown> | unknown): Promise<string> {
 
 describe("encryption", () => {
   it("is only for the given recipients", async () => {
-    const file = await encryptFor(TEXT, [own.recipient, other.recipient, own.recipient]);
+    const file = await encryptTextWithAge(TEXT, [own.recipient, other.recipient, own.recipient]);
     expect(file).toMatch(
       /^-----BEGIN AGE ENCRYPTED FILE-----\n(?:\S{64}\n)*\S{1,64}\n-----END AGE ENCRYPTED FILE-----\n$/,
     );
-    expect(await decryptWith(bytes(file), own.identity)).toBe(TEXT);
-    expect(await decryptWith(bytes(file), other.identity)).toBe(TEXT);
+    expect(await decryptAgeFile(bytes(file), own.identity)).toBe(TEXT);
+    expect(await decryptAgeFile(bytes(file), other.identity)).toBe(TEXT);
     const { identity } = await pair();
-    expect(await fault(() => decryptWith(bytes(file), identity))).toBe(
+    expect(await fault(() => decryptAgeFile(bytes(file), identity))).toBe(
       "identity: does not match any recipient of the file; use the identity of one of them",
     );
   });
 
   it("can resist quantum computers", async () => {
-    const file = await encryptFor(TEXT, [quantum.recipient]);
-    expect(await decryptWith(bytes(file), quantum.identity)).toBe(TEXT);
+    const file = await encryptTextWithAge(TEXT, [quantum.recipient]);
+    expect(await decryptAgeFile(bytes(file), quantum.identity)).toBe(TEXT);
   });
 
   const FORM =
@@ -79,8 +86,8 @@ describe("encryption", () => {
       "is post-quantum but another one is not: the file would only be as safe as the weaker one; use recipients of one kind",
     ],
   ])("refuses %s", async (_, recipients, message) => {
-    expect(await fault(() => checkRecipients(recipients()))).toBe(`recipient: ${message}`);
-    expect(await fault(() => encryptFor(TEXT, recipients()))).toBe(`recipient: ${message}`);
+    expect(await fault(() => validateAgeRecipients(recipients()))).toBe(`recipient: ${message}`);
+    expect(await fault(() => encryptTextWithAge(TEXT, recipients()))).toBe(`recipient: ${message}`);
   });
 });
 
@@ -102,20 +109,20 @@ describe("decryption", () => {
     const file = await encrypter.encrypt(own.identity);
     locked = Buffer.from(file).toString("latin1");
     lockedArmor = age().armor.encode(file);
-    long = age().armor.decode(await encryptFor(LONG, [own.recipient]));
-    armored = await encryptFor(TEXT, [own.recipient]);
+    long = age().armor.decode(await encryptTextWithAge(LONG, [own.recipient]));
+    armored = await encryptTextWithAge(TEXT, [own.recipient]);
     binary = age().armor.decode(armored);
   });
 
   it("accepts armor, binary, and armor with Windows line endings", async () => {
-    expect(await decryptWith(bytes(armored), own.identity)).toBe(TEXT);
-    expect(await decryptWith(binary, own.identity)).toBe(TEXT);
-    expect(await decryptWith(bytes(`\n${armored.replaceAll("\n", "\r\n")}`), own.identity)).toBe(TEXT);
+    expect(await decryptAgeFile(bytes(armored), own.identity)).toBe(TEXT);
+    expect(await decryptAgeFile(binary, own.identity)).toBe(TEXT);
+    expect(await decryptAgeFile(bytes(`\n${armored.replaceAll("\n", "\r\n")}`), own.identity)).toBe(TEXT);
   });
 
   it("accepts a file from age-keygen with several identities", async () => {
     const file = `# created: 2030\n# public key: ${own.recipient}\r\n\n${other.identity}\r\n${own.identity}\n`;
-    expect(await decryptWith(bytes(armored), file)).toBe(TEXT);
+    expect(await decryptAgeFile(bytes(armored), file)).toBe(TEXT);
   });
 
   const DECRYPT = "decrypt it first (age -d), into a file that only you can read";
@@ -147,7 +154,7 @@ describe("decryption", () => {
     ["encrypted with a passphrase", () => locked, `is encrypted with a passphrase; ${DECRYPT}`],
     ["encrypted with a passphrase, with armor", () => lockedArmor, `is encrypted with a passphrase; ${DECRYPT}`],
   ])("needs an identity file that is not %s", async (_, identities, message) => {
-    expect(await fault(() => decryptWith(bytes(armored), identities()))).toBe(`identity: ${message}`);
+    expect(await fault(() => decryptAgeFile(bytes(armored), identities()))).toBe(`identity: ${message}`);
   });
 
   const DAMAGED = "file: is damaged: part of it has changed since age wrote it; use another copy";
@@ -169,14 +176,14 @@ describe("decryption", () => {
     ["with a wrong character in its armor", () => bytes(armored.replace(/\n\w/, "\n!"))],
   ])("refuses a file %s", async (_, file) => {
     expect(isAgeFile(file())).toBe(true);
-    expect(await fault(() => decryptWith(file(), own.identity))).toBe(DAMAGED);
+    expect(await fault(() => decryptAgeFile(file(), own.identity))).toBe(DAMAGED);
   });
 
   it("refuses a file without text", async () => {
     const encrypter = new (age().Encrypter)();
     encrypter.addRecipient(own.recipient);
     const file = await encrypter.encrypt(new Uint8Array([0xff, 0xfe]));
-    expect(await fault(() => decryptWith(file, own.identity))).toBe(DAMAGED);
+    expect(await fault(() => decryptAgeFile(file, own.identity))).toBe(DAMAGED);
   });
 
   it("says that a file is encrypted with a passphrase", async () => {
@@ -184,7 +191,7 @@ describe("decryption", () => {
     encrypter.setPassphrase("correct horse");
     encrypter.setScryptWorkFactor(2);
     const file = await encrypter.encrypt(TEXT);
-    expect(await fault(() => decryptWith(file, own.identity))).toBe(
+    expect(await fault(() => decryptAgeFile(file, own.identity))).toBe(
       "file: is encrypted with a passphrase; encrypt it to a recipient",
     );
   });
@@ -209,5 +216,5 @@ it.each([
   ["cluster: # -----BEGIN AGE ENCRYPTED FILE-----\n", undefined],
   ["", undefined],
 ])("finds the line in %j where age begins after other text", (text, line) => {
-  expect(lineOfAge(bytes(text))).toBe(line);
+  expect(findAgeHeaderLine(bytes(text))).toBe(line);
 });

@@ -2,23 +2,23 @@
 import { parse, stringify } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
 import type { BundleProblem } from "../../pki/bundle-problem";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { sharedBundle } from "../support/pki/shared-bundle";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { getCachedSecretsBundle } from "../support/pki/shared-bundle";
 
 /** When the bundle is created, and when it's read. */
 export const NOW = new Date("2030-01-01T00:00:00Z");
 
-let made: SecretsBundle | undefined;
+let cachedBundle: SecretsBundle | undefined;
 
 /** For `beforeAll`, because an RSA key takes time. */
-export async function makeBundle(): Promise<SecretsBundle> {
-  made ??= await sharedBundle(NOW);
-  return made;
+export async function prepareBundle(): Promise<SecretsBundle> {
+  cachedBundle ??= await getCachedSecretsBundle(NOW);
+  return cachedBundle;
 }
 
 export function bundle(): SecretsBundle {
-  if (made === undefined) throw new Error("makeBundle has not been awaited");
-  return made;
+  if (cachedBundle === undefined) throw new Error("makeBundle has not been awaited");
+  return cachedBundle;
 }
 
 type Tree = { [name: string]: Tree | string };
@@ -49,6 +49,6 @@ export function lines(problems: readonly BundleProblem[]): readonly string[] {
 }
 
 export function problemsOf(text: string, now = NOW): readonly string[] {
-  const reading = readBundle(text, now);
+  const reading = parseSecretsBundle(text, now);
   return "problems" in reading ? lines(reading.problems) : [];
 }

@@ -1,8 +1,8 @@
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
-import { bundle, encoded, fileWith, makeBundle, problemsOf } from "./bundle-cases";
-import { derOf, ecKey, pem, pkcs8 } from "./odd-authority";
+import { bundle, encoded, fileWith, prepareBundle, problemsOf } from "./bundle-cases";
+import { derOf, ecKey, pem, pkcs8 } from "./odd-ca";
 
-beforeAll(makeBundle);
+beforeAll(prepareBundle);
 
 const SERVICE_KEYS = "must have a key of RSA of 3072 bits or more, or ECDSA (P-256, P-384, P-521)";
 const AGAIN = "copy it again from the original";

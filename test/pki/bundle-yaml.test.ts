@@ -1,23 +1,23 @@
 import { parse, stringify } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { bundle, fileWith, makeBundle, NOW, problemsOf } from "./bundle-cases";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { bundle, fileWith, NOW, prepareBundle, problemsOf } from "./bundle-cases";
 
-beforeAll(makeBundle);
+beforeAll(prepareBundle);
 
 const ORIGINAL = "copy it from the original bundle";
 const NO_BUNDLE =
   "the text: has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what Palisade's command secrets new or talosctl gen secrets wrote";
 
 function read(text: string, now = NOW): SecretsBundle {
-  const reading = readBundle(text, now);
+  const reading = parseSecretsBundle(text, now);
   if ("problems" in reading) throw new Error(problemsOf(text, now).join("\n"));
   return reading.bundle;
 }
 
 /** The value of a text in the file, unchanged. */
 const isBundle = (text: string) => {
-  const reading = readBundle(text, NOW);
+  const reading = parseSecretsBundle(text, NOW);
   return "problems" in reading ? reading.isBundle : true;
 };
 

@@ -1,20 +1,20 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { clientCertificate } from "../../pki/client-certificate";
-import { bundle, makeBundle, NOW } from "./bundle-cases";
-import { ecdsa, oddAuthority, rsa } from "./odd-authority";
+import { issueClientCertificateAndKey } from "../../pki/client-certificate";
+import { bundle, NOW, prepareBundle } from "./bundle-cases";
+import { createOddCa, ecdsa, rsa } from "./odd-ca";
 
-beforeAll(makeBundle);
+beforeAll(prepareBundle);
 
 const request = { commonName: "palisade-operator", organizations: ["system:masters"], now: NOW, hours: 12 };
 
 it.each([
   ["the bundle's CA of Kubernetes", () => bundle().certs.k8s],
   ["the bundle's CA of Talos, which is Ed25519", () => bundle().certs.os],
-  ["an ECDSA CA of another curve", () => oddAuthority({ algorithm: ecdsa("P-384"), hash: "SHA-384" })],
-  ["an RSA CA", () => oddAuthority({ algorithm: rsa(3072) })],
+  ["an ECDSA CA of another curve", () => createOddCa({ algorithm: ecdsa("P-384"), hash: "SHA-384" })],
+  ["an RSA CA", () => createOddCa({ algorithm: rsa(3072) })],
 ])("is signed by %s, for a key of its own", async (_, authorityOf) => {
   const authority = await authorityOf();
-  const made = await clientCertificate({ ...request, authority });
+  const made = await issueClientCertificateAndKey({ ...request, authority });
   const [certificate, ca] = [new X509Certificate(made.crt), new X509Certificate(authority.crt)];
   expect(certificate.verify(ca.publicKey)).toBe(true);
   expect(certificate.checkIssued(ca)).toBe(true);
@@ -22,7 +22,7 @@ it.each([
 });
 
 it("names the client and its groups, can't be used to serve or issue, and is valid for the requested hours", async () => {
-  const { crt } = await clientCertificate({
+  const { crt } = await issueClientCertificateAndKey({
     ...request,
     organizations: ["system:masters", "deployers"],
     authority: bundle().certs.k8s,
@@ -38,5 +38,7 @@ it("names the client and its groups, can't be used to serve or issue, and is val
 
 it("refuses an invalid key without repeating it", async () => {
   const authority = { ...bundle().certs.k8s, key: "of no use" };
-  await expect(clientCertificate({ ...request, authority })).rejects.toThrow(/^the CA's private key is not PEM; /);
+  await expect(issueClientCertificateAndKey({ ...request, authority })).rejects.toThrow(
+    /^the CA's private key is not PEM; /,
+  );
 });

@@ -1,11 +1,11 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { CertificateAndKey } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { certificateAuthority } from "../../pki/certificate-authority";
-import { newBundle } from "../../pki/new-bundle";
-import { bundle, makeBundle, NOW, problemsOf } from "./bundle-cases";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { createSelfSignedCa } from "../../pki/certificate-authority";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { bundle, NOW, prepareBundle, problemsOf } from "./bundle-cases";
 
-beforeAll(makeBundle);
+beforeAll(prepareBundle);
 
 /** What OpenSSL's view of a certificate leaves out. */
 function extensionsOf({
@@ -19,7 +19,7 @@ function extensionsOf({
 
 describe("a new bundle", () => {
   it("is valid, also after a round trip", () => {
-    const reading = readBundle(renderBundle(bundle()), NOW);
+    const reading = parseSecretsBundle(renderBundle(bundle()), NOW);
     expect(reading).toMatchObject({ bundle: bundle(), warnings: [] });
   });
 
@@ -29,7 +29,7 @@ describe("a new bundle", () => {
     ["k8sAggregator", "", "ECDSA P-256"],
     ["os", "O=talos", "Ed25519"],
   ] as const)("has the CA %s as talosctl makes it", (name, subject, algorithm) => {
-    const { keys } = readBundle(renderBundle(bundle()), NOW);
+    const { keys } = parseSecretsBundle(renderBundle(bundle()), NOW);
     const facts = keys.find(({ place }) => place === `certs.${name.toLowerCase()}`);
     expect(facts).toMatchObject({ algorithm, certificate: { subject, notBefore: NOW, daysLeft: 3650 } });
     const [usage, extended, constraints, keyId] = extensionsOf(bundle().certs[name]);
@@ -62,7 +62,7 @@ describe("a new bundle", () => {
   });
 
   it("has nothing in common with another one", async () => {
-    const other = await newBundle(NOW);
+    const other = await generateSecretsBundle(NOW);
     const values = (text: string) => new Set(text.match(/(?<=: )\S.*/g));
     const own = values(renderBundle(bundle()));
     expect(own.size).toBe(14);
@@ -73,7 +73,7 @@ describe("a new bundle", () => {
 describe("a certificate authority", () => {
   it("has whole seconds, and is valid from the first one", async () => {
     const now = new Date("2030-01-01T00:00:00.999Z");
-    const { crt } = await certificateAuthority({ algorithm: "Ed25519", now });
+    const { crt } = await createSelfSignedCa({ algorithm: "Ed25519", now });
     const certificate = new X509Certificate(crt);
     expect(new Date(certificate.validFrom)).toEqual(new Date("2030-01-01T00:00:00Z"));
     expect(new Date(certificate.validTo)).toEqual(new Date("2039-12-30T00:00:00Z"));

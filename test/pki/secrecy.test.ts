@@ -1,7 +1,7 @@
 /** No message contains a value of the bundle, however the file is damaged. */
 import fc from "fast-check";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { bundle, lines, makeBundle, NOW } from "./bundle-cases";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { bundle, lines, NOW, prepareBundle } from "./bundle-cases";
 
 /** What no message may contain: all values, also decoded from base64, and long pieces of either. */
 let secrets: readonly string[];
@@ -10,7 +10,7 @@ let secrets: readonly string[];
 const PIECE = 12;
 
 beforeAll(async () => {
-  const { cluster, bootstrapToken, trustdToken, secretboxEncryptionSecret, certs } = await makeBundle();
+  const { cluster, bootstrapToken, trustdToken, secretboxEncryptionSecret, certs } = await prepareBundle();
   const { etcd, k8s, k8sAggregator, k8sServiceAccount, os } = certs;
   const keys = [etcd, k8s, k8sAggregator, k8sServiceAccount, os].map(({ key }) => key);
   const texts = [cluster.id, cluster.secret, bootstrapToken, trustdToken, secretboxEncryptionSecret, ...keys];
@@ -20,8 +20,8 @@ beforeAll(async () => {
     .flatMap((line) => line.match(new RegExp(`.{${PIECE}}`, "g")) ?? []);
 });
 
-function told(text: string): readonly string[] {
-  const reading = readBundle(text, NOW);
+function listBundleMessages(text: string): readonly string[] {
+  const reading = parseSecretsBundle(text, NOW);
   return [
     ...("problems" in reading ? lines(reading.problems) : []),
     ...lines(reading.warnings),
@@ -30,7 +30,7 @@ function told(text: string): readonly string[] {
 }
 
 function leaks(text: string): readonly string[] {
-  const all = told(text).join("\n");
+  const all = listBundleMessages(text).join("\n");
   return secrets.filter((secret) => all.includes(secret));
 }
 

@@ -1,51 +1,57 @@
 /** Policies and results for an existing VPC and for central egress. */
 import { gunzipSync, gzipSync } from "node:zlib";
-import { formOf } from "../../cli/commands/gate/forms";
-import { gateReport } from "../../cli/commands/gate/report";
-import { answer } from "../../cli/commands/reach/question";
-import { reportedGroups } from "../../cli/commands/report/items";
-import { assessmentResults } from "../../cli/commands/report/oscal";
-import { reportPage } from "../../cli/commands/report/page";
-import { reachableFlows } from "../../cli/evaluate/flows";
-import { judge, type State, stackOf } from "../../cli/evaluate/judge";
-import type { Verdict } from "../../cli/evaluate/verdict";
-import { checkedEnvironment } from "../../cli/lib/environment";
-import { RULES } from "../../policy/catalogue";
-import { proofOf } from "../../policy/reachability/proof";
-import { ports } from "../../policy/reachability/traffic";
-import { CENTRAL_EGRESS, EXISTING_VPC, OPENINGS, record, VPC_CHANGES } from "../support/policy/company-networks";
-import { EGRESS_RULE } from "../support/policy/openings";
-import { asInFirstPreview, Draft, IDS } from "../support/policy/recorded";
-import { changed } from "../support/stack/changed-settings";
-import { nameOf } from "../support/stack/recorded-environment";
+import { buildGateReport } from "../../cli/commands/gate/report";
+import { renderGateReport } from "../../cli/commands/gate/report-formats";
+import { traceConnection } from "../../cli/commands/reach/connection-trace";
+import { buildChecklistResults } from "../../cli/commands/report/items";
+import { buildOscalAssessmentResults } from "../../cli/commands/report/oscal";
+import { renderReportPage } from "../../cli/commands/report/page";
+import type { StackEvaluation } from "../../cli/evaluate/evaluation";
+import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../cli/evaluate/evaluator";
+import { listReachableFlows } from "../../cli/evaluate/flows";
+import { validateAndPlanEnvironment } from "../../cli/lib/environment";
+import { POLICIES } from "../../policy/catalogue";
+import { analyzeReachability } from "../../policy/reachability/port-matrix-comparison";
+import { portRangeToTraffic } from "../../policy/reachability/traffic";
+import {
+  CENTRAL_EGRESS_STACK_FILE,
+  EXISTING_VPC_STACK_FILE,
+  recordStackFileState,
+  VIOLATING_ACCESS_CHANGES,
+  VIOLATING_VPC_CHANGES,
+} from "../support/policy/company-networks";
+import { EGRESS_RULE_TOKEN } from "../support/policy/openings";
+import { EditableState, ID_RECORDING_MODES, toFirstPreviewState } from "../support/policy/recorded-states";
+import { changeStackFileSection } from "../support/stack/changed-settings";
+import { getLogicalResourceName } from "../support/stack/recorded-environment";
 
 const MATRIX = "reachability-must-equal-the-port-matrix";
-const OF_NETWORK = RULES.filter(({ id }) => /^INF-(?:0\d|1[29]|2[13])$|^ACC-11$/.test(id));
+const OF_NETWORK = POLICIES.filter(({ id }) => /^INF-(?:0\d|1[29]|2[13])$|^ACC-11$/.test(id));
 
-function listFindings({ findings }: Verdict): readonly string[] {
+function listFindings({ findings }: StackEvaluation): readonly string[] {
   return findings
     .filter(({ level }) => level === "mandatory")
-    .map((finding) => `${finding.policy} ${nameOf(finding)}: ${finding.message}`);
+    .map((finding) => `${finding.policy} ${getLogicalResourceName(finding)}: ${finding.message}`);
 }
 
-function listAssumed({ rules }: Verdict): readonly string[] {
+function listAssumed({ rules }: StackEvaluation): readonly string[] {
   return rules.flatMap(({ policy, outcome }) => (outcome === "assumed" ? policy : [])).sort();
 }
 
-function evaluateChange(state: State, apply: (draft: Draft) => void): Verdict {
-  const draft = new Draft(state);
+function evaluateChange(state: EvaluatedState, apply: (draft: EditableState) => void): StackEvaluation {
+  const draft = new EditableState(state);
   apply(draft);
-  return judge(draft.state, OF_NETWORK);
+  return evaluateState(draft.state, OF_NETWORK);
 }
 
-describe.each(IDS)("an existing VPC with ids %s", (ids) => {
-  let state: State;
+describe.each(ID_RECORDING_MODES)("an existing VPC with ids %s", (ids) => {
+  let state: EvaluatedState;
   beforeAll(async () => {
-    state = await record(EXISTING_VPC, ids);
+    state = await recordStackFileState(EXISTING_VPC_STACK_FILE, ids);
   });
 
   test("passes without suppressions, and what depends on the VPC is assumed", () => {
-    const verdict = judge(ids === "unknown" ? asInFirstPreview(state) : state);
+    const verdict = evaluateState(ids === "unknown" ? toFirstPreviewState(state) : state);
     expect(listFindings(verdict)).toEqual([]);
     expect(verdict.passed).toBe(true);
     expect(listAssumed(verdict)).toEqual([
@@ -62,11 +68,14 @@ describe.each(IDS)("an existing VPC with ids %s", (ids) => {
   });
 
   // These name the VPC by literal ids, which are the same in both recordings.
-  test.each([...OPENINGS, ...(ids === "unknown" ? VPC_CHANGES : [])])("fails with $change", ({ apply, finding }) => {
-    const verdict = evaluateChange(state, apply);
-    expect(listFindings(verdict)).toContainEqual(expect.stringMatching(finding));
-    expect(verdict.passed).toBe(false);
-  });
+  test.each([...VIOLATING_ACCESS_CHANGES, ...(ids === "unknown" ? VIOLATING_VPC_CHANGES : [])])(
+    "fails with $change",
+    ({ apply, finding }) => {
+      const verdict = evaluateChange(state, apply);
+      expect(listFindings(verdict)).toContainEqual(expect.stringMatching(finding));
+      expect(verdict.passed).toBe(false);
+    },
+  );
 
   test.each(["10.60.0.224/27", "10.60.0.64/26"])("fails if a node in maintenance mode admits %s", (cidr) => {
     const verdict = evaluateChange(state, (draft) => {
@@ -87,40 +96,45 @@ describe.each(IDS)("an existing VPC with ids %s", (ids) => {
   });
 
   test("reach calls open paths assumed, and blocks by security group", () => {
-    const proof = proofOf(stackOf(state));
-    const ask = (from: string, to: string, port: number) => answer(proof, from, to, ports("tcp", port, port)).state;
+    const proof = analyzeReachability(getStackViewOfState(state));
+    const ask = (from: string, to: string, port: number) =>
+      traceConnection(proof, from, to, portRangeToTraffic("tcp", port, port)).state;
     expect(ask("admin-network", "control-plane", 50000)).toBe("assumed");
     expect(ask("worker", "control-plane", 6443)).toBe("assumed");
     expect(ask("worker", "s3", 443)).toBe("assumed");
     expect(ask("other-hosts", "control-plane", 50000)).toBe("blocked");
-    const flows = reachableFlows(stackOf(state));
+    const flows = listReachableFlows(getStackViewOfState(state));
     expect(flows.filter(({ from }) => /^(?:other-|internet)/.test(from))).toEqual([]);
     expect(flows.filter(({ to, assumed }) => to === "internet" && !assumed)).toEqual([]);
   });
 
   test("no result calls an assumption passed", () => {
-    const verdict = judge(state);
-    const report = gateReport("prod", "Pulumi.prod.yaml", state, verdict);
+    const verdict = evaluateState(state);
+    const report = buildGateReport("prod", "Pulumi.prod.yaml", state, verdict);
     const judged = { report, verdict, difference: undefined, passed: true, disposable: false };
-    const subject = { report, plan: checkedEnvironment(EXISTING_VPC).plan, made: new Date() };
+    const subject = { report, plan: validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).plan, made: new Date() };
     const texts = [
-      ...(["text", "markdown", "json", "sarif", "junit"] as const).map((format) => formOf(format, judged)),
-      reportPage(subject),
-      JSON.stringify(assessmentResults(subject, "0.0.0")),
+      ...(["text", "markdown", "json", "sarif", "junit"] as const).map((format) => renderGateReport(format, judged)),
+      renderReportPage(subject),
+      JSON.stringify(buildOscalAssessmentResults(subject, "0.0.0")),
     ];
     for (const text of texts) expect(text.replace(/\s+/g, " ")).toMatch(/The routes and network ACLs of vpc-\w+ allow/);
-    expect(formOf("junit", judged)).toMatch(new RegExp(`${MATRIX}">\\s*<skipped`));
-    const assumed = reportedGroups(report).flatMap(({ items }) => items.filter(({ result }) => result === "assumed"));
+    expect(renderGateReport("junit", judged)).toMatch(new RegExp(`${MATRIX}">\\s*<skipped`));
+    const assumed = buildChecklistResults(report).flatMap(({ items }) =>
+      items.filter(({ result }) => result === "assumed"),
+    );
     expect(assumed.map(({ id }) => id).join(" ")).toBe("INF-01 INF-02 INF-08 INF-12 INF-21 INF-23 ACC-11 MON-01");
-    const findings = assessmentResults(subject, "0.0.0")["assessment-results"].results[0]?.findings ?? [];
+    const findings = buildOscalAssessmentResults(subject, "0.0.0")["assessment-results"].results[0]?.findings ?? [];
     const states = assumed.map(({ id }) => findings.find(({ title }) => title === id)?.target.status.state);
     expect(new Set(states)).toEqual(new Set(["not-satisfied"]));
-    expect(/by NAT|>NAT /.exec(reportPage(subject))?.[0]).toBeUndefined();
+    expect(/by NAT|>NAT /.exec(renderReportPage(subject))?.[0]).toBeUndefined();
   });
 });
 
 test("an existing VPC passes with public load balancers, destinations and no interface endpoints", async () => {
-  const { subnets } = JSON.parse(EXISTING_VPC.values["palisade:network"] ?? "") as { readonly subnets: object[] };
+  const { subnets } = JSON.parse(EXISTING_VPC_STACK_FILE.values["palisade:network"] ?? "") as {
+    readonly subnets: object[];
+  };
   const more = ["public", "database"].flatMap((tier, row) =>
     ["a", "b", "c"].map((zone, index) => ({
       tier,
@@ -129,7 +143,7 @@ test("an existing VPC passes with public load balancers, destinations and no int
       cidr: `10.60.${4 + row}.${index * 32}/27`,
     })),
   );
-  const network = changed(EXISTING_VPC, "network", {
+  const network = changeStackFileSection(EXISTING_VPC_STACK_FILE, "network", {
     vpcCidr: "10.60.0.0/16",
     subnets: [...subnets, ...more],
     endpoints: "s3",
@@ -139,31 +153,42 @@ test("an existing VPC passes with public load balancers, destinations and no int
       { name: "ledger", cidrs: ["10.60.9.0/24"], ports: [8443], reason: "Another team in this VPC" },
     ],
   });
-  const api = changed(network, "access", { api: { exposure: "allow-list", cidrs: ["198.51.100.0/24"] } });
+  const api = changeStackFileSection(network, "access", {
+    api: { exposure: "allow-list", cidrs: ["198.51.100.0/24"] },
+  });
   const applications = {
     exposure: "internet",
     pool: "general",
     domain: "apps.example.com",
     hostedZoneId: "Z0ABCDEFGHIJ",
   };
-  expect(listFindings(judge(await record(changed(api, "applications", applications), "unknown")))).toEqual([]);
+  expect(
+    listFindings(
+      evaluateState(await recordStackFileState(changeStackFileSection(api, "applications", applications), "unknown")),
+    ),
+  ).toEqual([]);
 });
 
 describe.each([
   ["recorded", "all", [MATRIX]],
   ["unknown", "s3", [MATRIX, "services-must-be-reached-by-endpoints"]],
 ] as const)("central egress with ids %s and endpoints %s", (ids, endpoints, assumed) => {
-  const stackFile = changed(CENTRAL_EGRESS, "network", { endpoints });
-  let state: State;
+  const stackFile = changeStackFileSection(CENTRAL_EGRESS_STACK_FILE, "network", { endpoints });
+  let state: EvaluatedState;
   beforeAll(async () => {
-    state = await record(stackFile, ids);
+    state = await recordStackFileState(stackFile, ids);
   });
 
   test("passes, and what lies behind the transit gateway is assumed", () => {
-    const verdict = judge(state);
+    const verdict = evaluateState(state);
     expect(listFindings(verdict)).toEqual([]);
     expect(listAssumed(verdict)).toEqual(assumed);
-    const { state: result, steps } = answer(proofOf(stackOf(state)), "worker", "internet", ports("tcp", 443, 443));
+    const { state: result, steps } = traceConnection(
+      analyzeReachability(getStackViewOfState(state)),
+      "worker",
+      "internet",
+      portRangeToTraffic("tcp", 443, 443),
+    );
     expect(result).toBe("assumed");
     expect(steps.filter((step) => step.state === "assumed").map(({ what }) => what)).toEqual([
       "network behind the transit gateway of subnet",
@@ -173,7 +198,7 @@ describe.each([
   test("fails without the workers' default route", () => {
     const verdict = evaluateChange(state, (draft) => {
       const route = draft.state.deployment.resources.find(
-        (one) => one.inputs["destinationCidrBlock"] === "0.0.0.0/0" && nameOf(one).includes("worker"),
+        (one) => one.inputs["destinationCidrBlock"] === "0.0.0.0/0" && getLogicalResourceName(one).includes("worker"),
       );
       if (route !== undefined) draft.remove(route);
     });
@@ -182,7 +207,7 @@ describe.each([
 
   test("fails without the workers' egress rule", () => {
     const verdict = evaluateChange(state, (draft) =>
-      draft.remove(draft.named(EGRESS_RULE, "security-groups-worker-egress-worker-to-internet-https")),
+      draft.remove(draft.named(EGRESS_RULE_TOKEN, "security-groups-worker-egress-worker-to-internet-https")),
     );
     expect(listFindings(verdict)).toContainEqual(expect.stringMatching(/worker does not reach internet on 443/));
   });

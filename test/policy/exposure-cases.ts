@@ -1,28 +1,28 @@
 /** What every rule about one port must tell, whoever may reach that port. */
-import type { StackRule } from "../../policy/rule";
+import type { StackScopedPolicy } from "../../policy/definition";
 import {
-  environment,
-  failed,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../support/policy/fixture";
 import {
-  EGRESS_RULE,
-  GROUP,
-  group,
-  INGRESS_RULE,
-  type Opening,
-  SEPARATE_RULE,
-  spellings,
+  createSecurityGroupResource,
+  EGRESS_RULE_TOKEN,
+  INGRESS_RULE_TOKEN,
+  listOpeningVariants,
+  SECURITY_GROUP_RULE_TOKEN,
+  SECURITY_GROUP_TOKEN,
+  type SecurityGroupOpening,
 } from "../support/policy/openings";
 
 export interface ExposedPort {
-  readonly rule: StackRule;
+  readonly rule: StackScopedPolicy;
   readonly title: string;
   readonly allowed: string;
   readonly from: number;
@@ -36,12 +36,17 @@ export interface ExposedPort {
 }
 
 /** Every spelling of one opening, beside the environment's facts and the groups of a cluster. */
-export function inEverySpelling(on: string, opening: Opening, direction?: "egress") {
+export function listVariantsInCluster(on: string, opening: SecurityGroupOpening, direction?: "egress") {
   const others = ["control-plane", "worker", "admin", "management-function"].filter((role) => role !== on);
-  return spellings(on, opening, direction).map(({ spelling, resources, at }) => ({
+  return listOpeningVariants(on, opening, direction).map(({ spelling, resources, at }) => ({
     spelling,
     at,
-    stack: [environment(), ...others.map((role) => group(role)), group(undefined), ...resources],
+    stack: [
+      createEnvironmentResource(),
+      ...others.map((role) => createSecurityGroupResource(role)),
+      createSecurityGroupResource(undefined),
+      ...resources,
+    ],
   }));
 }
 
@@ -52,7 +57,7 @@ export function describeExposure(port: ExposedPort): void {
   const exact = { from, to };
   const world = { cidr: "0.0.0.0/0" };
 
-  describe.each<[string, Opening, string]>([
+  describe.each<[string, SecurityGroupOpening, string]>([
     ["every IPv4 address", { ...exact, peer: world }, "every IPv4 address"],
     ["every IPv6 address", { ...exact, peer: { ipv6: "::/0" } }, "every IPv6 address"],
     ["half of all addresses", { ...exact, peer: { cidr: "0.0.0.0/1" } }, "a public IPv4 block wider than /16"],
@@ -72,7 +77,11 @@ export function describeExposure(port: ExposedPort): void {
     ["a public IPv6 block", { ...exact, peer: { ipv6: "2001:db8::/32" } }, "a public IPv6 block"],
     ["a private IPv6 block", { ...exact, peer: { ipv6: "fd00:1234::/48" } }, "a private IPv6 block"],
     ["a prefix list", { ...exact, peer: { prefixList: "pl-1" } }, "a prefix list, whose networks change elsewhere"],
-    ["a group without a role", { ...exact, peer: { group: idOf("no-role") } }, "a security group without a role"],
+    [
+      "a group without a role",
+      { ...exact, peer: { group: toResourceId("no-role") } },
+      "a security group without a role",
+    ],
     ["a range over the port", { from: from - 100, to: to + 100, peer: world }, "every IPv4 address"],
     ["a range that ends at the port", { from: 1, to: from, peer: world }, "every IPv4 address"],
     ["a range that starts at the port", { from: to, to: 65535, peer: world }, "every IPv4 address"],
@@ -86,19 +95,19 @@ export function describeExposure(port: ExposedPort): void {
     ["ports -1", { from: -1, to: -1, peer: world }, "every IPv4 address"],
     ["ports as strings", { from: String(from), to: String(to), peer: world }, "every IPv4 address"],
   ])("fails for %s", (_, opening, peer) => {
-    test.each(inEverySpelling(on, opening))("$spelling", ({ stack, at }) => {
-      expect(told(rule, ...stack)).toEqual(failed(`${at}: ${says(peer)}`));
+    test.each(listVariantsInCluster(on, opening))("$spelling", ({ stack, at }) => {
+      expect(getPolicyReport(rule, ...stack)).toEqual(toFailedReport(`${at}: ${says(peer)}`));
     });
   });
 
-  test.each(inEverySpelling(on, { ...exact, peer: { group: idOf(source) } }))(
+  test.each(listVariantsInCluster(on, { ...exact, peer: { group: toResourceId(source) } }))(
     "passes for its callers, $spelling",
     ({ stack }) => {
-      expect(told(rule, ...stack)).toEqual(PASS);
+      expect(getPolicyReport(rule, ...stack)).toEqual(PASSED_REPORT);
     },
   );
 
-  describe.each<[string, Opening]>([
+  describe.each<[string, SecurityGroupOpening]>([
     ["the port below", { from: from - 1, to: from - 1, peer: world }],
     ["the port above", { from: to + 1, to: to + 1, peer: world }],
     ["UDP", { protocol: "udp", ...exact, peer: world }],
@@ -106,23 +115,23 @@ export function describeExposure(port: ExposedPort): void {
     ["ICMP", { protocol: "icmp", from: -1, to: -1, peer: world }],
     ["protocol 47", { protocol: 47, peer: world }],
   ])("ignores %s", (_, opening) => {
-    test.each(inEverySpelling(on, opening))("$spelling", ({ stack }) => {
-      expect(told(rule, ...stack)).toEqual(NOT_APPLICABLE);
+    test.each(listVariantsInCluster(on, opening))("$spelling", ({ stack }) => {
+      expect(getPolicyReport(rule, ...stack)).toEqual(NOT_APPLICABLE_REPORT);
     });
   });
 
   test("ignores egress in any spelling, and other types", () => {
     const opening = { protocol: "-1", fromPort: 0, toPort: 0, cidrBlocks: ["0.0.0.0/0"] };
-    const named = { securityGroupId: idOf(on) };
+    const named = { securityGroupId: toResourceId(on) };
     expect(
-      told(
+      getPolicyReport(
         rule,
-        group(on, { egress: [opening] }),
-        resource(SEPARATE_RULE, "rule", { ...named, ...opening, type: "egress" }),
-        resource(EGRESS_RULE, "other", { ...named, ipProtocol: "-1", cidrIpv4: "0.0.0.0/0" }),
-        resource("aws:ec2/networkAclRule:NetworkAclRule", "acl", { ingress: [opening], cidrBlock: "0.0.0.0/0" }),
+        createSecurityGroupResource(on, { egress: [opening] }),
+        createResource(SECURITY_GROUP_RULE_TOKEN, "rule", { ...named, ...opening, type: "egress" }),
+        createResource(EGRESS_RULE_TOKEN, "other", { ...named, ipProtocol: "-1", cidrIpv4: "0.0.0.0/0" }),
+        createResource("aws:ec2/networkAclRule:NetworkAclRule", "acl", { ingress: [opening], cidrBlock: "0.0.0.0/0" }),
       ),
-    ).toEqual(NOT_APPLICABLE);
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 
   test("reports each rule of a group, and two equal ones once", () => {
@@ -132,58 +141,64 @@ export function describeExposure(port: ExposedPort): void {
       toPort: to,
       cidrBlocks: [cidr],
     }));
-    expect(told(rule, environment(), group(on, { ingress: rules })).findings).toEqual([
+    expect(
+      getPolicyReport(rule, createEnvironmentResource(), createSecurityGroupResource(on, { ingress: rules })).findings,
+    ).toEqual([
       `fail ${on}: ${says("every IPv4 address")}`,
       `fail ${on}: ${says(`a public IPv4 block${outside}`)}`,
       `fail ${on}: ${says(`a public IPv4 block${outside}`)}`,
     ]);
     const pair = { protocol: "tcp", fromPort: from, toPort: to, cidrBlocks: ["0.0.0.0/1", "128.0.0.0/1"] };
-    expect(told(rule, environment(), group(on, { ingress: [pair] }))).toEqual(
-      failed(`${on}: ${says("a public IPv4 block wider than /16")}`),
-    );
+    expect(
+      getPolicyReport(rule, createEnvironmentResource(), createSecurityGroupResource(on, { ingress: [pair] })),
+    ).toEqual(toFailedReport(`${on}: ${says("a public IPv4 block wider than /16")}`));
   });
 
-  test.each(inEverySpelling(on, { ...exact, peer: { group: "sg-elsewhere" } }))(
+  test.each(listVariantsInCluster(on, { ...exact, peer: { group: "sg-elsewhere" } }))(
     "cannot judge a group of another stack, $spelling",
     ({ stack, at }) => {
-      expect(told(rule, ...stack)).toEqual(undecided(`${at}: ${says("a security group that is not in the stack")}`));
+      expect(getPolicyReport(rule, ...stack)).toEqual(
+        toUndecidedReport(`${at}: ${says("a security group that is not in the stack")}`),
+      );
     },
   );
 
-  describe.each<[string, Opening["peer"]]>([
-    ["an IPv4 block", { cidr: UNKNOWN }],
-    ["an IPv6 block", { ipv6: UNKNOWN }],
-    ["a group", { group: UNKNOWN }],
+  describe.each<[string, SecurityGroupOpening["peer"]]>([
+    ["an IPv4 block", { cidr: UNKNOWN_STRING }],
+    ["an IPv6 block", { ipv6: UNKNOWN_STRING }],
+    ["a group", { group: UNKNOWN_STRING }],
     ["what is no block", { cidr: "10.0.0.0" }],
   ])("cannot judge %s that is not known", (_, peer) => {
-    test.each(inEverySpelling(on, { ...exact, peer }))("$spelling", ({ stack, at }) => {
-      expect(told(rule, ...stack)).toEqual(undecided(`${at}: ${says("a source that is not known")}`));
+    test.each(listVariantsInCluster(on, { ...exact, peer }))("$spelling", ({ stack, at }) => {
+      expect(getPolicyReport(rule, ...stack)).toEqual(
+        toUndecidedReport(`${at}: ${says("a source that is not known")}`),
+      );
     });
   });
 
-  describe.each<[string, Opening]>([
-    ["a first port", { from: UNKNOWN, to, peer: world }],
-    ["a last port", { from, to: UNKNOWN, peer: world }],
-    ["a protocol", { protocol: UNKNOWN, ...exact, peer: world }],
+  describe.each<[string, SecurityGroupOpening]>([
+    ["a first port", { from: UNKNOWN_STRING, to, peer: world }],
+    ["a last port", { from, to: UNKNOWN_STRING, peer: world }],
+    ["a protocol", { protocol: UNKNOWN_STRING, ...exact, peer: world }],
   ])("cannot judge %s that is not known", (_, opening) => {
-    test.each(inEverySpelling(on, opening))("$spelling", ({ stack, at }) => {
-      expect(told(rule, ...stack)).toEqual(
-        undecided(`${at}: protocol or ports are not known, so ${title} may be open`),
+    test.each(listVariantsInCluster(on, opening))("$spelling", ({ stack, at }) => {
+      expect(getPolicyReport(rule, ...stack)).toEqual(
+        toUndecidedReport(`${at}: protocol or ports are not known, so ${title} may be open`),
       );
     });
   });
 
   test("finds the group of an unknown value through the engine's references", () => {
-    const own = group(on);
-    const caller = source === on ? own : group(source);
-    const stranger = group("endpoint");
+    const own = createSecurityGroupResource(on);
+    const caller = source === on ? own : createSecurityGroupResource(source);
+    const stranger = createSecurityGroupResource("endpoint");
     const rules = [caller, stranger].map((peer) =>
-      resource(
-        INGRESS_RULE,
+      createResource(
+        INGRESS_RULE_TOKEN,
         `from-${peer === caller ? "caller" : "stranger"}`,
         {
-          securityGroupId: UNKNOWN,
-          referencedSecurityGroupId: UNKNOWN,
+          securityGroupId: UNKNOWN_STRING,
+          referencedSecurityGroupId: UNKNOWN_STRING,
           ipProtocol: "tcp",
           fromPort: from,
           toPort: to,
@@ -192,33 +207,40 @@ export function describeExposure(port: ExposedPort): void {
       ),
     );
     const groups = [...new Set([own, caller]), stranger].map(withoutId);
-    expect(told(rule, environment(), ...groups, ...rules)).toEqual(
-      failed(`from-stranger: ${says("the security group of role endpoint")}`),
+    expect(getPolicyReport(rule, createEnvironmentResource(), ...groups, ...rules)).toEqual(
+      toFailedReport(`from-stranger: ${says("the security group of role endpoint")}`),
     );
   });
 
   test("cannot judge unknown inline rules", () => {
     const hidden = `${on}: protocol or ports are not known, so ${title} may be open`;
-    expect(told(rule, group(on, { ingress: UNKNOWN }))).toEqual(undecided(hidden));
-    expect(told(rule, group(on, { ingress: [UNKNOWN] }))).toEqual(undecided(hidden));
+    expect(getPolicyReport(rule, createSecurityGroupResource(on, { ingress: UNKNOWN_STRING }))).toEqual(
+      toUndecidedReport(hidden),
+    );
+    expect(getPolicyReport(rule, createSecurityGroupResource(on, { ingress: [UNKNOWN_STRING] }))).toEqual(
+      toUndecidedReport(hidden),
+    );
     // What the program did not give is AWS's to choose, and it chooses none.
-    expect(told(rule, resource(GROUP, on, {}, { outputs: { ingress: UNKNOWN } }))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(rule, createResource(SECURITY_GROUP_TOKEN, on, {}, { outputs: { ingress: UNKNOWN_STRING } })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 
   test("cannot judge a rule if it is not known whether it admits its own group", () => {
-    const opening = { protocol: "tcp", fromPort: from, toPort: to, self: UNKNOWN };
-    expect(told(rule, group(on, { ingress: [opening] }))).toEqual(
-      undecided(`${on}: ${says("a source that is not known")}`),
+    const opening = { protocol: "tcp", fromPort: from, toPort: to, self: UNKNOWN_STRING };
+    expect(getPolicyReport(rule, createSecurityGroupResource(on, { ingress: [opening] }))).toEqual(
+      toUndecidedReport(`${on}: ${says("a source that is not known")}`),
     );
   });
 
   test("repeats no value of a property", () => {
     const marker = "192.0.2.77/32";
-    const spelled = inEverySpelling(on, { ...exact, peer: { cidr: marker } });
-    for (const { stack } of spelled) expect(JSON.stringify(told(rule, ...stack))).not.toContain("192.0.2.77");
+    const spelled = listVariantsInCluster(on, { ...exact, peer: { cidr: marker } });
+    for (const { stack } of spelled)
+      expect(JSON.stringify(getPolicyReport(rule, ...stack))).not.toContain("192.0.2.77");
   });
 }
 
-function withoutId(made: ReturnType<typeof resource>): ReturnType<typeof resource> {
-  return resource(made.type, made.urn.slice(made.urn.lastIndexOf("::") + 2), made.inputs, { id: null });
+function withoutId(made: ReturnType<typeof createResource>): ReturnType<typeof createResource> {
+  return createResource(made.type, made.urn.slice(made.urn.lastIndexOf("::") + 2), made.inputs, { id: null });
 }

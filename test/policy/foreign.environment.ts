@@ -1,22 +1,26 @@
 /** Stacks that are not ours: what is wrong in them is found on its resource, and what is right passes. */
 
-import { judge, type State } from "../../cli/evaluate/judge";
-import { PLANTED_DEFECTS, PLANTED_STACK } from "../../dev/bench/planted-defects";
-import { nameOf } from "../support/stack/recorded-environment";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { PLANTED_DEFECTS, STACK_WITH_PLANTED_DEFECTS } from "../../dev/bench/planted-defects";
+import { getLogicalResourceName } from "../support/stack/recorded-environment";
 import { INLINE_RULES } from "./foreign/inline-rules";
 import { MANIFESTS } from "./foreign/manifests";
 
 test.each(PLANTED_DEFECTS)("$item finds on $resource: $what", ({ item, resource }) => {
-  const { findings } = judge(PLANTED_STACK);
-  const own = findings.filter((finding) => finding.id === item && nameOf(finding) === resource);
+  const { findings } = evaluateState(STACK_WITH_PLANTED_DEFECTS);
+  const own = findings.filter((finding) => finding.id === item && getLogicalResourceName(finding) === resource);
   expect(own.map(({ outcome }) => outcome)).toContain("fail");
 });
 
 /** Items by what becomes of them, as "INF-03 resource"; of a pass the item alone. */
-function outcomes(state: State) {
-  const { rules, findings } = judge(state);
+function outcomes(state: EvaluatedState) {
+  const { rules, findings } = evaluateState(state);
   const told = (outcome: string) =>
-    [...new Set(findings.filter((one) => one.outcome === outcome).map((one) => `${one.id} ${nameOf(one)}`))].sort();
+    [
+      ...new Set(
+        findings.filter((one) => one.outcome === outcome).map((one) => `${one.id} ${getLogicalResourceName(one)}`),
+      ),
+    ].sort();
   const open = new Set(findings.map(({ id }) => id));
   const passed = rules.filter(({ id, outcome }) => outcome === "pass" && !open.has(id)).map(({ id }) => id);
   return { failed: told("fail"), undecided: told("inconclusive"), passed: [...new Set(passed)].sort().join(" ") };

@@ -1,25 +1,25 @@
 /** The real environments with a weak configuration where a rule might not look: no such stack passes. */
-import type { State } from "../../cli/evaluate/judge";
-import { judgeAccepted } from "../support/policy/accepted";
-import { asInFirstPreview, Draft, recorded } from "../support/policy/recorded";
-import { ENVIRONMENTS } from "../support/stack/recorded-environment";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import { EditableState, getRecordedState, toFirstPreviewState } from "../support/policy/recorded-states";
+import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
+import { TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 import { HIDDEN_CONFIGS, type Moment } from "./hidden-machine-configs";
 
-describe.each(ENVIRONMENTS)("%s does not pass", (environment) => {
-  const states = new Map<Moment, State>();
+describe.each(TEST_ENVIRONMENT_NAMES)("%s does not pass", (environment) => {
+  const states = new Map<Moment, EvaluatedState>();
 
   beforeAll(async () => {
-    states.set("deployed", await recorded(environment, "recorded"));
-    states.set("first preview", asInFirstPreview(await recorded(environment, "unknown")));
+    states.set("deployed", await getRecordedState(environment, "recorded"));
+    states.set("first preview", toFirstPreviewState(await getRecordedState(environment, "unknown")));
   });
 
   /** Of the stack, and of the rule that the configuration breaks: another may have something to say of it, too. */
-  const passes = (moment: Moment, change: (draft: Draft) => void): boolean => {
+  const passes = (moment: Moment, change: (draft: EditableState) => void): boolean => {
     const state = states.get(moment);
     if (state === undefined) throw new Error(`${moment}: is not recorded`);
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     change(draft);
-    const { passed, rules } = judgeAccepted(draft.state);
+    const { passed, rules } = evaluateWithSuppressions(draft.state);
     const outcome = rules.find(({ policy }) => policy === "anonymous-requests-must-be-refused")?.outcome;
     expect(passed).toBe(outcome === "pass");
     return passed;

@@ -1,8 +1,8 @@
 /** Weak configurations where a rule might not look, as changes to a whole stack. */
 import { gzipSync } from "node:zlib";
-import { type Inputs, UNKNOWN } from "../support/policy/fixture";
-import { hardened, yamlOf } from "../support/policy/machine-config-fixture";
-import type { Draft } from "../support/policy/recorded";
+import { type FixtureProperties, UNKNOWN_STRING } from "../support/policy/fixture";
+import { createHardenedDocuments, toMachineConfigYaml } from "../support/policy/machine-config-fixture";
+import type { EditableState } from "../support/policy/recorded-states";
 
 /** Deployed: ids are known. First preview: neither they nor what the provider computes. */
 export type Moment = "deployed" | "first preview";
@@ -10,7 +10,7 @@ export type Moment = "deployed" | "first preview";
 export interface HiddenConfig {
   readonly change: string;
   readonly moments: readonly Moment[];
-  apply(draft: Draft): void;
+  apply(draft: EditableState): void;
 }
 
 const INSTANCE = "aws:ec2/instance:Instance";
@@ -19,7 +19,7 @@ const MACHINE_CONFIGS = "palisade:talos:MachineConfigs";
 const CONTROL_PLANE = { "palisade:role": "control-plane" };
 
 /** Everybody is answered. */
-const WEAK = yamlOf(hardened("1.13"))
+const WEAK = toMachineConfigYaml(createHardenedDocuments("1.13"))
   .replace(/^version: .*\n/m, "")
   .replace(/extraArgs:\n/, 'extraArgs:\n      anonymous-auth: "true"\n');
 const wide = Buffer.from(`\ufeff${WEAK}`, "utf16le");
@@ -43,7 +43,7 @@ const USER_DATA: Readonly<Record<string, Buffer>> = {
   "that is empty": Buffer.from(""),
 };
 
-const CARRIERS: readonly (readonly [type: string, inputs: Inputs])[] = [
+const CARRIERS: readonly (readonly [type: string, inputs: FixtureProperties])[] = [
   ["aws:ssm/parameter:Parameter", { type: "String", value: WEAK }],
   ["aws:s3/bucketObject:BucketObject", { content: WEAK }],
   ["aws:s3/bucketObjectv2:BucketObjectv2", { contentBase64: flagged.toString("base64") }],
@@ -52,14 +52,14 @@ const CARRIERS: readonly (readonly [type: string, inputs: Inputs])[] = [
   ["talos:machine/configurationApply:ConfigurationApply", { machineConfigurationInput: WEAK }],
 ];
 
-function userData(userDataBase64: string | undefined): (draft: Draft) => void {
+function userData(userDataBase64: string | undefined): (draft: EditableState) => void {
   return (draft) => draft.change(draft.first(INSTANCE, CONTROL_PLANE), { userDataBase64 });
 }
 
-function shown(change: (documents: Inputs) => Inputs): (draft: Draft) => void {
+function shown(change: (documents: FixtureProperties) => FixtureProperties): (draft: EditableState) => void {
   return (draft) => {
     const component = draft.first(MACHINE_CONFIGS);
-    draft.changeOutputs(component, { documents: change(component.outputs["documents"] as Inputs) });
+    draft.changeOutputs(component, { documents: change(component.outputs["documents"] as FixtureProperties) });
   };
 }
 
@@ -72,12 +72,12 @@ export const HIDDEN_CONFIGS: readonly HiddenConfig[] = [
   ...CARRIERS.map(([type, inputs]) => ({
     change: `one that ${type} carries in ${Object.keys(inputs).at(-1)}`,
     moments: ["deployed"] as const,
-    apply: (draft: Draft) => draft.add(type, "carrier", inputs, {}),
+    apply: (draft: EditableState) => draft.add(type, "carrier", inputs, {}),
   })),
   {
     change: "a control plane's user data that is not known",
     moments: ["first preview"],
-    apply: userData(UNKNOWN),
+    apply: userData(UNKNOWN_STRING),
   },
   {
     change: "no component that shows configurations",

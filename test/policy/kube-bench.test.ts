@@ -1,22 +1,22 @@
 /** CMP-02: what is expected of kube-bench names controls that its benchmark has, once each, with a reason. */
 
 import {
-  expectedResults,
-  KUBE_BENCH,
-  KUBE_BENCH_BENCHMARKS,
-  type KubeBenchBenchmark,
+  EXPECTED_KUBE_BENCH_RESULTS,
+  KUBE_BENCH_BENCHMARK_VERSIONS,
+  type KubeBenchBenchmarkVersion,
+  listExpectedKubeBenchResults,
 } from "../../model/add-ons/kube-bench-results";
 import { CIS_CONTROLS } from "../../policy/checklist/cis-controls";
 
 const CONTRACTS = ["1.13", "1.14"] as const;
 
-function known(benchmark: KubeBenchBenchmark): readonly string[] {
+function known(benchmark: KubeBenchBenchmarkVersion): readonly string[] {
   return CIS_CONTROLS.flatMap(({ numbers }) => numbers[benchmark] ?? []);
 }
 
-describe.each(KUBE_BENCH_BENCHMARKS)("benchmark %s", (benchmark) => {
+describe.each(KUBE_BENCH_BENCHMARK_VERSIONS)("benchmark %s", (benchmark) => {
   it.each(CONTRACTS)("has every named control, for contract %s", (contract) => {
-    const named = expectedResults(benchmark, contract).flatMap(({ ids }) => ids);
+    const named = listExpectedKubeBenchResults(benchmark, contract).flatMap(({ ids }) => ids);
     expect(named.filter((id) => !known(benchmark).includes(id))).toEqual([]);
     expect(new Set(named).size).toBe(named.length);
     expect(named.length).toBeGreaterThan(40);
@@ -24,7 +24,7 @@ describe.each(KUBE_BENCH_BENCHMARKS)("benchmark %s", (benchmark) => {
 });
 
 it("fails as Talos' documentation says, with benchmark 1.10", () => {
-  const failing = expectedResults("1.10", "1.13").filter(({ result }) => result === "FAIL");
+  const failing = listExpectedKubeBenchResults("1.10", "1.13").filter(({ result }) => result === "FAIL");
   const ids = failing.flatMap(({ ids: own }) => own);
   const section = (name: string, numbers: readonly number[]) => numbers.map((number) => `${name}.${number}`);
   // Its run had a kube-proxy for 4.3.1, and failed 1.2.5, which this stack sets.
@@ -37,5 +37,5 @@ it("fails as Talos' documentation says, with benchmark 1.10", () => {
 });
 
 it("gives a reason for each", () => {
-  expect(KUBE_BENCH.filter(({ reason }) => !/^[A-Za-z].{20,}[^.]$/.test(reason))).toEqual([]);
+  expect(EXPECTED_KUBE_BENCH_RESULTS.filter(({ reason }) => !/^[A-Za-z].{20,}[^.]$/.test(reason))).toEqual([]);
 });

@@ -1,56 +1,58 @@
 /** What every rule about Kubernetes objects must tell, whatever it looks at. */
 
-import type { StateResource } from "../../cli/evaluate/state-view";
-import type { StackRule } from "../../policy/rule";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
+import type { StackScopedPolicy } from "../../policy/definition";
 import {
-  environment,
-  failed,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  type Told,
-  told,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  type PolicyReport,
+  toFailedReport,
+  toUndecidedReport,
 } from "../support/policy/fixture";
-import { object } from "../support/policy/kubernetes-fixture";
+import { createObjectResource } from "../support/policy/kubernetes-fixture";
 
 interface Cases {
   /** Passes, with something looked at. */
-  readonly clean: readonly StateResource[];
+  readonly clean: readonly UntypedStateResource[];
   /** Not judged: for most rules a ConfigMap. */
-  readonly other?: StateResource;
+  readonly other?: UntypedStateResource;
   /** A cluster of ours that has no objects yet lacks what the rule is about; false: it can be judged without. */
   readonly needsAddOns?: false;
 }
 
 export const MISSING = "environment: the stack has no Kubernetes objects: the cluster's add-ons are missing";
 
-export function describeObjectRule(rule: StackRule, { clean, other, needsAddOns }: Cases): void {
+export function describeObjectPolicy(rule: StackScopedPolicy, { clean, other, needsAddOns }: Cases): void {
   describe(rule.name, () => {
     test("passes for correct objects, in Palisade's cluster and others", () => {
-      expect(told(rule, ...clean)).toEqual(PASS);
-      expect(told(rule, environment(), ...clean)).toEqual(PASS);
+      expect(getPolicyReport(rule, ...clean)).toEqual(PASSED_REPORT);
+      expect(getPolicyReport(rule, createEnvironmentResource(), ...clean)).toEqual(PASSED_REPORT);
     });
 
     test("ignores other objects and resources", () => {
-      const objects = other ?? object("v1", "ConfigMap", "settings");
-      expect(told(rule, resource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(NOT_APPLICABLE);
-      expect(told(rule, objects)).toEqual(NOT_APPLICABLE);
+      const objects = other ?? createObjectResource("v1", "ConfigMap", "settings");
+      expect(getPolicyReport(rule, createResource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(NOT_APPLICABLE_REPORT);
+      expect(getPolicyReport(rule, objects)).toEqual(NOT_APPLICABLE_REPORT);
       // Workloads may come from elsewhere.
-      expect(told(rule, environment(), objects)).toEqual(NOT_APPLICABLE);
+      expect(getPolicyReport(rule, createEnvironmentResource(), objects)).toEqual(NOT_APPLICABLE_REPORT);
     });
 
     test("leaves Palisade's cluster without objects open", () => {
-      expect(told(rule, environment())).toEqual(needsAddOns === false ? NOT_APPLICABLE : failed(MISSING));
+      expect(getPolicyReport(rule, createEnvironmentResource())).toEqual(
+        needsAddOns === false ? NOT_APPLICABLE_REPORT : toFailedReport(MISSING),
+      );
     });
   });
 }
 
 /** Findings without the name of the resource, which all have. */
-export function findings(name: string, messages: readonly string[]): Told {
-  return failed(...messages.map((message) => `${name}: ${message}`));
+export function findings(name: string, messages: readonly string[]): PolicyReport {
+  return toFailedReport(...messages.map((message) => `${name}: ${message}`));
 }
 
-export function hidden(name: string, messages: readonly string[]): Told {
-  return undecided(...messages.map((message) => `${name}: ${message}`));
+export function hidden(name: string, messages: readonly string[]): PolicyReport {
+  return toUndecidedReport(...messages.map((message) => `${name}: ${message}`));
 }

@@ -2,14 +2,21 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge } from "../../cli/evaluate/judge";
-import { ROOT } from "../../cli/lib/root";
-import { RULES } from "../../policy/catalogue";
-import { LEVELS_FOLDER, type Levels, levelOf, levelsIn, problemsIn, readLevels } from "../../policy/levels";
-import { fail, judged, PASS, type ResourceRule } from "../../policy/rule";
-import { resource, stateOf } from "../support/policy/fixture";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { POLICIES } from "../../policy/catalogue";
+import { fail, PASS, type ResourceScopedPolicy, toPolicyResults } from "../../policy/definition";
+import {
+  ENFORCEMENT_LEVELS_FOLDER,
+  type EnforcementLevels,
+  findLevelsFileProblems,
+  getEnforcementLevel,
+  parseEnforcementLevels,
+  readEnforcementLevels,
+} from "../../policy/levels";
+import { createResource, createState } from "../support/policy/fixture";
 
-const rule = (name: string, facts: Partial<ResourceRule> = {}): ResourceRule => ({
+const createTestPolicy = (name: string, facts: Partial<ResourceScopedPolicy> = {}): ResourceScopedPolicy => ({
   id: "CMP-09",
   name,
   since: "0.2.0",
@@ -19,22 +26,22 @@ const rule = (name: string, facts: Partial<ResourceRule> = {}): ResourceRule => 
   references: [],
   remediation: "Mend it.",
   scope: "resource",
-  judge: ({ urn, props }) => judged(urn, [props["wrong"] === true ? fail("is wrong") : PASS]),
+  evaluate: ({ urn, props }) => toPolicyResults(urn, [props["wrong"] === true ? fail("is wrong") : PASS]),
   ...facts,
 });
-const COMMON = rule("common-must-hold");
-const ADVICE = rule("advice-must-hold", { level: "advisory" });
-const CRITICAL = rule("critical-must-hold", { severity: "critical" });
+const COMMON = createTestPolicy("common-must-hold");
+const ADVICE = createTestPolicy("advice-must-hold", { level: "advisory" });
+const CRITICAL = createTestPolicy("critical-must-hold", { severity: "critical" });
 const ALL = [COMMON, ADVICE, CRITICAL];
 
-function levels(json: unknown): Levels {
-  const read = readLevels(JSON.stringify(json), ALL);
+function levels(json: unknown): EnforcementLevels {
+  const read = parseEnforcementLevels(JSON.stringify(json), ALL);
   if ("problems" in read) throw new Error(read.problems.join("\n"));
   return read;
 }
 
 test('a policy has the level of its own entry, or that of "all", or its rule\'s', () => {
-  const of = (json: unknown) => ALL.map((one) => levelOf(levels(json), one));
+  const of = (json: unknown) => ALL.map((one) => getEnforcementLevel(levels(json), one));
   expect(of({})).toEqual(["mandatory", "advisory", "mandatory"]);
   expect(of({ all: "mandatory" })).toEqual(["mandatory", "mandatory", "mandatory"]);
   expect(of({ "common-must-hold": { enforcementLevel: "disabled" }, all: "remediate" })).toEqual([
@@ -79,17 +86,17 @@ test.each([
     'all: would lower critical policies, got "disabled"; name them as mandatory beside it: critical-must-hold',
   ],
 ])("refused: %s", (_, text, problem) => {
-  expect(readLevels(text, ALL)).toEqual({ problems: [problem] });
+  expect(parseEnforcementLevels(text, ALL)).toEqual({ problems: [problem] });
 });
 
 test("every problem of a file is reported at once", () => {
-  const read = readLevels('{"no-policy": "advisory", "common-must-hold": "", "all": "advisory"}', ALL);
+  const read = parseEnforcementLevels('{"no-policy": "advisory", "common-must-hold": "", "all": "advisory"}', ALL);
   expect("problems" in read && read.problems).toHaveLength(3);
 });
 
 describe("the verdict", () => {
-  const wrong = stateOf(resource("a:b/c:D", "one", { wrong: true }), resource("a:b/c:D", "two"));
-  const right = stateOf(resource("a:b/c:D", "two"));
+  const wrong = createState(createResource("a:b/c:D", "one", { wrong: true }), createResource("a:b/c:D", "two"));
+  const right = createState(createResource("a:b/c:D", "two"));
   const counts = {
     rules: 2,
     pass: 0,
@@ -105,33 +112,37 @@ describe("the verdict", () => {
 
   it("passes with policies lowered to advice, and doesn't count them as passed", () => {
     const lowered = levels({ "common-must-hold": "advisory" });
-    const verdict = judge(
+    const verdict = evaluateState(
       wrong,
-      [COMMON, rule("other-must-hold", { judge: ({ urn }) => judged(urn, [PASS]) })],
+      [COMMON, createTestPolicy("other-must-hold", { evaluate: ({ urn }) => toPolicyResults(urn, [PASS]) })],
       undefined,
       lowered,
     );
     expect(verdict).toMatchObject({ passed: true, counts: { ...counts, pass: 1, lowered: 1 } });
     expect(verdict.findings).toMatchObject([{ policy: "common-must-hold", level: "advisory", outcome: "fail" }]);
     expect(verdict.rules[0]).toMatchObject({ level: "advisory", lowered: true, outcome: "fail" });
-    expect(judge(right, [COMMON, CRITICAL], undefined, lowered).counts).toEqual({ ...counts, pass: 1, lowered: 1 });
+    expect(evaluateState(right, [COMMON, CRITICAL], undefined, lowered).counts).toEqual({
+      ...counts,
+      pass: 1,
+      lowered: 1,
+    });
   });
 
   it("lists disabled policies, and doesn't run them", () => {
-    const verdict = judge(wrong, [COMMON, ADVICE], undefined, levels({ "common-must-hold": "disabled" }));
+    const verdict = evaluateState(wrong, [COMMON, ADVICE], undefined, levels({ "common-must-hold": "disabled" }));
     expect(verdict.counts).toEqual({ ...counts, advice: 1, disabled: 1, lowered: 0 });
     expect(verdict.rules[0]).toMatchObject({ outcome: "disabled", checked: 0 });
   });
 
   it("doesn't pass if only lowered policies judged anything", () => {
     for (const level of ["advisory", "disabled"]) {
-      expect(judge(right, [COMMON], undefined, levels({ "common-must-hold": level })).passed).toBe(false);
+      expect(evaluateState(right, [COMMON], undefined, levels({ "common-must-hold": level })).passed).toBe(false);
     }
   });
 
   it("fails for advice that the environment makes mandatory", () => {
-    expect(judge(wrong, [ADVICE]).passed).toBe(true);
-    expect(judge(wrong, [ADVICE], undefined, levels({ "advice-must-hold": "mandatory" })).passed).toBe(false);
+    expect(evaluateState(wrong, [ADVICE]).passed).toBe(true);
+    expect(evaluateState(wrong, [ADVICE], undefined, levels({ "advice-must-hold": "mandatory" })).passed).toBe(false);
   });
 });
 
@@ -147,7 +158,7 @@ describe("the files", () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   it("are found by the environment's name, which can't leave the folder", () => {
-    const of = (name: string) => levelsIn(join(folder, "config"), name, ALL);
+    const of = (name: string) => readEnforcementLevels(join(folder, "config"), name, ALL);
     expect(of("one")).toEqual({ policies: new Map([["common-must-hold", "advisory"]]) });
     expect(of("three")).toEqual({ policies: new Map() });
     expect(of("../outside")).toEqual({ policies: new Map() });
@@ -156,13 +167,15 @@ describe("the files", () => {
   it("are reported with all their problems before the engine starts", () => {
     const problem =
       'policy/config/two.json: common-must-hold: must be a level, got "none"; use advisory, mandatory, remediate, disabled';
-    expect(problemsIn(join(folder, "config"), ALL)).toEqual([problem]);
-    expect(problemsIn(join(folder, "missing"), ALL)).toEqual([]);
+    expect(findLevelsFileProblems(join(folder, "config"), ALL)).toEqual([problem]);
+    expect(findLevelsFileProblems(join(folder, "missing"), ALL)).toEqual([]);
   });
 
   it("of the repository are valid, one for each environment", () => {
-    expect(problemsIn(join(ROOT, LEVELS_FOLDER), RULES)).toEqual([]);
-    const environments = readdirSync(ROOT).flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? []);
-    expect(readdirSync(join(ROOT, LEVELS_FOLDER)).sort()).toEqual(environments.map((name) => `${name}.json`).sort());
+    expect(findLevelsFileProblems(join(PALISADE_ROOT, ENFORCEMENT_LEVELS_FOLDER), POLICIES)).toEqual([]);
+    const environments = readdirSync(PALISADE_ROOT).flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? []);
+    expect(readdirSync(join(PALISADE_ROOT, ENFORCEMENT_LEVELS_FOLDER)).sort()).toEqual(
+      environments.map((name) => `${name}.json`).sort(),
+    );
   });
 });

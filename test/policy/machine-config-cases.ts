@@ -1,28 +1,37 @@
 /** What every rule about machine configurations must tell, whatever it looks at. */
 import { gzipSync } from "node:zlib";
-import { judge } from "../../cli/evaluate/judge";
-import { RULES } from "../../policy/catalogue";
-import type { StackRule } from "../../policy/rule";
-import { failed, NOT_APPLICABLE, PASS, resource, stateOf, told, UNKNOWN, undecided } from "../support/policy/fixture";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
+import type { StackScopedPolicy } from "../../policy/definition";
 import {
-  bootFirewall,
-  CONTRACTS,
-  type Contract,
-  carried,
-  changed,
-  facts,
-  hardened,
-  machineConfigs,
-  ROLES,
-  type Role,
+  createResource,
+  createState,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
+} from "../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createBootFirewallDocuments,
+  createHardenedDocuments,
+  createMachineConfigsResource,
+  createTalosEnvironmentResource,
+  TALOS_MINOR_VERSIONS,
+  TALOS_NODE_ROLES,
   type TalosDocument,
-  yamlOf,
+  type TalosMinorVersion,
+  type TalosNodeRole,
+  toMachineConfigResource,
+  toMachineConfigYaml,
 } from "../support/policy/machine-config-fixture";
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 
-interface Looks {
-  readonly roles?: readonly Role[];
-  readonly contracts?: readonly Contract[];
+interface PolicyCoverage {
+  readonly roles?: readonly TalosNodeRole[];
+  readonly contracts?: readonly TalosMinorVersion[];
   /** At documents without a v1alpha1 document too. */
   readonly partial?: true;
 }
@@ -37,21 +46,22 @@ export const SECRET = {
 };
 
 export function userData(documents: readonly TalosDocument[]): string {
-  return gzipSync(yamlOf(documents)).toString("base64");
+  return gzipSync(toMachineConfigYaml(documents)).toString("base64");
 }
 
-export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): void {
-  const { roles = ROLES, contracts = CONTRACTS, partial = false } = looks;
-  const forms = CONTRACTS.flatMap((contract) => ROLES.map((role) => ({ contract, role })));
+export function describeMachineConfigPolicy(rule: StackScopedPolicy, coverage: PolicyCoverage = {}): void {
+  const { roles = TALOS_NODE_ROLES, contracts = TALOS_MINOR_VERSIONS, partial = false } = coverage;
+  const forms = TALOS_MINOR_VERSIONS.flatMap((contract) => TALOS_NODE_ROLES.map((role) => ({ contract, role })));
   const [contract = "1.14"] = contracts;
-  const clean = hardened(contract, roles[0]);
+  const clean = createHardenedDocuments(contract, roles[0]);
 
   describe(rule.name, () => {
     test.each(forms)("passes a hardened $role of $contract, with and without facts", (form) => {
-      const node = carried(hardened(form.contract, form.role));
-      const answer = roles.includes(form.role) && contracts.includes(form.contract) ? PASS : NOT_APPLICABLE;
-      expect(told(rule, node)).toEqual(answer);
-      expect(told(rule, node, facts(form.contract))).toEqual(answer);
+      const node = toMachineConfigResource(createHardenedDocuments(form.contract, form.role));
+      const answer =
+        roles.includes(form.role) && contracts.includes(form.contract) ? PASSED_REPORT : NOT_APPLICABLE_REPORT;
+      expect(getPolicyReport(rule, node)).toEqual(answer);
+      expect(getPolicyReport(rule, node, createTalosEnvironmentResource(form.contract))).toEqual(answer);
     });
 
     const mutations = MACHINE_CONFIG_MUTATIONS.filter((mutation) => mutation.rule === rule.name);
@@ -61,12 +71,12 @@ export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): v
     });
 
     test.each(mutations)("alone refuses $change in $contract", ({ contract: form, role, changes, findings }) => {
-      const documents = changed(hardened(form, role), ...changes);
-      const state = stateOf(carried(documents), facts(form));
+      const documents = applyDocumentChanges(createHardenedDocuments(form, role), ...changes);
+      const state = createState(toMachineConfigResource(documents), createTalosEnvironmentResource(form));
       const messages = findings.map((message) => `node: ${message}`);
       // What the stack around the configuration lacks is another matter.
-      const around = facts(form).urn;
-      const told = judge(state, RULES).findings.filter(({ urn }) => urn !== around);
+      const around = createTalosEnvironmentResource(form).urn;
+      const told = evaluateState(state, POLICIES).findings.filter(({ urn }) => urn !== around);
       expect(told.map(({ policy, outcome, message }) => ({ policy, outcome, message }))).toEqual(
         messages.map((message) => ({ policy: rule.name, outcome: "fail", message })),
       );
@@ -75,17 +85,20 @@ export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): v
     test("finds a configuration in every kind of resource, once", () => {
       const [mutation] = mutations;
       if (mutation === undefined) throw new Error(`${rule.name} has no mutation`);
-      const documents = changed(hardened(mutation.contract, mutation.role), ...mutation.changes);
-      const text = yamlOf(documents);
+      const documents = applyDocumentChanges(
+        createHardenedDocuments(mutation.contract, mutation.role),
+        ...mutation.changes,
+      );
+      const text = toMachineConfigYaml(documents);
       const messages = (name: string, on: string) => mutation.findings.map((message) => `${on}: ${name}: ${message}`);
       const carriers = [
-        resource(INSTANCE, "instance", { userDataBase64: userData(documents) }),
-        resource(TEMPLATE, "template", { userData: Buffer.from(text).toString("base64") }),
-        resource(SECRET_VERSION, "secret", { secretString: text }),
-        machineConfigs({ "worker-a": text }, { redacted: { "worker-a": text } }),
+        createResource(INSTANCE, "instance", { userDataBase64: userData(documents) }),
+        createResource(TEMPLATE, "template", { userData: Buffer.from(text).toString("base64") }),
+        createResource(SECRET_VERSION, "secret", { secretString: text }),
+        createMachineConfigsResource({ "worker-a": text }, { redacted: { "worker-a": text } }),
       ];
-      expect(told(rule, facts(mutation.contract), ...carriers)).toEqual(
-        failed(
+      expect(getPolicyReport(rule, createTalosEnvironmentResource(mutation.contract), ...carriers)).toEqual(
+        toFailedReport(
           ...messages("userDataBase64", "instance"),
           ...messages("userData", "template"),
           ...messages("secretString", "secret"),
@@ -97,27 +110,31 @@ export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): v
     test("ignores other resources, other texts and hidden secrets", () => {
       const yaml = "users:\n  - name: somebody\ncluster: of another kind\n";
       const others = [
-        resource("pulumi:pulumi:Stack", "stack", { machineConfigs: { a: yamlOf(clean) } }),
-        resource("palisade:index:Nodes", "component", { userData: yamlOf(clean) }),
-        resource(INSTANCE, "bastion", { userData: "#!/bin/sh\nexit 0\n" }),
-        resource(TEMPLATE, "none", {}),
-        resource(SECRET_VERSION, "password", { secretString: '{"password":"x"}' }),
-        resource(SECRET_VERSION, "other", { secretString: yaml }),
-        resource(SECRET_VERSION, "hidden", { secretString: SECRET }),
-        machineConfigs({}, { redacted: UNKNOWN }),
+        createResource("pulumi:pulumi:Stack", "stack", { machineConfigs: { a: toMachineConfigYaml(clean) } }),
+        createResource("palisade:index:Nodes", "component", { userData: toMachineConfigYaml(clean) }),
+        createResource(INSTANCE, "bastion", { userData: "#!/bin/sh\nexit 0\n" }),
+        createResource(TEMPLATE, "none", {}),
+        createResource(SECRET_VERSION, "password", { secretString: '{"password":"x"}' }),
+        createResource(SECRET_VERSION, "other", { secretString: yaml }),
+        createResource(SECRET_VERSION, "hidden", { secretString: SECRET }),
+        createMachineConfigsResource({}, { redacted: UNKNOWN_STRING }),
       ];
-      expect(told(rule, facts(contract), ...others)).toEqual(NOT_APPLICABLE);
+      expect(getPolicyReport(rule, createTalosEnvironmentResource(contract), ...others)).toEqual(NOT_APPLICABLE_REPORT);
     });
 
     test("cannot judge hidden or unreadable configurations", () => {
-      expect(told(rule, facts(contract), resource(TEMPLATE, "later", { userData: UNKNOWN }))).toEqual(
-        undecided("later: userData is not known, so it cannot be evaluated"),
+      expect(
+        getPolicyReport(
+          rule,
+          createTalosEnvironmentResource(contract),
+          createResource(TEMPLATE, "later", { userData: UNKNOWN_STRING }),
+        ),
+      ).toEqual(toUndecidedReport("later: userData is not known, so it cannot be evaluated"));
+      expect(getPolicyReport(rule, createMachineConfigsResource(UNKNOWN_STRING))).toEqual(
+        toUndecidedReport("machine-configs: documents is not known, so it cannot be evaluated"),
       );
-      expect(told(rule, machineConfigs(UNKNOWN))).toEqual(
-        undecided("machine-configs: documents is not known, so it cannot be evaluated"),
-      );
-      expect(told(rule, machineConfigs({ a: SECRET, b: "machine:\n  type: [\n" }))).toEqual(
-        undecided(
+      expect(getPolicyReport(rule, createMachineConfigsResource({ a: SECRET, b: "machine:\n  type: [\n" }))).toEqual(
+        toUndecidedReport(
           "machine-configs: a is not known, so it cannot be evaluated",
           "machine-configs: b cannot be read as YAML",
         ),
@@ -125,9 +142,12 @@ export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): v
     });
 
     test(partial ? "looks at boot documents" : "leaves boot documents alone", () => {
-      expect(told(rule, resource(INSTANCE, "node", { userDataBase64: userData(bootFirewall()) }))).toEqual(
-        partial ? PASS : NOT_APPLICABLE,
-      );
+      expect(
+        getPolicyReport(
+          rule,
+          createResource(INSTANCE, "node", { userDataBase64: userData(createBootFirewallDocuments()) }),
+        ),
+      ).toEqual(partial ? PASSED_REPORT : NOT_APPLICABLE_REPORT);
     });
   });
 }

@@ -1,34 +1,33 @@
 /** The rules about machine configurations on the configurations that the real program makes: each weakening of them is refused. */
 
-import { judge, type State } from "../../cli/evaluate/judge";
-import { RULES } from "../../policy/catalogue";
-import { mutationsOf, withConfiguration } from "../support/policy/machine-config-states";
-import { recorded } from "../support/policy/recorded";
-import { ENVIRONMENTS } from "../support/stack/recorded-environment";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
+import { changeMachineConfigInState, listMachineConfigMutations } from "../support/policy/machine-config-states";
+import { getRecordedState } from "../support/policy/recorded-states";
+import { TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 
 /** The rules that advise and are not content with the environments as they are. */
 const ADVISED = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];
 
-describe.each(ENVIRONMENTS)("configurations of %s", (environment) => {
-  let state: State;
+describe.each(TEST_ENVIRONMENT_NAMES)("configurations of %s", (environment) => {
+  let state: EvaluatedState;
 
   beforeAll(async () => {
-    state = await recorded(environment, "unknown");
+    state = await getRecordedState(environment, "unknown");
   });
 
-  const failing = (changed: State, rule: string): readonly string[] =>
-    judge(
+  const failing = (changed: EvaluatedState, rule: string): readonly string[] =>
+    evaluateState(
       changed,
-      RULES.filter((candidate) => candidate.name === rule),
+      POLICIES.filter((candidate) => candidate.name === rule),
     )
       .rules.filter(({ outcome }) => outcome === "fail")
       .map(({ policy }) => policy);
 
-  test.each(mutationsOf(environment).map((mutation) => [mutation.rule, mutation.change, mutation] as const))(
-    "%s refuses %s",
-    (_, __, { rule, role, changes }) => {
-      expect(failing(withConfiguration(state, role, []), rule)).toEqual(ADVISED.filter((name) => name === rule));
-      expect(failing(withConfiguration(state, role, changes), rule)).toEqual([rule]);
-    },
-  );
+  test.each(
+    listMachineConfigMutations(environment).map((mutation) => [mutation.rule, mutation.change, mutation] as const),
+  )("%s refuses %s", (_, __, { rule, role, changes }) => {
+    expect(failing(changeMachineConfigInState(state, role, []), rule)).toEqual(ADVISED.filter((name) => name === rule));
+    expect(failing(changeMachineConfigInState(state, role, changes), rule)).toEqual([rule]);
+  });
 });

@@ -1,19 +1,20 @@
 /** Each rule refuses the whole stack for one change: that of staging as it is deployed, and that of prod before anything exists. */
-import type { State } from "../../cli/evaluate/judge";
-import type { RuleResult } from "../../cli/evaluate/verdict";
-import { RULES } from "../../policy/catalogue";
+
+import type { PolicySummary } from "../../cli/evaluate/evaluation";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
 import { readBehavior, replayBehavior } from "../e2e/providers/provider-behavior";
-import { judgeAccepted } from "../support/policy/accepted";
-import { Draft, notPassed, recorded } from "../support/policy/recorded";
-import { MUTATIONS, toldOf } from "./mutations";
+import { EditableState, getNonPassingOutcomes, getRecordedState } from "../support/policy/recorded-states";
+import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
+import { MUTATIONS, selectPoliciesToEvaluate } from "./mutations";
 import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
-const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
+const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
 
 /** What is not judged or only assumed passes no less: its own tests say where it is looked at. */
-function failed(results: readonly RuleResult[]): readonly string[] {
-  return Object.entries(notPassed(results))
+function failed(results: readonly PolicySummary[]): readonly string[] {
+  return Object.entries(getNonPassingOutcomes(results))
     .filter(([, outcome]) => outcome !== "not-applicable" && outcome !== "assumed")
     .map(([name]) => name)
     .sort();
@@ -23,36 +24,36 @@ describe.each([
   ["staging", "recorded", "create"],
   ["prod", "unknown", "preview"],
 ] as const)("%s with ids %s", (environment, ids, phase) => {
-  let state: State;
+  let state: EvaluatedState;
   beforeAll(async () => {
-    state = await recorded(environment, ids);
+    state = await getRecordedState(environment, ids);
   });
 
   test("a part that is turned off gets advice", () => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     OPTIONAL_PART_MUTATION.apply(draft);
-    const { findings } = judgeAccepted(
+    const { findings } = evaluateWithSuppressions(
       draft.state,
-      RULES.filter(({ name }) => name === OPTIONAL_PART_MUTATION.rule),
+      POLICIES.filter(({ name }) => name === OPTIONAL_PART_MUTATION.rule),
     );
     expect(findings).toMatchObject([{ level: "advisory", message: "dashboard is turned off" }]);
   });
 
   test("an undecided object gets advice", () => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     ADMISSION_WARNING_MUTATION.apply(draft);
-    const { findings } = judgeAccepted(
+    const { findings } = evaluateWithSuppressions(
       draft.state,
-      RULES.filter(({ name }) => name === ADMISSION_WARNING_MUTATION.rule),
+      POLICIES.filter(({ name }) => name === ADMISSION_WARNING_MUTATION.rule),
     );
     expect(findings).toMatchObject([{ level: "advisory", message: expect.stringContaining("is not known") }]);
   });
 
   test.each(MUTATIONS)("$rule refuses $change", ({ rule, undecided, apply }) => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     const findings = apply(draft);
-    const rules = toldOf(rule, MANDATORY);
-    const verdict = judgeAccepted(draft.state, rules);
+    const rules = selectPoliciesToEvaluate(rule, MANDATORY);
+    const verdict = evaluateWithSuppressions(draft.state, rules);
     const told = verdict.findings.map(
       ({ policy, urn, message }) => `${policy} ${urn.slice(urn.lastIndexOf("::") + 2)}: ${message}`,
     );
@@ -66,6 +67,6 @@ describe.each([
     // The same with the defaults and unknowns of the real providers.
     const replayed = replayBehavior(draft.state, readBehavior(phase));
     const own = rules.filter(({ name }) => failing.has(name));
-    expect(judgeAccepted(replayed, own).findings).toEqual(verdict.findings);
+    expect(evaluateWithSuppressions(replayed, own).findings).toEqual(verdict.findings);
   });
 });

@@ -1,8 +1,8 @@
 /** For each rule of the pack, changes to the whole recorded stack that it must refuse, and who else must. */
 
-import { admittedObjects } from "../../policy/kubernetes/admitted-objects";
-import { reachability } from "../../policy/network/reachability";
-import type { Rule } from "../../policy/rule";
+import type { PolicyDefinition } from "../../policy/definition";
+import { objectsPassAdmissionPolicy } from "../../policy/kubernetes/admitted-objects";
+import { networkMatchesPortMatrixPolicy } from "../../policy/network/reachability";
 import { ACCESS_MUTATIONS } from "./mutations/access";
 import { DEPLOY_PERMISSIONS_MUTATION } from "./mutations/deploy-role";
 import { EVENT_MUTATIONS } from "./mutations/events";
@@ -42,10 +42,15 @@ export const MUTATIONS: readonly Mutation[] = [
  * The rules that a change is told of. What it makes of the whole network counts where the network is the subject: elsewhere one subnet or group
  * may be a dozen flows, which say nothing about the rule that is tested.
  */
-export function toldOf(rule: string, rules: readonly Rule[]): readonly Rule[] {
+export function selectPoliciesToEvaluate(
+  rule: string,
+  rules: readonly PolicyDefinition[],
+): readonly PolicyDefinition[] {
   const ofNetwork = REACHABILITY_MUTATIONS.some((mutation) => mutation.rule === rule);
   // Admission rejects many of the objects that break another rule. Its own tests cover that.
-  const isTold = (name: string): boolean =>
-    name === reachability.name ? ofNetwork : name !== admittedObjects.name || name === rule;
-  return rules.filter(({ name }) => isTold(name));
+  const isEvaluated = (name: string): boolean =>
+    name === networkMatchesPortMatrixPolicy.name
+      ? ofNetwork
+      : name !== objectsPassAdmissionPolicy.name || name === rule;
+  return rules.filter(({ name }) => isEvaluated(name));
 }

@@ -4,16 +4,28 @@
  */
 
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
-import { judge, type State } from "../../cli/evaluate/judge";
-import { RULES } from "../../policy/catalogue";
-import { policiesOf } from "../../policy/pack";
-import type { ResourceRule, Rule, StackRule } from "../../policy/rule";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
+import type { PolicyDefinition, ResourceScopedPolicy, StackScopedPolicy } from "../../policy/definition";
+import { toCrossGuardPolicies } from "../../policy/pack";
 import { findStackFileAdvice } from "../../policy/stack-file-advice";
-import { judgeAccepted } from "../support/policy/accepted";
-import { type Inputs, idOf, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
-import { group, INGRESS_RULE } from "../support/policy/openings";
-import { recorded, TAGS, withoutSubject } from "../support/policy/recorded";
-import { call, resourceRequest, SIGNATURE, server, stackRequest } from "../support/policy/sdk-handlers";
+import {
+  createResource,
+  createState,
+  type FixtureProperties,
+  toResourceId,
+  UNKNOWN_STRING,
+} from "../support/policy/fixture";
+import { createSecurityGroupResource, INGRESS_RULE_TOKEN } from "../support/policy/openings";
+import { getRecordedState, listInapplicablePolicies, REQUIRED_TAG_VALUES } from "../support/policy/recorded-states";
+import {
+  callSdkHandler,
+  policySdkServer,
+  SECRET_SIGNATURE_KEY,
+  toAnalyzeRequest,
+  toAnalyzeStackRequest,
+} from "../support/policy/sdk-handlers";
+import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
 
 interface Answer {
   /** "<policy> <urn>: <message>", sorted. */
@@ -24,13 +36,13 @@ interface Answer {
 }
 
 /** As the engine does it: every resource, then the stack. */
-async function analyzed(state: State, rules: readonly Rule[] = RULES): Promise<Answer> {
-  const policies = policiesOf(rules);
-  const one = server.makeAnalyzeRpcFun("palisade", "0.1.0", "advisory", policies);
-  const whole = server.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
+async function analyzed(state: EvaluatedState, rules: readonly PolicyDefinition[] = POLICIES): Promise<Answer> {
+  const policies = toCrossGuardPolicies(rules);
+  const one = policySdkServer.makeAnalyzeRpcFun("palisade", "0.1.0", "advisory", policies);
+  const whole = policySdkServer.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
   const responses = [
-    ...(await Promise.all(state.deployment.resources.map((made) => call(one, resourceRequest(made))))),
-    await call(whole, stackRequest(state)),
+    ...(await Promise.all(state.deployment.resources.map((made) => callSdkHandler(one, toAnalyzeRequest(made))))),
+    await callSdkHandler(whole, toAnalyzeStackRequest(state)),
   ];
   const diagnostics = responses.flatMap((response) => response.getDiagnosticsList());
   const skipped = responses.map((response) => response.getNotApplicableList().map((item) => item.getPolicyName()));
@@ -51,8 +63,8 @@ function textOf(diagnostic: proto.AnalyzeDiagnostic): string {
 }
 
 /** The same of the offline judge. */
-function told(state: State, rules: readonly Rule[] = RULES): readonly string[] {
-  return judge(state, rules)
+function listOfflineMessages(state: EvaluatedState, rules: readonly PolicyDefinition[] = POLICIES): readonly string[] {
+  return evaluateState(state, rules)
     .findings.map(({ policy, urn, outcome, message }) =>
       `${policy} ${urn}: ${outcome === "inconclusive" ? "could not be decided: " : ""}${message}\n${findStackFileAdvice(policy, urn) ?? ""}`.trimEnd(),
     )
@@ -60,29 +72,29 @@ function told(state: State, rules: readonly Rule[] = RULES): readonly string[] {
 }
 
 const MANDATORY = new Set([proto.EnforcementLevel.MANDATORY]);
-const of = (level: Rule["level"]) => RULES.filter((rule) => rule.level === level);
+const of = (level: PolicyDefinition["level"]) => POLICIES.filter((rule) => rule.level === level);
 
 // npm run test:engine compares both environments, and every change that a rule refuses, with the real engine.
 describe("staging", () => {
-  let state: State;
+  let state: EvaluatedState;
   beforeAll(async () => {
-    state = await recorded("staging", "recorded");
+    state = await getRecordedState("staging", "recorded");
   });
 
   it("passes both in the engine and offline", async () => {
-    expect(judgeAccepted(state, of("mandatory")).findings).toEqual([]);
+    expect(evaluateWithSuppressions(state, of("mandatory")).findings).toEqual([]);
     const { findings, notApplicable } = await analyzed(state, of("mandatory"));
-    expect(findings).toEqual(told(state, of("mandatory")));
-    const absent = withoutSubject("staging");
+    expect(findings).toEqual(listOfflineMessages(state, of("mandatory")));
+    const absent = listInapplicablePolicies("staging");
     expect(notApplicable).toEqual(
-      RULES.flatMap((rule) =>
+      POLICIES.flatMap((rule) =>
         rule.scope === "resource" && rule.types !== undefined && absent.includes(rule.name) ? [rule.name] : [],
       ),
     );
   });
 
   it("gets the same advice in the engine and offline", async () => {
-    const advice = told(state, of("advisory"));
+    const advice = listOfflineMessages(state, of("advisory"));
     expect(advice.length).toBeGreaterThan(0);
     const answer = await analyzed(state, of("advisory"));
     expect(answer.findings).toEqual(advice);
@@ -92,22 +104,34 @@ describe("staging", () => {
 
 describe("a value that is not known", () => {
   it("is a mandatory violation of every rule that needs it, and doesn't hide other violations", async () => {
-    const why = { description: "Why", tags: TAGS };
-    const opening = { ...why, securityGroupId: idOf("worker"), ipProtocol: "tcp", fromPort: 50000, toPort: 50000 };
-    const roleOf = (role: string) => group(role, { ...why, tags: { ...TAGS, "palisade:role": role } });
+    const why = { description: "Why", tags: REQUIRED_TAG_VALUES };
+    const opening = {
+      ...why,
+      securityGroupId: toResourceId("worker"),
+      ipProtocol: "tcp",
+      fromPort: 50000,
+      toPort: 50000,
+    };
+    const roleOf = (role: string) =>
+      createSecurityGroupResource(role, { ...why, tags: { ...REQUIRED_TAG_VALUES, "palisade:role": role } });
     const admin = roleOf("admin");
-    const state = stateOf(
+    const state = createState(
       roleOf("worker"),
       admin,
-      resource(INGRESS_RULE, "hidden", { ...opening, cidrIpv4: UNKNOWN }, { refersTo: { cidrIpv4: [admin] } }),
-      resource(INGRESS_RULE, "open", { ...opening, cidrIpv4: "0.0.0.0/0" }),
-      resource(
+      createResource(
+        INGRESS_RULE_TOKEN,
+        "hidden",
+        { ...opening, cidrIpv4: UNKNOWN_STRING },
+        { refersTo: { cidrIpv4: [admin] } },
+      ),
+      createResource(INGRESS_RULE_TOKEN, "open", { ...opening, cidrIpv4: "0.0.0.0/0" }),
+      createResource(
         "aws:ec2/launchTemplate:LaunchTemplate",
         "node",
-        { imageId: "ami-1", metadataOptions: UNKNOWN, userData: UNKNOWN, tags: TAGS },
+        { imageId: "ami-1", metadataOptions: UNKNOWN_STRING, userData: UNKNOWN_STRING, tags: REQUIRED_TAG_VALUES },
         { refersTo: { userData: [admin] } },
       ),
-      resource("aws:iam/rolePolicy:RolePolicy", "role", { policy: UNKNOWN }),
+      createResource("aws:iam/rolePolicy:RolePolicy", "role", { policy: UNKNOWN_STRING }),
     );
     const rules = of("mandatory");
     const answer = await analyzed(state, rules);
@@ -123,40 +147,44 @@ describe("a value that is not known", () => {
           `instance-metadata-must-need-a-session ${template}: could not be decided: metadataOptions.${option} is not known`,
       ),
       `permissions-must-be-named ${urn("aws:iam/rolePolicy:RolePolicy", "role")}: could not be decided: policy is not known or not a policy document`,
-      `talos-api-must-admit-administrators-only ${urn(INGRESS_RULE, "hidden")}: could not be decided: opens 50000/tcp (Talos API) to a source that is not known; only administrators and management functions may reach it`,
-      `talos-api-must-admit-administrators-only ${urn(INGRESS_RULE, "open")}: opens 50000/tcp (Talos API) to every IPv4 address; only administrators and management functions may reach it`,
+      `talos-api-must-admit-administrators-only ${urn(INGRESS_RULE_TOKEN, "hidden")}: could not be decided: opens 50000/tcp (Talos API) to a source that is not known; only administrators and management functions may reach it`,
+      `talos-api-must-admit-administrators-only ${urn(INGRESS_RULE_TOKEN, "open")}: opens 50000/tcp (Talos API) to every IPv4 address; only administrators and management functions may reach it`,
       `volumes-must-be-encrypted-with-own-key ${template}: names no root volume, so the image decides whether it is encrypted and with which key`,
     ]);
-    expect(told(state, rules)).toEqual(answer.findings);
+    expect(listOfflineMessages(state, rules)).toEqual(answer.findings);
   });
 });
 
 it("evaluates what the program stated where the provider hides it", async () => {
   const inputs = {
-    securityGroupId: idOf("worker"),
+    securityGroupId: toResourceId("worker"),
     ipProtocol: "tcp",
     fromPort: 50000,
     toPort: 50000,
     cidrIpv4: "0.0.0.0/0",
   };
-  const open = resource(INGRESS_RULE, "open", inputs);
-  const worker = group("worker", { tags: { "palisade:role": "worker" } });
-  const { findings } = await analyzed(stateOf(worker, { ...open, outputs: { ...open.outputs, cidrIpv4: UNKNOWN } }));
+  const open = createResource(INGRESS_RULE_TOKEN, "open", inputs);
+  const worker = createSecurityGroupResource("worker", { tags: { "palisade:role": "worker" } });
+  const { findings } = await analyzed(
+    createState(worker, { ...open, outputs: { ...open.outputs, cidrIpv4: UNKNOWN_STRING } }),
+  );
   expect(findings).toContainEqual(expect.stringContaining("opens 50000/tcp (Talos API) to every IPv4 address"));
-  expect(findings).toEqual(told(stateOf(worker, open)));
+  expect(findings).toEqual(listOfflineMessages(createState(worker, open)));
 });
 
 describe("a file that becomes an object", () => {
-  const asset = (more: Inputs) => ({ [SIGNATURE]: "c44067f5952c0a294b673a41bacd8c17", ...more });
+  const asset = (more: FixtureProperties) => ({ [SECRET_SIGNATURE_KEY]: "c44067f5952c0a294b673a41bacd8c17", ...more });
 
   it.each([
     ["a file", asset({ path: "secrets.yaml" })],
     ["text", asset({ text: "nothing secret" })],
   ])("is undecided both in the engine and offline: %s", async (_, source) => {
-    const state = stateOf(resource("aws:s3/bucketObjectv2:BucketObjectv2", "object", { source, tags: TAGS }));
+    const state = createState(
+      createResource("aws:s3/bucketObjectv2:BucketObjectv2", "object", { source, tags: REQUIRED_TAG_VALUES }),
+    );
     const answer = await analyzed(state);
     expect(answer.findings).toHaveLength(2);
-    expect(answer.findings).toEqual(told(state));
+    expect(answer.findings).toEqual(listOfflineMessages(state));
     expect(answer.levels).toEqual(MANDATORY);
   });
 });
@@ -175,12 +203,17 @@ describe("an error inside a rule", () => {
   const broken = (): never => {
     throw new MarkerError("marker-of-a-secret");
   };
-  const brokenResource: ResourceRule = { ...facts, name: "one-must-break", scope: "resource", judge: broken };
-  const brokenStack: StackRule = { ...facts, name: "all-must-break", scope: "stack", judge: broken };
+  const brokenResource: ResourceScopedPolicy = {
+    ...facts,
+    name: "one-must-break",
+    scope: "resource",
+    evaluate: broken,
+  };
+  const brokenStack: StackScopedPolicy = { ...facts, name: "all-must-break", scope: "stack", evaluate: broken };
 
   it("makes only that rule undecided, which is a violation", async () => {
-    const state = stateOf(resource("aws:ec2/vpc:Vpc", "vpc", { tags: TAGS }));
-    const rules = [brokenResource, brokenStack, ...RULES];
+    const state = createState(createResource("aws:ec2/vpc:Vpc", "vpc", { tags: REQUIRED_TAG_VALUES }));
+    const rules = [brokenResource, brokenStack, ...POLICIES];
     const answer = await analyzed(state, rules);
     const failure = "could not be decided: the rule itself failed (MarkerError): please report it";
     const urn = "urn:pulumi:test::palisade::aws:ec2/vpc:Vpc::vpc";
@@ -190,15 +223,15 @@ describe("an error inside a rule", () => {
       `flow-log-must-record-all-traffic ${urn}: it has no flow log`,
       `one-must-break ${urn}: ${failure}`,
     ]);
-    expect(told(state, rules)).toEqual(answer.findings);
+    expect(listOfflineMessages(state, rules)).toEqual(answer.findings);
     expect(answer.levels).toEqual(MANDATORY);
     expect(JSON.stringify(answer.findings)).not.toContain("marker-of-a-secret");
   });
 
   it("fails the offline verdict, with or without other rules", () => {
-    const state = stateOf(resource("aws:ec2/vpc:Vpc", "vpc", { tags: TAGS }));
+    const state = createState(createResource("aws:ec2/vpc:Vpc", "vpc", { tags: REQUIRED_TAG_VALUES }));
     for (const rule of [brokenResource, brokenStack]) {
-      const verdict = judge(state, [rule]);
+      const verdict = evaluateState(state, [rule]);
       expect(verdict.passed).toBe(false);
       expect(verdict.rules[0]).toMatchObject({ outcome: "inconclusive", checked: 1, inconclusive: 1 });
     }
@@ -207,10 +240,10 @@ describe("an error inside a rule", () => {
 
 describe("the policies", () => {
   it("say that they ignore resources of other types", async () => {
-    const answer = await analyzed(stateOf(resource("random:index/randomPet:RandomPet", "pet")));
+    const answer = await analyzed(createState(createResource("random:index/randomPet:RandomPet", "pet")));
     expect(answer.findings).toEqual([]);
     expect(answer.notApplicable).toEqual(
-      RULES.filter((rule) => rule.scope === "resource" && rule.types !== undefined).map(({ name }) => name),
+      POLICIES.filter((rule) => rule.scope === "resource" && rule.types !== undefined).map(({ name }) => name),
     );
   });
 });

@@ -1,9 +1,9 @@
-import { RULES } from "../../policy/catalogue";
-import { policiesOf } from "../../policy/pack";
+import { POLICIES } from "../../policy/catalogue";
+import { toCrossGuardPolicies } from "../../policy/pack";
 
 it("policies carry name, level, severity and references of their rules", () => {
   expect(
-    policiesOf(RULES).map(({ name, description, enforcementLevel, severity, tags, remediationSteps }) => ({
+    toCrossGuardPolicies(POLICIES).map(({ name, description, enforcementLevel, severity, tags, remediationSteps }) => ({
       name,
       description,
       enforcementLevel,
@@ -12,7 +12,7 @@ it("policies carry name, level, severity and references of their rules", () => {
       remediationSteps,
     })),
   ).toEqual(
-    RULES.map((rule) => ({
+    POLICIES.map((rule) => ({
       name: rule.name,
       description: `${rule.id}: ${rule.statement}.`,
       enforcementLevel: rule.level,

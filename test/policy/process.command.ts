@@ -4,9 +4,9 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { compilePolicyPack } from "../../cli/commands/policy/policy-pack";
-import { ROOT } from "../../cli/lib/root";
-import { RULES } from "../../policy/catalogue";
-import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
+import { PALISADE_ROOT } from "../../cli/lib/root";
+import { POLICIES } from "../../policy/catalogue";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../../policy/suppressions";
 
 const fromPolicySdk = createRequire(require.resolve("@pulumi/policy"));
 const grpc = fromPolicySdk("@grpc/grpc-js") as typeof import("@grpc/grpc-js");
@@ -38,7 +38,7 @@ async function portOf(child: ChildProcess): Promise<number> {
 }
 
 it("is compiled again only if its sources changed", () => {
-  const [entry, stamp] = ["index.js", "sources.sha256"].map((file) => join(ROOT, "policy", "dist", file));
+  const [entry, stamp] = ["index.js", "sources.sha256"].map((file) => join(PALISADE_ROOT, "policy", "dist", file));
   if (entry === undefined || stamp === undefined) throw new Error("no names");
   compilePolicyPack({ silent: true });
   const { mtimeMs } = statSync(entry);
@@ -54,7 +54,7 @@ it("loads from compiled JavaScript and offers every rule at its level", async ()
   compilePolicyPack();
   const script = require.resolve("@pulumi/pulumi/cmd/run-policy-pack");
   runner = spawn(process.execPath, [script, "127.0.0.1:1", "."], {
-    cwd: join(ROOT, "policy"),
+    cwd: join(PALISADE_ROOT, "policy"),
     env: { ...process.env, PULUMI_NODEJS_TYPESCRIPT: "false" },
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -76,6 +76,6 @@ it("loads from compiled JavaScript and offers every rule at its level", async ()
   // As the engine numbers them.
   const LEVELS = { advisory: 0, mandatory: 1 } as const;
   expect(info.getPoliciesList().map((policy) => [policy.getName(), policy.getEnforcementlevel()])).toEqual(
-    [...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ name, level }) => [name, LEVELS[level]]),
+    [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)].map(({ name, level }) => [name, LEVELS[level]]),
   );
 });

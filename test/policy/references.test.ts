@@ -1,39 +1,39 @@
 /** Every rule says what it is about, and each control of CIS that it names is one. */
 
-import { RULES } from "../../policy/catalogue";
+import { POLICIES } from "../../policy/catalogue";
 import { CHECKLIST_ITEMS } from "../../policy/checklist/checklist";
 import {
-  CIS_BENCHMARKS,
+  CIS_BENCHMARK_VERSIONS,
   CIS_CONTROLS,
-  cisNumbers,
-  cisReference,
   LATEST_CIS_BENCHMARK,
+  listCisControlNumbers,
+  parseCisReference,
 } from "../../policy/checklist/cis-controls";
-import type { RuleFacts } from "../../policy/rule";
-import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
+import type { PolicyMetadata } from "../../policy/definition";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../../policy/suppressions";
 
 const FORM = "CIS is named by title, without (Automated): see policy/checklist/cis-controls.ts";
 
 /** What is wrong with a rule's references. */
-function wrongIn({ name, references }: Pick<RuleFacts, "name" | "references">): readonly string[] {
+function wrongIn({ name, references }: Pick<PolicyMetadata, "name" | "references">): readonly string[] {
   return references.flatMap((reference) => {
     if (/\bFSBP\b/.test(reference) && !/^AWS FSBP [A-Za-z0-9]+\.\d+$/.test(reference)) {
       return [`${name}: "${reference}" has another form than "AWS FSBP EC2.9"`];
     }
     if (!/\bCIS\b/.test(reference)) return [];
-    const named = cisReference(reference);
+    const named = parseCisReference(reference);
     if (named === undefined)
       return [`${name}: "${reference}" has another form than "CIS Kubernetes: <title>". ${FORM}`];
-    if (CIS_BENCHMARKS.some((benchmark) => cisNumbers(named, benchmark).length > 0)) return [];
+    if (CIS_BENCHMARK_VERSIONS.some((benchmark) => listCisControlNumbers(named, benchmark).length > 0)) return [];
     return [`${name}: no benchmark has "${named.title}". ${FORM}`];
   });
 }
 
-const rules = [...RULES, suppressionRule(NO_SUPPRESSIONS)];
+const allPolicies = [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)];
 
 it("every rule has an item of the checklist, a severity, a remedy and references without doubles", () => {
   const ids = CHECKLIST_ITEMS.map(({ id }) => id);
-  const wrong = rules.filter(
+  const wrong = allPolicies.filter(
     ({ id, severity, remediation, references }) =>
       !ids.includes(id) ||
       !["low", "medium", "high", "critical"].includes(severity) ||
@@ -44,7 +44,7 @@ it("every rule has an item of the checklist, a severity, a remedy and references
 });
 
 it("every control of CIS that a rule names is in a benchmark", () => {
-  expect(rules.flatMap(wrongIn)).toEqual([]);
+  expect(allPolicies.flatMap(wrongIn)).toEqual([]);
 });
 
 it("a wrong title is reported", () => {
@@ -62,8 +62,10 @@ it("a wrong title is reported", () => {
 
 describe("numbers by benchmark", () => {
   const numbers = (reference: string) => {
-    const named = cisReference(reference);
-    return CIS_BENCHMARKS.map((benchmark) => (named === undefined ? "" : cisNumbers(named, benchmark).join(" ")));
+    const named = parseCisReference(reference);
+    return CIS_BENCHMARK_VERSIONS.map((benchmark) =>
+      named === undefined ? "" : listCisControlNumbers(named, benchmark).join(" "),
+    );
   };
 
   it("move as kube-bench's profiles have them", () => {
@@ -131,7 +133,7 @@ describe("numbers by benchmark", () => {
   });
 
   it("each stand for one control", () => {
-    for (const benchmark of CIS_BENCHMARKS) {
+    for (const benchmark of CIS_BENCHMARK_VERSIONS) {
       const own = CIS_CONTROLS.flatMap((control) => control.numbers[benchmark] ?? []);
       expect([
         benchmark,

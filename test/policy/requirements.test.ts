@@ -2,41 +2,49 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import * as ofConfig from "../../config/schema/requirements";
-import { RULES } from "../../policy/catalogue";
-import { DEFAULT_PIN, isEnforced, NEWEST_PIN, REQUIREMENTS_VERSIONS } from "../../policy/requirements";
-import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
+import { POLICIES } from "../../policy/catalogue";
+import {
+  DEFAULT_REQUIREMENTS_PIN,
+  isEnforcedUnderPin,
+  NEWEST_REQUIREMENTS_PIN,
+  REQUIREMENTS_VERSIONS,
+} from "../../policy/requirements";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../../policy/suppressions";
 
 const ROOT = join(__dirname, "../..");
 const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
-const POLICIES = [...RULES, suppressionRule(NO_SUPPRESSIONS)];
+const ALL_POLICIES = [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)];
 
 test("the pack and the stack file have the same versions", () => {
-  expect([REQUIREMENTS_VERSIONS, DEFAULT_PIN, NEWEST_PIN]).toEqual([
+  expect([REQUIREMENTS_VERSIONS, DEFAULT_REQUIREMENTS_PIN, NEWEST_REQUIREMENTS_PIN]).toEqual([
     ofConfig.REQUIREMENTS_VERSIONS,
-    ofConfig.DEFAULT_PIN,
-    ofConfig.NEWEST_PIN,
+    ofConfig.DEFAULT_REQUIREMENTS_PIN,
+    ofConfig.NEWEST_REQUIREMENTS_PIN,
   ]);
-  expect(NEWEST_PIN).toBe(REQUIREMENTS_VERSIONS.at(-1));
+  expect(NEWEST_REQUIREMENTS_PIN).toBe(REQUIREMENTS_VERSIONS.at(-1));
   for (const since of REQUIREMENTS_VERSIONS) {
-    for (const pin of REQUIREMENTS_VERSIONS) expect(isEnforced(since, pin)).toBe(ofConfig.isEnforced(since, pin));
+    for (const pin of REQUIREMENTS_VERSIONS)
+      expect(isEnforcedUnderPin(since, pin)).toBe(ofConfig.isRequirementEnforced(since, pin));
   }
 });
 
 test("every policy declares its first version", () => {
-  expect(POLICIES.filter(({ since }) => !REQUIREMENTS_VERSIONS.includes(since)).map(({ name }) => name)).toEqual([]);
+  expect(ALL_POLICIES.filter(({ since }) => !REQUIREMENTS_VERSIONS.includes(since)).map(({ name }) => name)).toEqual(
+    [],
+  );
 });
 
 test("a released version has the policies that it was released with: a new policy gets the next version", () => {
   const { version } = JSON.parse(read("package.json"));
   const released = REQUIREMENTS_VERSIONS.filter((one) => one.localeCompare(version, "en", { numeric: true }) <= 0);
-  const listAdded = (one: string) => POLICIES.flatMap(({ name, since }) => (since === one ? [name] : [])).sort();
+  const listAdded = (one: string) => ALL_POLICIES.flatMap(({ name, since }) => (since === one ? [name] : [])).sort();
   expect(Object.fromEntries(released.map((one) => [one, listAdded(one)]))).toEqual(
     JSON.parse(read("test/policy/released-policies.json")),
   );
 });
 
 test("a policy after the default pin is a stack policy that corrects nothing: only those see the pin in the engine", () => {
-  const newer = POLICIES.filter(({ since }) => since !== DEFAULT_PIN);
+  const newer = ALL_POLICIES.filter(({ since }) => since !== DEFAULT_REQUIREMENTS_PIN);
   expect(newer.length).toBeGreaterThan(0);
   expect(newer.filter(({ scope, remediate }) => scope !== "stack" || remediate).map(({ name }) => name)).toEqual([]);
 });
@@ -44,12 +52,12 @@ test("a policy after the default pin is a stack policy that corrects nothing: on
 test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cwd: ROOT }))(
   "%s has the newest pin",
   (file) => {
-    expect(parse(read(file)).config["palisade:requirements"]).toEqual({ version: NEWEST_PIN });
+    expect(parse(read(file)).config["palisade:requirements"]).toEqual({ version: NEWEST_REQUIREMENTS_PIN });
   },
 );
 
 test("an unknown pin gets no suggestion of a lower one", () => {
   expect(ofConfig.requirementsSchema.safeParse({ version: "0.9.0" }).error?.issues).toMatchObject([
-    { params: { fix: expect.stringContaining(`use ${NEWEST_PIN}`) } },
+    { params: { fix: expect.stringContaining(`use ${NEWEST_REQUIREMENTS_PIN}`) } },
   ]);
 });

@@ -1,19 +1,23 @@
 /** Functions and what runs them, as small stacks have them. */
-import type { StateResource } from "../../cli/evaluate/state-view";
-import { type Inputs, resource } from "../support/policy/fixture";
-import { ACCOUNT, roleArn } from "../support/policy/policy-documents";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
+import { createResource, type FixtureProperties } from "../support/policy/fixture";
+import { createTestRoleArn, TEST_ACCOUNT_ID } from "../support/policy/policy-documents";
 
-export const functionArn = (name: string) => `arn:aws:lambda:eu-central-1:${ACCOUNT}:function:${name}`;
-export const topicArn = (name: string) => `arn:aws:sns:eu-central-1:${ACCOUNT}:${name}`;
+export const functionArn = (name: string) => `arn:aws:lambda:eu-central-1:${TEST_ACCOUNT_ID}:function:${name}`;
+export const topicArn = (name: string) => `arn:aws:sns:eu-central-1:${TEST_ACCOUNT_ID}:${name}`;
 
 /** A function called "backup" with the purpose as its tag. */
-export function lambda(purpose: string | undefined, variables: Inputs = {}, inputs: Inputs = {}): StateResource {
-  return resource(
+export function lambda(
+  purpose: string | undefined,
+  variables: FixtureProperties = {},
+  inputs: FixtureProperties = {},
+): UntypedStateResource {
+  return createResource(
     "aws:lambda/function:Function",
     "backup",
     {
       name: "backup",
-      role: roleArn("backup"),
+      role: createTestRoleArn("backup"),
       environment: { variables },
       ...(purpose === undefined ? {} : { tags: { "palisade:purpose": purpose } }),
       ...inputs,
@@ -23,13 +27,16 @@ export function lambda(purpose: string | undefined, variables: Inputs = {}, inpu
 }
 
 /** An EventBridge rule called "nightly" and its target, the function. */
-export function nightly(inputs: Inputs = {}): readonly [StateResource, StateResource] {
+export function nightly(inputs: FixtureProperties = {}): readonly [UntypedStateResource, UntypedStateResource] {
   return [
-    resource("aws:cloudwatch/eventRule:EventRule", "nightly", {
+    createResource("aws:cloudwatch/eventRule:EventRule", "nightly", {
       name: "nightly",
       scheduleExpression: "rate(1 day)",
       ...inputs,
     }),
-    resource("aws:cloudwatch/eventTarget:EventTarget", "nightly", { rule: "nightly", arn: functionArn("backup") }),
+    createResource("aws:cloudwatch/eventTarget:EventTarget", "nightly", {
+      rule: "nightly",
+      arn: functionArn("backup"),
+    }),
   ];
 }

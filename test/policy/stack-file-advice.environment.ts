@@ -1,42 +1,48 @@
-import { judge } from "../../cli/evaluate/judge";
-import { alikeFindings } from "../../cli/lib/render/findings";
-import { RULES } from "../../policy/catalogue";
-import { COMPONENT_KEYS, findStackFileAdvice, STACK_FILE_ADVICE } from "../../policy/stack-file-advice";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { groupIdenticalFindings } from "../../cli/lib/render/findings";
+import { POLICIES } from "../../policy/catalogue";
+import { findStackFileAdvice, STACK_FILE_ADVICE, STACK_FILE_KEYS_BY_COMPONENT } from "../../policy/stack-file-advice";
 import { readReleasedStack } from "../e2e/released/projects";
-import { resource, stateOf } from "../support/policy/fixture";
-import { namesKeys } from "../support/policy/stack-file-keys";
-import { recordedStack } from "../support/stack/recorded-environment";
+import { createResource, createState } from "../support/policy/fixture";
+import { namesOnlyStackFileKeys } from "../support/policy/stack-file-keys";
+import { recordStackFile } from "../support/stack/recorded-environment";
 
 test.each(Object.entries(STACK_FILE_ADVICE))("the advice for %s names a rule and keys that exist", (policy, advice) => {
-  expect(RULES.map(({ name }) => name)).toContain(policy);
-  expect(namesKeys(advice)).toBe(true);
+  expect(POLICIES.map(({ name }) => name)).toContain(policy);
+  expect(namesOnlyStackFileKeys(advice)).toBe(true);
 });
 
-test.each(Object.keys(COMPONENT_KEYS))("a rule without advice of its own names the keys of %s", (component) => {
-  const urn = `urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:${component}$aws:a/b:C::made`;
-  const advice = findStackFileAdvice("nodes-must-be-in-private-subnets", urn) ?? "";
-  expect(advice).toMatch(/^Use subnets without a route.+ The stack file configures this resource in /);
-  expect(namesKeys(advice)).toBe(true);
-});
+test.each(Object.keys(STACK_FILE_KEYS_BY_COMPONENT))(
+  "a rule without advice of its own names the keys of %s",
+  (component) => {
+    const urn = `urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:${component}$aws:a/b:C::made`;
+    const advice = findStackFileAdvice("nodes-must-be-in-private-subnets", urn) ?? "";
+    expect(advice).toMatch(/^Use subnets without a route.+ The stack file configures this resource in /);
+    expect(namesOnlyStackFileKeys(advice)).toBe(true);
+  },
+);
 
 test("every finding about a development stack that is named prod names a key", async () => {
-  const { judged } = await recordedStack({ ...readReleasedStack("27369fb-init", "dev"), environment: "prod" });
-  const { findings } = judge(judged);
+  const { withSecrets: judged } = await recordStackFile({
+    ...readReleasedStack("27369fb-init", "dev"),
+    environment: "prod",
+  });
+  const { findings } = evaluateState(judged);
   expect(new Set(findings.map(({ policy }) => policy)).size).toBeGreaterThanOrEqual(8);
-  expect(findings.filter(({ remediation }) => !namesKeys(remediation))).toEqual([]);
+  expect(findings.filter(({ remediation }) => !namesOnlyStackFileKeys(remediation))).toEqual([]);
 });
 
 test("the same finding about a resource of the team is shown apart, with advice about the resource", () => {
   const type = "aws:cloudwatch/logGroup:LogGroup";
   const groups = ["palisade:index:Environment$", ""].map((parent) => ({
-    ...resource(type, "logs", { retentionInDays: 30 }),
+    ...createResource(type, "logs", { retentionInDays: 30 }),
     urn: `urn:pulumi:prod::palisade::${parent}${type}::logs`,
   }));
-  const { findings } = judge(
-    stateOf(...groups),
-    RULES.filter(({ name }) => name === "log-groups-must-be-kept-long-enough"),
+  const { findings } = evaluateState(
+    createState(...groups),
+    POLICIES.filter(({ name }) => name === "log-groups-must-be-kept-long-enough"),
   );
-  expect(alikeFindings(findings).map(({ first }) => first.remediation)).toEqual([
+  expect(groupIdenticalFindings(findings).map(({ first }) => first.remediation)).toEqual([
     "Set logs.retentionDays to 365 or more.",
     "Set retentionInDays: 365 or more in production.",
   ]);

@@ -1,13 +1,18 @@
 /** The pack on the real program: everything passes. mutations.environment.ts has the changes that each rule refuses. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { judge, type State } from "../../cli/evaluate/judge";
-import { RULES } from "../../policy/catalogue";
-import type { Rule } from "../../policy/rule";
-import { additionsRule } from "../../policy/stack/additions";
-import { ACCEPTED, judgeAccepted } from "../support/policy/accepted";
-import { IDS, notPassed, recorded, withoutSubject } from "../support/policy/recorded";
-import { ENVIRONMENTS, recordedResources } from "../support/stack/recorded-environment";
+import { type EvaluatedState, evaluateState } from "../../cli/evaluate/evaluator";
+import { POLICIES } from "../../policy/catalogue";
+import type { PolicyDefinition } from "../../policy/definition";
+import { noUndeclaredAdditionsPolicy } from "../../policy/stack/additions";
+import {
+  getNonPassingOutcomes,
+  getRecordedState,
+  ID_RECORDING_MODES,
+  listInapplicablePolicies,
+} from "../support/policy/recorded-states";
+import { evaluateWithSuppressions, PROJECT_SUPPRESSIONS } from "../support/policy/suppressed-evaluation";
+import { getRedactedResources, TEST_ENVIRONMENT_NAMES } from "../support/stack/recorded-environment";
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 import { MUTATIONS } from "./mutations";
 import { DEPLOY_BOUNDARY_MUTATION } from "./mutations/deploy-role";
@@ -16,60 +21,59 @@ import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
 import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
-const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
+const MANDATORY = POLICIES.filter(({ level }) => level === "mandatory");
 
-describe.each(ENVIRONMENTS.flatMap((environment) => IDS.map((ids) => [environment, ids] as const)))(
-  "%s with ids %s",
-  (environment, ids) => {
-    let state: State;
-    beforeAll(async () => {
-      state = await recorded(environment, ids);
-    });
+describe.each(
+  TEST_ENVIRONMENT_NAMES.flatMap((environment) => ID_RECORDING_MODES.map((ids) => [environment, ids] as const)),
+)("%s with ids %s", (environment, ids) => {
+  let state: EvaluatedState;
+  beforeAll(async () => {
+    state = await getRecordedState(environment, ids);
+  });
 
-    test("passes every rule, and every rule has something to look at", () => {
-      const verdict = judgeAccepted(state);
-      expect(verdict.findings.filter(({ level }) => level === "mandatory")).toEqual([]);
-      expect(verdict.passed).toBe(true);
-      const absent = withoutSubject(environment);
-      expect(Object.keys(notPassed(verdict.rules)).sort()).toEqual([...absent].sort());
-      for (const { policy, level, checked, passed, outcome } of verdict.rules) {
-        if (absent.includes(policy) || outcome === "suppressed") continue;
-        // The samples have no GPU pool.
-        expect([policy, checked > 0]).toEqual([policy, policy !== "image-must-have-drivers-for-the-gpu"]);
-        if (level === "mandatory") expect(passed).toBe(checked);
-      }
-    });
-  },
-);
+  test("passes every rule, and every rule has something to look at", () => {
+    const verdict = evaluateWithSuppressions(state);
+    expect(verdict.findings.filter(({ level }) => level === "mandatory")).toEqual([]);
+    expect(verdict.passed).toBe(true);
+    const absent = listInapplicablePolicies(environment);
+    expect(Object.keys(getNonPassingOutcomes(verdict.rules)).sort()).toEqual([...absent].sort());
+    for (const { policy, level, checked, passed, outcome } of verdict.rules) {
+      if (absent.includes(policy) || outcome === "suppressed") continue;
+      // The samples have no GPU pool.
+      expect([policy, checked > 0]).toEqual([policy, policy !== "image-must-have-drivers-for-the-gpu"]);
+      if (level === "mandatory") expect(passed).toBe(checked);
+    }
+  });
+});
 
-test.each(ENVIRONMENTS)(
+test.each(TEST_ENVIRONMENT_NAMES)(
   "the file that a preview of %s writes passes, even though its secrets have no values",
   async (environment) => {
-    const resources = await recordedResources(environment);
-    const { findings, passed } = judgeAccepted({ deployment: { resources } }, MANDATORY);
+    const resources = await getRedactedResources(environment);
+    const { findings, passed } = evaluateWithSuppressions({ deployment: { resources } }, MANDATORY);
     expect({ findings, passed }).toEqual({ findings: [], passed: true });
   },
 );
 
 test("the accepted findings are valid", () => {
-  expect(ACCEPTED.problems).toEqual([]);
+  expect(PROJECT_SUPPRESSIONS.problems).toEqual([]);
 });
 
 test("a stack without anything to judge doesn't pass", () => {
-  const verdict = judge({ deployment: { resources: [] } });
+  const verdict = evaluateState({ deployment: { resources: [] } });
   expect(verdict).toMatchObject({ passed: false, findings: [] });
   expect(verdict.counts).toEqual({
-    rules: RULES.length,
+    rules: POLICIES.length,
     pass: 0,
     fail: 0,
     inconclusive: 0,
     advice: 0,
     assumed: 0,
     suppressed: 0,
-    "not-applicable": RULES.filter(({ since }) => since === "0.2.0").length,
+    "not-applicable": POLICIES.filter(({ since }) => since === "0.2.0").length,
     disabled: 0,
     lowered: 0,
-    deferred: RULES.filter(({ since }) => since !== "0.2.0").length,
+    deferred: POLICIES.filter(({ since }) => since !== "0.2.0").length,
   });
 });
 
@@ -85,15 +89,15 @@ describe("the catalogue", () => {
       OPTIONAL_PART_MUTATION,
       ADMISSION_WARNING_MUTATION,
     ].map(({ rule }) => rule);
-    expect(new Set(changed)).toEqual(new Set(RULES.map(({ name }) => name)));
+    expect(new Set(changed)).toEqual(new Set(POLICIES.map(({ name }) => name)));
   });
 
   test("has unique names in the same form", () => {
-    const names = RULES.map(({ name }) => name);
+    const names = POLICIES.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*-must-[a-z]+(-[a-z]+)*$/);
-    for (const { id } of RULES) expect(id).toMatch(/^(INF|CRT|ACC|K8S|MON|BCK|CMP)-\d\d$/);
-    for (const { statement, remediation } of RULES) {
+    for (const { id } of POLICIES) expect(id).toMatch(/^(INF|CRT|ACC|K8S|MON|BCK|CMP)-\d\d$/);
+    for (const { statement, remediation } of POLICIES) {
       expect(statement).toMatch(/^(etcd|[A-Z]).*[^.]$/);
       expect(remediation).toMatch(/^[A-Z].*\.$/);
     }
@@ -111,9 +115,9 @@ describe("the catalogue", () => {
     const names = exported
       .flat()
       .flatMap((value) =>
-        typeof value === "object" && value !== null && "severity" in value ? [(value as Rule).name] : [],
+        typeof value === "object" && value !== null && "severity" in value ? [(value as PolicyDefinition).name] : [],
       );
     // Only gate --state evaluates additions.
-    expect([...RULES, additionsRule].map(({ name }) => name).sort()).toEqual(names.sort());
+    expect([...POLICIES, noUndeclaredAdditionsPolicy].map(({ name }) => name).sort()).toEqual(names.sort());
   });
 });

@@ -1,33 +1,33 @@
 /** Buckets, keys and trails that pass every rule about them, to be changed one property at a time. */
-import type { StateResource } from "../../cli/evaluate/state-view";
-import { type Inputs, idOf, resource } from "../support/policy/fixture";
+import type { UntypedStateResource } from "../../cli/evaluate/state-view";
+import { createResource, type FixtureProperties, toResourceId } from "../support/policy/fixture";
 
 const REGION = "eu-central-1";
 
 export const BUCKET = "aws:s3/bucket:Bucket";
 
-export function key(name: string, inputs: Inputs = {}): StateResource {
-  return resource("aws:kms/key:Key", name, { region: REGION, ...inputs });
+export function key(name: string, inputs: FixtureProperties = {}): UntypedStateResource {
+  return createResource("aws:kms/key:Key", name, { region: REGION, ...inputs });
 }
 
 /** A resource beside the bucket of that name. */
-export function setting(type: string, bucket: string, inputs: Inputs): StateResource {
+export function setting(type: string, bucket: string, inputs: FixtureProperties): UntypedStateResource {
   const token = `aws:s3/${type.charAt(0).toLowerCase()}${type.slice(1)}:${type}`;
-  return resource(token, bucket, { bucket: idOf(bucket), ...inputs });
+  return createResource(token, bucket, { bucket: toResourceId(bucket), ...inputs });
 }
 
 export interface BucketParts {
-  readonly bucket?: Inputs;
+  readonly bucket?: FixtureProperties;
   /** Inputs by the type of the setting; null: there is none. */
-  readonly settings?: Readonly<Record<string, Inputs | null>>;
+  readonly settings?: Readonly<Record<string, FixtureProperties | null>>;
 }
 
 /** Private, versioned, locked and encrypted with the key that is named like it. */
 export function bucket(
   name: string,
   { bucket: inputs = {}, settings = {} }: BucketParts = {},
-): readonly StateResource[] {
-  const all: Readonly<Record<string, Inputs | null>> = {
+): readonly UntypedStateResource[] {
+  const all: Readonly<Record<string, FixtureProperties | null>> = {
     BucketVersioning: { versioningConfiguration: { status: "Enabled" } },
     BucketPublicAccessBlock: {
       blockPublicAcls: true,
@@ -36,22 +36,22 @@ export function bucket(
       restrictPublicBuckets: true,
     },
     BucketObjectLockConfiguration: { rule: { defaultRetention: { mode: "GOVERNANCE", days: 400 } } },
-    BucketServerSideEncryptionConfiguration: encryption(idOf(name)),
+    BucketServerSideEncryptionConfiguration: encryption(toResourceId(name)),
     ...settings,
   };
   return [
-    resource(BUCKET, name, { bucket: `test-${name}`, region: REGION, objectLockEnabled: true, ...inputs }),
+    createResource(BUCKET, name, { bucket: `test-${name}`, region: REGION, objectLockEnabled: true, ...inputs }),
     ...Object.entries(all).flatMap(([type, given]) => (given === null ? [] : [setting(type, name, given)])),
   ];
 }
 
-export function encryption(keyId: string): Inputs {
+export function encryption(keyId: string): FixtureProperties {
   return { rules: [{ applyServerSideEncryptionByDefault: { sseAlgorithm: "aws:kms", kmsMasterKeyId: keyId } }] };
 }
 
 export const MANAGEMENT = { fieldSelectors: [{ field: "eventCategory", equals: ["Management"] }] };
 
-export function objectsOf(arn: string, ...more: readonly Inputs[]): Inputs {
+export function objectsOf(arn: string, ...more: readonly FixtureProperties[]): FixtureProperties {
   return {
     fieldSelectors: [
       { field: "eventCategory", equals: ["Data"] },
@@ -65,10 +65,10 @@ export function objectsOf(arn: string, ...more: readonly Inputs[]): Inputs {
 export const NO_DELIVERIES = { field: "eventName", notEquals: ["PutObject"] };
 
 /** Of every region and event; its files are in bucket "audit", and the key is that of name "logs". */
-export function trail(inputs: Inputs = {}): StateResource {
-  return resource("aws:cloudtrail/trail:Trail", "trail", {
-    s3BucketName: idOf("audit"),
-    kmsKeyId: idOf("logs"),
+export function trail(inputs: FixtureProperties = {}): UntypedStateResource {
+  return createResource("aws:cloudtrail/trail:Trail", "trail", {
+    s3BucketName: toResourceId("audit"),
+    kmsKeyId: toResourceId("logs"),
     isMultiRegionTrail: true,
     enableLogFileValidation: true,
     cloudWatchLogsGroupArn: "arn:aws:logs:eu-central-1:111122223333:log-group:trail:*",

@@ -1,31 +1,40 @@
 /** What somebody answers for: only what is written well, for the time that is written, and only what is found. */
-import { judge } from "../../cli/evaluate/judge";
-import { fail, judged, type ResourceRule } from "../../policy/rule";
-import { dayOf, NO_SUPPRESSIONS, readSuppressions, suppressionOf, unmatched } from "../../policy/suppressions";
-import { resource, stateOf } from "../support/policy/fixture";
+import { evaluateState } from "../../cli/evaluate/evaluator";
+import { fail, type ResourceScopedPolicy, toPolicyResults } from "../../policy/definition";
+import {
+  findSuppression,
+  formatUtcDay,
+  listUnusedSuppressions,
+  NO_SUPPRESSIONS,
+  parseSuppressions,
+} from "../../policy/suppressions";
+import { createResource, createState } from "../support/policy/fixture";
 
 const TODAY = "2026-11-25";
-const FACTS = { statement: "A holds", level: "mandatory", references: [], remediation: "Mend it." } as const;
+const POLICY_METADATA = { statement: "A holds", level: "mandatory", references: [], remediation: "Mend it." } as const;
 
-const rule = (
+const createTestPolicy = (
   name: string,
   severity: "high" | "critical" = "high",
-  id: ResourceRule["id"] = "BCK-01",
-): ResourceRule => ({
-  ...FACTS,
+  id: ResourceScopedPolicy["id"] = "BCK-01",
+): ResourceScopedPolicy => ({
+  ...POLICY_METADATA,
   id,
   name,
   since: "0.2.0",
   severity,
   scope: "resource",
   types: ["test:a/b:C"],
-  judge: ({ urn }) => judged(urn, [fail("it is wrong")]),
+  evaluate: ({ urn }) => toPolicyResults(urn, [fail("it is wrong")]),
 });
 
-const RULES = [rule("backup-must-be"), rule("etcd-must-be-closed", "critical", "INF-05")];
-const STACK = resource("pulumi:pulumi:Stack", "palisade-test", {}, { id: null });
-const ONE = resource("test:a/b:C", "one");
-const TWO = resource("test:a/b:C", "two");
+const TEST_POLICIES = [
+  createTestPolicy("backup-must-be"),
+  createTestPolicy("etcd-must-be-closed", "critical", "INF-05"),
+];
+const STACK = createResource("pulumi:pulumi:Stack", "palisade-test", {}, { id: null });
+const FIRST_RESOURCE = createResource("test:a/b:C", "one");
+const TWO = createResource("test:a/b:C", "two");
 
 const VALID = {
   id: "BCK-01",
@@ -41,7 +50,7 @@ function file(...entries: readonly Readonly<Record<string, unknown>>[]): string 
   return JSON.stringify({ suppressions: entries.map((entry) => ({ ...VALID, ...entry })) });
 }
 
-const read = (text: string, today = TODAY) => readSuppressions(text, RULES, today);
+const read = (text: string, today = TODAY) => parseSuppressions(text, TEST_POLICIES, today);
 const problems = (entry: Readonly<Record<string, unknown>>, today?: string) =>
   read(file(entry), today).problems.map(({ message }) => message);
 
@@ -144,13 +153,13 @@ it.each([
 });
 
 it("takes the day in UTC", () => {
-  expect(dayOf(new Date("2026-11-25T23:59:59-01:00"))).toBe("2026-11-26");
+  expect(formatUtcDay(new Date("2026-11-25T23:59:59-01:00"))).toBe("2026-11-26");
 });
 
 describe("a pattern", () => {
   const finding = (urn: string, policy = "backup-must-be") => ({ id: "BCK-01", policy, urn }) as const;
   const answers = (entry: Readonly<Record<string, unknown>>, urn: string, policy?: string) =>
-    suppressionOf(read(file(entry)), finding(urn, policy)) !== undefined;
+    findSuppression(read(file(entry)), finding(urn, policy)) !== undefined;
 
   it.each([
     ["urn:pulumi:test::palisade::test:a/b:C::one", "urn:pulumi:test::palisade::test:a/b:C::one", true],
@@ -173,7 +182,7 @@ describe("a pattern", () => {
     const entries = read(file({ urn: "urn:pulumi:prod::*::gone" }, { urn: "urn:pulumi:*::*::gone" }, {}));
     const found = [finding(VALID.urn)];
     const dead = (stack: string, ...names: readonly string[]) =>
-      unmatched(
+      listUnusedSuppressions(
         entries,
         names.map((name) => `urn:pulumi:${stack}::palisade::test:a/b:C::${name}`),
         found,
@@ -187,11 +196,11 @@ describe("a pattern", () => {
 });
 
 describe("a verdict", () => {
-  const verdict = (text: string, ...resources: readonly (typeof ONE)[]) =>
-    judge(stateOf(STACK, ...resources), RULES.slice(0, 1), read(text));
+  const verdict = (text: string, ...resources: readonly (typeof FIRST_RESOURCE)[]) =>
+    evaluateState(createState(STACK, ...resources), TEST_POLICIES.slice(0, 1), read(text));
 
   it("passes with accepted findings, counts them as open, and says who accepted them and why", () => {
-    const { passed, rules, counts, findings } = verdict(file({}), ONE);
+    const { passed, rules, counts, findings } = verdict(file({}), FIRST_RESOURCE);
     expect(passed).toBe(true);
     expect(counts).toMatchObject({ pass: 1, suppressed: 1, fail: 0 });
     expect(rules).toMatchObject([
@@ -203,13 +212,13 @@ describe("a verdict", () => {
   });
 
   it("fails for the resource beside it", () => {
-    const { passed, rules } = verdict(file({}), ONE, TWO);
+    const { passed, rules } = verdict(file({}), FIRST_RESOURCE, TWO);
     expect(passed).toBe(false);
     expect(rules[0]).toMatchObject({ outcome: "fail", checked: 2, failed: 1, suppressed: 1 });
   });
 
   it("fails for an entry with a problem, which suppresses nothing", () => {
-    const { passed, findings } = verdict(file({ reason: "short" }), ONE);
+    const { passed, findings } = verdict(file({ reason: "short" }), FIRST_RESOURCE);
     expect(passed).toBe(false);
     expect(findings.map(({ id, message }) => [id, message])).toEqual([
       ["BCK-01", "it is wrong"],
@@ -218,13 +227,18 @@ describe("a verdict", () => {
   });
 
   it("only warns of an entry that finds nothing", () => {
-    const { passed, warnings } = verdict(file({}, { urn: "urn:pulumi:test::*::gone" }), ONE);
+    const { passed, warnings } = verdict(file({}, { urn: "urn:pulumi:test::*::gone" }), FIRST_RESOURCE);
     expect(passed).toBe(true);
     expect(warnings).toEqual(["policy/suppressions.yaml:1: BCK-01 finds nothing that this entry accepts; remove it"]);
   });
 
   it("has no rule about the file if there is none", () => {
-    expect(judge(stateOf(ONE), RULES.slice(0, 1), NO_SUPPRESSIONS).rules).toHaveLength(1);
-    expect(verdict("suppressions: []", ONE).rules[1]).toMatchObject({ id: "CMP-04", outcome: "not-applicable" });
+    expect(evaluateState(createState(FIRST_RESOURCE), TEST_POLICIES.slice(0, 1), NO_SUPPRESSIONS).rules).toHaveLength(
+      1,
+    );
+    expect(verdict("suppressions: []", FIRST_RESOURCE).rules[1]).toMatchObject({
+      id: "CMP-04",
+      outcome: "not-applicable",
+    });
   });
 });

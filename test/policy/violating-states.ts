@@ -2,19 +2,19 @@
  * Every change to a real stack that the tests of the pack apply, one state each, made when it is asked for. The engine takes most of a second for a
  * whole stack, so each change stands in one environment, and with ids or without; PALISADE_PARITY=all has each in all.
  */
-import type { State } from "../../cli/evaluate/judge";
-import { mutationsOf, withConfiguration } from "../support/policy/machine-config-states";
-import { asInFirstPreview, Draft, IDS } from "../support/policy/recorded";
-import { ENVIRONMENTS, type EnvironmentName } from "../support/stack/recorded-environment";
+import type { EvaluatedState } from "../../cli/evaluate/evaluator";
+import { changeMachineConfigInState, listMachineConfigMutations } from "../support/policy/machine-config-states";
+import { EditableState, ID_RECORDING_MODES, toFirstPreviewState } from "../support/policy/recorded-states";
+import { TEST_ENVIRONMENT_NAMES, type TestEnvironmentName } from "../support/stack/recorded-environment";
 import { HIDDEN_CONFIGS } from "./hidden-machine-configs";
 import { MUTATIONS } from "./mutations";
 
 export interface ViolatingState {
   readonly change: string;
-  make(): State;
+  make(): EvaluatedState;
 }
 
-type Ids = (typeof IDS)[number];
+type Ids = (typeof ID_RECORDING_MODES)[number];
 
 const ALL = process.env["PALISADE_PARITY"] === "all";
 
@@ -25,15 +25,19 @@ const inTurn =
     ALL || index % turns === turn;
 
 /** `stack` gives what `recorded(environment, ids)` resolves to: changes are listed before anything is recorded. */
-export function violatingStates(environment: EnvironmentName, ids: Ids, stack: () => State): readonly ViolatingState[] {
-  const drafted = (apply: (draft: Draft) => unknown, state: State): State => {
-    const draft = new Draft(state);
+export function violatingStates(
+  environment: TestEnvironmentName,
+  ids: Ids,
+  stack: () => EvaluatedState,
+): readonly ViolatingState[] {
+  const drafted = (apply: (draft: EditableState) => unknown, state: EvaluatedState): EvaluatedState => {
+    const draft = new EditableState(state);
     apply(draft);
     return draft.state;
   };
   const moment = ids === "recorded" ? "deployed" : "first preview";
-  const atMoment = () => (moment === "deployed" ? stack() : asInFirstPreview(stack()));
-  const [ofEnvironment, ofIds] = [ENVIRONMENTS.indexOf(environment), IDS.indexOf(ids)];
+  const atMoment = () => (moment === "deployed" ? stack() : toFirstPreviewState(stack()));
+  const [ofEnvironment, ofIds] = [TEST_ENVIRONMENT_NAMES.indexOf(environment), ID_RECORDING_MODES.indexOf(ids)];
   return [
     ...MUTATIONS.filter(inTurn(2 * ofEnvironment + ofIds, 4)).map(({ rule, change, apply }) => ({
       change: `${rule}: ${change}`,
@@ -45,11 +49,11 @@ export function violatingStates(environment: EnvironmentName, ids: Ids, stack: (
         change: `hidden: ${change}`,
         make: () => drafted(apply, atMoment()),
       })),
-    ...mutationsOf(environment)
+    ...listMachineConfigMutations(environment)
       .filter(inTurn(ofIds, 2))
       .map(({ rule, role, change, changes }) => ({
         change: `${rule}: ${change}`,
-        make: () => withConfiguration(stack(), role, changes),
+        make: () => changeMachineConfigInState(stack(), role, changes),
       })),
   ];
 }

@@ -1,17 +1,17 @@
 /** What the first `pulumi up` waits for. */
-import type { DeploymentResource } from "../../cli/offline/deployment";
-import { nameOf, recordedResources } from "../support/stack/recorded-environment";
+import type { RecordedResource } from "../../cli/offline/deployment";
+import { getLogicalResourceName, getRedactedResources } from "../support/stack/recorded-environment";
 
-const label = (resource: DeploymentResource) => `${resource.type.split(":").at(-1)} ${nameOf(resource)}`;
+const label = (resource: RecordedResource) => `${resource.type.split(":").at(-1)} ${getLogicalResourceName(resource)}`;
 
 it("has no chain of dependencies longer than 14 resources", async () => {
-  const resources = await recordedResources("prod");
+  const resources = await getRedactedResources("prod");
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   // The program registers the Kubernetes provider when the API answers. The state does not show that wait.
   const cluster = resources.filter((one) => /^(Instance control-plane-|Function reconcile)/.test(label(one)));
-  const chains = new Map<DeploymentResource, string[]>();
+  const chains = new Map<RecordedResource, string[]>();
   const pickLongest = (all: string[][]) => all.reduce((a, b) => (b.length > a.length ? b : a), []);
-  const trace = (resource: DeploymentResource): string[] => {
+  const trace = (resource: RecordedResource): string[] => {
     const known = chains.get(resource);
     if (known !== undefined) return known;
     const urns = [...(resource.dependencies ?? []), resource.provider?.replace(/::[^:]*$/, ""), resource.parent];
@@ -26,7 +26,7 @@ it("has no chain of dependencies longer than 14 resources", async () => {
 });
 
 it("calls reconcile before it deletes a control plane instance", async () => {
-  const resources = await recordedResources("prod");
+  const resources = await getRedactedResources("prod");
   const find = (name: string) => resources.find((one) => label(one) === name);
   for (const identity of "abc") {
     const guard = find(`Invocation member-guard-${identity}`);
@@ -41,13 +41,13 @@ it("calls reconcile before it deletes a control plane instance", async () => {
 });
 
 it("restarts the log forwarder only after its ConfigMap has changed", async () => {
-  const resources = await recordedResources("prod");
+  const resources = await getRedactedResources("prod");
   const find = (kind: string) => resources.find((one) => label(one) === `${kind} add-ons-logs-log-forwarder`);
   expect(find("DaemonSet")?.dependencies).toContain(find("ConfigMap")?.urn);
 });
 
 it("creates the backup schedule, and each alarm that missing data raises, after the cluster answers", async () => {
-  const waiting = (await recordedResources("prod")).filter(
+  const waiting = (await getRedactedResources("prod")).filter(
     ({ inputs, urn }) => inputs["treatMissingData"] === "breaching" || urn.endsWith("EventRule::backups-etcd"),
   );
   expect(waiting).toHaveLength(4);
@@ -56,7 +56,9 @@ it("creates the backup schedule, and each alarm that missing data raises, after 
 });
 
 it("evaluates no alarm that missing data raises for periods before its creation", async () => {
-  const alarms = (await recordedResources("prod")).filter(({ inputs }) => inputs["treatMissingData"] === "breaching");
+  const alarms = (await getRedactedResources("prod")).filter(
+    ({ inputs }) => inputs["treatMissingData"] === "breaching",
+  );
   expect(alarms).not.toEqual([]);
   for (const { inputs } of alarms) {
     const warmUp = inputs["warmUpConfiguration"] as { readonly warmUpPeriodDurationInMinutes: number } | undefined;
@@ -66,7 +68,7 @@ it("evaluates no alarm that missing data raises for periods before its creation"
 });
 
 it("gives only the backup functions more memory than a new account allows, as backups.memoryMiB says", async () => {
-  const large = (await recordedResources("prod")).filter(({ inputs }) => Number(inputs["memorySize"]) > 512);
+  const large = (await getRedactedResources("prod")).filter(({ inputs }) => Number(inputs["memorySize"]) > 512);
   expect(large.map((one) => `${label(one)} ${one.inputs["memorySize"]}`).sort()).toEqual([
     "Function backups-etcd 1769",
     "Function backups-test 1769",

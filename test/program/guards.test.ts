@@ -1,6 +1,6 @@
 /** What stands between a program that cannot go on and an engine that would take its silence for an answer. */
 import { spawnSync } from "node:child_process";
-import { ROOT } from "../../cli/lib/root";
+import { PALISADE_ROOT } from "../../cli/lib/root";
 import { isNodeTooOld } from "../../program/node-version";
 
 it.each(["20.19.0", "20.20.2", "22.12.0", "23.0.0", "24.21.0"])("Node %s runs the program", (version) => {
@@ -15,7 +15,7 @@ it.each(["18.20.0", "20.18.3", "21.7.0", "22.11.0"])("Node %s is too old for the
 function ended(work: string): { readonly status: number | null; readonly stderr: string } {
   const script = `require("./components/run/unfinished.ts").failIfUnfinished(${work}).catch(() => { process.exitCode = 7; })`;
   const { status, stderr } = spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", script], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
   });
   return { status, stderr };

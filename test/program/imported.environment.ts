@@ -1,17 +1,17 @@
 /** The whole program with the secrets bundle of a cluster that exists. */
 import { isDeepStrictEqual } from "node:util";
 import type { RecordedStack } from "../../cli/offline/recorder";
-import { inClear } from "../../cli/offline/secret-marks";
+import { unwrapSecrets } from "../../cli/offline/secret-marks";
 import type { StackFile } from "../../config/read/stack-file";
 import type { PropertyMap } from "../../model/state";
-import { encryptFor } from "../../pki/age";
+import { encryptTextWithAge } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
-import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { newBundle } from "../../pki/new-bundle";
-import { secretsIn } from "../support/components/secret-texts";
-import { judgeAccepted } from "../support/policy/accepted";
-import { ownStackFile } from "../support/stack/own-environments";
-import { nameOf, recordedStack } from "../support/stack/recorded-environment";
+import { parseSecretsBundle, renderBundle } from "../../pki/bundle-yaml";
+import { generateSecretsBundle } from "../../pki/new-bundle";
+import { findBundleSecretsInText } from "../support/components/secret-texts";
+import { evaluateWithSuppressions } from "../support/policy/suppressed-evaluation";
+import { getLogicalResourceName, recordStackFile } from "../support/stack/recorded-environment";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 const BUNDLE = "palisade:secretsBundle";
 const IDENTITY = "palisade:secretsBundleIdentity";
@@ -22,14 +22,14 @@ let encrypted: string;
 
 beforeAll(async () => {
   const age = require("age-encryption") as typeof import("age-encryption");
-  bundle = await newBundle(new Date());
+  bundle = await generateSecretsBundle(new Date());
   identity = await age.generateX25519Identity();
-  encrypted = await encryptFor(renderBundle(bundle), [await age.identityToRecipient(identity)]);
+  encrypted = await encryptTextWithAge(renderBundle(bundle), [await age.identityToRecipient(identity)]);
 });
 
 /** Staging with other values, as the engine gives them: secrets in clear, and known to be secrets. */
 function stagingWith(secrets: Readonly<Record<string, string>>, marked = true): StackFile {
-  const file = ownStackFile("staging");
+  const file = readTestStackFile("staging");
   return {
     ...file,
     values: { ...file.values, ...secrets },
@@ -37,38 +37,40 @@ function stagingWith(secrets: Readonly<Record<string, string>>, marked = true): 
   };
 }
 
-function bundleOf({ judged }: RecordedStack): SecretsBundle | undefined {
+function bundleOf({ withSecrets: judged }: RecordedStack): SecretsBundle | undefined {
   const version = judged.deployment.resources.find(
-    (one) => one.type === "aws:secretsmanager/secretVersion:SecretVersion" && nameOf(one) === "node-secrets-bundle",
+    (one) =>
+      one.type === "aws:secretsmanager/secretVersion:SecretVersion" &&
+      getLogicalResourceName(one) === "node-secrets-bundle",
   );
-  const { secretString } = inClear(version?.inputs ?? {}) as PropertyMap;
-  const read = readBundle(String(secretString), new Date());
+  const { secretString } = unwrapSecrets(version?.inputs ?? {}) as PropertyMap;
+  const read = parseSecretsBundle(String(secretString), new Date());
   return "bundle" in read ? read.bundle : undefined;
 }
 
 /** Types of tls and random, with how many there are of each. */
-function made({ deployment }: RecordedStack): readonly string[] {
+function countGeneratedResources({ deployment }: RecordedStack): readonly string[] {
   return deployment.deployment.resources
     .filter(({ type }) => /^(?:tls|random):/.test(type))
-    .map((resource) => `${resource.type.split(":").at(-1)} ${nameOf(resource)}`)
+    .map((resource) => `${resource.type.split(":").at(-1)} ${getLogicalResourceName(resource)}`)
     .sort();
 }
 
 const NEVER_IMPORTED = ["RandomBytes machine-configs-digest-key"];
 
 it("encrypted with age: nodes get that bundle, no CA is created, and every policy passes", async () => {
-  const stack = await recordedStack(stagingWith({ [BUNDLE]: encrypted, [IDENTITY]: identity }));
+  const stack = await recordStackFile(stagingWith({ [BUNDLE]: encrypted, [IDENTITY]: identity }));
   expect(isDeepStrictEqual(bundleOf(stack), bundle)).toBe(true);
-  expect(made(stack)).toEqual(NEVER_IMPORTED);
-  expect(secretsIn(JSON.stringify([stack.deployment, stack.outputs]), bundle)).toEqual([]);
+  expect(countGeneratedResources(stack)).toEqual(NEVER_IMPORTED);
+  expect(findBundleSecretsInText(JSON.stringify([stack.deployment, stack.outputs]), bundle)).toEqual([]);
   expect(JSON.stringify(stack.deployment)).not.toContain(identity.slice(20));
-  expect(judgeAccepted(stack.judged)).toMatchObject({ passed: true });
+  expect(evaluateWithSuppressions(stack.withSecrets)).toMatchObject({ passed: true });
 });
 
 describe("an invalid one is refused before anything is created, without its values", () => {
   const refusal = async (stackFile: StackFile): Promise<string> => {
     try {
-      await recordedStack(stackFile);
+      await recordStackFile(stackFile);
     } catch (error) {
       return error instanceof Error || (typeof error === "object" && error !== null && "message" in error)
         ? String(error.message)
@@ -84,7 +86,7 @@ describe("an invalid one is refused before anything is created, without its valu
     expect(message).toMatch(
       /^configuration of stack "staging" has \d problems?:\n {2}palisade:secretsBundle: certs\.etcd\.key is not the key of certs\.etcd\.crt; use the two that belong together\n/,
     );
-    expect(secretsIn(message, bundle)).toEqual([]);
+    expect(findBundleSecretsInText(message, bundle)).toEqual([]);
   });
 
   it("encrypted, without its identity", async () => {
@@ -96,6 +98,6 @@ describe("an invalid one is refused before anything is created, without its valu
   it("that Pulumi does not hold as a secret", async () => {
     const message = await refusal(stagingWith({ [BUNDLE]: renderBundle(bundle) }, false));
     expect(message).toContain("palisade:secretsBundle: is a secret in plain text");
-    expect(secretsIn(message, bundle)).toEqual([]);
+    expect(findBundleSecretsInText(message, bundle)).toEqual([]);
   });
 });

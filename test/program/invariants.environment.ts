@@ -1,34 +1,34 @@
 /** What holds for every resource of both environments. */
 
-import { type DeploymentResource, REDACTED_SECRET, SECRET_SIGNATURE } from "../../cli/offline/deployment";
-import { withoutPublicKeys } from "../../cli/offline/new-in-each-run";
-import { ownEnvironment, ownStackFile } from "../support/stack/own-environments";
+import { PULUMI_SECRET_SIGNATURE, REDACTED_SECRET, type RecordedResource } from "../../cli/offline/deployment";
+import { maskCertificatesAndPublicKeys } from "../../cli/offline/key-placeholders";
 import {
-  ENVIRONMENTS,
-  type EnvironmentName,
-  nameOf,
-  recordedResources,
-  recordedStack,
+  getLogicalResourceName,
+  getRedactedResources,
+  recordStackFile,
+  TEST_ENVIRONMENT_NAMES,
+  type TestEnvironmentName,
 } from "../support/stack/recorded-environment";
+import { loadTestEnvironment, readTestStackFile } from "../support/stack/test-environments";
 
-const recorded = new Map<EnvironmentName, readonly DeploymentResource[]>();
+const recorded = new Map<TestEnvironmentName, readonly RecordedResource[]>();
 
 beforeAll(async () => {
-  for (const name of ENVIRONMENTS) recorded.set(name, await recordedResources(name));
+  for (const name of TEST_ENVIRONMENT_NAMES) recorded.set(name, await getRedactedResources(name));
 });
 
-function resourcesOf(name: EnvironmentName): readonly DeploymentResource[] {
+function resourcesOf(name: TestEnvironmentName): readonly RecordedResource[] {
   return recorded.get(name) ?? [];
 }
 
-const isComponent = ({ custom, type }: DeploymentResource) => !custom && type !== "pulumi:pulumi:Stack";
-const isAws = ({ custom, type }: DeploymentResource) => custom && type.startsWith("aws:");
-const isMade = ({ custom, type }: DeploymentResource) => custom && !type.startsWith("pulumi:");
+const isComponent = ({ custom, type }: RecordedResource) => !custom && type !== "pulumi:pulumi:Stack";
+const isAws = ({ custom, type }: RecordedResource) => custom && type.startsWith("aws:");
+const isProviderResource = ({ custom, type }: RecordedResource) => custom && !type.startsWith("pulumi:");
 
 it("gives the provider aws:ignoreTags, and reports other aws: keys as warnings of the environment", async () => {
-  const file = ownStackFile("staging");
+  const file = readTestStackFile("staging");
   const values = { ...file.values, "aws:ignoreTags": '{"keyPrefixes":["org:"]}', "aws:profile": "platform" };
-  const { resources } = (await recordedStack({ ...file, values })).deployment.deployment;
+  const { resources } = (await recordStackFile({ ...file, values })).deployment.deployment;
   const [before, after] = [resourcesOf("staging"), resources].map(
     (all) => all.find(({ type }) => type === "pulumi:providers:aws")?.inputs,
   );
@@ -40,16 +40,16 @@ it("gives the provider aws:ignoreTags, and reports other aws: keys as warnings o
 });
 
 /** Less what is new in every recording: throw-away keys, what is public of them, and digests. */
-function withoutKeys(resources: readonly DeploymentResource[]): string {
+function withoutKeys(resources: readonly RecordedResource[]): string {
   return (
-    withoutPublicKeys(JSON.stringify(resources, undefined, 1))
+    maskCertificatesAndPublicKeys(JSON.stringify(resources, undefined, 1))
       .replace(/(secret:hmac-sha256|certificate:sha256):[0-9a-f]{32}/g, "[$1]")
       // Gzip in base64, as JSON: a worker's tokens are in it.
       .replace(/"plaintext": "\\"H4sI[A-Za-z0-9+/=]+\\""/g, '"plaintext": "[USER DATA]"')
   );
 }
 
-describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
+describe.each(TEST_ENVIRONMENT_NAMES)("every resource of %s", (environment) => {
   it("exists", () => {
     expect(resourcesOf(environment).filter(isAws).length).toBeGreaterThan(250);
   });
@@ -58,13 +58,16 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
     const components = new Map(
       resourcesOf(environment)
         .filter(isComponent)
-        .map((component) => [component.urn, nameOf(component)]),
+        .map((component) => [component.urn, getLogicalResourceName(component)]),
     );
     const wrong = resourcesOf(environment)
-      .filter(isMade)
+      .filter(isProviderResource)
       .filter((resource) => {
         const parent = components.get(resource.parent ?? "");
-        return parent === undefined || !(nameOf(resource) === parent || nameOf(resource).startsWith(`${parent}-`));
+        return (
+          parent === undefined ||
+          !(getLogicalResourceName(resource) === parent || getLogicalResourceName(resource).startsWith(`${parent}-`))
+        );
       });
     expect(wrong.map(({ urn }) => urn)).toEqual([]);
   });
@@ -83,7 +86,7 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
 
   it("has no name that depends on the place in a list", () => {
     const wrong = resourcesOf(environment)
-      .map(nameOf)
+      .map(getLogicalResourceName)
       .filter((name) => /-\d$/.test(name) && !/-\d+-\d+-\d+-\d+-\d+$/.test(name));
     expect(wrong.filter((name) => !/(?:eu|us)-[a-z]+-\d$/.test(name))).toEqual([]);
   });
@@ -120,7 +123,7 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
     ]);
     const unprotected = resourcesOf(environment).filter(({ type, protect }) => types.has(type) && !protect);
     // What digests are made with, and configurations of control planes: both may be made anew at any time.
-    expect(unprotected.map(nameOf).sort()).toEqual([
+    expect(unprotected.map(getLogicalResourceName).sort()).toEqual([
       "machine-configs-digest-key",
       "node-secrets-machine-config-a",
       "node-secrets-machine-config-b",
@@ -129,7 +132,7 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
   });
 
   it("has the ARN that the plan computed, which policies name before it exists", () => {
-    const { plan } = ownEnvironment(environment);
+    const { plan } = loadTestEnvironment(environment);
     const trail = plan.audit.trail.mode === "own" ? [plan.audit.trail.arn] : [];
     const planned = [
       plan.audit.topic.arn,
@@ -145,8 +148,8 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
   });
 
   it("has the same name while ids are unknown", async () => {
-    const unknown = await recordedResources(environment, "unknown");
-    const urns = (resources: readonly DeploymentResource[]) => resources.map(({ urn }) => urn).sort();
+    const unknown = await getRedactedResources(environment, "unknown");
+    const urns = (resources: readonly RecordedResource[]) => resources.map(({ urn }) => urn).sort();
     expect(urns(unknown)).toEqual(urns(resourcesOf(environment)));
   });
 
@@ -162,7 +165,7 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
 });
 
 it("every resource is the same in another recording, except for its keys", async () => {
-  const again = await recordedStack(ownStackFile("prod"));
+  const again = await recordStackFile(readTestStackFile("prod"));
   const [before, after] = [resourcesOf("prod"), again.deployment.deployment.resources].map(withoutKeys);
   expect(after === before ? "the same" : firstDifference(before, after)).toBe("the same");
   expect(before).toContain("[CERTIFICATE]");
@@ -175,10 +178,10 @@ function firstDifference(before = "", after = ""): string {
 }
 
 describe("a secret", () => {
-  const marked = (value: unknown) => JSON.stringify(value)?.includes(SECRET_SIGNATURE);
+  const marked = (value: unknown) => JSON.stringify(value)?.includes(PULUMI_SECRET_SIGNATURE);
 
   it("of the stack file is marked and has no value", () => {
-    const webhook = resourcesOf("prod").find((resource) => nameOf(resource) === "alarms-webhook");
+    const webhook = resourcesOf("prod").find((resource) => getLogicalResourceName(resource) === "alarms-webhook");
     expect(webhook?.inputs["endpoint"]).toEqual(REDACTED_SECRET);
     expect(webhook?.additionalSecretOutputs).toEqual(["endpoint"]);
     expect(webhook?.outputs["endpoint"]).toEqual(REDACTED_SECRET);
@@ -205,7 +208,7 @@ describe("a secret", () => {
       Object.entries({ ...resource.inputs, ...resource.outputs })
         .filter(([property]) => found.includes(`${resource.type.split(":").at(-1)} ${property}`))
         .filter(([, value]) => !marked(value))
-        .map(() => nameOf(resource)),
+        .map(() => getLogicalResourceName(resource)),
     );
     expect(clear.filter((name) => !name.startsWith("alarms-"))).toEqual([]);
     expect(clear).toHaveLength(2);

@@ -3,16 +3,16 @@ import { Provider } from "@pulumi/aws/provider";
 import { BucketObject } from "@pulumi/aws/s3/bucketObject";
 import { BucketObjectv2 } from "@pulumi/aws/s3/bucketObjectv2";
 import * as pulumi from "@pulumi/pulumi";
-import { limitObjectTags } from "../../program/object-tags";
-import { Recording } from "../support/components/recording";
+import { limitS3ObjectTags } from "../../program/object-tags";
+import { ProgramRecording } from "../support/components/recording";
 
 const DEFAULTS = Object.fromEntries([..."abcdefghi"].map((name) => [name, "default"]));
 const ELEVEN = { bucket: "example", tags: { j: "own", k: "own" } };
 
-function run(create: (provider: Provider) => void): Promise<Recording> {
-  return Recording.of(() => {
+function run(create: (provider: Provider) => void): Promise<ProgramRecording> {
+  return ProgramRecording.of(() => {
     const provider = new Provider("aws", { region: "eu-central-1" });
-    pulumi.runtime.registerStackTransformation(limitObjectTags(provider, DEFAULTS));
+    pulumi.runtime.registerStackTransformation(limitS3ObjectTags(provider, DEFAULTS));
     create(provider);
   });
 }

@@ -1,4 +1,4 @@
-import { deploysWithoutPack } from "../../components/run/policy-pack-warning";
+import { isDeployingWithoutPolicyPack } from "../../components/run/policy-pack-warning";
 
 it.each([
   "pulumi up",
@@ -8,7 +8,7 @@ it.each([
   "pulumi watch",
   "pulumi up --policy-pack-config policy/config/prod.json",
 ])("%s deploys without a pack", (commandLine) => {
-  expect(deploysWithoutPack(commandLine, {})).toBe(true);
+  expect(isDeployingWithoutPolicyPack(commandLine, {})).toBe(true);
 });
 
 it.each([
@@ -19,9 +19,9 @@ it.each([
   "pulumi refresh --run-program --preview-only",
   "pulumi destroy --run-program -m clean up",
 ])("%s does not", (commandLine) => {
-  expect(deploysWithoutPack(commandLine, {})).toBe(false);
+  expect(isDeployingWithoutPolicyPack(commandLine, {})).toBe(false);
 });
 
 it("counts a pack that a variable names", () => {
-  expect(deploysWithoutPack("pulumi up", { PULUMI_OPTION_POLICY_PACK: "policy" })).toBe(false);
+  expect(isDeployingWithoutPolicyPack("pulumi up", { PULUMI_OPTION_POLICY_PACK: "policy" })).toBe(false);
 });

@@ -1,14 +1,14 @@
 /** Staging and prod share no key, secret, bucket or role: both programs recorded, prod put into staging's account and region, so that only names part them. */
 import { gunzipSync } from "node:zlib";
-import type { DeploymentResource } from "../../cli/offline/deployment";
+import type { RecordedResource } from "../../cli/offline/deployment";
 import type { RecordedStack } from "../../cli/offline/recorder";
-import { inClear } from "../../cli/offline/secret-marks";
+import { unwrapSecrets } from "../../cli/offline/secret-marks";
 import type { StackFile } from "../../config/read/stack-file";
 import type { PropertyMap, PropertyValue } from "../../model/state";
-import { readBundle } from "../../pki/bundle-yaml";
-import { secretPaths, secretsIn } from "../support/components/secret-texts";
-import { ownStackFile } from "../support/stack/own-environments";
-import { nameOf, recordedEnvironment, recordedStack } from "../support/stack/recorded-environment";
+import { parseSecretsBundle } from "../../pki/bundle-yaml";
+import { findBundleSecretsInText, listBundleSecretPaths } from "../support/components/secret-texts";
+import { getLogicalResourceName, getRecordedEnvironment, recordStackFile } from "../support/stack/recorded-environment";
+import { readTestStackFile } from "../support/stack/test-environments";
 
 /** Types whose names AWS holds for a whole account, region or the world, and the input that is the name. */
 const NAMED: Readonly<Record<string, string>> = {
@@ -48,13 +48,16 @@ function textsIn(value: PropertyValue | undefined): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
-let staging: readonly DeploymentResource[];
-let prod: readonly DeploymentResource[];
+let staging: readonly RecordedResource[];
+let prod: readonly RecordedResource[];
 let stacks: readonly RecordedStack[];
 
 beforeAll(async () => {
-  const files = { staging: ownStackFile("staging"), prod: ownStackFile("prod") };
-  stacks = [await recordedEnvironment("staging"), await recordedStack(inAccountOfStaging(files.prod, files.staging))];
+  const files = { staging: readTestStackFile("staging"), prod: readTestStackFile("prod") };
+  stacks = [
+    await getRecordedEnvironment("staging"),
+    await recordStackFile(inAccountOfStaging(files.prod, files.staging)),
+  ];
   [staging = [], prod = []] = stacks.map(({ deployment }) => deployment.deployment.resources);
 });
 
@@ -66,14 +69,14 @@ function common(of: (stack: RecordedStack) => readonly string[]): readonly strin
 }
 
 it.each(Object.entries(NAMED))("%s: both have different names", (type, property) => {
-  const names = (resources: readonly DeploymentResource[]) =>
+  const names = (resources: readonly RecordedResource[]) =>
     resources.filter((resource) => resource.type === type).map(({ inputs }) => String(inputs[property]));
   expect(names(staging).length + names(prod).length).toBeGreaterThan(0);
   expect(names(staging).filter((name) => names(prod).includes(name))).toEqual([]);
 });
 
 it("no input of one names a policy, key, bucket or role of the other", () => {
-  const naming = (resources: readonly DeploymentResource[], other: string) =>
+  const naming = (resources: readonly RecordedResource[], other: string) =>
     resources.filter(({ inputs }) => textsIn(inputs).some((text) => new RegExp(`palisade[-/]${other}\\b`).test(text)));
   expect(naming(staging, "prod").map(({ urn }) => urn)).toEqual([]);
   expect(naming(prod, "staging").map(({ urn }) => urn)).toEqual([]);
@@ -105,17 +108,17 @@ it("every ARN of an account's resource in a policy belongs to the same environme
 });
 
 describe("secrets of the cluster", () => {
-  const judged = ({ judged: { deployment } }: RecordedStack, type: string) =>
+  const judged = ({ withSecrets: { deployment } }: RecordedStack, type: string) =>
     deployment.resources.filter((resource) => resource.type === type);
-  const clearText = (resource: DeploymentResource, property: string) =>
-    String((inClear(resource.outputs) as PropertyMap)[property]);
+  const clearText = (resource: RecordedResource, property: string) =>
+    String((unwrapSecrets(resource.outputs) as PropertyMap)[property]);
 
   it("have no part in common: bundle, keys, tokens, user data", () => {
     const bundles = stacks.map((stack) => {
       const secret = judged(stack, "aws:secretsmanager/secretVersion:SecretVersion").find(
-        (resource) => nameOf(resource) === "node-secrets-bundle",
+        (resource) => getLogicalResourceName(resource) === "node-secrets-bundle",
       );
-      const read = readBundle(secret === undefined ? "" : clearText(secret, "secretString"), new Date());
+      const read = parseSecretsBundle(secret === undefined ? "" : clearText(secret, "secretString"), new Date());
       if (!("bundle" in read)) throw new Error("a stack has no good bundle");
       return read.bundle;
     });
@@ -123,11 +126,11 @@ describe("secrets of the cluster", () => {
       const userData = judged(stack, "aws:ec2/launchTemplate:LaunchTemplate").map((template) =>
         gunzipSync(Buffer.from(clearText(template, "userData"), "base64")).toString("utf8"),
       );
-      return [JSON.stringify(stack.judged), ...userData].join("\n");
+      return [JSON.stringify(stack.withSecrets), ...userData].join("\n");
     });
     for (const [index, bundle] of bundles.entries()) {
-      expect(secretsIn(texts[index] ?? "", bundle)).toEqual(secretPaths(bundle));
-      expect(secretsIn(texts[1 - index] ?? "", bundle)).toEqual([]);
+      expect(findBundleSecretsInText(texts[index] ?? "", bundle)).toEqual(listBundleSecretPaths(bundle));
+      expect(findBundleSecretsInText(texts[1 - index] ?? "", bundle)).toEqual([]);
     }
   });
 

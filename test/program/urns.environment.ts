@@ -4,8 +4,12 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { DeploymentResource } from "../../cli/offline/deployment";
-import { ENVIRONMENTS, type EnvironmentName, recordedResources } from "../support/stack/recorded-environment";
+import type { RecordedResource } from "../../cli/offline/deployment";
+import {
+  getRedactedResources,
+  TEST_ENVIRONMENT_NAMES,
+  type TestEnvironmentName,
+} from "../support/stack/recorded-environment";
 
 const FOLDER = join(__dirname, "../golden/urns");
 const update = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined;
@@ -23,17 +27,17 @@ const linesOf = (name: string): readonly string[] => {
 const gone = new Map(linesOf("gone.txt").map((line) => [line.split(" ")[0] ?? "", line.split(" ").slice(1).join(" ")]));
 
 /** URNs of the list that no resource has, and that nothing speaks for. */
-function lost(listed: readonly string[], resources: readonly DeploymentResource[]): readonly string[] {
+function lost(listed: readonly string[], resources: readonly RecordedResource[]): readonly string[] {
   const known = new Set(resources.flatMap(({ urn, aliases = [] }) => [urn, ...aliases]));
   return listed.filter((urn) => !known.has(urn) && !gone.has(urn));
 }
 
-describe.each(ENVIRONMENTS)("the URNs of %s", (environment: EnvironmentName) => {
-  let resources: readonly DeploymentResource[] = [];
+describe.each(TEST_ENVIRONMENT_NAMES)("the URNs of %s", (environment: TestEnvironmentName) => {
+  let resources: readonly RecordedResource[] = [];
   const file = `${environment}.txt`;
 
   beforeAll(async () => {
-    resources = await recordedResources(environment);
+    resources = await getRedactedResources(environment);
     if (!update) return;
     mkdirSync(FOLDER, { recursive: true });
     const all = new Set([...linesOf(file), ...resources.map(({ urn }) => urn)]);

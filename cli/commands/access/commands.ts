@@ -4,46 +4,52 @@
  */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { Place } from "../../../operations/access/relay";
-import type { Route } from "../../../operations/access/routes";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";
+import type { TcpEndpoint } from "../../../operations/access/relay";
+import type { ApiRoute } from "../../../operations/access/routes";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  parseNonEmptyValue,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../lib/options";
 import { addRoleOptions, createRoleOption, type RoleOptions } from "./role-options";
 
-export function accessCommands(program: Command): void {
+export function addAccessCommands(program: Command): void {
   addRoleOptions(program.command("kubeconfig"))
     .description("write a kubeconfig, which contains no secret")
-    .argument(...ENVIRONMENT)
-    .option("--out <file>", "write here instead of in .palisade/cluster-access", nonEmpty)
-    .option(...CONFIG)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--out <file>", "write here instead of in .palisade/cluster-access", parseNonEmptyValue)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
       `
 Examples:
-  ${spellCommand("kubeconfig staging --role admin")}
-  ${spellCommand("kubeconfig staging --out ~/.kube/staging")}
+  ${formatCliCommand("kubeconfig staging --role admin")}
+  ${formatCliCommand("kubeconfig staging --out ~/.kube/staging")}
 
 kubectl then connects to the API by itself, and gets a certificate for each call
 with the shell's AWS credentials. With --role, it has your name. Without, it is
 signed with the secrets bundle, which takes the deploy role.
-See ${spellDocs("docs/guides/access.md")}.`,
+See ${formatDocsPath("docs/guides/access.md")}.`,
     )
     .action(async (environment: string, options: RoleOptions & { readonly out?: string }) => {
       const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");
-      process.exitCode = await writeKubeconfig(selectionOf(environment, options), options);
+      process.exitCode = await writeKubeconfig(toEnvironmentSelection(environment, options), options);
     });
 
   const access = program
     .command("cluster-access")
     .description("kubectl's credential plugin and API tunnel")
-    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access credential staging")}`);
+    .addHelpText("after", `\nExample:\n  ${formatCliCommand("cluster-access credential staging")}`);
 
   access
     .command("credential")
     .description("connect to the API and print a client certificate for kubectl")
     .addOption(createRoleOption())
-    .argument(...ENVIRONMENT)
-    .option(...CONFIG)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
       `
@@ -52,76 +58,76 @@ Prints an ExecCredential with a private key and a certificate that is valid for
 Its log is .palisade/cluster-access/<environment>.log.
 
 Example:
-  ${spellCommand("cluster-access credential staging")}`,
+  ${formatCliCommand("cluster-access credential staging")}`,
     )
     .action(async (environment: string, options: RoleOptions) => {
-      const { credential } = require("./credential") as typeof import("./credential");
-      process.exitCode = await credential(selectionOf(environment, options), options.role);
+      const { printExecCredential } = require("./credential") as typeof import("./credential");
+      process.exitCode = await printExecCredential(toEnvironmentSelection(environment, options), options.role);
     });
 
   access
     .command("check")
     .description("show what this machine needs to reach the API; up runs it first")
-    .argument(...ENVIRONMENT)
-    .option(...CONFIG)
-    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access check staging")}`)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
+    .addHelpText("after", `\nExample:\n  ${formatCliCommand("cluster-access check staging")}`)
     .action(async (environment: string, options: ConfigOption) => {
-      const { check } = require("./readiness") as typeof import("./readiness");
-      process.exitCode = await check(selectionOf(environment, options));
+      const { runAccessCheckCommand } = require("./readiness") as typeof import("./readiness");
+      process.exitCode = await runAccessCheckCommand(toEnvironmentSelection(environment, options));
     });
 
   access
     .command("wait")
     .description("wait until the API is ready and this machine can reach it")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .addOption(new Option("--minutes <minutes>", "how long to wait at most").default(20).argParser(Number))
-    .option(...CONFIG)
-    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access wait staging --minutes 5")}`)
+    .option(...CONFIG_FILE_OPTION)
+    .addHelpText("after", `\nExample:\n  ${formatCliCommand("cluster-access wait staging --minutes 5")}`)
     .action(async (environment: string, options: ConfigOption & { readonly minutes: number }) => {
-      const { wait } = require("./readiness") as typeof import("./readiness");
-      process.exitCode = await wait(selectionOf(environment, options), options.minutes);
+      const { runWaitForApiCommand } = require("./readiness") as typeof import("./readiness");
+      process.exitCode = await runWaitForApiCommand(toEnvironmentSelection(environment, options), options.minutes);
     });
 
   access
     .command("listen")
     .description("keep the connection open; credential starts it, and it stops by itself")
     .argument("<environment>", "name of the stack, which names the log file")
-    .requiredOption("--port <port>", "local port to listen on", port)
-    .requiredOption("--to <host:port>", "address of the API", place)
+    .requiredOption("--port <port>", "local port to listen on", parsePort)
+    .requiredOption("--to <host:port>", "address of the API", parseHostAndPort)
     .option("--bastion <instance>", "instance ids of the bastions, separated by commas")
     .option("--region <region>", "region of the bastion")
     .option("--document <name>", "Session Manager document for the tunnel")
     .addHelpText(
       "after",
-      `\nExample:\n  ${spellCommand("cluster-access listen staging --port 20565 --to 10.20.0.5:6443")}`,
+      `\nExample:\n  ${formatCliCommand("cluster-access listen staging --port 20565 --to 10.20.0.5:6443")}`,
     )
     .action(async (environment: string, options: ListenOptions, command: Command) => {
-      const { listen } = require("./listen") as typeof import("./listen");
-      process.exitCode = await listen(environment, options.port, routeOf(options, command));
+      const { runApiListener } = require("./listen") as typeof import("./listen");
+      process.exitCode = await runApiListener(environment, options.port, toRoute(options, command));
     });
 }
 
 interface ListenOptions {
   readonly port: number;
-  readonly to: Place;
+  readonly to: TcpEndpoint;
   readonly bastion?: string;
   readonly region?: string;
   readonly document?: string;
 }
 
-function port(text: string): number {
+function parsePort(text: string): number {
   const number = Number(text);
   if (Number.isInteger(number) && number > 0 && number < 65_536) return number;
   throw new InvalidArgumentError("Must be a port, from 1 to 65535.");
 }
 
-function place(text: string): Place {
+function parseHostAndPort(text: string): TcpEndpoint {
   const [, host = "", number = ""] = /^([^:]+):(\d+)$/.exec(text) ?? [];
-  return { host, port: port(number) };
+  return { host, port: parsePort(number) };
 }
 
 /** Returns the route to the Kubernetes API that the options describe: through a bastion, or direct. */
-function routeOf({ to, bastion, region, document }: ListenOptions, command: Command): Route {
+function toRoute({ to, bastion, region, document }: ListenOptions, command: Command): ApiRoute {
   if (bastion !== undefined && region !== undefined && document !== undefined) {
     return { session: { ...to, bastions: bastion.split(","), region, document } };
   }

@@ -6,41 +6,45 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { TalosRole } from "../../../model/talos-roles";
-import { AwsLookups } from "../../../operations/access/aws-lookups";
-import { type Listener, openLocalPort } from "../../../operations/access/local-port";
-import { type Operator, openAsOperator } from "../../../operations/access/operator";
-import { attempt } from "../../../pki/attempt";
-import { splitCertificates } from "../../../pki/issuer";
-import { spellCommand } from "../../../policy/spelling";
-import { type EnvironmentSelection, type LoadedEnvironment, loadForOperation } from "../../lib/environment";
+import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
+import { openLocalApiPort, type RelayLauncher } from "../../../operations/access/local-port";
+import { type OperatorCredentials, openApiAsOperator } from "../../../operations/access/operator";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { splitPemCertificates } from "../../../pki/issuer";
+import { formatCliCommand } from "../../../policy/spelling";
+import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { PRIVATE_FILE } from "../../lib/system";
-import { tell } from "../../lib/terminal";
-import { createListener } from "./listener";
-import { locateFile, logFile } from "./log";
+import { PRIVATE_FILE_MODE } from "../../lib/system";
+import { printNotice } from "../../lib/terminal";
+import { createBackgroundListener } from "./listener";
+import { getCredentialLogPath, locateClusterAccessFile } from "./log";
 
 /** The time limit for connecting to the API. client-go gives a request 32 s, and that includes this command. */
-const LONGEST_SECONDS = 20;
+const CONNECT_TIMEOUT_SECONDS = 20;
 
 /**
  * Opens the local port to the Kubernetes API, and prints an ExecCredential with a client certificate. Returns the exit
  * code. A failure is cached for a few seconds, during which further calls fail at once.
  */
-export async function credential(selection: EnvironmentSelection, role?: TalosRole): Promise<number> {
+export async function printExecCredential(selection: EnvironmentSelection, role?: TalosRole): Promise<number> {
   const { environment } = selection;
-  const file = locateFile(environment, role, "refusal");
-  const refusal = rememberedRefusal(file);
-  if (refusal !== undefined) throw new ExpectedError(refusal);
-  const listener = createListener(environment);
+  const file = locateClusterAccessFile(environment, role, "refusal");
+  const cachedFailure = readCachedFailure(file);
+  if (cachedFailure !== undefined) throw new ExpectedError(cachedFailure);
+  const listener = createBackgroundListener(environment);
   try {
-    const loaded = loadForOperation(selection);
-    const { authority, client, until } = await Promise.race([
-      role === undefined ? openAsOperator(loaded, listener) : openAsUser(loaded, role, listener),
-      timeout(environment),
+    const loaded = loadEnvironmentLeniently(selection);
+    const {
+      authority: ca,
+      client,
+      until,
+    } = await Promise.race([
+      role === undefined ? openApiAsOperator(loaded, listener) : openAsUser(loaded, role, listener),
+      rejectAfterTimeout(environment),
     ]);
-    if (isKubeconfigOutdated(authority)) {
-      const command = spellCommand("kubeconfig", environment, ...(role ? ["--role", role] : []));
-      tell(`The CAs of ${environment} have changed; write this kubeconfig again with ${command}`);
+    if (isKubeconfigOutdated(ca)) {
+      const command = formatCliCommand("kubeconfig", environment, ...(role ? ["--role", role] : []));
+      printNotice(`The CAs of ${environment} have changed; write this kubeconfig again with ${command}`);
     }
     process.stdout.write(
       `${JSON.stringify({
@@ -59,7 +63,7 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
     listener.log(message);
     // Caching the failure is optional. If the file can't be written, the caller still gets the error, and the next call
     // runs into the problem again.
-    attempt(() => writeFileSync(file, message, { mode: PRIVATE_FILE }));
+    tryOrUndefined(() => writeFileSync(file, message, { mode: PRIVATE_FILE_MODE }));
     throw error;
   }
 }
@@ -68,36 +72,40 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
  * Gets a client certificate with the user's own identity, and opens the local port to the Kubernetes API. No
  * certificate is cached, so the key never reaches the disk, and neither `revoke` nor a new CA locks anybody out.
  */
-async function openAsUser(loaded: LoadedEnvironment, role: TalosRole, listener: Listener): Promise<Operator> {
+async function openAsUser(
+  loaded: LoadedEnvironment,
+  role: TalosRole,
+  listener: RelayLauncher,
+): Promise<OperatorCredentials> {
   const { signInForKubernetes } = require("./sign-in") as typeof import("./sign-in");
   const { config, plan } = loaded;
-  const { authority, client } = await (await signInForKubernetes(loaded, role)).certifyForKubernetes();
-  await openLocalPort({ plan, aws: new AwsLookups(config), authority, listener });
-  return { plan, authority, client, until: new Date(new X509Certificate(client.crt).validTo) };
+  const { authority: ca, client } = await (await signInForKubernetes(loaded, role)).certifyForKubernetes();
+  await openLocalApiPort({ plan, aws: new ClusterAccessLookups(config), authority: ca, listener });
+  return { plan, authority: ca, client, until: new Date(new X509Certificate(client.crt).validTo) };
 }
 
 /**
  * Returns whether the calling kubeconfig trusts other CAs than the cluster's current ones, which includes a CA that was
  * dropped. client-go passes the kubeconfig's CAs in `KUBERNETES_EXEC_INFO`.
  */
-function isKubeconfigOutdated(authority: string): boolean {
+function isKubeconfigOutdated(ca: string): boolean {
   const data = /"certificate-authority-data":"([^"]+)"/.exec(process.env["KUBERNETES_EXEC_INFO"] ?? "")?.[1];
   if (data === undefined) return false;
-  const normalize = (pem: string): string => splitCertificates(pem).toSorted().join();
-  return normalize(Buffer.from(data, "base64").toString()) !== normalize(authority);
+  const normalize = (pem: string): string => splitPemCertificates(pem).toSorted().join();
+  return normalize(Buffer.from(data, "base64").toString()) !== normalize(ca);
 }
 
 /**
  * Returns a promise that rejects when the time limit for connecting is over. The timers don't keep the process alive,
  * and they end the process if something else still keeps it alive.
  */
-function timeout(environment: string): Promise<never> {
+function rejectAfterTimeout(environment: string): Promise<never> {
   return new Promise((_, reject) => {
     setTimeout(() => {
-      const what = `could not connect to the Kubernetes API within ${LONGEST_SECONDS} s`;
-      reject(new ExpectedError(`${what}; read ${logFile(environment)}, and try again`));
+      const what = `could not connect to the Kubernetes API within ${CONNECT_TIMEOUT_SECONDS} s`;
+      reject(new ExpectedError(`${what}; read ${getCredentialLogPath(environment)}, and try again`));
       setTimeout(() => process.exit(), 100).unref();
-    }, LONGEST_SECONDS * 1000).unref();
+    }, CONNECT_TIMEOUT_SECONDS * 1000).unref();
   });
 }
 
@@ -106,16 +114,16 @@ function timeout(environment: string): Promise<never> {
  * request, and kubectl sends six requests. The time is short enough to be over when the user has fixed the problem and
  * tries again.
  */
-const REMEMBERED_MILLISECONDS = 10_000;
+const FAILURE_CACHE_MILLISECONDS = 10_000;
 
 /** Deletes the credential plugin's cached failure, so that its next call tries to connect again. */
-export function forgetRefusal(environment: string, role: TalosRole | undefined): void {
-  rmSync(locateFile(environment, role, "refusal"), { force: true });
+export function clearCachedCredentialFailure(environment: string, role: TalosRole | undefined): void {
+  rmSync(locateClusterAccessFile(environment, role, "refusal"), { force: true });
 }
 
 /** Returns the message of the credential plugin's last failure, or undefined if there is no recent failure. */
-function rememberedRefusal(file: string): string | undefined {
+function readCachedFailure(file: string): string | undefined {
   const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  if (Date.now() - written > REMEMBERED_MILLISECONDS) return undefined;
+  if (Date.now() - written > FAILURE_CACHE_MILLISECONDS) return undefined;
   return readFileSync(file, "utf8");
 }

@@ -1,21 +1,21 @@
 /** Opens a deployed environment for a command: messages go to the terminal, and a signal closes the connections. */
 import type { Plan } from "../../../model/plan";
-import { invokeFunction, openDeployed } from "../../../operations/access/deployed";
-import type { Deployed } from "../../../operations/deployed";
-import type { Log } from "../../../operations/log";
+import { invokeLambdaFunction, openRunningEnvironment } from "../../../operations/access/deployed";
+import type { OperationLogger } from "../../../operations/log";
+import type { RunningEnvironment } from "../../../operations/running-environment";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { tell } from "../../lib/terminal";
+import { printNotice } from "../../lib/terminal";
 
-export { deployedTarget, FunctionFailure } from "../../../operations/access/deployed";
+export { LambdaFunctionError, readDeployedClusterTarget } from "../../../operations/access/deployed";
 
 /** Opens a deployed environment, calls `work` with it, and closes its connections afterwards or on a signal. */
-export async function withDeployed<T>(
+export async function withDeployedEnvironment<T>(
   loaded: LoadedEnvironment,
-  log: Log,
-  work: (deployed: Deployed) => Promise<T>,
+  log: OperationLogger,
+  work: (deployed: RunningEnvironment) => Promise<T>,
 ): Promise<T> {
-  const deployed = await openDeployed(loaded, log, tell);
+  const deployed = await openRunningEnvironment(loaded, log, printNotice);
   cleanUpOnSignal(deployed.close);
   try {
     return await work(deployed);
@@ -25,6 +25,6 @@ export async function withDeployed<T>(
 }
 
 /** Invokes a Lambda function of the environment, and returns its response. Notices are printed to the terminal. */
-export function invoke(plan: Plan, name: string, payload: object = {}): Promise<unknown> {
-  return invokeFunction(plan, name, payload, tell);
+export function invokeEnvironmentLambda(plan: Plan, name: string, payload: object = {}): Promise<unknown> {
+  return invokeLambdaFunction(plan, name, payload, printNotice);
 }

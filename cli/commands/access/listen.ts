@@ -3,18 +3,20 @@
  * `cluster-access credential` starts the process, which keeps running after that command has exited.
  */
 
-import { Relay } from "../../../operations/access/relay";
-import { type Route, upstreamOf } from "../../../operations/access/routes";
+import { KubernetesApiRelay } from "../../../operations/access/relay";
+import { type ApiRoute, createRelayUpstream } from "../../../operations/access/routes";
 import { ExitCode } from "../../lib/exit";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { codeOf } from "../../lib/system";
-import { openLog } from "./log";
+import { getSystemErrorCode } from "../../lib/system";
+import { openCredentialLog } from "./log";
 
 /**
  * The only message that the listener process sends to its parent. The state `taken` means that another process already
  * listens on the port.
  */
-export type Started = { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };
+export type ListenerStartResult =
+  | { readonly state: "open" | "taken" }
+  | { readonly state: "failed"; readonly problem: string };
 
 const IDLE_MILLISECONDS = 60_000;
 
@@ -22,28 +24,28 @@ const IDLE_MILLISECONDS = 60_000;
  * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The caller
  * passes the route, so that no stack file has to be read and the connection opens sooner.
  */
-export async function listen(environment: string, port: number, route: Route): Promise<number> {
-  const log = openLog(environment, "listen");
-  const upstream = upstreamOf(route, log);
-  let relay: Relay;
+export async function runApiListener(environment: string, port: number, route: ApiRoute): Promise<number> {
+  const log = openCredentialLog(environment, "listen");
+  const upstream = createRelayUpstream(route, log);
+  let relay: KubernetesApiRelay;
   try {
     // The port is bound before the tunnel opens. If several listeners start at the same time, only the listener that
     // gets the port opens a Session Manager session.
-    relay = await Relay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log });
+    relay = await KubernetesApiRelay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log });
   } catch (error) {
-    if (codeOf(error) !== "EADDRINUSE") throw error;
-    tell({ state: "taken" });
+    if (getSystemErrorCode(error) !== "EADDRINUSE") throw error;
+    notifyParent({ state: "taken" });
     return ExitCode.passed;
   }
   cleanUpOnSignal(() => relay.end("stopped by a signal"));
   try {
-    await upstream.place();
-    tell({ state: "open" });
+    await upstream.getEndpoint();
+    notifyParent({ state: "open" });
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error);
-    tell({ state: "failed", problem });
+    notifyParent({ state: "failed", problem });
     await relay.end(problem);
-    return ExitCode.notJudged;
+    return ExitCode.noResult;
   }
   await relay.ended;
   return ExitCode.passed;
@@ -53,7 +55,7 @@ export async function listen(environment: string, port: number, route: Route): P
  * Sends the result of the start to the parent process. Does nothing if the parent has exited, or if this process was
  * started by hand.
  */
-function tell(started: Started): void {
+function notifyParent(started: ListenerStartResult): void {
   if (!process.connected) return;
   process.send?.(started, () => process.connected && process.disconnect());
 }

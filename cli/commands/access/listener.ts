@@ -1,14 +1,14 @@
 /** Starts `cluster-access listen` in the background. */
 import { fork } from "node:child_process";
-import type { Listener } from "../../../operations/access/local-port";
-import type { Route } from "../../../operations/access/routes";
+import type { RelayLauncher } from "../../../operations/access/local-port";
+import type { ApiRoute } from "../../../operations/access/routes";
 import { ExpectedError } from "../../lib/exit";
-import type { Started } from "./listen";
-import { openLog } from "./log";
+import type { ListenerStartResult } from "./listen";
+import { openCredentialLog } from "./log";
 
-/** Returns a `Listener` that starts `cluster-access listen` in the background and writes to the plugin's log. */
-export function createListener(environment: string): Listener {
-  const log = openLog(environment, "credential");
+/** Returns a `RelayLauncher` that starts `cluster-access listen` in the background and writes to the plugin's log. */
+export function createBackgroundListener(environment: string): RelayLauncher {
+  const log = openCredentialLog(environment, "credential");
   // The caller is the process that asked for the credential. cli/start.mjs runs between that process and this one, and
   // passes the caller's process ID on.
   const caller = Number(process.env["PALISADE_CALLER"] ?? process.ppid);
@@ -16,8 +16,13 @@ export function createListener(environment: string): Listener {
 }
 
 /** Starts `cluster-access listen`, and resolves when it is connected or finds another process on the port. */
-async function startListener(environment: string, port: number, route: Route, log: Listener["log"]): Promise<void> {
-  const args = ["cluster-access", "listen", environment, "--port", String(port), ...argumentsOf(route)];
+async function startListener(
+  environment: string,
+  port: number,
+  route: ApiRoute,
+  log: RelayLauncher["log"],
+): Promise<void> {
+  const args = ["cluster-access", "listen", environment, "--port", String(port), ...toRouteArguments(route)];
   log(`starts ${args.join(" ")}`);
   const child = fork(process.argv[1] ?? "", args, {
     // The listener gets its own process group, because Pulumi's engine kills the provider's group. It gets no output
@@ -25,8 +30,8 @@ async function startListener(environment: string, port: number, route: Route, lo
     detached: true,
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
-  const started = await new Promise<Started>((resolve) => {
-    child.once("message", (message) => resolve(message as Started));
+  const started = await new Promise<ListenerStartResult>((resolve) => {
+    child.once("message", (message) => resolve(message as ListenerStartResult));
     child.once("error", ({ message }) => resolve({ state: "failed", problem: message }));
     child.once("exit", (code) =>
       resolve({ state: "failed", problem: `cluster-access listen exited with code ${code}` }),
@@ -38,7 +43,7 @@ async function startListener(environment: string, port: number, route: Route, lo
 }
 
 /** Returns the options of `cluster-access listen` that describe a route. */
-function argumentsOf(route: Route): readonly string[] {
+function toRouteArguments(route: ApiRoute): readonly string[] {
   const { host, port } = "direct" in route ? route.direct : route.session;
   const to = ["--to", `${host}:${port}`];
   if ("direct" in route) return to;

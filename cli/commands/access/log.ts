@@ -4,30 +4,30 @@
  */
 import { appendFileSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { attempt } from "../../../pki/attempt";
+import { tryOrUndefined } from "../../../pki/attempt";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { PRIVATE_FILE, PRIVATE_FOLDER } from "../../lib/system";
+import { PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../lib/system";
 
 /** The folder of kubeconfigs, saved sessions and the credential plugin's logs, relative to the project's folder. */
-export const FOLDER = join(".palisade", "cluster-access");
-const MOST_BYTES = 1024 * 1024;
+export const CLUSTER_ACCESS_FOLDER = join(".palisade", "cluster-access");
+const MAX_LOG_BYTES = 1024 * 1024;
 
 /** Returns the path of an environment's credential plugin log, relative to the project's folder, for messages. */
-export function logFile(environment: string): string {
-  return join(FOLDER, `${environment}.log`);
+export function getCredentialLogPath(environment: string): string {
+  return join(CLUSTER_ACCESS_FOLDER, `${environment}.log`);
 }
 
 /**
  * Returns the absolute path of a role's kubeconfig, cached failure or saved AWS session. Each role has its own files.
  * For the deploy role, `role` is undefined and the file name has no role in it.
  */
-export function locateFile(
+export function locateClusterAccessFile(
   environment: string,
   role: string | undefined,
   kind: "kubeconfig" | "refusal" | "session",
 ): string {
   const name = role === undefined ? `${environment}.${kind}` : `${environment}.${role}.${kind}`;
-  return join(PROJECT_FOLDER, FOLDER, name);
+  return join(PROJECT_FOLDER, CLUSTER_ACCESS_FOLDER, name);
 }
 
 /**
@@ -37,13 +37,13 @@ export function locateFile(
  *
  * @param writer The command that each line names, because several commands write at the same time.
  */
-export function openLog(environment: string, writer: "credential" | "listen"): (text: string) => void {
-  const file = join(PROJECT_FOLDER, logFile(environment));
+export function openCredentialLog(environment: string, writer: "credential" | "listen"): (text: string) => void {
+  const file = join(PROJECT_FOLDER, getCredentialLogPath(environment));
   return (text) =>
-    attempt(() => {
-      mkdirSync(join(PROJECT_FOLDER, FOLDER), { recursive: true, mode: PRIVATE_FOLDER });
-      if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > MOST_BYTES) rmSync(file);
+    tryOrUndefined(() => {
+      mkdirSync(join(PROJECT_FOLDER, CLUSTER_ACCESS_FOLDER), { recursive: true, mode: PRIVATE_FOLDER_MODE });
+      if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > MAX_LOG_BYTES) rmSync(file);
       const line = `${new Date().toISOString()} ${writer} ${process.pid}: ${text.trim().replaceAll("\n", "\n  ")}\n`;
-      appendFileSync(file, line, { mode: PRIVATE_FILE });
+      appendFileSync(file, line, { mode: PRIVATE_FILE_MODE });
     });
 }

@@ -3,23 +3,23 @@
  * which it runs before the first Kubernetes object.
  */
 
-import { openAsOperator } from "../../../operations/access/operator";
-import { checkAccess, waitForApi } from "../../../operations/access/readiness";
+import { openApiAsOperator } from "../../../operations/access/operator";
+import { requireApiAccessMethod, waitUntilApiReady } from "../../../operations/access/readiness";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { print } from "../../lib/terminal";
-import { createListener } from "./listener";
+import { printLines } from "../../lib/terminal";
+import { createBackgroundListener } from "./listener";
 
 /** Checks that this machine has what it needs to reach the Kubernetes API. Returns the exit code. */
-export async function check(selection: EnvironmentSelection): Promise<number> {
+export async function runAccessCheckCommand(selection: EnvironmentSelection): Promise<number> {
   const { config, plan } = loadEnvironment(selection);
-  await checkAccess(config, plan, print);
+  await requireApiAccessMethod(config, plan, printLines);
   return ExitCode.passed;
 }
 
 /** Waits until the Kubernetes API is ready and this machine can reach it. Returns the exit code. */
-export async function wait(selection: EnvironmentSelection, minutes: number): Promise<number> {
-  const listener = createListener(selection.environment);
-  await waitForApi(() => openAsOperator(loadEnvironment(selection), listener), minutes, print);
+export async function runWaitForApiCommand(selection: EnvironmentSelection, minutes: number): Promise<number> {
+  const listener = createBackgroundListener(selection.environment);
+  await waitUntilApiReady(() => openApiAsOperator(loadEnvironment(selection), listener), minutes, printLines);
   return ExitCode.passed;
 }

@@ -1,7 +1,7 @@
 /** Declares `--role` and the MFA options of commands that can run with the user's own identity. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, type TalosRole } from "../../../model/talos-roles";
-import { type ConfigOption, nonEmpty } from "../../lib/options";
+import { type ConfigOption, parseNonEmptyValue } from "../../lib/options";
 import type { MfaOptions } from "../up/role-session";
 
 export interface RoleOptions extends ConfigOption, MfaOptions {
@@ -17,8 +17,8 @@ export function createRoleOption(roles = TALOS_ROLE_NAMES): Option {
 export function addRoleOptions(command: Command, roles = TALOS_ROLE_NAMES): Command {
   return command
     .addOption(createRoleOption(roles))
-    .option("--mfa-code <code>", "an IAM user's current code, instead of the prompt", nonEmpty)
-    .option("--mfa-device <arn>", "its device, if the user has several", nonEmpty)
+    .option("--mfa-code <code>", "an IAM user's current code, instead of the prompt", parseNonEmptyValue)
+    .option("--mfa-device <arn>", "its device, if the user has several", parseNonEmptyValue)
     .hook("preAction", () => {
       const { role, mfaCode, mfaDevice } = command.opts<RoleOptions>();
       if (role === undefined && (mfaCode ?? mfaDevice)) command.error("error: --mfa-code and --mfa-device need --role");

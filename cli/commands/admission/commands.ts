@@ -1,38 +1,45 @@
 /** Defines the arguments, options and help of the `admission-rules` and `check-manifests` commands. */
 import type { Command } from "commander";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
-import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, preparedKeys, selectionOf } from "../../lib/options";
-import type { CheckOptions } from "./check-manifests";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  parseNonEmptyValue,
+  prepareThrowAwayKeys,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../lib/options";
+import type { CheckManifestsOptions } from "./check-manifests";
 
-const GUIDE = spellDocs("docs/guides/admission.md");
+const ADMISSION_GUIDE = formatDocsPath("docs/guides/admission.md");
 
 export function addAdmissionCommands(program: Command): void {
   program
     .command("admission-rules")
     .description("export a namespace's rules, for check-manifests")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .argument("<namespace>", "a namespace of the stack")
-    .option(...CONFIG)
-    .option("--out <file>", "write the rules to this file instead of standard output", nonEmpty)
+    .option(...CONFIG_FILE_OPTION)
+    .option("--out <file>", "write the rules to this file instead of standard output", parseNonEmptyValue)
     .addHelpText(
       "after",
       `
 Writes the admission policies, LimitRanges, quotas and permissions that apply to
 one namespace, as JSON. The file has no secret. Give it to the team that deploys
-there (${GUIDE}).
+there (${ADMISSION_GUIDE}).
 
 Examples:
-  ${spellCommand("admission-rules prod shop --out shop.rules.json")}
+  ${formatCliCommand("admission-rules prod shop --out shop.rules.json")}
 
 Exit codes:
   0  the rules were written
   2  the stack has no such namespace, or cannot be evaluated`,
     )
     .action(async (environment: string, namespace: string, options: ConfigOption & { readonly out?: string }) => {
-      const source = { ...selectionOf(environment, options), keys: preparedKeys() };
-      const { exportRules } = require("./export-rules") as typeof import("./export-rules");
-      await exportRules(source, namespace, options.out);
+      const source = { ...toEnvironmentSelection(environment, options), keys: prepareThrowAwayKeys() };
+      const { exportAdmissionRules } = require("./export-rules") as typeof import("./export-rules");
+      await exportAdmissionRules(source, namespace, options.out);
       process.exitCode = ExitCode.passed;
     });
 
@@ -40,26 +47,26 @@ Exit codes:
     .command("check-manifests")
     .description("evaluate manifests against a namespace's rules")
     .argument("<paths...>", "YAML files and folders; - for standard input")
-    .requiredOption("--rules <file>", "the output of admission-rules", nonEmpty)
+    .requiredOption("--rules <file>", "the output of admission-rules", parseNonEmptyValue)
     .option("--json", "print JSON")
     .addHelpText(
       "after",
       `
 Says what the cluster would deny or warn of. It needs no project, cluster or
 network. A folder with a kustomization is built with kustomize or kubectl
-(${GUIDE}).
+(${ADMISSION_GUIDE}).
 
 Examples:
-  ${spellCommand("check-manifests --rules shop.rules.json deploy")}
-  helm template chart | ${spellCommand("check-manifests --rules rules.json -")}
+  ${formatCliCommand("check-manifests --rules shop.rules.json deploy")}
+  helm template chart | ${formatCliCommand("check-manifests --rules rules.json -")}
 
 Exit codes:
   0  nothing is denied; there may be warnings and undecided objects
   1  the cluster would deny an object, or its pods
   2  could not be evaluated (an invalid file, no objects, wrong usage)`,
     )
-    .action((paths: readonly string[], options: CheckOptions) => {
-      const { checkManifests } = require("./check-manifests") as typeof import("./check-manifests");
-      process.exitCode = checkManifests(paths, options);
+    .action((paths: readonly string[], options: CheckManifestsOptions) => {
+      const { runCheckManifestsCommand } = require("./check-manifests") as typeof import("./check-manifests");
+      process.exitCode = runCheckManifestsCommand(paths, options);
     });
 }

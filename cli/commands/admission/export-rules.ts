@@ -1,38 +1,38 @@
 /** The `admission-rules` command exports the Kubernetes objects of a stack that decide what one namespace admits. */
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import type { StackConfig } from "../../../config/schema/schema";
-import { FLUX_ACCOUNT } from "../../../model/add-ons/flux";
-import { defined } from "../../../model/defined";
-import { RBAC } from "../../../model/kubernetes/object";
-import { isTeamMutation } from "../../../policy/admission/surroundings";
-import { isParameter, POLICY } from "../../../policy/admission/validating-policies";
+import { FLUX_SERVICE_ACCOUNT } from "../../../model/add-ons/flux";
+import { RBAC_API_GROUP } from "../../../model/kubernetes/object";
+import { omitUndefined } from "../../../model/optional-properties";
+import { isTeamMutatingAdmission } from "../../../policy/admission/admission-context";
+import { ADMISSION_POLICY_KIND, isSelectedParameter } from "../../../policy/admission/validating-policies";
 import {
+  collectKubernetesObjects,
   isKind,
   isNamespace,
   type KubernetesObject,
-  kubernetesObjects,
 } from "../../../policy/kubernetes/kubernetes-objects";
 import {
-  at,
-  isHidden,
-  isObject,
-  listItems,
-  listStrings,
-  type Properties,
-  type Value,
+  getAtPath,
+  isObjectValue,
+  isUnknownOrSecret,
+  listNestedStrings,
+  type ResourceProperties,
+  type ResourceValue,
+  toArrayOrEmpty,
 } from "../../../policy/stack/value";
-import { stackOf } from "../../evaluate/judge";
+import { getStackViewOfState } from "../../evaluate/evaluator";
 import { recordProgram } from "../../evaluate/program";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
-import { progress, progressDone } from "../../lib/terminal";
-import { UNKNOWN } from "../../offline/deployment";
+import { clearProgressLine, showProgressLine } from "../../lib/terminal";
+import { UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
-import { type NamespaceRules, RULES_VERSION } from "./rules-file";
+import { ADMISSION_RULES_FORMAT_VERSION, type NamespaceAdmissionRules } from "./rules-file";
 
 /** The resources that Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
-const EDIT = [
+const EDIT_ROLE_RESOURCES = [
   "configmaps",
   "events",
   "persistentvolumeclaims",
@@ -58,17 +58,21 @@ const EDIT = [
 ];
 
 /** Writes a namespace's admission rules as JSON, to the file `out` or else to standard output. */
-export async function exportRules(
+export async function exportAdmissionRules(
   source: EnvironmentSelection & { readonly keys: ThrowAwayKeys },
   namespace: string,
   out: string | undefined,
 ): Promise<void> {
   const { config, stackFile } = loadEnvironment(source);
-  progress("recording the program's resources ...");
+  showProgressLine("recording the program's resources ...");
   // The rules are read from `deployment`, because it doesn't contain the values of secrets.
-  const { deployment } = await recordProgram(stackFile, "recorded", source.keys).finally(progressDone);
-  const rules = selectRules(config, kubernetesObjects(stackOf(deployment)).objects, namespace);
-  const text = `${JSON.stringify(rules, (_, value: Value) => (isHidden(value) ? UNKNOWN : value), 2)}\n`;
+  const { deployment } = await recordProgram(stackFile, "recorded", source.keys).finally(clearProgressLine);
+  const rules = selectAdmissionRules(
+    config,
+    collectKubernetesObjects(getStackViewOfState(deployment)).objects,
+    namespace,
+  );
+  const text = `${JSON.stringify(rules, (_, value: ResourceValue) => (isUnknownOrSecret(value) ? UNKNOWN_VALUE_MARKER : value), 2)}\n`;
   if (out === undefined) process.stdout.write(text);
   else writeOutputFile("--out", out, text);
 }
@@ -77,46 +81,52 @@ export async function exportRules(
  * Selects what applies to one namespace from a stack's Kubernetes objects: admission policies, limits, quotas and
  * Flux's permissions. Throws ExpectedError if the stack has no such namespace.
  */
-export function selectRules(config: StackConfig, all: readonly KubernetesObject[], namespace: string): NamespaceRules {
+export function selectAdmissionRules(
+  config: StackConfig,
+  all: readonly KubernetesObject[],
+  namespace: string,
+): NamespaceAdmissionRules {
   const objects = all.filter(({ partial }) => !partial);
   const namespaces = objects.filter(isNamespace);
-  const own = namespaces.find(({ name }) => name === namespace);
-  if (own === undefined) {
+  const namespaceObject = namespaces.find(({ name }) => name === namespace);
+  if (namespaceObject === undefined) {
     const known = namespaces.flatMap(({ name }) => (typeof name === "string" && !name.startsWith("urn:") ? name : []));
     const advice =
       known.length > 0
         ? `use one of ${known.sort().join(", ")}`
         : "add it as an ApplicationNamespace, or to gitOps.repositories";
     throw new ExpectedError(
-      `namespace: is not in the stack ${config.environment}, got ${render(namespace)}; ${advice}`,
+      `namespace: is not in the stack ${config.environment}, got ${formatRedactedValue(namespace)}; ${advice}`,
     );
   }
-  const policies = objects.filter((one) => isKind(one, POLICY));
-  const bindings = objects.filter((one) => isKind(one, `${POLICY}Binding`));
+  const policies = objects.filter((object) => isKind(object, ADMISSION_POLICY_KIND));
+  const bindings = objects.filter((object) => isKind(object, `${ADMISSION_POLICY_KIND}Binding`));
   const parameters = bindings.flatMap(({ body }) => {
-    const reference = at(body, "spec", "paramRef");
-    const policy = policies.find(({ name }) => name === at(body, "spec", "policyName"));
-    const kind = at(policy?.body, "spec", "paramKind", "kind");
+    const reference = getAtPath(body, "spec", "paramRef");
+    const policy = policies.find(({ name }) => name === getAtPath(body, "spec", "policyName"));
+    const kind = getAtPath(policy?.body, "spec", "paramKind", "kind");
     if (reference === undefined || kind === "Secret") return [];
-    return objects.filter((one) => one.kind === kind && isParameter(reference, one, namespace));
+    return objects.filter((object) => object.kind === kind && isSelectedParameter(reference, object, namespace));
   });
-  const limits = objects.filter((one) => one.namespace === namespace && isKind(one, "/LimitRange", "/ResourceQuota"));
+  const limits = objects.filter(
+    (object) => object.namespace === namespace && isKind(object, "/LimitRange", "/ResourceQuota"),
+  );
   const repository = config.gitOps.repositories.find((candidate) => candidate.namespace === namespace);
   const variables = repository?.postBuild && { ...repository.postBuild.substitute };
   const selected = new Set([
-    own,
+    namespaceObject,
     ...limits,
     ...policies,
     ...bindings,
     ...parameters,
-    ...objects.filter(isTeamMutation),
+    ...objects.filter(isTeamMutatingAdmission),
   ]);
   return {
-    admissionRulesVersion: RULES_VERSION,
+    admissionRulesVersion: ADMISSION_RULES_FORMAT_VERSION,
     environment: config.environment,
     namespace,
-    ...(repository && { flux: { ...describePermissions(objects, namespace), ...defined({ variables }) } }),
-    objects: [...selected].map(describeObject),
+    ...(repository && { flux: { ...findFluxPermissions(objects, namespace), ...omitUndefined({ variables }) } }),
+    objects: [...selected].map(toExportedObject),
   };
 }
 
@@ -124,42 +134,53 @@ export function selectRules(config: StackConfig, all: readonly KubernetesObject[
  * Converts a Kubernetes object for the rules file, without its Pulumi ID and the addresses and certificates of
  * webhooks.
  */
-function describeObject({ apiVersion, kind, body: { id: _, webhooks, ...body } }: KubernetesObject): Properties {
-  const withoutClients = listItems(webhooks).map((one) => (isObject(one) ? { ...one, clientConfig: null } : one));
+function toExportedObject({
+  apiVersion,
+  kind,
+  body: { id: _, webhooks, ...body },
+}: KubernetesObject): ResourceProperties {
+  const withoutClients = toArrayOrEmpty(webhooks).map((webhook) =>
+    isObjectValue(webhook) ? { ...webhook, clientConfig: null } : webhook,
+  );
   return { apiVersion, kind, ...body, ...(webhooks !== undefined && { webhooks: withoutClients }) };
 }
 
 /** Returns the resources that Flux's service account may create in the namespace, according to its role bindings. */
-function describePermissions(
+function findFluxPermissions(
   objects: readonly KubernetesObject[],
   namespace: string,
-): NonNullable<NamespaceRules["flux"]> {
-  const isAccount = (subject: Value): boolean =>
-    at(subject, "name") === FLUX_ACCOUNT && (at(subject, "namespace") ?? namespace) === namespace;
+): NonNullable<NamespaceAdmissionRules["flux"]> {
+  const isAccount = (subject: ResourceValue): boolean =>
+    getAtPath(subject, "name") === FLUX_SERVICE_ACCOUNT && (getAtPath(subject, "namespace") ?? namespace) === namespace;
   const granted = objects
-    .filter((one) => isKind(one, `${RBAC}/RoleBinding`, `${RBAC}/ClusterRoleBinding`))
-    .filter((one) => (one.namespace ?? namespace) === namespace && listItems(one.body["subjects"]).some(isAccount))
+    .filter((object) => isKind(object, `${RBAC_API_GROUP}/RoleBinding`, `${RBAC_API_GROUP}/ClusterRoleBinding`))
+    .filter(
+      (object) =>
+        (object.namespace ?? namespace) === namespace && toArrayOrEmpty(object.body["subjects"]).some(isAccount),
+    )
     .map((binding) => {
-      const kind = at(binding.body, "roleRef", "kind");
-      const name = at(binding.body, "roleRef", "name");
+      const kind = getAtPath(binding.body, "roleRef", "kind");
+      const name = getAtPath(binding.body, "roleRef", "name");
       // A ClusterRoleBinding counts as unknown, because it can also grant cluster-scoped resources, which the list
       // doesn't tell apart from namespaced ones.
       if (binding.namespace === undefined) return undefined;
-      if (kind === "ClusterRole" && name === "edit") return EDIT;
+      if (kind === "ClusterRole" && name === "edit") return EDIT_ROLE_RESOURCES;
       const role = objects.find(
-        (one) => one.kind === kind && one.name === name && (one.namespace ?? namespace) === namespace,
+        (object) => object.kind === kind && object.name === name && (object.namespace ?? namespace) === namespace,
       );
-      return role && listItems(role.body["rules"]).flatMap(listCreatable);
+      return role && toArrayOrEmpty(role.body["rules"]).flatMap(listCreatableResources);
     });
   const resources = [...new Set(granted.flatMap((ofBinding) => ofBinding ?? []))].sort();
   const hasOnlyKnownRoles = !granted.includes(undefined) && !resources.some((resource) => resource.includes("*"));
-  return { serviceAccount: FLUX_ACCOUNT, resources, hasOnlyKnownRoles };
+  return { serviceAccount: FLUX_SERVICE_ACCOUNT, resources, hasOnlyKnownRoles };
 }
 
 /** Returns the resources that an RBAC rule allows to create, as "resource.group". */
-function listCreatable(rule: Value): readonly string[] {
-  if (!listStrings(at(rule, "verbs")).some((verb) => verb === "create" || verb === "*")) return [];
-  return listStrings(at(rule, "apiGroups")).flatMap((group) =>
-    listStrings(at(rule, "resources")).map((resource) => (group === "" ? resource : `${resource}.${group}`)),
+function listCreatableResources(rule: ResourceValue): readonly string[] {
+  if (!listNestedStrings(getAtPath(rule, "verbs")).some((verb) => verb === "create" || verb === "*")) return [];
+  return listNestedStrings(getAtPath(rule, "apiGroups")).flatMap((group) =>
+    listNestedStrings(getAtPath(rule, "resources")).map((resource) =>
+      group === "" ? resource : `${resource}.${group}`,
+    ),
   );
 }

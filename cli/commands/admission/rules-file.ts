@@ -3,17 +3,17 @@
  * able to read it.
  */
 import { z } from "zod";
-import { attempt } from "../../../pki/attempt";
-import { spellCommand } from "../../../policy/spelling";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { inputName, inputText } from "../../lib/input-text";
+import { formatInputName, readFileOrStandardInput } from "../../lib/input-text";
 
-export const RULES_VERSION = 1;
+export const ADMISSION_RULES_FORMAT_VERSION = 1;
 
-const names = z.array(z.string()).readonly();
+const namesSchema = z.array(z.string()).readonly();
 
-const rulesSchema = z.object({
-  admissionRulesVersion: z.literal(RULES_VERSION),
+const admissionRulesSchema = z.object({
+  admissionRulesVersion: z.literal(ADMISSION_RULES_FORMAT_VERSION),
   environment: z.string(),
   namespace: z.string(),
   /** Flux's permissions and variables. Present only if Flux deploys to the namespace. */
@@ -21,7 +21,7 @@ const rulesSchema = z.object({
     .object({
       serviceAccount: z.string(),
       /** The resources that Flux's service account may create, as "resource.group". */
-      resources: names,
+      resources: namesSchema,
       /**
        * Whether `resources` is complete. False if the service account has a ClusterRoleBinding, a wildcard permission,
        * or a role that only the cluster has.
@@ -34,21 +34,21 @@ const rulesSchema = z.object({
   objects: z.array(z.record(z.string(), z.unknown())).readonly(),
 });
 
-export type NamespaceRules = z.infer<typeof rulesSchema>;
+export type NamespaceAdmissionRules = z.infer<typeof admissionRulesSchema>;
 
 /** Reads and validates a file that the `admission-rules` command wrote. Throws ExpectedError if it is invalid. */
-export function readRules(file: string): NamespaceRules {
-  const fix = `name a file that ${spellCommand("admission-rules")} wrote`;
-  const text = inputText(file, fix);
-  const json: unknown = attempt(() => JSON.parse(text));
-  const parsed = rulesSchema.safeParse(json);
+export function readAdmissionRulesFile(file: string): NamespaceAdmissionRules {
+  const fix = `name a file that ${formatCliCommand("admission-rules")} wrote`;
+  const text = readFileOrStandardInput(file, fix);
+  const json: unknown = tryOrUndefined(() => JSON.parse(text));
+  const parsed = admissionRulesSchema.safeParse(json);
   if (parsed.success) return parsed.data;
   const version = z.object({ admissionRulesVersion: z.number() }).safeParse(json).data?.admissionRulesVersion ?? 0;
-  if (version > RULES_VERSION) {
+  if (version > ADMISSION_RULES_FORMAT_VERSION) {
     throw new ExpectedError(
-      `${inputName(file)}: has the format ${version}, but this release reads ${RULES_VERSION}; upgrade Palisade`,
+      `${formatInputName(file)}: has the format ${version}, but this release reads ${ADMISSION_RULES_FORMAT_VERSION}; upgrade Palisade`,
     );
   }
   const problem = json === undefined ? "is not JSON" : "has no rules of a namespace";
-  throw new ExpectedError(`${inputName(file)}: ${problem}; ${fix}`);
+  throw new ExpectedError(`${formatInputName(file)}: ${problem}; ${fix}`);
 }

@@ -1,29 +1,29 @@
 /** Declares the arguments, options and help text of the `ami` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { collectRepeatedOption, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { AmiOptions } from "./request";
 
 export function addAmiCommand(program: Command): void {
   program
     .command("ami")
     .description("create an AMI with system extensions, Secure Boot or NitroTPM")
-    .argument(...ENVIRONMENT)
-    .option("--extension <name>", "system extension, such as siderolabs/gvisor; repeatable", collected)
-    .option("--schematic <id|file>", "Image Factory schematic", nonEmpty)
-    .option("--file <image>", "Talos disk image for AWS: raw, .gz, .xz or .zst", nonEmpty)
-    .option("--sha256 <digest>", "expected SHA-256 of the file or download", nonEmpty)
-    .option("--pool <name>", "for this worker pool instead of talos.image", nonEmpty)
-    .option("--talos <version>", "another release than talos.version, for upgrade", nonEmpty)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--extension <name>", "system extension, such as siderolabs/gvisor; repeatable", collectRepeatedOption)
+    .option("--schematic <id|file>", "Image Factory schematic", parseNonEmptyValue)
+    .option("--file <image>", "Talos disk image for AWS: raw, .gz, .xz or .zst", parseNonEmptyValue)
+    .option("--sha256 <digest>", "expected SHA-256 of the file or download", parseNonEmptyValue)
+    .option("--pool <name>", "for this worker pool instead of talos.image", parseNonEmptyValue)
+    .option("--talos <version>", "another release than talos.version, for upgrade", parseNonEmptyValue)
     .option("--secure-boot", "boot only Talos' signed kernel")
     .option("--tpm", "Secure Boot and NitroTPM, as encryption.diskKey tpm needs")
-    .option("--signing-cert <file>", "PEM certificate of a Secure Boot --file", nonEmpty)
-    .option("--kms-key <key>", "key of the snapshot (default: alias/aws/ebs)", nonEmpty)
-    .option("--factory <url>", "Image Factory (default: https://factory.talos.dev)", nonEmpty)
+    .option("--signing-cert <file>", "PEM certificate of a Secure Boot --file", parseNonEmptyValue)
+    .option("--kms-key <key>", "key of the snapshot (default: alias/aws/ebs)", parseNonEmptyValue)
+    .option("--factory <url>", "Image Factory (default: https://factory.talos.dev)", parseNonEmptyValue)
     .option("--pin", "write the AMI to the stack file")
     .option("--json", "print the AMI as JSON")
     .option("--print-policy", "only print the IAM policy that this command needs")
-    .option("--config <file>", "use this stack file instead of Pulumi.<environment>.yaml", nonEmpty)
+    .option("--config <file>", "use this stack file instead of Pulumi.<environment>.yaml", parseNonEmptyValue)
     .addHelpText(
       "after",
       `
@@ -34,16 +34,16 @@ schematic, Secure Boot and TPM. With --file, --extension only records what the
 image has. Run it as an administrator or with --print-policy's permissions.
 
 Examples:
-  ${spellCommand("ami prod --extension siderolabs/gvisor --pin")}
-  ${spellCommand("ami prod --pool gpu --schematic gpu.yaml --pin")}
-  ${spellCommand("ami prod --file aws-amd64.raw.zst")}
-  ${spellCommand("ami prod --talos v1.14.2")}
+  ${formatCliCommand("ami prod --extension siderolabs/gvisor --pin")}
+  ${formatCliCommand("ami prod --pool gpu --schematic gpu.yaml --pin")}
+  ${formatCliCommand("ami prod --file aws-amd64.raw.zst")}
+  ${formatCliCommand("ami prod --talos v1.14.2")}
 
 Exit codes:
   0  the AMI exists, and is printed or pinned
   2  bad input, or the download or a call to AWS failed`,
     )
     .action(async (environment: string, options: AmiOptions) => {
-      process.exitCode = await (require("./ami") as typeof import("./ami")).createAmi(environment, options);
+      process.exitCode = await (require("./ami") as typeof import("./ami")).runAmiCommand(environment, options);
     });
 }

@@ -2,23 +2,23 @@
 import { createHash } from "node:crypto";
 import { parse } from "yaml";
 import { z } from "zod";
-import { visible } from "../../../config/read/visible-text";
-import type { ImageContents } from "../../../config/schema/image-contents";
-import type { Fault } from "../../../config/schema/key";
-import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
-import { nameOf } from "../../../operations/aws-failure";
-import { attempt } from "../../../pki/attempt";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import type { CustomAmiContents } from "../../../config/schema/image-contents";
+import type { ValidationFault } from "../../../config/schema/key-declaration";
+import { SCHEMATIC_ID_PATTERN, TALOS_EXTENSION_NAME_PATTERN } from "../../../config/schema/value-schema";
+import { getErrorName } from "../../../operations/aws-failure";
+import { tryOrUndefined } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
-import type { Source } from "./unpack";
+import type { DiskImageStream } from "./unpack";
 
 /** The ID of an Image Factory schematic, and the system extensions that the schematic adds to an image. */
-export interface Schematic {
+export interface FactorySchematic {
   readonly id: string;
   readonly extensions: readonly string[];
 }
 
 /** A stream of a disk image, with its size in bytes if that is known. */
-export interface Download extends Source {
+export interface DiskImageDownload extends DiskImageStream {
   readonly bytes: number | undefined;
 }
 
@@ -27,7 +27,9 @@ const schematicSchema = z.object({
   customization: z
     .object({
       embeddedMachineConfiguration: z.unknown().optional(),
-      systemExtensions: z.object({ officialExtensions: z.array(z.string().regex(EXTENSION_NAME)).nullish() }).nullish(),
+      systemExtensions: z
+        .object({ officialExtensions: z.array(z.string().regex(TALOS_EXTENSION_NAME_PATTERN)).nullish() })
+        .nullish(),
     })
     .nullable(),
 });
@@ -36,8 +38,8 @@ const schematicSchema = z.object({
  * Parses a schematic's YAML and returns its extensions, or a fault. Settings that don't belong in an AMI are faults
  * too, so that they are found before the file is sent to a public service.
  */
-export function readSchematic(text: string): Pick<Schematic, "extensions"> | Fault {
-  const { data } = schematicSchema.safeParse(parseOrIgnore(text));
+export function parseSchematic(text: string): Pick<FactorySchematic, "extensions"> | ValidationFault {
+  const { data } = schematicSchema.safeParse(tryParseYaml(text));
   if (data === undefined) {
     const fix = "write YAML with names such as siderolabs/gvisor in customization.systemExtensions.officialExtensions";
     return { wrong: "is not a schematic", fix };
@@ -49,15 +51,15 @@ export function readSchematic(text: string): Pick<Schematic, "extensions"> | Fau
   return { extensions: [...new Set(data.customization?.systemExtensions?.officialExtensions)].sort() };
 }
 
-function parseOrIgnore(text: string): unknown {
-  return attempt(() => parse(text, { logLevel: "error" }));
+function tryParseYaml(text: string): unknown {
+  return tryOrUndefined(() => parse(text, { logLevel: "error" }));
 }
 
 /**
  * Returns whether a URL uses HTTPS, or plain HTTP to this machine. TLS is what authenticates an image, so plain HTTP to
  * another host is not allowed.
  */
-export function isProtected({ protocol, hostname }: URL): boolean {
+export function isHttpsOrLocalhost({ protocol, hostname }: URL): boolean {
   return protocol === "https:" || (protocol === "http:" && ["127.0.0.1", "[::1]", "localhost"].includes(hostname));
 }
 
@@ -70,7 +72,7 @@ function adviseOnHttpStatus(status: number): string {
 }
 
 /** A client that registers schematics with an Image Factory, and downloads disk images from it. */
-export class Factory {
+export class ImageFactoryClient {
   readonly #base: string;
 
   constructor(url: string) {
@@ -80,8 +82,8 @@ export class Factory {
   /** Registers a schematic with the factory, and returns its ID. The same schematic always gets the same ID. */
   async createSchematic(text: string): Promise<string> {
     const request = { method: "POST", body: text, headers: { "content-type": "application/yaml" } };
-    const reply = parseOrIgnore(await this.#readText("schematics", request));
-    const { data } = z.object({ id: z.string().regex(SCHEMATIC_ID) }).safeParse(reply);
+    const reply = tryParseYaml(await this.#readText("schematics", request));
+    const { data } = z.object({ id: z.string().regex(SCHEMATIC_ID_PATTERN) }).safeParse(reply);
     if (data === undefined) throw new ExpectedError(`${this.#base}: is not an Image Factory; correct --factory`);
     return data.id;
   }
@@ -89,12 +91,12 @@ export class Factory {
   /**
    * Downloads a schematic, and verifies it against its ID, which is the SHA-256 of the text that the factory returns.
    */
-  async getSchematic(id: string): Promise<Schematic> {
+  async getSchematic(id: string): Promise<FactorySchematic> {
     const text = await this.#readText(`schematics/${id}`);
     if (createHash("sha256").update(text).digest("hex") !== id) {
       throw new ExpectedError(`${this.#base}: returned a schematic whose SHA-256 is not ${id}; check --factory`);
     }
-    const parsed = readSchematic(text);
+    const parsed = parseSchematic(text);
     if ("wrong" in parsed) throw new ExpectedError(`schematic ${id}: ${parsed.wrong}; ${parsed.fix}`);
     return { id, ...parsed };
   }
@@ -107,8 +109,8 @@ export class Factory {
    * Returns the SHA-256 that the factory publishes for an image, or undefined if it publishes no checksums. A factory
    * without the Enterprise edition answers with status 402, and older versions with 400.
    */
-  async getChecksum(contents: ImageContents): Promise<string | undefined> {
-    const path = `${locateImage(contents)}.sha256`;
+  async getChecksum(contents: CustomAmiContents): Promise<string | undefined> {
+    const path = `${buildImagePath(contents)}.sha256`;
     const response = await this.#request(path, {}, [400, 402, 404]);
     const text = await this.#readBody(path, response);
     if (!response.ok) return undefined;
@@ -117,8 +119,8 @@ export class Factory {
     return checksum;
   }
 
-  async download(contents: ImageContents): Promise<Download> {
-    const path = locateImage(contents);
+  async download(contents: CustomAmiContents): Promise<DiskImageDownload> {
+    const path = buildImagePath(contents);
     const { body, headers } = await this.#request(path);
     const fail = (error: unknown): ExpectedError => this.#describeFailure(path, error);
     async function* read(): AsyncIterable<Uint8Array> {
@@ -150,20 +152,22 @@ export class Factory {
     const response = await fetch(url, request).catch((error: unknown) => {
       throw this.#describeFailure(path, error);
     });
-    if (!isProtected(new URL(response.url))) {
+    if (!isHttpsOrLocalhost(new URL(response.url))) {
       throw new ExpectedError(
         `${url}: redirects to an address without TLS; download the image yourself, and use --file`,
       );
     }
     const { ok, status } = response;
     if (ok || tolerated.includes(status)) return response;
-    const reason = visible((await this.#readBody(path, response)).trim().split("\n")[0]?.slice(0, 200) ?? "");
+    const reason = escapeControlCharacters(
+      (await this.#readBody(path, response)).trim().split("\n")[0]?.slice(0, 200) ?? "",
+    );
     throw new ExpectedError(`${url}: answered ${status} (${reason}); ${adviseOnHttpStatus(status)}`);
   }
 
   #describeFailure(path: string, error: unknown): ExpectedError {
     const cause = (error as Error).cause ?? error;
-    const code = (cause as NodeJS.ErrnoException).code ?? nameOf(cause);
+    const code = (cause as NodeJS.ErrnoException).code ?? getErrorName(cause);
     return new ExpectedError(
       `${this.#base}/${path}: cannot be downloaded (${code}); try again, or download the image yourself and use --file`,
     );
@@ -174,6 +178,6 @@ export class Factory {
  * Returns the path of a disk image on the factory. The file extension selects the compression, and gzip is used because
  * Node reads it without another program.
  */
-function locateImage({ schematic, version, architecture, secureBoot }: ImageContents): string {
+function buildImagePath({ schematic, version, architecture, secureBoot }: CustomAmiContents): string {
   return `image/${schematic}/${version}/aws-${architecture}${secureBoot ? "-secureboot" : ""}.raw.gz`;
 }

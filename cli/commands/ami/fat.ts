@@ -2,7 +2,7 @@
  * Reads the files and the free space of a FAT32 file system, such as that of the EFI partition. The layout follows
  * Microsoft's FAT specification.
  */
-import { type Disk, describeDamage, type Range, readDisk } from "./disk";
+import { type ByteRange, createDamagedDiskError, type RawDiskImage, readDiskBytes } from "./disk";
 
 /** A file or folder in a FAT32 file system, with the number of its first cluster. */
 export interface FatFile {
@@ -13,12 +13,12 @@ export interface FatFile {
 
 const END_OF_CHAIN = 0x0ffffff8;
 const ENTRY_BYTES = 32;
-const LONG_NAME = 0x0f;
-const DELETED = 0xe5;
+const LONG_NAME_ATTRIBUTE = 0x0f;
+const DELETED_ENTRY_MARK = 0xe5;
 
 /** A read-only view of a FAT32 file system on a disk image. */
-export class Fat {
-  readonly #disk: Disk;
+export class FatFileSystem {
+  readonly #disk: RawDiskImage;
   readonly #table: Buffer;
   readonly #dataStart: number;
   readonly #clusterBytes: number;
@@ -27,18 +27,18 @@ export class Fat {
   readonly #root: number;
 
   /** Opens the file system of a partition. Returns undefined if the file system is not FAT32. */
-  static open(disk: Disk, { start }: Range): Fat | undefined {
-    const boot = readDisk(disk, start, 512);
-    return boot.toString("latin1", 82, 87) === "FAT32" ? new Fat(disk, start, boot) : undefined;
+  static open(disk: RawDiskImage, { start }: ByteRange): FatFileSystem | undefined {
+    const boot = readDiskBytes(disk, start, 512);
+    return boot.toString("latin1", 82, 87) === "FAT32" ? new FatFileSystem(disk, start, boot) : undefined;
   }
 
-  private constructor(disk: Disk, start: number, boot: Buffer) {
+  private constructor(disk: RawDiskImage, start: number, boot: Buffer) {
     const sector = boot.readUInt16LE(11);
     const tableStart = start + boot.readUInt16LE(14) * sector;
     const tableBytes = boot.readUInt32LE(36) * sector;
     const end = start + (boot.readUInt16LE(19) || boot.readUInt32LE(32)) * sector;
     this.#disk = disk;
-    this.#table = readDisk(disk, tableStart, tableBytes);
+    this.#table = readDiskBytes(disk, tableStart, tableBytes);
     this.#dataStart = tableStart + boot.readUInt8(16) * tableBytes;
     this.#clusterBytes = boot.readUInt8(13) * sector;
     this.#limit = Math.min(tableBytes / 4, 2 + Math.floor((end - this.#dataStart) / this.#clusterBytes));
@@ -47,8 +47,8 @@ export class Fat {
   }
 
   /** Lists the byte ranges of the free clusters, in ascending order. */
-  listFree(): readonly Range[] {
-    const ranges: Range[] = [];
+  listFree(): readonly ByteRange[] {
+    const ranges: ByteRange[] = [];
     for (let cluster = 2; cluster < this.#limit; cluster++) {
       const first = cluster;
       while (cluster < this.#limit && this.#findNext(cluster) === 0) cluster++;
@@ -69,7 +69,9 @@ export class Fat {
   read({ cluster }: Pick<FatFile, "cluster">, position: number, length: number): Buffer {
     const size = this.#clusterBytes;
     const clusters = this.#listChain(cluster).slice(Math.floor(position / size), Math.ceil((position + length) / size));
-    const data = Buffer.concat(clusters.map((one) => readDisk(this.#disk, this.#locate(one), size)));
+    const data = Buffer.concat(
+      clusters.map((dataCluster) => readDiskBytes(this.#disk, this.#locate(dataCluster), size)),
+    );
     return data.subarray(position % size, (position % size) + length);
   }
 
@@ -80,9 +82,9 @@ export class Fat {
     let longName = "";
     for (let at = 0; at < data.length && data[at] !== 0; at += ENTRY_BYTES) {
       const entry = data.subarray(at, at + ENTRY_BYTES);
-      if (entry[0] === DELETED) continue;
+      if (entry[0] === DELETED_ENTRY_MARK) continue;
       const text = (encoding: BufferEncoding, from: number, to: number): string => entry.toString(encoding, from, to);
-      if (entry[11] === LONG_NAME) {
+      if (entry[11] === LONG_NAME_ATTRIBUTE) {
         longName = text("utf16le", 1, 11) + text("utf16le", 14, 26) + text("utf16le", 28, 32) + longName;
         continue;
       }
@@ -114,6 +116,6 @@ export class Fat {
   }
 
   #describeDamage(): Error {
-    return describeDamage(this.#disk, "a FAT file system is inconsistent");
+    return createDamagedDiskError(this.#disk, "a FAT file system is inconsistent");
   }
 }

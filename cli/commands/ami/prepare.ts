@@ -1,35 +1,35 @@
 /** Reads or downloads the disk image for an AMI, and checks the whole image before anything is uploaded. */
 import { createHash, type X509Certificate } from "node:crypto";
 import { closeSync, createReadStream, statSync } from "node:fs";
-import { visible } from "../../../config/read/visible-text";
-import type { ImageContents } from "../../../config/schema/image-contents";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import type { CustomAmiContents } from "../../../config/schema/image-contents";
 import { parseCertificate } from "../../../pki/pem";
 import { ExpectedError } from "../../lib/exit";
-import { callersPath } from "../../lib/root";
-import { codeOf } from "../../lib/system";
-import { tell } from "../../lib/terminal";
-import { chooseBlocks } from "./blocks";
-import { type BootFiles, listMismatches, readBootFiles } from "./boot-files";
-import { BLOCK_BYTES, GIB } from "./disk";
-import { type Download, Factory } from "./factory";
+import { resolveFromUserFolder } from "../../lib/root";
+import { getSystemErrorCode } from "../../lib/system";
+import { printNotice } from "../../lib/terminal";
+import { chooseBlocksToUpload } from "./blocks";
+import { type DiskBootFiles, listBootMismatches, readBootFiles } from "./boot-files";
+import { BYTES_PER_GIB, SNAPSHOT_BLOCK_BYTES } from "./disk";
+import { type DiskImageDownload, ImageFactoryClient } from "./factory";
 import { readPartitions } from "./partitions";
-import { formatMiB, trackProgress } from "./progress";
-import type { Request } from "./request";
-import { type Unpacked, unpack } from "./unpack";
+import { createProgressReporter, formatMiB } from "./progress";
+import type { AmiRequest } from "./request";
+import { type UnpackedDiskImage, unpackDiskImage } from "./unpack";
 
 /** A request for an AMI, completed with the schematic and the signing certificate from Image Factory. */
-export interface Resolved extends Request {
+export interface ResolvedAmiRequest extends AmiRequest {
   /** The certificate that signed the kernel. It is set only for Secure Boot. */
   readonly certificate: X509Certificate | undefined;
 }
 
 /** An unpacked and checked disk image, with the indexes of the blocks to upload. */
-export interface Prepared {
+export interface PreparedDiskImage {
   /** The unpacked disk image. The caller must close its file descriptor. */
-  readonly disk: Unpacked;
+  readonly disk: UnpackedDiskImage;
   /** The SHA-256 of the download. A local file is hashed only if `--sha256` is given. */
   readonly sha256: string | undefined;
-  readonly boot: BootFiles;
+  readonly boot: DiskBootFiles;
   readonly blocks: readonly number[];
 }
 
@@ -37,10 +37,10 @@ export interface Prepared {
  * Completes a request with data from Image Factory: the schematic's ID and extensions, and the signing certificate. A
  * request for a local file is returned unchanged.
  */
-export async function resolveRequest(request: Request): Promise<Resolved> {
+export async function resolveAmiRequest(request: AmiRequest): Promise<ResolvedAmiRequest> {
   const { source, contents } = request;
   if ("file" in source) return request;
-  const factory = new Factory(request.factory);
+  const factory = new ImageFactoryClient(request.factory);
   const { id, extensions } = await factory.getSchematic(
     "id" in source ? source.id : await factory.createSchematic(source.text),
   );
@@ -52,7 +52,13 @@ export async function resolveRequest(request: Request): Promise<Resolved> {
       throw new ExpectedError(`${request.factory}: has no valid signing certificate; name it with --signing-cert`);
     }
   }
-  const complete: ImageContents = { version, architecture, schematic: id, extensions: [...extensions], ...features };
+  const complete: CustomAmiContents = {
+    version,
+    architecture,
+    schematic: id,
+    extensions: [...extensions],
+    ...features,
+  };
   return { ...request, contents: complete, certificate };
 }
 
@@ -60,14 +66,15 @@ export async function resolveRequest(request: Request): Promise<Resolved> {
  * Downloads or reads the disk image, unpacks it, and checks its digest, partitions and boot files. Throws
  * `ExpectedError` if the image is damaged or doesn't match the request.
  */
-export async function prepareDisk(request: Resolved): Promise<Prepared> {
+export async function prepareDiskImage(request: ResolvedAmiRequest): Promise<PreparedDiskImage> {
   const { source, contents, certificate, target } = request;
-  const factory = "file" in source ? undefined : new Factory(request.factory);
-  if (factory !== undefined) tell(`Requesting the image from ${request.factory}, which may have to build it first`);
-  const published = await factory?.getChecksum(contents);
+  const factory = "file" in source ? undefined : new ImageFactoryClient(request.factory);
+  if (factory !== undefined)
+    printNotice(`Requesting the image from ${request.factory}, which may have to build it first`);
+  const publishedChecksum = await factory?.getChecksum(contents);
   const { name, chunks, bytes } =
-    "file" in source ? openFile(source.file) : await new Factory(request.factory).download(contents);
-  const show = trackProgress(factory === undefined ? "Reading" : "Downloading", bytes);
+    "file" in source ? openFile(source.file) : await new ImageFactoryClient(request.factory).download(contents);
+  const showProgress = createProgressReporter(factory === undefined ? "Reading" : "Downloading", bytes);
   // A local file is hashed only if `--sha256` is given, because hashing takes most of the time for a raw file.
   const needsHash = factory !== undefined || request.sha256 !== undefined;
   const hash = needsHash ? createHash("sha256") : undefined;
@@ -76,31 +83,37 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
     for await (const chunk of chunks) {
       done += chunk.length;
       hash?.update(chunk);
-      show(done);
+      showProgress(done);
       yield chunk;
     }
   }
-  const disk = await unpack({ name, chunks: read() }, target.volumeGiB * GIB);
+  const disk = await unpackDiskImage({ name, chunks: read() }, target.volumeGiB * BYTES_PER_GIB);
   try {
     const sha256 = hash?.digest("hex");
-    const wrong = [request.sha256, published].find((digest) => digest !== undefined && digest !== sha256);
-    if (wrong !== undefined) {
-      throw new ExpectedError(`${name}: has the SHA-256 ${sha256} instead of ${wrong}; don't use this image`);
+    const mismatchedDigest = [request.sha256, publishedChecksum].find(
+      (digest) => digest !== undefined && digest !== sha256,
+    );
+    if (mismatchedDigest !== undefined) {
+      throw new ExpectedError(
+        `${name}: has the SHA-256 ${sha256} instead of ${mismatchedDigest}; don't use this image`,
+      );
     }
     const partitions = readPartitions(disk);
     const boot = readBootFiles(disk, partitions);
-    const problems = listMismatches(boot, contents, certificate);
+    const problems = listBootMismatches(boot, contents, certificate);
     if (problems.length > 0) throw new ExpectedError(problems.map((problem) => `${name}: ${problem}`).join("\n"));
-    const blocks = chooseBlocks(disk, partitions);
-    const origins = [request.sha256 && "--sha256", published && "the factory's checksum"].filter(Boolean);
+    const blocks = chooseBlocksToUpload(disk, partitions);
+    const origins = [request.sha256 && "--sha256", publishedChecksum && "the factory's checksum"].filter(Boolean);
     const result = origins.length > 0 ? `matches ${origins.join(" and ")}` : "not compared: the factory publishes none";
-    tell(sha256 === undefined ? "The file's origin is not checked: add --sha256." : `SHA-256 ${sha256} (${result})`);
-    tell(
+    printNotice(
+      sha256 === undefined ? "The file's origin is not checked: add --sha256." : `SHA-256 ${sha256} (${result})`,
+    );
+    printNotice(
       boot.kernel?.version === undefined
         ? `The disk is complete and for ${boot.architecture}. It has no unified kernel image, so its release and platform are not checked.`
         : `The disk is complete, and has Talos ${boot.kernel.version} for ${boot.architecture}.`,
     );
-    tell(`${formatMiB(blocks.length * BLOCK_BYTES)} of its ${formatMiB(disk.bytes)} are in use.`);
+    printNotice(`${formatMiB(blocks.length * SNAPSHOT_BLOCK_BYTES)} of its ${formatMiB(disk.bytes)} are in use.`);
     return { disk, sha256, boot, blocks };
   } catch (error) {
     closeSync(disk.descriptor);
@@ -108,14 +121,14 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
   }
 }
 
-function openFile(file: string): Download {
-  const name = visible(file);
-  const path = callersPath(file);
+function openFile(file: string): DiskImageDownload {
+  const name = escapeControlCharacters(file);
+  const path = resolveFromUserFolder(file);
   async function* read(): AsyncIterable<Uint8Array> {
     try {
-      yield* createReadStream(path, { highWaterMark: BLOCK_BYTES });
+      yield* createReadStream(path, { highWaterMark: SNAPSHOT_BLOCK_BYTES });
     } catch (error) {
-      throw new ExpectedError(`${name}: cannot be read (${codeOf(error)}); check the file and its disk`);
+      throw new ExpectedError(`${name}: cannot be read (${getSystemErrorCode(error)}); check the file and its disk`);
     }
   }
   return { name, chunks: read(), bytes: statSync(path).size };

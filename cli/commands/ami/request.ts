@@ -2,18 +2,18 @@
 import type { X509Certificate } from "node:crypto";
 import { accessSync, constants, statSync } from "node:fs";
 import { readFileText } from "../../../config/read/file-text";
-import { render } from "../../../config/read/secret-text";
-import { contractOf, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
-import { ECR_EXTENSION, type ImageContents } from "../../../config/schema/image-contents";
-import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
+import { findSupportedTalosContract, OFFICIAL_TALOS_SCHEMATIC_ID } from "../../../config/schema/contracts";
+import { type CustomAmiContents, ECR_CREDENTIAL_EXTENSION_NAME } from "../../../config/schema/image-contents";
+import { SCHEMATIC_ID_PATTERN, TALOS_EXTENSION_NAME_PATTERN } from "../../../config/schema/value-schema";
 import { parseCertificate } from "../../../pki/pem";
-import { spellCommand } from "../../../policy/spelling";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
-import { callersPath } from "../../lib/root";
-import { codeOf } from "../../lib/system";
-import { isProtected, readSchematic } from "./factory";
-import { findTarget, type Stack, type Target } from "./stack";
+import { resolveFromUserFolder } from "../../lib/root";
+import { getSystemErrorCode } from "../../lib/system";
+import { isHttpsOrLocalhost, parseSchematic } from "./factory";
+import { type AmiTargetNodes, type EditableStackFile, findAmiTargetNodes } from "./stack";
 
 /** The command line options of the `ami` command. */
 export interface AmiOptions extends ConfigOption {
@@ -34,10 +34,10 @@ export interface AmiOptions extends ConfigOption {
 }
 
 /** The validated options of the `ami` command: which AMI to create, from which source, and for which nodes. */
-export interface Request {
-  readonly target: Target;
+export interface AmiRequest {
+  readonly target: AmiTargetNodes;
   /** The contents of the AMI, still without the schematic ID and the extensions that Image Factory reports. */
-  readonly contents: ImageContents;
+  readonly contents: CustomAmiContents;
   readonly source: { readonly file: string } | { readonly id: string } | { readonly text: string };
   readonly factory: string;
   readonly sha256: string | undefined;
@@ -45,28 +45,28 @@ export interface Request {
 }
 
 /** Records a problem with an option. It returns undefined, so that a caller can return its result. */
-type Reject = (option: string, wrong: string, fix: string, got?: string) => undefined;
+type RecordProblem = (option: string, wrong: string, fix: string, got?: string) => undefined;
 
 /** Validates the options, and returns the request for an AMI. Throws one `ExpectedError` that lists every problem. */
-export function readRequest(options: AmiOptions, stack: Stack): Request {
+export function parseAmiOptions(options: AmiOptions, stack: EditableStackFile): AmiRequest {
   const { talos, workers, encryption, environment } = stack.config;
   const { file, schematic, extension, factory = "https://factory.talos.dev", signingCert } = options;
   const problems: string[] = [];
-  const reject: Reject = (option, wrong, fix, got) =>
-    void problems.push(`${option}: ${wrong}${got === undefined ? "" : `, got ${render(got)}`}; ${fix}`);
+  const reject: RecordProblem = (option, wrong, fix, got) =>
+    void problems.push(`${option}: ${wrong}${got === undefined ? "" : `, got ${formatRedactedValue(got)}`}; ${fix}`);
 
-  const target = findTarget(stack, options.pool);
+  const target = findAmiTargetNodes(stack, options.pool);
   if (target === undefined) {
     reject("--pool", "is no worker pool", `use one of ${workers.map(({ name }) => name).join(", ")}`, options.pool);
   }
   const version = (options.talos ?? talos.version).replace(/^v?/, "v");
-  if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || contractOf(version) === undefined) {
+  if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || findSupportedTalosContract(version) === undefined) {
     reject("--talos", "is not a release that Palisade supports", `write it as ${talos.version}`, options.talos);
   } else if (options.pin && version !== talos.version) {
-    const fix = `omit --pin: ${spellCommand("upgrade", environment)} then writes the release and its AMIs together`;
+    const fix = `omit --pin: ${formatCliCommand("upgrade", environment)} then writes the release and its AMIs together`;
     reject("--pin", `needs an AMI of talos.version (${talos.version})`, fix, options.talos);
   }
-  for (const name of extension?.filter((one) => !EXTENSION_NAME.test(one)) ?? []) {
+  for (const name of extension?.filter((extensionName) => !TALOS_EXTENSION_NAME_PATTERN.test(extensionName)) ?? []) {
     reject("--extension", "is not the name of an extension", "write it as siderolabs/gvisor", name);
   }
   const sha256 = options.sha256?.toLowerCase();
@@ -90,7 +90,7 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
   }
   const source = chooseSource(options, stack, target, reject);
   if (problems.length > 0 || target === undefined || source === undefined) throw new ExpectedError(problems.join("\n"));
-  const contents: ImageContents = {
+  const contents: CustomAmiContents = {
     version,
     architecture: target.architecture,
     ...(file !== undefined && extension !== undefined && { extensions: [...new Set(extension)].sort() }),
@@ -104,7 +104,7 @@ function isValidFactoryUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
   const url = new URL(text);
   const hasLoginOrQuery = [url.username, url.password, url.search, url.hash].some((part) => part !== "");
-  return isProtected(url) && !hasLoginOrQuery;
+  return isHttpsOrLocalhost(url) && !hasLoginOrQuery;
 }
 
 /**
@@ -113,47 +113,53 @@ function isValidFactoryUrl(text: string): boolean {
  */
 function chooseSource(
   { file, schematic, extension }: AmiOptions,
-  { config }: Stack,
-  target: Target | undefined,
-  reject: Reject,
-): Request["source"] | undefined {
+  { config }: EditableStackFile,
+  target: AmiTargetNodes | undefined,
+  reject: RecordProblem,
+): AmiRequest["source"] | undefined {
   if (file !== undefined) {
     try {
-      accessSync(callersPath(file), constants.R_OK);
-      if (statSync(callersPath(file)).isFile()) return { file };
+      accessSync(resolveFromUserFolder(file), constants.R_OK);
+      if (statSync(resolveFromUserFolder(file)).isFile()) return { file };
       return reject("--file", "is not a regular file", "name a disk image", file);
     } catch (error) {
-      return reject("--file", `cannot be read (${codeOf(error)})`, "name a disk image that you can read", file);
+      return reject(
+        "--file",
+        `cannot be read (${getSystemErrorCode(error)})`,
+        "name a disk image that you can read",
+        file,
+      );
     }
   }
   if (extension !== undefined) {
     // The ECR extension is always added, as in the official AMIs. The names are sorted, because their order affects the
     // schematic's ID.
-    const officialExtensions = [...new Set([...extension, ECR_EXTENSION])].sort();
+    const officialExtensions = [...new Set([...extension, ECR_CREDENTIAL_EXTENSION_NAME])].sort();
     return { text: JSON.stringify({ customization: { systemExtensions: { officialExtensions } } }) };
   }
-  if (schematic !== undefined) return SCHEMATIC_ID.test(schematic) ? { id: schematic } : readFile(schematic, reject);
+  if (schematic !== undefined)
+    return SCHEMATIC_ID_PATTERN.test(schematic) ? { id: schematic } : readSchematicFile(schematic, reject);
   if (target === undefined) return undefined;
   if (target.current?.schematic !== undefined) return { id: target.current.schematic };
   if (target.current === undefined && !target.isUnknown) {
     const pool = target.poolIndex === undefined ? undefined : config.workers[target.poolIndex];
     const hasOwnImage = pool?.image !== undefined;
-    return { id: hasOwnImage ? TALOS_IMAGE_SCHEMATIC : config.talos.schematic };
+    return { id: hasOwnImage ? OFFICIAL_TALOS_SCHEMATIC_ID : config.talos.schematic };
   }
   return reject(target.key, "is a custom AMI of an unknown schematic", "add --extension, --schematic or --file");
 }
 
-function readFile(file: string, reject: Reject): Request["source"] | undefined {
-  const read = readFileText(callersPath(file), "schematic");
+function readSchematicFile(file: string, reject: RecordProblem): AmiRequest["source"] | undefined {
+  const read = readFileText(resolveFromUserFolder(file), "schematic");
   if ("fault" in read) {
     return reject("--schematic", `is no ID of 64 digits, and the file ${read.fault.wrong}`, read.fault.fix, file);
   }
-  const parsed = readSchematic(read.text);
+  const parsed = parseSchematic(read.text);
   return "wrong" in parsed ? reject("--schematic", parsed.wrong, parsed.fix, file) : read;
 }
 
-function readCertificate(file: string, reject: Reject): X509Certificate | undefined {
-  const read = readFileText(callersPath(file), "PEM certificate");
+function readCertificate(file: string, reject: RecordProblem): X509Certificate | undefined {
+  const read = readFileText(resolveFromUserFolder(file), "PEM certificate");
   if ("fault" in read) return reject("--signing-cert", read.fault.wrong, read.fault.fix, file);
   return parseCertificate(read.text) ?? reject("--signing-cert", "is no certificate", "name one in PEM format", file);
 }

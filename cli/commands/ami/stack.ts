@@ -3,78 +3,93 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ConfigError } from "../../../config/error";
 import { readFileText } from "../../../config/read/file-text";
-import { NAMESPACE } from "../../../config/read/namespace";
+import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
 import { readProjectFile } from "../../../config/read/project-file";
-import { isObject, partOf } from "../../../config/read/schema-walk";
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
+import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import { parseStackFile, readStackFile, type StackFile } from "../../../config/read/stack-file";
 import { checkImageContents } from "../../../config/rules/images";
-import type { Finding } from "../../../config/rules/rule";
-import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
-import type { ImageContents } from "../../../config/schema/image-contents";
+import type { RuleViolation } from "../../../config/rules/validation-rule";
+import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import type { CustomAmiContents } from "../../../config/schema/image-contents";
 import type { StackConfig } from "../../../config/schema/schema";
-import { imageContentsSchema } from "../../../config/schema/text-schema";
-import { attempt } from "../../../pki/attempt";
-import { checkedEnvironment } from "../../lib/environment";
+import { customAmiContentsSchema } from "../../../config/schema/value-schema";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import { applyEdits, type Edit, type Edited, isSameValue, readValue } from "../upgrade/stack-edits";
-import type { StackSource } from "../upgrade/step";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import {
+  applyStackFileEdits,
+  type EditedStackText,
+  isSameJsonValue,
+  readStackFileValue,
+  type StackFileEdit,
+} from "../upgrade/stack-edits";
+import type { StackFileWithText } from "../upgrade/step";
 
 /** A loaded stack file with its text and its path, so that the `ami` command can edit it. */
-export interface Stack extends StackSource {
+export interface EditableStackFile extends StackFileWithText {
   readonly file: string;
 }
 
 /** The nodes that a new AMI is for: those that use `talos.image`, or one worker pool. */
-export interface Target {
+export interface AmiTargetNodes {
   /** The stack file key of the nodes' AMI, such as "talos.image" or "workers[gpu].image". */
   readonly key: string;
-  readonly path: Edit["path"];
+  readonly path: StackFileEdit["path"];
   readonly poolIndex?: number;
-  readonly architecture: ImageContents["architecture"];
+  readonly architecture: CustomAmiContents["architecture"];
   /** The size of the smallest root volume of these nodes, which the disk image must fit into. */
   readonly volumeGiB: number;
   /** The contents that the stack file records for the nodes' current AMI, if it records any. */
-  readonly current: ImageContents | undefined;
+  readonly current: CustomAmiContents | undefined;
   /** Whether the nodes have a custom AMI whose extensions don't follow from `talos.schematic`. */
   readonly isUnknown: boolean;
 }
 
 /** An AMI's ID and contents, in the form in which `--pin` writes them to the stack file. */
-export interface PinnedImage {
+export interface PinnedAmi {
   readonly id: string;
-  readonly contents: ImageContents;
+  readonly contents: CustomAmiContents;
 }
 
 /** The AMI ID that is used for validation while the real AMI doesn't exist yet. */
-export const PLACEHOLDER_ID = "ami-00000000";
+export const PLACEHOLDER_AMI_ID = "ami-00000000";
 
 /**
  * Loads a stack file, and tolerates AMIs that are missing or don't fit, because the `ami` command is the fix for those.
  * The returned `config` therefore has no `image.contents`, and a pool that needs its own AMI gets a placeholder.
  * `stackFile` keeps the values as written. Throws `ConfigError` for every other problem.
  */
-export function loadStack(environment: string, config: string | undefined): Stack {
-  const file = config === undefined ? join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`) : callersPath(config);
+export function loadStackIgnoringAmis(environment: string, config: string | undefined): EditableStackFile {
+  const file =
+    config === undefined ? join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`) : resolveFromUserFolder(config);
   const name = basename(file);
   const read = readFileText(file);
   if ("fault" in read && config !== undefined) {
-    throw new ExpectedError(`--config: the file ${read.fault.wrong}, got ${render(config)}; ${read.fault.fix}`);
+    throw new ExpectedError(
+      `--config: the file ${read.fault.wrong}, got ${formatRedactedValue(config)}; ${read.fault.fix}`,
+    );
   }
   const stackFile =
     "fault" in read
       ? readStackFile(PROJECT_FOLDER, environment)
       : parseStackFile(name, environment, read.text, readProjectFile(PROJECT_FOLDER));
-  const architecture = partOf(readSection(stackFile, "talos"), "architecture") ?? "amd64";
+  const architecture = getOwnProperty(readSection(stackFile, "talos"), "architecture") ?? "amd64";
   const relax = (part: unknown): unknown => relaxImage(part, architecture);
   const values = { ...stackFile.values };
   for (const section of ["talos", "workers"]) {
     const value = readSection(stackFile, section);
     if (value === undefined) continue;
-    values[`${NAMESPACE}:${section}`] = JSON.stringify(Array.isArray(value) ? value.map(relax) : relax(value));
+    values[`${CONFIG_NAMESPACE}:${section}`] = JSON.stringify(Array.isArray(value) ? value.map(relax) : relax(value));
   }
-  return { ...checkedEnvironment({ ...stackFile, values }), stackFile, file, name, text: readFileSync(file, "utf8") };
+  return {
+    ...validateAndPlanEnvironment({ ...stackFile, values }),
+    stackFile,
+    file,
+    name,
+    text: readFileSync(file, "utf8"),
+  };
 }
 
 /**
@@ -84,7 +99,8 @@ export function loadStack(environment: string, config: string | undefined): Stac
 function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
   if (!isObject(part)) return part;
   const { image, architecture = defaultArchitecture } = part;
-  if (!isObject(image)) return architecture === defaultArchitecture ? part : { image: { id: PLACEHOLDER_ID }, ...part };
+  if (!isObject(image))
+    return architecture === defaultArchitecture ? part : { image: { id: PLACEHOLDER_AMI_ID }, ...part };
   const { contents: _, ...rest } = image;
   return { ...part, image: rest };
 }
@@ -94,28 +110,34 @@ function relaxImage(part: unknown, defaultArchitecture: unknown): unknown {
  * configuration reports those cases.
  */
 function readSection(stackFile: StackFile, section: string): unknown {
-  return attempt(() => readValue(stackFile, [section])) ?? undefined;
+  return tryOrUndefined(() => readStackFileValue(stackFile, [section])) ?? undefined;
 }
 
 /**
  * Describes the nodes of the named worker pool, or without a name the nodes that use `talos.image`. Returns undefined
  * if no pool has that name.
  */
-export function findTarget({ config, stackFile }: Stack, name: string | undefined): Target | undefined {
+export function findAmiTargetNodes(
+  { config, stackFile }: EditableStackFile,
+  name: string | undefined,
+): AmiTargetNodes | undefined {
   const { talos, workers, controlPlane } = config;
-  const readRecord = (path: Edit["path"]): ImageContents | undefined =>
-    imageContentsSchema.safeParse(readValue(stackFile, [...path, "contents"])).data;
-  const isCustom = (path: Edit["path"]): boolean =>
-    readValue(stackFile, path) !== undefined && readValue(stackFile, [...path, "owner"]) !== TALOS_IMAGE_OWNER;
-  const general = ["talos", "image"] as const;
-  const sizes = [controlPlane, ...workers.filter(({ image }) => image === undefined)].map((one) => one.volume.sizeGiB);
-  const shared: Target = {
+  const readRecord = (path: StackFileEdit["path"]): CustomAmiContents | undefined =>
+    customAmiContentsSchema.safeParse(readStackFileValue(stackFile, [...path, "contents"])).data;
+  const isCustom = (path: StackFileEdit["path"]): boolean =>
+    readStackFileValue(stackFile, path) !== undefined &&
+    readStackFileValue(stackFile, [...path, "owner"]) !== TALOS_AMI_OWNER_ACCOUNT_ID;
+  const talosImagePath = ["talos", "image"] as const;
+  const sizes = [controlPlane, ...workers.filter(({ image }) => image === undefined)].map(
+    (nodes) => nodes.volume.sizeGiB,
+  );
+  const shared: AmiTargetNodes = {
     key: "talos.image",
-    path: general,
+    path: talosImagePath,
     architecture: talos.architecture,
     volumeGiB: Math.min(...sizes),
-    current: readRecord(general),
-    isUnknown: isCustom(general) && readValue(stackFile, ["talos", "schematic"]) === undefined,
+    current: readRecord(talosImagePath),
+    isUnknown: isCustom(talosImagePath) && readStackFileValue(stackFile, ["talos", "schematic"]) === undefined,
   };
   if (name === undefined) return shared;
   const poolIndex = workers.findIndex((pool) => pool.name === name);
@@ -124,7 +146,7 @@ export function findTarget({ config, stackFile }: Stack, name: string | undefine
   const path = ["workers", poolIndex, "image"] as const;
   return {
     ...shared,
-    ...(readValue(stackFile, path) !== undefined && { current: readRecord(path), isUnknown: isCustom(path) }),
+    ...(readStackFileValue(stackFile, path) !== undefined && { current: readRecord(path), isUnknown: isCustom(path) }),
     key: `workers[${name}].image`,
     path,
     poolIndex,
@@ -134,7 +156,11 @@ export function findTarget({ config, stackFile }: Stack, name: string | undefine
 }
 
 /** Lists the problems that the gate would report if the target nodes used this AMI. */
-export function listMisfits(config: StackConfig, { poolIndex }: Target, image: PinnedImage): readonly Finding[] {
+export function listAmiContentProblems(
+  config: StackConfig,
+  { poolIndex }: AmiTargetNodes,
+  image: PinnedAmi,
+): readonly RuleViolation[] {
   return checkImageContents({
     ...config,
     talos: { ...config.talos, version: image.contents.version, ...(poolIndex === undefined && { image }) },
@@ -146,24 +172,29 @@ export function listMisfits(config: StackConfig, { poolIndex }: Target, image: P
  * Returns the stack file's text with the AMI set for the target nodes. Returns undefined if the edit doesn't set the
  * AMI, or if it also changes other node settings, as it would through a YAML alias.
  */
-export function editStack(stack: Stack, { path }: Target, image: PinnedImage): Edited | undefined {
+export function setAmiInStackText(
+  stack: EditableStackFile,
+  { path }: AmiTargetNodes,
+  image: PinnedAmi,
+): EditedStackText | undefined {
   const { name, stackFile } = stack;
-  if (isSameValue(readValue(stackFile, path), image)) return { text: stack.text, overridden: [] };
+  if (isSameJsonValue(readStackFileValue(stackFile, path), image)) return { text: stack.text, overridden: [] };
   const project = readProjectFile(PROJECT_FOLDER);
   const edits = Object.entries({ ...image, owner: undefined, name: undefined }).map(
-    ([field, value]): Edit => ({ path: [...path, field], value }),
+    ([field, value]): StackFileEdit => ({ path: [...path, field], value }),
   );
-  const edited = applyEdits(stack.text, edits, stackFile, project.name);
-  const listOthers = (file: StackFile): unknown =>
+  const edited = applyStackFileEdits(stack.text, edits, stackFile, project.name);
+  const listOtherNodeSettings = (file: StackFile): unknown =>
     [["talos"] as const, ...stack.config.workers.map((_, index) => ["workers", index] as const)].map((part) => ({
-      ...(readValue(file, part) as object),
-      ...(isSameValue([...part, "image"], path) && { image: undefined }),
+      ...(readStackFileValue(file, part) as object),
+      ...(isSameJsonValue([...part, "image"], path) && { image: undefined }),
     }));
   try {
     const result = parseStackFile(name, stackFile.environment, edited.text, project);
-    const isRight =
-      isSameValue(readValue(result, path), image) && isSameValue(listOthers(result), listOthers(stackFile));
-    return isRight ? edited : undefined;
+    const isExactEdit =
+      isSameJsonValue(readStackFileValue(result, path), image) &&
+      isSameJsonValue(listOtherNodeSettings(result), listOtherNodeSettings(stackFile));
+    return isExactEdit ? edited : undefined;
   } catch (error) {
     if (error instanceof ConfigError) return undefined;
     throw error;

@@ -15,7 +15,7 @@ const CERT_X509 = Buffer.from("a159c0a5e494a74a87b5ab155c2bf072", "hex");
  * The attribute flags of each UEFI variable: non-volatile, accessible at boot and at run time, and with time-based
  * authenticated writes.
  */
-const ATTRIBUTES = 0x27;
+const VARIABLE_ATTRIBUTES = 0x27;
 
 /**
  * A zlib header that names AWS' preset dictionary by its Adler-32 checksum. The data is compressed without that
@@ -26,7 +26,7 @@ const ZLIB_HEADER = Buffer.from("78f96bb7d9f7", "hex");
 /**
  * Builds the UEFI variable store that trusts a signing certificate. Returns it in base64, as RegisterImage takes it.
  */
-export function createUefiData({ raw }: X509Certificate): string {
+export function buildUefiVariableStore({ raw }: X509Certificate): string {
   const signature = Buffer.concat([createHash("sha256").update(raw).digest().subarray(0, 16), raw]);
   const list = Buffer.concat([CERT_X509, ...[28 + signature.length, 0, signature.length].map(encode32), signature]);
   const variables = [
@@ -43,7 +43,14 @@ function encodeVariable(name: string, guid: Buffer, data: Buffer): Buffer {
   const sized = (bytes: Buffer): Buffer => Buffer.concat([encode64(bytes.length), bytes]);
   const timestamp = Buffer.alloc(16);
   const digest = Buffer.alloc(32);
-  return Buffer.concat([sized(Buffer.from(name)), sized(data), guid, encode32(ATTRIBUTES), timestamp, sized(digest)]);
+  return Buffer.concat([
+    sized(Buffer.from(name)),
+    sized(data),
+    guid,
+    encode32(VARIABLE_ATTRIBUTES),
+    timestamp,
+    sized(digest),
+  ]);
 }
 
 function encode32(value: number): Buffer {

@@ -8,17 +8,17 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { ExpectedError } from "../../lib/exit";
-import { BLOCK_BYTES, type Disk, describeDamage } from "./disk";
+import { createDamagedDiskError, type RawDiskImage, SNAPSHOT_BLOCK_BYTES } from "./disk";
 
 /** The bytes of a disk image, which may be compressed, and the file name or URL that they come from. */
-export interface Source {
+export interface DiskImageStream {
   readonly name: string;
   /** The image's bytes. The iteration throws `ExpectedError` if the image cannot be read to its end. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 /** A decompressed disk image in a temporary file. */
-export interface Unpacked extends Disk {
+export interface UnpackedDiskImage extends RawDiskImage {
   /** A digest of the disk's content, which doesn't depend on how the image was compressed. */
   readonly digest: string;
   /** The indexes of the blocks that are not all zeros. */
@@ -28,15 +28,15 @@ export interface Unpacked extends Disk {
 type Chunks = AsyncIterable<Uint8Array>;
 type Sink = (chunks: Chunks) => Promise<void>;
 
-const MAGIC = { gzip: "1f8b", xz: "fd377a585a00", zstd: "28b52ffd" } as const;
-const ZEROS = Buffer.alloc(BLOCK_BYTES);
+const MAGIC_NUMBERS = { gzip: "1f8b", xz: "fd377a585a00", zstd: "28b52ffd" } as const;
+const ZEROS = Buffer.alloc(SNAPSHOT_BLOCK_BYTES);
 
 /**
  * Decompresses a disk image into a temporary file. The caller must close the returned descriptor.
  *
  * @param maxBytes The size of the smallest volume that the disk must fit into.
  */
-export async function unpack({ name, chunks }: Source, maxBytes: number): Promise<Unpacked> {
+export async function unpackDiskImage({ name, chunks }: DiskImageStream, maxBytes: number): Promise<UnpackedDiskImage> {
   const descriptor = openScratchFile();
   const content = createHash("sha256");
   const filled = new Set<number>();
@@ -49,7 +49,7 @@ export async function unpack({ name, chunks }: Source, maxBytes: number): Promis
         );
       }
       if (!block.equals(ZEROS.subarray(0, block.length))) {
-        filled.add(bytes / BLOCK_BYTES);
+        filled.add(bytes / SNAPSHOT_BLOCK_BYTES);
         content.update(`${bytes}:`).update(block);
         writeBlock(descriptor, block, bytes);
       }
@@ -83,7 +83,7 @@ function openScratchFile(): number {
     unlinkSync(path);
     return descriptor;
   } catch (error) {
-    throw describeScratchError(error);
+    throw createScratchFileError(error);
   }
 }
 
@@ -93,11 +93,11 @@ function writeBlock(descriptor: number, block: Buffer, position: number): void {
       done += writeSync(descriptor, block, done, block.length - done, position + done);
     }
   } catch (error) {
-    throw describeScratchError(error);
+    throw createScratchFileError(error);
   }
 }
 
-function describeScratchError(error: unknown): ExpectedError {
+function createScratchFileError(error: unknown): ExpectedError {
   const { code } = error as NodeJS.ErrnoException;
   return new ExpectedError(`${tmpdir()}: cannot hold the unpacked image (${code}); free some space, or set TMPDIR`);
 }
@@ -115,14 +115,14 @@ async function readHead(iterator: AsyncIterator<Uint8Array>): Promise<Buffer> {
 
 /** Splits a stream into snapshot blocks, of which only the last may be short. Every block reuses the same buffer. */
 async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
-  const block = Buffer.alloc(BLOCK_BYTES);
+  const block = Buffer.alloc(SNAPSHOT_BLOCK_BYTES);
   let used = 0;
   for await (const chunk of chunks) {
     for (let offset = 0; offset < chunk.length; ) {
-      const part = chunk.subarray(offset, offset + BLOCK_BYTES - used);
+      const part = chunk.subarray(offset, offset + SNAPSHOT_BLOCK_BYTES - used);
       block.set(part, used);
       offset += part.length;
-      used = (used + part.length) % BLOCK_BYTES;
+      used = (used + part.length) % SNAPSHOT_BLOCK_BYTES;
       if (used === 0) yield block;
     }
   }
@@ -134,12 +134,14 @@ async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
  * a checksum, which its decompressor verifies.
  */
 async function decompress(name: string, magic: string, chunks: Chunks, write: Sink): Promise<void> {
-  if (magic.startsWith(MAGIC.xz)) return runDecompressor("xz", name, chunks, write);
-  if (magic.startsWith(MAGIC.zstd)) return runDecompressor("zstd", name, chunks, write);
-  if (!magic.startsWith(MAGIC.gzip)) return write(chunks);
-  await pipeline(chunks, createGunzip({ chunkSize: BLOCK_BYTES }), write).catch((error: NodeJS.ErrnoException) => {
-    throw error.code?.startsWith("Z_") ? describeDamage({ name }, `gzip: ${error.message}`) : error;
-  });
+  if (magic.startsWith(MAGIC_NUMBERS.xz)) return runDecompressor("xz", name, chunks, write);
+  if (magic.startsWith(MAGIC_NUMBERS.zstd)) return runDecompressor("zstd", name, chunks, write);
+  if (!magic.startsWith(MAGIC_NUMBERS.gzip)) return write(chunks);
+  await pipeline(chunks, createGunzip({ chunkSize: SNAPSHOT_BLOCK_BYTES }), write).catch(
+    (error: NodeJS.ErrnoException) => {
+      throw error.code?.startsWith("Z_") ? createDamagedDiskError({ name }, `gzip: ${error.message}`) : error;
+    },
+  );
 }
 
 /** Decompresses with the external program `xz` or `zstd`, because Node 20 supports neither format. */
@@ -156,6 +158,6 @@ async function runDecompressor(program: string, name: string, chunks: Chunks, wr
     if (result.status === "rejected" && result.reason instanceof ExpectedError) throw result.reason;
   }
   if (code !== 0 || results.some(({ status }) => status === "rejected")) {
-    throw describeDamage({ name }, `${program} cannot decompress it`);
+    throw createDamagedDiskError({ name }, `${program} cannot decompress it`);
   }
 }

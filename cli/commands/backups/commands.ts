@@ -1,15 +1,16 @@
 /** Declares the arguments, options and help of the `backups` and `restore` commands. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { BackupsOptions } from "./backups";
-import type { RestoreOptions } from "./restore";
+import type { RestoreBackupOptions } from "./restore";
 
-const PROFILE = ["--profile <name>", "AWS profile for the bucket", nonEmpty] as const;
+const PROFILE = ["--profile <name>", "AWS profile for the bucket", parseNonEmptyValue] as const;
 
 function parseSigner(text: string): string {
-  const { SIGNER } = require("../../../pki/backup-signature") as typeof import("../../../pki/backup-signature");
-  if (SIGNER.test(text)) return text;
+  const { BACKUP_SIGNER_PATTERN } =
+    require("../../../pki/backup-signature") as typeof import("../../../pki/backup-signature");
+  if (BACKUP_SIGNER_PATTERN.test(text)) return text;
   throw new InvalidArgumentError("Use ed25519- and 64 hexadecimal digits, as backups --now prints it.");
 }
 
@@ -21,26 +22,26 @@ function parseTime(text: string): Date {
 }
 
 /** Adds the environment argument, and the options that select which copy of the backups to read and to trust. */
-function withPlace(command: Command): Command {
+function addBackupLocationOptions(command: Command): Command {
   return command
-    .argument(...ENVIRONMENT)
-    .option("--region <region>", "read the copy in this region of account.backupRegions", nonEmpty)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--region <region>", "read the copy in this region of account.backupRegions", parseNonEmptyValue)
     .option("--second-account", "read the copy of backups.secondAccount")
     .option("--signer <key>", "trust this key instead of backups.signers", parseSigner)
-    .option(...CONFIG);
+    .option(...CONFIG_FILE_OPTION);
 }
 
 /** Adds the environment argument, and the options that select one backup and decrypt it. */
-export function withSource(command: Command, needsIdentity = true): Command {
+export function addBackupSelectionOptions(command: Command, needsIdentity = true): Command {
   const identity = new Option("--identity <file>", "age identity of a recipient; - for standard input");
-  return withPlace(command)
-    .addOption(identity.argParser(nonEmpty).makeOptionMandatory(needsIdentity))
+  return addBackupLocationOptions(command)
+    .addOption(identity.argParser(parseNonEmptyValue).makeOptionMandatory(needsIdentity))
     .option("--before <time>", "ignore backups that S3 stored from this time on", parseTime)
-    .option("--backup <id>", "use this backup instead of the newest complete one", nonEmpty);
+    .option("--backup <id>", "use this backup instead of the newest complete one", parseNonEmptyValue);
 }
 
-export function backupCommands(program: Command): void {
-  withPlace(program.command("backups"))
+export function addBackupCommands(program: Command): void {
+  addBackupLocationOptions(program.command("backups"))
     .description("list etcd backups, or create and test one")
     .option("--now", "create a backup first")
     .option("--test", "restore the newest into a scratch etcd, as happens monthly")
@@ -52,8 +53,8 @@ export function backupCommands(program: Command): void {
       "after",
       `
 Examples:
-  ${spellCommand("backups prod")}
-  ${spellCommand("backups prod --now --test")}
+  ${formatCliCommand("backups prod")}
+  ${formatCliCommand("backups prod --now --test")}
 
 Exit codes:
   0  the newest complete, verified backup is recent enough
@@ -61,12 +62,19 @@ Exit codes:
   2  could not be checked: no permission, no connection, wrong usage`,
     )
     .action(async (environment: string, options: BackupsOptions) => {
-      process.exitCode = await (require("./backups") as typeof import("./backups")).backups(environment, options);
+      process.exitCode = await (require("./backups") as typeof import("./backups")).runBackupsCommand(
+        environment,
+        options,
+      );
     });
 
-  withSource(program.command("restore"))
+  addBackupSelectionOptions(program.command("restore"))
     .description("decrypt and verify a backup, and write it to a file")
-    .requiredOption("-o, --output <file>", "a new file, mode 0600; with --secrets also - for a pipe", nonEmpty)
+    .requiredOption(
+      "-o, --output <file>",
+      "a new file, mode 0600; with --secrets also - for a pipe",
+      parseNonEmptyValue,
+    )
     .option("--secrets", "the secrets bundle instead of etcd's snapshot")
     .option(...PROFILE)
     .addHelpText(
@@ -76,14 +84,17 @@ Changes no cluster: rebuild does that. If the newest backup is damaged or its
 signature is invalid, it says so and uses the previous one.
 
 Examples:
-  ${spellCommand("restore prod --identity ../snapshots.txt -o ../etcd.db")}
-  ${spellCommand("restore prod --secrets --identity ../secrets.txt -o ../talos.yaml")}
+  ${formatCliCommand("restore prod --identity ../snapshots.txt -o ../etcd.db")}
+  ${formatCliCommand("restore prod --secrets --identity ../secrets.txt -o ../talos.yaml")}
 
 Exit codes:
   0  written
   2  nothing was written: no backup, a wrong identity, no permission`,
     )
-    .action(async (environment: string, options: RestoreOptions) => {
-      process.exitCode = await (require("./restore") as typeof import("./restore")).restore(environment, options);
+    .action(async (environment: string, options: RestoreBackupOptions) => {
+      process.exitCode = await (require("./restore") as typeof import("./restore")).restoreBackupToFile(
+        environment,
+        options,
+      );
     });
 }

@@ -1,55 +1,61 @@
 /** Selects a backup for a command, and decrypts it with the user's age identity file. */
 import type { StackConfig } from "../../../config/schema/schema";
-import { type Choice, findBackup, openCatalog, type Place, type Source } from "../../../operations/backup/source";
-import { AgeError, type Decrypter, decrypterFor } from "../../../pki/age";
+import {
+  type AuthenticatedBackup,
+  type BackupBucketOptions,
+  type BackupSelection,
+  findUsableBackup,
+  openBackupCatalog,
+} from "../../../operations/backup/source";
+import { type AgeDecrypter, AgeError, createAgeDecrypter } from "../../../pki/age";
 import type { ConfigOption } from "../../lib/options";
-import { tell, withProgress } from "../../lib/terminal";
-import { readIdentities } from "../secrets/bundle-file";
-import { refusal } from "../secrets/private-input";
+import { printNotice, withProgress } from "../../lib/terminal";
+import { readAgeIdentities } from "../secrets/bundle-file";
+import { createInputFileError } from "../secrets/private-input";
 
-export interface SourceOptions extends ConfigOption, Place, Choice {
+export interface BackupSelectionOptions extends ConfigOption, BackupBucketOptions, BackupSelection {
   readonly identity: string;
   readonly secrets?: true;
 }
 
 /**
  * Calls `read` with the authentic backups that the options select, newest first, and returns the first backup that is
- * not damaged. See `findBackup`.
+ * not damaged. See `findUsableBackup`.
  */
-export async function firstSound(
+export async function readNewestValidBackup(
   config: StackConfig,
-  options: SourceOptions,
-  read: (source: Source) => Promise<unknown>,
-): Promise<Source> {
+  options: BackupSelectionOptions,
+  read: (source: AuthenticatedBackup) => Promise<unknown>,
+): Promise<AuthenticatedBackup> {
   let recipients: readonly string[] = [];
-  const readWithProgress = (source: Source): Promise<unknown> => {
+  const readWithProgress = (source: AuthenticatedBackup): Promise<unknown> => {
     recipients = source.manifest[options.secrets ? "secrets" : "snapshot"].recipients;
     return withProgress(read(source));
   };
-  const find = async (decrypter: Decrypter): Promise<Source> => {
-    const catalog = await withProgress(openCatalog(config, options));
-    for (const warning of catalog.warnings) tell(warning);
-    return await findBackup(catalog, { ...options, decrypter }, readWithProgress, tell);
+  const find = async (decrypter: AgeDecrypter): Promise<AuthenticatedBackup> => {
+    const catalog = await withProgress(openBackupCatalog(config, options));
+    for (const warning of catalog.warnings) printNotice(warning);
+    return await findUsableBackup(catalog, { ...options, decrypter }, readWithProgress, printNotice);
   };
-  return await withDecrypter(options.identity, () => recipients, find);
+  return await withAgeDecrypter(options.identity, () => recipients, find);
 }
 
 /**
  * Calls `work` with a decrypter for the age identities in `file`. If decryption fails, the error names the file and the
  * recipients that the data is encrypted to.
  */
-export async function withDecrypter<T>(
+export async function withAgeDecrypter<T>(
   file: string,
   listRecipients: () => readonly string[],
-  work: (decrypter: Decrypter) => Promise<T>,
+  work: (decrypter: AgeDecrypter) => Promise<T>,
 ): Promise<T> {
-  const { identities, warnings } = await readIdentities(file);
-  for (const warning of warnings) tell(warning);
+  const { identities, warnings } = await readAgeIdentities(file);
+  for (const warning of warnings) printNotice(warning);
   try {
-    return await work(decrypterFor(identities));
+    return await work(createAgeDecrypter(identities));
   } catch (error) {
     if (!(error instanceof AgeError)) throw error;
     const recipients = listRecipients().join(", ");
-    throw refusal(file, error.message, recipients === "" ? error.fix : `${error.fix}: ${recipients}`);
+    throw createInputFileError(file, error.message, recipients === "" ? error.fix : `${error.fix}: ${recipients}`);
   }
 }

@@ -2,15 +2,15 @@
 
 import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
-import { nameStateBucket } from "../../../model/names";
+import { getStateBucketName } from "../../../model/names";
 import type { ExportedState } from "../../../model/state";
-import type { Credentials } from "../../../operations/aws-client";
-import { AwsError, ignoreMissing } from "../../../operations/aws-error";
+import type { TemporaryCredentials } from "../../../operations/aws-client";
+import { AwsError, ignoreMissingResource } from "../../../operations/aws-error";
 import { parseCheckpoint } from "../../../operations/state";
-import { spellCommand } from "../../../policy/spelling";
-import { connect } from "../../lib/aws/client";
+import { formatCliCommand } from "../../../policy/spelling";
+import { createAccountSetupClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
-import { projectName } from "../../lib/project";
+import { readProjectName } from "../../lib/project";
 
 /**
  * The environment variables that make Pulumi compress the state. Palisade enables gzip only if none of them is set,
@@ -19,7 +19,7 @@ import { projectName } from "../../lib/project";
 const COMPRESSION_VARIABLES = ["PULUMI_DIY_BACKEND_GZIP", "PULUMI_DIY_BACKEND_ZSTD", "PULUMI_SELF_MANAGED_STATE_GZIP"];
 
 /** The S3 bucket that serves as Pulumi's state backend for one environment. */
-export class Backend {
+export class S3StateBackend {
   readonly s3: S3;
   /**
    * The bucket parameters to pass in every S3 request. They include the expected owner, because the bucket's name is
@@ -37,14 +37,14 @@ export class Backend {
   readonly #stateFile: string;
   readonly #locks: string;
 
-  constructor({ environment, account }: StackConfig, credentials?: Credentials) {
-    const Bucket = nameStateBucket({ account, environment });
-    this.s3 = connect(S3, { region: account.region, credentials });
+  constructor({ environment, account }: StackConfig, credentials?: TemporaryCredentials) {
+    const Bucket = getStateBucketName({ account, environment });
+    this.s3 = createAccountSetupClient(S3, { region: account.region, credentials });
     this.bucket = { Bucket, ExpectedBucketOwner: account.id };
     this.url = `s3://${Bucket}?region=${account.region}`;
-    this.downloads = `.pulumi/backups/${projectName()}/${environment}/downloads/`;
-    this.#stateFile = `.pulumi/stacks/${projectName()}/${environment}.json`;
-    this.#locks = `.pulumi/locks/organization/${projectName()}/${environment}/`;
+    this.downloads = `.pulumi/backups/${readProjectName()}/${environment}/downloads/`;
+    this.#stateFile = `.pulumi/stacks/${readProjectName()}/${environment}.json`;
+    this.#locks = `.pulumi/locks/organization/${readProjectName()}/${environment}/`;
   }
 
   /**
@@ -75,7 +75,7 @@ export class Backend {
         );
       }
       if (error.kind === "denied") error.message += `. If ${Bucket} is not your state bucket, set account.stateBucket`;
-      return ignoreMissing(error);
+      return ignoreMissingResource(error);
     }
   }
 
@@ -129,6 +129,6 @@ export class Backend {
 }
 
 /** Returns the shared message for an environment whose `bootstrap` has not run or has not finished. */
-export function describeUnfinished(environment: string, missing: string): string {
-  return `${missing}; run ${spellCommand("bootstrap", environment)} as an administrator`;
+export function describeUnfinishedBootstrap(environment: string, missing: string): string {
+  return `${missing}; run ${formatCliCommand("bootstrap", environment)} as an administrator`;
 }

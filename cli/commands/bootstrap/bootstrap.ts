@@ -3,36 +3,36 @@
  * KMS keys, the deploy role and the Pulumi stack.
  */
 
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployRoleArns } from "../../../model/arns";
-import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
-import { AwsError, retryUntilVisible } from "../../../operations/aws-error";
-import { requireCaller } from "../../../operations/aws-identity";
-import { messageOf } from "../../../operations/step-error";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { loadEnvironment, loadStackText } from "../../lib/environment";
+import { listDeployRoleArns } from "../../../model/arns";
+import { buildTeamInlinePolicy } from "../../../model/deploy-role/team-permissions";
+import { AwsError, retryUntilConsistent } from "../../../operations/aws-error";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { loadEnvironment, loadEnvironmentFromText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { confirm } from "../../lib/prompt";
+import { confirmByEnvironmentName } from "../../lib/prompt";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { formatJson, progress, tell, withProgress } from "../../lib/terminal";
-import { resolveMarks } from "../init/lookups";
-import { formatValue, pinValues } from "../init/marks";
-import { requirePulumi } from "../up/pulumi";
-import { Backend } from "./backend";
-import { describeForeignBoundaries } from "./boundaries";
+import { formatJson, printNotice, showProgressLine, withProgress } from "../../lib/terminal";
+import { resolveUnverifiedValues } from "../init/lookups";
+import { formatYamlValue, replaceUnverifiedValues } from "../init/unverified-values";
+import { requirePulumiCli } from "../up/pulumi";
+import { S3StateBackend } from "./backend";
+import { inspectStateBackend } from "./backend-status";
+import { describeExternalBoundaries } from "./boundaries";
+import { findCallerPrincipalArn, planIamSteps } from "./iam";
 import {
-  buildBucketStatements,
-  buildDecryptionLimit,
+  buildDenyDecryptStatement,
+  buildStateBucketStatements,
   buildTrustStatement,
-  type ManagedPolicy,
-  preparePolicies,
-  toDocument,
-} from "./documents";
-import { findPrincipal, planIam } from "./iam";
-import { StackText } from "./stack-text";
-import type { Step } from "./step";
-import { surveyBackend } from "./survey";
+  createManagedPolicyRenderer,
+  type ManagedIamPolicy,
+  toIamPolicyJson,
+} from "./iam-documents";
+import { StackFileText } from "./stack-text";
+import type { BootstrapStep } from "./step";
 
 export interface BootstrapOptions {
   readonly trust?: readonly string[];
@@ -46,46 +46,55 @@ export interface BootstrapOptions {
  * Runs the `bootstrap` command: lists the necessary changes, asks for confirmation and applies them. Returns the exit
  * code.
  */
-export async function bootstrap(environment: string, options: BootstrapOptions): Promise<number> {
-  const named = checkPrincipals(options.trust ?? []);
-  const written = loadEnvironment({ environment }).config;
-  const file = new StackText(environment);
-  const caller = await withProgress(requireCaller(written.account));
-  tell(`Looking at ${environment} (account ${caller.account}, ${written.account.region}) as ${caller.name}`);
-  const { values, problems } = await withProgress(resolveMarks(file.text, written, options.alarmEmail));
+export async function runBootstrapCommand(environment: string, options: BootstrapOptions): Promise<number> {
+  const namedPrincipals = validateTrustedPrincipals(options.trust ?? []);
+  const initialConfig = loadEnvironment({ environment }).config;
+  const file = new StackFileText(environment);
+  const caller = await withProgress(requireCallerInAccount(initialConfig.account));
+  printNotice(
+    `Looking at ${environment} (account ${caller.account}, ${initialConfig.account.region}) as ${caller.name}`,
+  );
+  const { values, problems } = await withProgress(
+    resolveUnverifiedValues(file.text, initialConfig, options.alarmEmail),
+  );
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was changed."].join("\n"));
-  const text = pinValues(file.text, values);
-  const loaded = loadStackText(file.name, environment, text);
+  const text = replaceUnverifiedValues(file.text, values);
+  const loaded = loadEnvironmentFromText(file.name, environment, text);
   const { config } = loaded;
   if (options.alarmEmail !== undefined && !config.logs.alarmEmails.includes(options.alarmEmail)) {
     throw new ExpectedError(
       `--alarm-email: only replaces an unverified address; edit logs.alarmEmails in ${file.name}`,
     );
   }
-  const backend = new Backend(config);
-  const survey = await withProgress(surveyBackend(loaded, backend, file));
+  const backend = new S3StateBackend(config);
+  const survey = await withProgress(inspectStateBackend(loaded, backend, file));
   const { stateKey, configKey } = survey;
-  const iamSteps: Step[] = [];
+  const iamSteps: BootstrapStep[] = [];
   if (!options.skipIam) {
-    progress("Deriving the IAM policies from the program");
-    const renderPolicies = await preparePolicies(loaded, backend.bucket.Bucket);
+    showProgressLine("Deriving the IAM policies from the program");
+    const renderPolicies = await createManagedPolicyRenderer(loaded, backend.bucket.Bucket);
     const listPolicies = () => renderPolicies(stateKey.arn, configKey.arn);
-    const findDefault = async () => [await findPrincipal(config, caller)];
+    const findDefault = async () => [await findCallerPrincipalArn(config, caller)];
     if (options.print) {
       const isFinal = stateKey.arn !== undefined && configKey.arn !== undefined;
-      tell(
+      printNotice(
         isFinal
           ? "Nothing was changed."
           : "The keys' ids are placeholders. Run bootstrap with --skip-iam, then print again.",
       );
-      printDocuments(config, backend, listPolicies(), named.length > 0 ? named : await findDefault());
+      printDocuments(
+        config,
+        backend,
+        listPolicies(),
+        namedPrincipals.length > 0 ? namedPrincipals : await findDefault(),
+      );
       return ExitCode.passed;
     }
-    iamSteps.push(...(await withProgress(planIam(config, listPolicies, { named, findDefault }))));
+    iamSteps.push(...(await withProgress(planIamSteps(config, listPolicies, { named: namedPrincipals, findDefault }))));
   }
-  if (!survey.hasStack) await requirePulumi();
+  if (!survey.hasStack) await requirePulumiCli();
   const edits = [
-    ...[...values].map(([key, value]) => `${key}: ${formatValue(value)}`),
+    ...[...values].map(([key, value]) => `${key}: ${formatYamlValue(value)}`),
     ...(file.secrets.secretsprovider === undefined ? ["secretsprovider"] : []),
   ];
   const save = async () => file.save(text, survey.secretsProvider);
@@ -97,31 +106,34 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
     ...iamSteps,
   ];
   if (config.account.permissionsBoundaryArn === undefined) {
-    tell(
-      `account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (${spellDocs("docs/guides/iam.md")}).`,
+    printNotice(
+      `account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (${formatDocsPath("docs/guides/iam.md")}).`,
     );
   }
   if (steps.length > 0) {
-    showPlan(steps);
+    printSteps(steps);
     if (iamSteps.some(({ text }) => text.startsWith("Update"))) {
-      tell("If your change removes resources, run up first: deleting them needs the old permissions.");
+      printNotice("If your change removes resources, run up first: deleting them needs the old permissions.");
     }
-    if (!options.yes) await confirm(environment);
+    if (!options.yes) await confirmByEnvironmentName(environment);
     await runSteps(steps);
   }
   const next = options.skipIam
-    ? spellCommand("bootstrap", environment, "--print")
-    : spellCommand("doctor", environment);
+    ? formatCliCommand("bootstrap", environment, "--print")
+    : formatCliCommand("doctor", environment);
   const summary = steps.length > 0 ? `Done. Commit any change of ${file.name}.` : "Nothing to change.";
   process.stdout.write(`${summary}\nBackend: ${backend.url}\nNext: ${next}\n`);
   return ExitCode.passed;
 }
 
 /** Validates that each value of `--trust` is the ARN of an IAM user or role, and returns them without duplicates. */
-function checkPrincipals(principals: readonly string[]): readonly string[] {
+function validateTrustedPrincipals(principals: readonly string[]): readonly string[] {
   const problems = principals
     .filter((arn) => !/^arn:aws(?:-us-gov)?:iam::\d{12}:(?:user|role)\/[\w+=,.@/-]+$/.test(arn))
-    .map((arn) => `--trust: must be the ARN of an IAM user or role, got ${render(arn)}; aws iam get-role prints one`);
+    .map(
+      (arn) =>
+        `--trust: must be the ARN of an IAM user or role, got ${formatRedactedValue(arn)}; aws iam get-role prints one`,
+    );
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   return [...new Set(principals)];
 }
@@ -129,50 +141,50 @@ function checkPrincipals(principals: readonly string[]): readonly string[] {
 /** Prints the IAM, bucket and key policy documents as JSON, for `--print`. */
 function printDocuments(
   config: StackConfig,
-  { bucket }: Backend,
-  policies: readonly ManagedPolicy[],
+  { bucket }: S3StateBackend,
+  policies: readonly ManagedIamPolicy[],
   trusted: readonly string[],
 ): void {
   const documents = {
-    roles: deployRoleArns(config),
-    trustPolicy: toDocument(trusted.map((principal) => buildTrustStatement(config, principal))),
+    roles: listDeployRoleArns(config),
+    trustPolicy: toIamPolicyJson(trusted.map((principal) => buildTrustStatement(config, principal))),
     permissionsBoundary: config.account.deployBoundaryArn,
     policies,
-    inlinePolicy: buildInlinePolicy(config),
-    foreignBoundaries: describeForeignBoundaries(config, policies),
-    bucketPolicy: toDocument(buildBucketStatements(config, bucket.Bucket)),
-    configKeyStatement: buildDecryptionLimit(config),
+    inlinePolicy: buildTeamInlinePolicy(config),
+    foreignBoundaries: describeExternalBoundaries(config, policies),
+    bucketPolicy: toIamPolicyJson(buildStateBucketStatements(config, bucket.Bucket)),
+    configKeyStatement: buildDenyDecryptStatement(config),
   };
   process.stdout.write(formatJson(documents));
 }
 
-function showPlan(steps: readonly Step[]): void {
-  for (const line of ["", "This will:"]) tell(line);
+function printSteps(steps: readonly BootstrapStep[]): void {
+  for (const line of ["", "This will:"]) printNotice(line);
   for (const [index, { text, details = [] }] of steps.entries()) {
-    tell(text, `${index + 1}. `.padStart(6));
-    for (const detail of details) tell(detail, " ".repeat(8));
+    printNotice(text, `${index + 1}. `.padStart(6));
+    for (const detail of details) printNotice(detail, " ".repeat(8));
   }
-  tell("");
+  printNotice("");
 }
 
-const RESUME = "Not finished. Run the same command again: it continues from here.";
+const RESUME_ADVICE = "Not finished. Run the same command again: it continues from here.";
 
 /**
  * Runs the steps in order. A step that fails because AWS doesn't show an earlier change yet, or is still applying one,
  * is retried for up to 60 seconds.
  */
-async function runSteps(steps: readonly Step[]): Promise<void> {
-  const cancel = cleanUpOnSignal(async () => tell(RESUME));
-  const isEarly = (error: unknown) =>
+async function runSteps(steps: readonly BootstrapStep[]): Promise<void> {
+  const cancel = cleanUpOnSignal(async () => printNotice(RESUME_ADVICE));
+  const isRetryable = (error: unknown) =>
     error instanceof AwsError &&
     (error.kind === "missing" || /OperationAborted|ConcurrentModification/.test(error.code));
   try {
     for (const [index, { text, run }] of steps.entries()) {
-      tell(text, `[${index + 1}/${steps.length}] `);
-      await withProgress(retryUntilVisible(run, isEarly, 60));
+      printNotice(text, `[${index + 1}/${steps.length}] `);
+      await withProgress(retryUntilConsistent(run, isRetryable, 60));
     }
   } catch (error) {
-    throw new ExpectedError(`${messageOf(error)}\n${RESUME}`);
+    throw new ExpectedError(`${formatErrorMessage(error)}\n${RESUME_ADVICE}`);
   } finally {
     cancel();
   }

@@ -1,31 +1,31 @@
 /** Lists the permissions boundaries that are managed outside Palisade, and the IAM roles that each of them limits. */
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployRoleArns } from "../../../model/arns";
-import { defined } from "../../../model/defined";
-import { boundaryPolicy } from "../../../model/deploy-role/boundary";
-import { buildInlinePolicy, toStatements } from "../../../model/deploy-role/team-permissions";
+import { listDeployRoleArns } from "../../../model/arns";
+import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
+import { buildTeamInlinePolicy, toAllowStatements } from "../../../model/deploy-role/team-permissions";
 import { planRoles } from "../../../model/iam/roles";
-import { physicalName, roleArn } from "../../../model/names";
-import { type Document, type ManagedPolicy, type Statement, toDocument } from "./documents";
+import { buildRoleArn, getPhysicalName } from "../../../model/names";
+import { omitUndefined } from "../../../model/optional-properties";
+import { type IamPolicyJson, type IamStatementJson, type ManagedIamPolicy, toIamPolicyJson } from "./iam-documents";
 
 /** An IAM role that a permissions boundary limits, with the permissions that the role needs. */
-export interface BoundedRole {
+export interface RoleWithBoundary {
   readonly arn: string;
   /** The Allow statements of the role's own IAM policies. */
-  readonly statements: readonly Statement[];
+  readonly statements: readonly IamStatementJson[];
   /** True if the KMS keys that the role uses in this account have the environment's tag. */
   readonly usesOwnKeys?: boolean;
 }
 
 /** A permissions boundary that `bootstrap` doesn't write, with the roles that it limits. */
-export interface ForeignBoundary {
+export interface ExternalPermissionsBoundary {
   /** The stack file key that names the boundary, such as "account.podBoundaryArn". Messages start with it. */
   readonly key: string;
   readonly arn: string;
-  readonly roles: readonly BoundedRole[];
+  readonly roles: readonly RoleWithBoundary[];
 }
 
-function listAllowed(policies: readonly { readonly document: Document }[]): readonly Statement[] {
+function listAllowStatements(policies: readonly { readonly document: IamPolicyJson }[]): readonly IamStatementJson[] {
   return policies.flatMap(({ document }) => document.Statement).filter(({ Effect }) => Effect === "Allow");
 }
 
@@ -34,30 +34,36 @@ function listAllowed(policies: readonly { readonly document: Document }[]): read
  *
  * @param policies The managed policies that `bootstrap` writes.
  */
-export function listDeployRoles(config: StackConfig, policies: readonly ManagedPolicy[]): readonly BoundedRole[] {
-  const attached = [...policies.filter(({ isBoundary }) => !isBoundary), buildInlinePolicy(config) ?? []].flat();
-  return deployRoleArns(config).map((arn) => ({ arn, statements: listAllowed(attached) }));
+export function listDeployRolePermissions(
+  config: StackConfig,
+  policies: readonly ManagedIamPolicy[],
+): readonly RoleWithBoundary[] {
+  const attached = [...policies.filter(({ isBoundary }) => !isBoundary), buildTeamInlinePolicy(config) ?? []].flat();
+  return listDeployRoleArns(config).map((arn) => ({ arn, statements: listAllowStatements(attached) }));
 }
 
 /**
  * Returns the permissions boundaries that the stack file names and that are not among the `policies` that `bootstrap`
  * writes.
  */
-export function listForeignBoundaries(
+export function listExternalBoundaries(
   config: StackConfig,
-  policies: readonly ManagedPolicy[],
-): readonly ForeignBoundary[] {
+  policies: readonly ManagedIamPolicy[],
+): readonly ExternalPermissionsBoundary[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn, podPermissions = [] } = config.account;
-  const ofPods = { arn: roleArn(config, physicalName(config, "pod-*")), statements: toStatements(podPermissions) };
-  const ofEnvironment = planRoles(config).map((role) => ({
+  const podRoles = {
+    arn: buildRoleArn(config, getPhysicalName(config, "pod-*")),
+    statements: toAllowStatements(podPermissions),
+  };
+  const environmentRoles = planRoles(config).map((role) => ({
     arn: role.arn,
-    statements: listAllowed(role.policies),
+    statements: listAllowStatements(role.policies),
     usesOwnKeys: true,
   }));
   const boundaries = [
-    { key: "account.permissionsBoundaryArn", arn: permissionsBoundaryArn, roles: ofEnvironment },
-    { key: "account.podBoundaryArn", arn: podBoundaryArn, roles: [ofPods] },
-    { key: "account.deployBoundaryArn", arn: deployBoundaryArn, roles: listDeployRoles(config, policies) },
+    { key: "account.permissionsBoundaryArn", arn: permissionsBoundaryArn, roles: environmentRoles },
+    { key: "account.podBoundaryArn", arn: podBoundaryArn, roles: [podRoles] },
+    { key: "account.deployBoundaryArn", arn: deployBoundaryArn, roles: listDeployRolePermissions(config, policies) },
   ];
   const isWrittenByBootstrap = (arn: string): boolean => policies.some((policy) => policy.arn === arn);
   return boundaries.flatMap(({ arn, ...rest }) =>
@@ -69,13 +75,16 @@ export function listForeignBoundaries(
  * Returns a JSON description of each external boundary for its owner: the actions that it must allow, and an example
  * document. The deploy role's boundary has no example, because that role's permissions don't fit into one IAM policy.
  */
-export function describeForeignBoundaries(config: StackConfig, policies: readonly ManagedPolicy[]): readonly object[] {
-  const examples: Readonly<Record<string, Document>> = {
-    "account.permissionsBoundaryArn": boundaryPolicy(config).document,
-    "account.podBoundaryArn": toDocument(toStatements(config.account.podPermissions ?? [])),
+export function describeExternalBoundaries(
+  config: StackConfig,
+  policies: readonly ManagedIamPolicy[],
+): readonly object[] {
+  const examples: Readonly<Record<string, IamPolicyJson>> = {
+    "account.permissionsBoundaryArn": buildPermissionsBoundary(config).document,
+    "account.podBoundaryArn": toIamPolicyJson(toAllowStatements(config.account.podPermissions ?? [])),
   };
-  return listForeignBoundaries(config, policies).map(({ key, arn, roles }) => {
+  return listExternalBoundaries(config, policies).map(({ key, arn, roles }) => {
     const actions = roles.flatMap(({ statements }) => statements.flatMap(({ Action = [] }) => Action));
-    return { key, arn, mustAllow: [...new Set(actions)].sort(), ...defined({ example: examples[key] }) };
+    return { key, arn, mustAllow: [...new Set(actions)].sort(), ...omitUndefined({ example: examples[key] }) };
   });
 }

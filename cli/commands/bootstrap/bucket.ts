@@ -4,16 +4,21 @@
  */
 import type { BucketLocationConstraint, LifecycleRule } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
-import { AwsError, ignoreMissing } from "../../../operations/aws-error";
+import { AwsError, ignoreMissingResource } from "../../../operations/aws-error";
 import { ExpectedError } from "../../lib/exit";
-import type { Backend } from "./backend";
-import { buildBucketStatements, dropDeletedPrincipals, parseDocument } from "./documents";
-import type { Key } from "./key";
-import { describeDropped, planIf, type Step } from "./step";
+import type { S3StateBackend } from "./backend";
+import { buildStateBucketStatements, dropDeletedPrincipals, parseIamPolicyJson } from "./iam-documents";
+import type { BootstrapKmsKey } from "./kms-key";
+import { type BootstrapStep, describeRemovedPrincipals, planStepIf } from "./step";
 
-const BLOCKED = { BlockPublicAcls: true, IgnorePublicAcls: true, BlockPublicPolicy: true, RestrictPublicBuckets: true };
+const BLOCK_ALL_PUBLIC_ACCESS = {
+  BlockPublicAcls: true,
+  IgnorePublicAcls: true,
+  BlockPublicPolicy: true,
+  RestrictPublicBuckets: true,
+};
 
-const OLD_VERSIONS: LifecycleRule = {
+const EXPIRE_OLD_VERSIONS_RULE: LifecycleRule = {
   ID: "old-versions",
   Status: "Enabled",
   Filter: { Prefix: ".pulumi/" },
@@ -22,18 +27,22 @@ const OLD_VERSIONS: LifecycleRule = {
 };
 
 /** Returns the steps that create the state bucket and its KMS key, or that add the settings which they lack. */
-export async function planBucket(config: StackConfig, backend: Backend, key: Key): Promise<readonly Step[]> {
+export async function planStateBucketSteps(
+  config: StackConfig,
+  backend: S3StateBackend,
+  key: BootstrapKmsKey,
+): Promise<readonly BootstrapStep[]> {
   const { s3, bucket } = backend;
   const objects = await backend.list("");
   const [encryption, access, versioning, lifecycle, policy] =
     objects === undefined
       ? []
       : await Promise.all([
-          s3.getBucketEncryption(bucket).catch(ignoreMissing),
-          s3.getPublicAccessBlock(bucket).catch(ignoreMissing),
+          s3.getBucketEncryption(bucket).catch(ignoreMissingResource),
+          s3.getPublicAccessBlock(bucket).catch(ignoreMissingResource),
           s3.getBucketVersioning(bucket),
-          s3.getBucketLifecycleConfiguration(bucket).catch(ignoreMissing),
-          s3.getBucketPolicy(bucket).catch(ignoreMissing),
+          s3.getBucketLifecycleConfiguration(bucket).catch(ignoreMissingResource),
+          s3.getBucketPolicy(bucket).catch(ignoreMissingResource),
         ]);
   const [rule] = encryption?.ServerSideEncryptionConfiguration?.Rules ?? [];
   const keyInUse = rule?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID;
@@ -46,42 +55,46 @@ export async function planBucket(config: StackConfig, backend: Backend, key: Key
       `account.stateBucket: has objects but no KMS key, got ${bucket.Bucket}; set its default encryption, or name a new bucket`,
     );
   }
-  const { Statement, ...rest } = parseDocument(policy?.Policy);
+  const { Statement, ...rest } = parseIamPolicyJson(policy?.Policy);
   const { kept, deleted } = dropDeletedPrincipals(Statement);
-  const missing = buildBucketStatements(config, bucket.Bucket).filter(
+  const missing = buildStateBucketStatements(config, bucket.Bucket).filter(
     ({ Sid }) => !Statement.some((existing) => existing.Sid === Sid),
   );
-  const blocks = Object.values(access?.PublicAccessBlockConfiguration ?? {}).filter((value) => value === true);
+  const enabledBlockSettings = Object.values(access?.PublicAccessBlockConfiguration ?? {}).filter(
+    (value) => value === true,
+  );
   return [
     ...keySteps,
-    ...planIf(objects === undefined, `Create the state bucket ${bucket.Bucket}`, () =>
-      create(backend, config.account.region),
+    ...planStepIf(objects === undefined, `Create the state bucket ${bucket.Bucket}`, () =>
+      createStateBucket(backend, config.account.region),
     ),
-    ...planIf(blocks.length < Object.keys(BLOCKED).length, "Block public access to the state bucket", () =>
-      s3.putPublicAccessBlock({ ...bucket, PublicAccessBlockConfiguration: BLOCKED }),
+    ...planStepIf(
+      enabledBlockSettings.length < Object.keys(BLOCK_ALL_PUBLIC_ACCESS).length,
+      "Block public access to the state bucket",
+      () => s3.putPublicAccessBlock({ ...bucket, PublicAccessBlockConfiguration: BLOCK_ALL_PUBLIC_ACCESS }),
     ),
-    ...planIf(versioning?.Status !== "Enabled", "Enable versioning of the state bucket", () =>
+    ...planStepIf(versioning?.Status !== "Enabled", "Enable versioning of the state bucket", () =>
       s3.putBucketVersioning({ ...bucket, VersioningConfiguration: { Status: "Enabled" } }),
     ),
-    ...planIf(keyInUse === undefined, `Encrypt the state bucket with ${key.alias}`, () => {
+    ...planStepIf(keyInUse === undefined, `Encrypt the state bucket with ${key.alias}`, () => {
       const ApplyServerSideEncryptionByDefault = { SSEAlgorithm: "aws:kms", KMSMasterKeyID: key.arn } as const;
       const Rules = [{ ApplyServerSideEncryptionByDefault, BucketKeyEnabled: true }];
       return s3.putBucketEncryption({ ...bucket, ServerSideEncryptionConfiguration: { Rules } });
     }),
     // Only an empty bucket gets the lifecycle rule, because in a bucket that is in use the rule would delete old
     // versions at once.
-    ...planIf(lifecycle === undefined && !isInUse, "Keep old versions of the state for 90 days", () =>
-      s3.putBucketLifecycleConfiguration({ ...bucket, LifecycleConfiguration: { Rules: [OLD_VERSIONS] } }),
+    ...planStepIf(lifecycle === undefined && !isInUse, "Keep old versions of the state for 90 days", () =>
+      s3.putBucketLifecycleConfiguration({ ...bucket, LifecycleConfiguration: { Rules: [EXPIRE_OLD_VERSIONS_RULE] } }),
     ),
-    ...planIf(
+    ...planStepIf(
       missing.length > 0,
-      `Deny plain HTTP and the deletion of versions in the state bucket${describeDropped(deleted)}`,
+      `Deny plain HTTP and the deletion of versions in the state bucket${describeRemovedPrincipals(deleted)}`,
       () => s3.putBucketPolicy({ ...bucket, Policy: JSON.stringify({ ...rest, Statement: [...kept, ...missing] }) }),
     ),
   ];
 }
 
-async function create({ s3, bucket: { Bucket } }: Backend, region: string): Promise<void> {
+async function createStateBucket({ s3, bucket: { Bucket } }: S3StateBackend, region: string): Promise<void> {
   // S3 rejects us-east-1 as a location constraint, so the request has no constraint in that region.
   const CreateBucketConfiguration =
     region === "us-east-1" ? undefined : { LocationConstraint: region as BucketLocationConstraint };

@@ -1,36 +1,36 @@
 /** Plans the `bootstrap` steps in IAM: the deploy role, its policies and the permissions boundaries. */
 import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployRoleArns } from "../../../model/arns";
-import { buildInlinePolicy, nameInlinePolicy } from "../../../model/deploy-role/team-permissions";
-import { physicalName } from "../../../model/names";
-import { ignoreMissing } from "../../../operations/aws-error";
-import type { Caller } from "../../../operations/aws-identity";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { collect, connect } from "../../lib/aws/client";
+import { listDeployRoleArns } from "../../../model/arns";
+import { buildTeamInlinePolicy, getTeamPolicyName } from "../../../model/deploy-role/team-permissions";
+import { getPhysicalName } from "../../../model/names";
+import { ignoreMissingResource } from "../../../operations/aws-error";
+import type { CallerIdentity } from "../../../operations/aws-identity";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
   buildTrustStatement,
-  type Document,
   dropDeletedPrincipals,
-  isEquivalent,
-  type ManagedPolicy,
-  parseDocument,
-  type Statement,
-  toDocument,
-} from "./documents";
-import { planIf, type Step } from "./step";
+  type IamPolicyJson,
+  type IamStatementJson,
+  isEquivalentIamJson,
+  type ManagedIamPolicy,
+  parseIamPolicyJson,
+  toIamPolicyJson,
+} from "./iam-documents";
+import { type BootstrapStep, planStepIf } from "./step";
 
 /** The number of versions that IAM allows a managed policy to have. */
-const MOST_VERSIONS = 5;
+const MAX_POLICY_VERSIONS = 5;
 /**
  * The deploy role's maximum session duration. It is long enough for users who run `pulumi up` directly, because nothing
  * renews their session.
  */
-const LONGEST_SESSION_SECONDS = 4 * 3600;
+const MAX_SESSION_SECONDS = 4 * 3600;
 
 /** The IAM users and roles that may assume the deploy role. */
-export interface Trust {
+export interface TrustedPrincipals {
   /**
    * The ARNs from `--trust`. They are added to the trust policy, also if the role exists already. `bootstrap` removes a
    * principal from a trust policy only if the principal has been deleted.
@@ -47,23 +47,25 @@ export interface Trust {
  * @param render Returns the managed policies. It is called again when a step runs, because the ARNs of new KMS keys are
  * known only then.
  */
-export async function planIam(
+export async function planIamSteps(
   config: StackConfig,
-  render: () => readonly ManagedPolicy[],
-  trust: Trust,
-): Promise<readonly Step[]> {
-  const iam = connect(IAM, config.account);
+  render: () => readonly ManagedIamPolicy[],
+  trust: TrustedPrincipals,
+): Promise<readonly BootstrapStep[]> {
+  const iam = createAccountSetupClient(IAM, config.account);
   const policies = render();
   const attached = policies.filter(({ isBoundary }) => !isBoundary).map(({ arn }) => arn);
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
   const steps = await Promise.all([
-    ...policies.map((policy, index) => planPolicy(iam, policy, () => JSON.stringify(render()[index]?.document))),
-    ...deployRoleArns(config).map((role) => planRole(iam, config, role, attached, trust)),
+    ...policies.map((policy, index) =>
+      planManagedPolicySteps(iam, policy, () => JSON.stringify(render()[index]?.document)),
+    ),
+    ...listDeployRoleArns(config).map((role) => planDeployRoleSteps(iam, config, role, attached, trust)),
     ...[permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn].map(async (PolicyArn) => {
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
-      if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing)) return [];
+      if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource)) return [];
       throw new ExpectedError(
-        `the boundary ${PolicyArn} does not exist; create it, or use the name from ${spellDocs("docs/guides/iam.md")}`,
+        `the boundary ${PolicyArn} does not exist; create it, or use the name from ${formatDocsPath("docs/guides/iam.md")}`,
       );
     }),
   ]);
@@ -74,9 +76,13 @@ export async function planIam(
  * Returns the caller's ARN in the form that a trust policy needs. For a session, it looks up the role, because a
  * session's ARN lacks the role's path.
  */
-export async function findPrincipal({ account }: StackConfig, { arn, type, name }: Caller): Promise<string> {
+export async function findCallerPrincipalArn(
+  { account }: StackConfig,
+  { arn, type, name }: CallerIdentity,
+): Promise<string> {
   if (type === "user") return arn;
-  if (type === "assumed-role") return (await connect(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
+  if (type === "assumed-role")
+    return (await createAccountSetupClient(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
   throw new ExpectedError(`${arn} cannot assume the deploy role; name the IAM user or role that deploys with --trust`);
 }
 
@@ -84,12 +90,12 @@ export async function findPrincipal({ account }: StackConfig, { arn, type, name 
  * Returns the step that creates or updates a managed IAM policy, or no step if the policy is current. At IAM's limit of
  * versions, an update first deletes the oldest version that isn't the default.
  */
-async function planPolicy(
+async function planManagedPolicySteps(
   iam: IAM,
-  { name, arn: PolicyArn, document }: ManagedPolicy,
+  { name, arn: PolicyArn, document }: ManagedIamPolicy,
   render: () => string,
-): Promise<readonly Step[]> {
-  const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing))?.Policy?.DefaultVersionId;
+): Promise<readonly BootstrapStep[]> {
+  const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissingResource))?.Policy?.DefaultVersionId;
   if (VersionId === undefined) {
     return [
       {
@@ -98,13 +104,13 @@ async function planPolicy(
       },
     ];
   }
-  const current = parseDocument((await iam.getPolicyVersion({ PolicyArn, VersionId })).PolicyVersion?.Document);
-  return planIf(
-    !isEquivalent(current, document),
+  const current = parseIamPolicyJson((await iam.getPolicyVersion({ PolicyArn, VersionId })).PolicyVersion?.Document);
+  return planStepIf(
+    !isEquivalentIamJson(current, document),
     `Update the policy ${name} (${describeChange(current, document)})`,
     async () => {
       const { Versions = [] } = await iam.listPolicyVersions({ PolicyArn });
-      if (Versions.length >= MOST_VERSIONS) {
+      if (Versions.length >= MAX_POLICY_VERSIONS) {
         const unused = Versions.filter((version) => !version.IsDefaultVersion);
         const oldestNumber = Math.min(...unused.map((version) => Number(version.VersionId?.slice(1))));
         await iam.deletePolicyVersion({ PolicyArn, VersionId: `v${oldestNumber}` });
@@ -115,13 +121,13 @@ async function planPolicy(
 }
 
 /** Summarizes which allowed actions a new version of an IAM policy adds and removes. */
-function describeChange(before: Document, after: Document): string {
+function describeChange(before: IamPolicyJson, after: IamPolicyJson): string {
   const changes = [...describeExtraActions("adds", after, before), ...describeExtraActions("removes", before, after)];
   return changes.join("; ") || "other resources, conditions or denials";
 }
 
 /** Returns a phrase that starts with `verb` and lists the actions which `document` allows and `baseline` doesn't. */
-function describeExtraActions(verb: string, document: Document, baseline: Document): readonly string[] {
+function describeExtraActions(verb: string, document: IamPolicyJson, baseline: IamPolicyJson): readonly string[] {
   const baselineActions = listAllowedActions(baseline);
   const actions = [...listAllowedActions(document)].filter((action) => !baselineActions.has(action));
   if (actions.length === 0) return [];
@@ -129,7 +135,7 @@ function describeExtraActions(verb: string, document: Document, baseline: Docume
   return [`${verb} ${actions.slice(0, 4).join(", ")}${more}`];
 }
 
-function listAllowedActions(document: Document): ReadonlySet<string> {
+function listAllowedActions(document: IamPolicyJson): ReadonlySet<string> {
   return new Set(document.Statement.flatMap(({ Effect, Action = [] }) => (Effect === "Allow" ? Action : [])));
 }
 
@@ -137,15 +143,15 @@ function listAllowedActions(document: Document): ReadonlySet<string> {
  * Returns the steps that create or update one deploy role: its trust policy, its boundary, and its managed and inline
  * policies.
  */
-async function planRole(
+async function planDeployRoleSteps(
   iam: IAM,
   config: StackConfig,
   arn: string,
   policies: readonly string[],
-  trust: Trust,
-): Promise<readonly Step[]> {
+  trust: TrustedPrincipals,
+): Promise<readonly BootstrapStep[]> {
   const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
-  const role = (await iam.getRole({ RoleName }).catch(ignoreMissing))?.Role;
+  const role = (await iam.getRole({ RoleName }).catch(ignoreMissingResource))?.Role;
   // IAM finds a role by its name alone, so the stack file's ARN may have the wrong path. The key policy would then deny
   // the stack's secrets to the real role, and thus to everybody.
   if (role !== undefined && role.Arn !== arn) {
@@ -153,44 +159,49 @@ async function planRole(
   }
   const attached = role === undefined ? [] : await listAttachedPolicyArns(iam, RoleName);
   const missing = policies.filter((policy) => !attached.includes(policy));
-  const { kept: current, deleted } = dropDeletedPrincipals(parseDocument(role?.AssumeRolePolicyDocument).Statement);
+  const { kept: current, deleted } = dropDeletedPrincipals(
+    parseIamPolicyJson(role?.AssumeRolePolicyDocument).Statement,
+  );
   const wanted = role === undefined && trust.named.length === 0 ? await trust.findDefault() : trust.named;
   const isTrusted = (principal: string): boolean =>
-    current.some(({ Sid: _, ...statement }) => isEquivalent(statement, buildTrustStatement(config, principal)));
+    current.some(({ Sid: _, ...statement }) => isEquivalentIamJson(statement, buildTrustStatement(config, principal)));
   const added = wanted.filter((principal) => !isTrusted(principal));
   if (deleted.length > 0 && added.length === 0 && !current.some(({ Effect }) => Effect === "Allow")) {
     throw new ExpectedError(
-      `${RoleName}: trusts only principals that no longer exist (${deleted.join(", ")}); name a successor with ${spellCommand("bootstrap", config.environment, "--trust")} ARN`,
+      `${RoleName}: trusts only principals that no longer exist (${deleted.join(", ")}); name a successor with ${formatCliCommand("bootstrap", config.environment, "--trust")} ARN`,
     );
   }
   const addedStatements = added.map((principal) => buildTrustStatement(config, principal));
-  const document = JSON.stringify(toDocument([...current, ...addedStatements]));
-  const who = added
+  const document = JSON.stringify(toIamPolicyJson([...current, ...addedStatements]));
+  const addedPrincipalsText = added
     .map((principal) => (principal.includes(":user/") ? `${principal} (with MFA)` : principal))
     .join(", ");
-  const trusted = current.map(describeTrustedPrincipals).join(", ");
+  const trustedPrincipalsText = current.map(describeTrustedPrincipals).join(", ");
   const PermissionsBoundary = config.account.deployBoundaryArn;
   const boundary = role?.PermissionsBoundary?.PermissionsBoundaryArn;
-  const bounded = PermissionsBoundary === undefined ? "" : `, with the boundary ${PermissionsBoundary}`;
+  const boundaryText = PermissionsBoundary === undefined ? "" : `, with the boundary ${PermissionsBoundary}`;
   const writeTrust = () => iam.updateAssumeRolePolicy({ RoleName, PolicyDocument: document });
   const rejectReserved = (fix: string): void => {
     if (Path.startsWith("/aws-reserved/"))
       throw new ExpectedError(`${RoleName}: only Identity Center can change it; add ${fix} to its permission set`);
   };
   return [
-    ...planIf(role === undefined, `Create the role ${RoleName}${who && ` for ${who}`}${bounded}`, () =>
-      iam.createRole({
-        RoleName,
-        Path,
-        Description: `Runs Pulumi for ${physicalName(config)}`,
-        AssumeRolePolicyDocument: document,
-        MaxSessionDuration: LONGEST_SESSION_SECONDS,
-        PermissionsBoundary,
-      }),
+    ...planStepIf(
+      role === undefined,
+      `Create the role ${RoleName}${addedPrincipalsText && ` for ${addedPrincipalsText}`}${boundaryText}`,
+      () =>
+        iam.createRole({
+          RoleName,
+          Path,
+          Description: `Runs Pulumi for ${getPhysicalName(config)}`,
+          AssumeRolePolicyDocument: document,
+          MaxSessionDuration: MAX_SESSION_SECONDS,
+          PermissionsBoundary,
+        }),
     ),
     // The boundary is set before the policies are attached, because an organization may allow attaching policies only
     // to a role that has its boundary.
-    ...planIf(
+    ...planStepIf(
       role !== undefined && PermissionsBoundary !== undefined && boundary !== PermissionsBoundary,
       `Set the boundary of ${RoleName} to ${PermissionsBoundary}${boundary === undefined ? "" : `, in place of ${boundary}`}`,
       async () => {
@@ -198,31 +209,31 @@ async function planRole(
         await iam.putRolePermissionsBoundary({ RoleName, PermissionsBoundary });
       },
     ),
-    ...planIf(role !== undefined && added.length > 0, `Let ${who} assume ${RoleName}`, writeTrust),
-    ...planIf(
+    ...planStepIf(role !== undefined && added.length > 0, `Let ${addedPrincipalsText} assume ${RoleName}`, writeTrust),
+    ...planStepIf(
       deleted.length > 0,
       `Remove principals that no longer exist from the trust policy of ${RoleName}: ${deleted.join(", ")}`,
       writeTrust,
     ).map((step) => ({ ...step, isOptional: true })),
-    ...planIf(
+    ...planStepIf(
       missing.length > 0,
-      `Attach ${missing.length} of its policies to ${RoleName}${trusted && `, which trusts ${trusted}`}`,
+      `Attach ${missing.length} of its policies to ${RoleName}${trustedPrincipalsText && `, which trusts ${trustedPrincipalsText}`}`,
       async () => {
         rejectReserved("the policies");
         for (const PolicyArn of missing) await iam.attachRolePolicy({ RoleName, PolicyArn });
       },
     ),
-    ...(await planInlinePolicy(iam, config, RoleName)),
+    ...(await planInlinePolicySteps(iam, config, RoleName)),
   ];
 }
 
 function listAttachedPolicyArns(iam: IAM, RoleName: string): Promise<readonly string[]> {
-  return collect(paginateListAttachedRolePolicies({ client: iam }, { RoleName }), (page) =>
+  return collectPageItems(paginateListAttachedRolePolicies({ client: iam }, { RoleName }), (page) =>
     page.AttachedPolicies?.flatMap(({ PolicyArn }) => PolicyArn ?? []),
   );
 }
 
-function describeTrustedPrincipals({ Principal, Condition }: Statement): string {
+function describeTrustedPrincipals({ Principal, Condition }: IamStatementJson): string {
   const principals = Object.values(Principal ?? {}).join(", ");
   return Condition ? `${principals} (with conditions)` : principals;
 }
@@ -231,16 +242,20 @@ function describeTrustedPrincipals({ Principal, Condition }: Statement): string 
  * Returns the step that creates, updates or deletes the deploy role's inline policy for `account.deployPermissions`.
  * The role's other inline policies are the team's own, and are left unchanged.
  */
-async function planInlinePolicy(iam: IAM, config: StackConfig, RoleName: string): Promise<readonly Step[]> {
-  const target = { RoleName, PolicyName: nameInlinePolicy(config) };
-  const current = (await iam.getRolePolicy(target).catch(ignoreMissing))?.PolicyDocument;
-  const wanted = buildInlinePolicy(config)?.document;
+async function planInlinePolicySteps(
+  iam: IAM,
+  config: StackConfig,
+  RoleName: string,
+): Promise<readonly BootstrapStep[]> {
+  const target = { RoleName, PolicyName: getTeamPolicyName(config) };
+  const current = (await iam.getRolePolicy(target).catch(ignoreMissingResource))?.PolicyDocument;
+  const wanted = buildTeamInlinePolicy(config)?.document;
   const verb = current === undefined ? "Create" : "Update";
   if (wanted === undefined) {
     const text = `Update ${RoleName}: delete its inline policy ${target.PolicyName}`;
-    return planIf(current !== undefined, text, () => iam.deleteRolePolicy(target));
+    return planStepIf(current !== undefined, text, () => iam.deleteRolePolicy(target));
   }
-  if (isEquivalent(parseDocument(current), wanted)) return [];
+  if (isEquivalentIamJson(parseIamPolicyJson(current), wanted)) return [];
   return [
     {
       text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,

@@ -8,8 +8,8 @@ import { parse } from "yaml";
 import { ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { findMarks } from "../init/marks";
-import { describeUnfinished } from "./backend";
+import { findUnverifiedValues } from "../init/unverified-values";
+import { describeUnfinishedBootstrap } from "./backend";
 
 /** Matches the position before a stack file's top-level `config` key, after a byte order mark if there is one. */
 const BEFORE_CONFIG_KEY = /(?<=^\uFEFF?)(?=["']?config["']? *:)/m;
@@ -17,7 +17,7 @@ const BEFORE_CONFIG_KEY = /(?<=^\uFEFF?)(?=["']?config["']? *:)/m;
 /**
  * The text of an environment's stack file. The constructor doesn't validate the file, so call `loadEnvironment` first.
  */
-export class StackText {
+export class StackFileText {
   readonly name: string;
   readonly text: string;
   readonly secrets: Readonly<Partial<Record<"secretsprovider" | "encryptedkey" | "encryptionsalt", string>>>;
@@ -29,7 +29,7 @@ export class StackText {
     this.name = `Pulumi.${environment}.yaml`;
     this.#path = join(PROJECT_FOLDER, this.name);
     this.text = readFileSync(this.#path, "utf8");
-    this.secrets = parse(this.text) as StackText["secrets"];
+    this.secrets = parse(this.text) as StackFileText["secrets"];
   }
 
   /**
@@ -37,10 +37,10 @@ export class StackText {
    * `bootstrap` has nothing left to write into the file.
    */
   findProblem(): string | undefined {
-    const keys = findMarks(this.text).map(({ key }) => key);
+    const keys = findUnverifiedValues(this.text).map(({ key }) => key);
     if (keys.length === 0 && this.secrets.secretsprovider !== undefined) return undefined;
     const what = keys.length === 0 ? "no secretsprovider" : `unverified values (${keys.join(", ")})`;
-    return describeUnfinished(this.#environment, `${this.name} has ${what}`);
+    return describeUnfinishedBootstrap(this.#environment, `${this.name} has ${what}`);
   }
 
   /**

@@ -2,7 +2,7 @@
  * A change that `bootstrap` has to apply. Progress is not recorded anywhere: each run compares the account with what
  * the environment needs.
  */
-export interface Step {
+export interface BootstrapStep {
   /** The description of the step that users see, such as "Create the state bucket ...". */
   readonly text: string;
   /** Additional lines that `bootstrap` prints below `text` when it lists its steps. */
@@ -17,11 +17,11 @@ export interface Step {
  * Returns the end of a step's description that lists the deleted principals which the step removes, or "" if there are
  * none. It is for steps that write back a policy which others may have edited.
  */
-export function describeDropped(deleted: readonly string[]): string {
+export function describeRemovedPrincipals(deleted: readonly string[]): string {
   return deleted.length === 0 ? "" : `, and remove principals that no longer exist: ${deleted.join(", ")}`;
 }
 
 /** Returns a list with one step if `isNeeded` is true, and an empty list otherwise. */
-export function planIf(isNeeded: boolean, text: string, run: Step["run"]): readonly Step[] {
+export function planStepIf(isNeeded: boolean, text: string, run: BootstrapStep["run"]): readonly BootstrapStep[] {
   return isNeeded ? [{ text, run }] : [];
 }

@@ -4,107 +4,121 @@
  */
 import { EC2, paginateDescribeSnapshots, paginateDescribeVolumes } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
-import { ENVIRONMENT_TAG, keyRegions } from "../../../model/deploy-role/grant";
-import { clusterTags } from "../../../model/names";
-import { type ExportedState, resourceName, type StateResource } from "../../../model/state";
-import { collect, tagOf } from "../../../operations/aws-call";
-import { requireCaller } from "../../../operations/aws-identity";
+import { ENVIRONMENT_TAG, listHomeAndBackupRegions } from "../../../model/deploy-role/grant";
+import { getClusterTags } from "../../../model/names";
+import { type ExportedState, getResourceNameFromUrn, type StateResource } from "../../../model/state";
+import { collectPageItems, getEc2Tag } from "../../../operations/aws-call";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
 import { exportState } from "../../../operations/state";
-import { messageOf } from "../../../operations/step-error";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { ENVIRONMENT } from "../../../policy/stack/environment";
-import { connect } from "../../lib/aws/client";
-import { rejectOtherBackend } from "../../lib/backend-settings";
-import { loadForOperation } from "../../lib/environment";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { rejectConflictingBackend } from "../../lib/backend-settings";
+import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { confirm } from "../../lib/prompt";
-import { firstNames } from "../../lib/render/findings";
-import { tell, withProgress } from "../../lib/terminal";
-import { Backend } from "../bootstrap/backend";
-import { buildPulumiVariables, requirePulumi } from "../up/pulumi";
-import { runAsRole } from "../up/role-process";
-import { assumeDeployRole, isDeployRole, type MfaOptions } from "../up/role-session";
+import { confirmByEnvironmentName } from "../../lib/prompt";
+import { formatFirstNames } from "../../lib/render/findings";
+import { printNotice, withProgress } from "../../lib/terminal";
+import { S3StateBackend } from "../bootstrap/backend";
+import { buildPulumiEnvVariables, requirePulumiCli } from "../up/pulumi";
+import { runAsDeployRole } from "../up/role-process";
+import { assumeDeployRole, isCallerDeployRole, type MfaOptions } from "../up/role-session";
 
 export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "previewOnly" | "runProgram", true>>>;
 
-const GUIDE = spellDocs("docs/guides/removal.md");
-const DELETION_PROTECTION = /^(?:disableApiTermination|enableDeletionProtection|deletionProtection(?:Enabled)?)$/;
+const REMOVAL_GUIDE = formatDocsPath("docs/guides/removal.md");
+const DELETION_PROTECTION_PROPERTY =
+  /^(?:disableApiTermination|enableDeletionProtection|deletionProtection(?:Enabled)?)$/;
 
 /** Runs `pulumi destroy` as the deploy role, lists what still costs money, and returns the exit code. */
-export async function destroy(environment: string, options: DestroyOptions): Promise<number> {
-  const { config } = loadForOperation({ environment });
-  if (!config.protection.disposable) return reject([`${environment} is protected: protection.disposable is not true`]);
-  rejectOtherBackend(config);
+export async function runDestroyCommand(environment: string, options: DestroyOptions): Promise<number> {
+  const { config } = loadEnvironmentLeniently({ environment });
+  if (!config.protection.disposable)
+    return reportObstacles([`${environment} is protected: protection.disposable is not true`]);
+  rejectConflictingBackend(config);
   const { id, region } = config.account;
-  const regions = keyRegions(config);
+  const regions = listHomeAndBackupRegions(config);
   // Pulumi reads any option from a `PULUMI_OPTION_*` variable. These variables are removed, because Pulumi could
   // otherwise check or delete something other than what the user confirmed.
   for (const name of Object.keys(process.env)) if (name.startsWith("PULUMI_OPTION_")) delete process.env[name];
-  const caller = await withProgress(requireCaller(config.account));
-  await requirePulumi();
-  const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
-  const backend = new Backend(config, session?.first);
+  const caller = await withProgress(requireCallerInAccount(config.account));
+  await requirePulumiCli();
+  const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
+  const backend = new S3StateBackend(config, session?.first);
   const { Bucket } = backend.bucket;
-  const checked = await withProgress(backend.findStateObject());
-  if (checked === undefined) return reject([`${Bucket} has no stack ${environment}; check account.stateBucket`]);
+  const stateObject = await withProgress(backend.findStateObject());
+  if (stateObject === undefined)
+    return reportObstacles([`${Bucket} has no stack ${environment}; check account.stateBucket`]);
   if (await backend.isLocked()) {
-    return reject([`Pulumi is running, or was killed; wait, or run ${spellCommand("recover", environment)}`]);
+    return reportObstacles([
+      `Pulumi is running, or was killed; wait, or run ${formatCliCommand("recover", environment)}`,
+    ]);
   }
   const renew = async () => await session?.renew().catch(() => session.first);
   const readState = async () => {
-    const env = { AWS_REGION: region, ...(await buildPulumiVariables(new Backend(config, await renew()))) };
+    const env = { AWS_REGION: region, ...(await buildPulumiEnvVariables(new S3StateBackend(config, await renew()))) };
     return (await withProgress(exportState({ stack: environment, env }))).deployment;
   };
   const deployment = await readState();
   const { resources = [] } = deployment;
   const hasGuard = resources.some(({ type }) => type === "palisade:aws:VolumeGuard");
-  const pvcs = hasGuard ? await listPvcs(config, connect(EC2, { region, credentials: session?.first })) : [];
+  const pvcs = hasGuard
+    ? await listPvcs(config, createAccountSetupClient(EC2, { region, credentials: session?.first }))
+    : [];
   const obstacles = listObstacles(environment, deployment, pvcs);
-  if (obstacles.length > 0) return reject(obstacles);
+  if (obstacles.length > 0) return reportObstacles(obstacles);
 
   if (resources.length > 0) {
-    const subject = `${resources.length} resources in account ${id}, ${region}`;
-    tell(`${environment} has ${subject}. A destroy deletes them with their data and backups, and cannot be undone.`);
-    for (const risk of resources.flatMap(describeRisks)) tell(risk, "Warning: ");
-    if (!options.yes && !options.previewOnly) await confirm(environment);
-    if ((await backend.findStateObject())?.ETag !== checked.ETag) return reject(["the stack has changed; try again"]);
+    const resourceSummary = `${resources.length} resources in account ${id}, ${region}`;
+    printNotice(
+      `${environment} has ${resourceSummary}. A destroy deletes them with their data and backups, and cannot be undone.`,
+    );
+    for (const risk of resources.flatMap(describeRisks)) printNotice(risk, "Warning: ");
+    if (!options.yes && !options.previewOnly) await confirmByEnvironmentName(environment);
+    if ((await backend.findStateObject())?.ETag !== stateObject.ETag)
+      return reportObstacles(["the stack has changed; try again"]);
     const flags = [options.previewOnly ? "--preview-only" : "--yes", ...(options.runProgram ? ["--run-program"] : [])];
     const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
-    const code = await runAsRole({ command, session, region, variables: backend.variables });
+    const code = await runAsDeployRole({ command, session, region, variables: backend.variables });
     if (options.previewOnly) return code;
     // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
     // been deleted.
     if (code !== 0 || (await readState()).resources?.length) {
       // What outlasts the destroy is printed now, because the state of the next run may no longer have these resources.
-      for (const kept of resources.flatMap(describeKept)) tell(kept, "Stays in any case: ");
-      tell(
-        `The destroy is unfinished, so ${environment} still costs money. To continue: ${spellCommand("destroy", environment)}`,
+      for (const kept of resources.flatMap(describeRetained)) printNotice(kept, "Stays in any case: ");
+      printNotice(
+        `The destroy is unfinished, so ${environment} still costs money. To continue: ${formatCliCommand("destroy", environment)}`,
       );
       return code || ExitCode.failed;
     }
   }
-  tell(`${environment} has no resources left in its stack. These still cost money:`);
+  printNotice(`${environment} has no resources left in its stack. These still cost money:`);
   const credentials = await renew();
-  const lookups = regions.map((one) =>
-    describeStorage(config, connect(EC2, { region: one, credentials }), one).catch((error: unknown) => [
-      `EBS volumes and snapshots in ${one}, if any. They cannot be listed: ${messageOf(error)}`,
+  const lookups = regions.map((storageRegion) =>
+    describeRemainingStorage(
+      config,
+      createAccountSetupClient(EC2, { region: storageRegion, credentials }),
+      storageRegion,
+    ).catch((error: unknown) => [
+      `EBS volumes and snapshots in ${storageRegion}, if any. They cannot be listed: ${formatErrorMessage(error)}`,
     ]),
   );
   const lines = [
     `the state bucket ${Bucket} and its two KMS keys`,
     ...(await withProgress(Promise.all(lookups))).flat(),
-    ...resources.flatMap(describeKept),
+    ...resources.flatMap(describeRetained),
   ];
-  for (const line of lines) tell(line, "- ");
-  tell(`To delete them, see ${GUIDE}.`);
+  for (const line of lines) printNotice(line, "- ");
+  printNotice(`To delete them, see ${REMOVAL_GUIDE}.`);
   return ExitCode.passed;
 }
 
 /** Describes what remains of a resource after the destroy: the resource itself, a final snapshot, or backup copies. */
-function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
+function describeRetained({ type, urn, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
   const { finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy } = outputs;
   if (retainOnDelete && !type.startsWith("kubernetes:")) {
-    return [`${type} ${resourceName(urn)}, which has retainOnDelete`];
+    return [`${type} ${getResourceNameFromUrn(urn)}, which has retainOnDelete`];
   }
   if (name && typeof name === "string" && !skipFinalSnapshot) return [`the final snapshot ${name}`];
   return backupCopy ? ["the copies of the backups in the second account"] : [];
@@ -118,7 +132,9 @@ function describeRisks({ type, urn, external, retainOnDelete, outputs = {} }: St
   }
   const forceProperty = findForceProperty(type);
   if (forceProperty === undefined || outputs[forceProperty]) return [];
-  return [`The destroy stops at ${resourceName(urn)} unless you empty it, or deploy it with ${forceProperty}.`];
+  return [
+    `The destroy stops at ${getResourceNameFromUrn(urn)} unless you empty it, or deploy it with ${forceProperty}.`,
+  ];
 }
 
 /** Returns the property that lets Pulumi delete an ECR repository or an S3 bucket that is not empty. */
@@ -128,11 +144,11 @@ function findForceProperty(type: string): string | undefined {
 }
 
 /** Prints why nothing was deleted, and returns the exit code. */
-function reject(obstacles: readonly string[]): number {
-  tell("Nothing was deleted:");
-  for (const obstacle of obstacles) tell(obstacle, "- ");
-  tell(`See ${GUIDE}.`);
-  return ExitCode.notJudged;
+function reportObstacles(obstacles: readonly string[]): number {
+  printNotice("Nothing was deleted:");
+  for (const obstacle of obstacles) printNotice(obstacle, "- ");
+  printNotice(`See ${REMOVAL_GUIDE}.`);
+  return ExitCode.noResult;
 }
 
 /** Lists the reasons why a destroy must not start, most of them with their fix. */
@@ -140,14 +156,16 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
   const { resources = [], pending_operations: pending = [] } = state;
   // The environment's `disposable` output is missing after a failed first deployment. In that case the `protect` option
   // of each resource decides.
-  if (resources.some(({ type, outputs }) => type === ENVIRONMENT && outputs?.["disposable"] === false)) {
+  if (resources.some(({ type, outputs }) => type === ENVIRONMENT_COMPONENT_TYPE && outputs?.["disposable"] === false)) {
     return [`${environment} is deployed as protected, although its stack file has protection.disposable`];
   }
   const findNames = (matches: (resource: StateResource) => unknown) =>
-    resources.filter(matches).map(({ urn }) => resourceName(urn));
+    resources.filter(matches).map(({ urn }) => getResourceNameFromUrn(urn));
 
-  const creating = pending.filter(({ type }) => type === "creating").map(({ resource }) => resourceName(resource.urn));
-  const run = (command: string) => spellCommand(command, environment);
+  const creating = pending
+    .filter(({ type }) => type === "creating")
+    .map(({ resource }) => getResourceNameFromUrn(resource.urn));
+  const run = (command: string) => formatCliCommand(command, environment);
   const kinds = [
     ["protected", findNames(({ protect }) => protect), `remove the option protect, and run ${run("up")}`],
     ["deletion protection", findNames(hasDeletionProtection), `set deletionProtection to false, and run ${run("up")}`],
@@ -155,12 +173,14 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
     ["possibly created, but not in the state", creating, `run ${run("recover")}`],
     ["PVCs with EBS volumes", pvcs, `delete them and their workloads with kubectl in ${run("shell")}`],
   ] as const;
-  return kinds.flatMap(([what, names, fix]) => (names.length === 0 ? [] : `${what}: ${firstNames(names, 10)}; ${fix}`));
+  return kinds.flatMap(([what, names, fix]) =>
+    names.length === 0 ? [] : `${what}: ${formatFirstNames(names, 10)}; ${fix}`,
+  );
 }
 
 function hasDeletionProtection({ custom, external, retainOnDelete, outputs = {} }: StateResource): boolean {
   if (!custom || external || retainOnDelete) return false;
-  return Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION.test(name));
+  return Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION_PROPERTY.test(name));
 }
 
 /** Returns whether deleting a resource takes a final snapshot, for which the resource has no name. */
@@ -173,29 +193,31 @@ function lacksSnapshotName({ external, retainOnDelete, outputs = {} }: StateReso
  * Returns two EC2 tag filters: first for the cluster's tag, which is on what the EBS CSI driver creates, and then for
  * the environment's tag, which is on everything else.
  */
-function listQueries(config: StackConfig) {
-  const tags = Object.entries({ ...clusterTags(config), [ENVIRONMENT_TAG]: config.environment });
+function buildTagQueries(config: StackConfig) {
+  const tags = Object.entries({ ...getClusterTags(config), [ENVIRONMENT_TAG]: config.environment });
   return tags.map(([key, value]) => ({ Filters: [{ Name: `tag:${key}`, Values: [value] }] }));
 }
 
 /** Lists the PVCs that have EBS volumes, because the volume guard would stop the destroy for them. */
 async function listPvcs(config: StackConfig, client: EC2): Promise<readonly string[]> {
-  const volumes = await collect(
-    paginateDescribeVolumes({ client }, { ...listQueries(config)[0] }),
+  const volumes = await collectPageItems(
+    paginateDescribeVolumes({ client }, { ...buildTagQueries(config)[0] }),
     (page) => page.Volumes,
   );
   return volumes.flatMap((volume) => {
-    const pvc = ["namespace", "name"].map((key) => tagOf(volume, `kubernetes.io/created-for/pvc/${key}`) ?? "?");
-    return tagOf(volume, "ebs.csi.aws.com/cluster") === undefined ? [] : `${pvc.join("/")} (${volume.VolumeId})`;
+    const pvc = ["namespace", "name"].map((key) => getEc2Tag(volume, `kubernetes.io/created-for/pvc/${key}`) ?? "?");
+    return getEc2Tag(volume, "ebs.csi.aws.com/cluster") === undefined ? [] : `${pvc.join("/")} (${volume.VolumeId})`;
   });
 }
 
 /** Returns a line that lists the environment's EBS volumes and snapshots in a region, or nothing if it has none. */
-async function describeStorage(config: StackConfig, client: EC2, region: string): Promise<readonly string[]> {
-  const lookups = listQueries(config).flatMap((query) => [
-    collect(paginateDescribeVolumes({ client }, { ...query }), (page) => page.Volumes?.map((one) => one.VolumeId)),
-    collect(paginateDescribeSnapshots({ client }, { ...query, OwnerIds: ["self"] }), (page) =>
-      page.Snapshots?.map((one) => one.SnapshotId),
+async function describeRemainingStorage(config: StackConfig, client: EC2, region: string): Promise<readonly string[]> {
+  const lookups = buildTagQueries(config).flatMap((query) => [
+    collectPageItems(paginateDescribeVolumes({ client }, { ...query }), (page) =>
+      page.Volumes?.map((item) => item.VolumeId),
+    ),
+    collectPageItems(paginateDescribeSnapshots({ client }, { ...query, OwnerIds: ["self"] }), (page) =>
+      page.Snapshots?.map((item) => item.SnapshotId),
     ),
   ]);
   const ids = [...new Set((await Promise.all(lookups)).flat())].sort();

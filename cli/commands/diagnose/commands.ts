@@ -1,20 +1,20 @@
 /** Declares the arguments, options and help of the `diagnose` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
-import { MFA_CODE, MFA_DEVICE } from "../up/commands";
+import { formatCliCommand } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import { MFA_CODE_OPTION, MFA_DEVICE_OPTION } from "../up/commands";
 import type { DiagnoseOptions } from "./diagnose";
 
 export function addDiagnoseCommand(program: Command): void {
   program
     .command("diagnose")
     .description("find the first thing that is wrong with a deployment")
-    .argument(...ENVIRONMENT)
-    .option("--out <file>", "also write a bundle for a bug report, without secrets", nonEmpty)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--out <file>", "also write a bundle for a bug report, without secrets", parseNonEmptyValue)
     .option("--json", "print the results as JSON")
-    .option(...CONFIG)
-    .option(...MFA_CODE)
-    .option(...MFA_DEVICE)
+    .option(...CONFIG_FILE_OPTION)
+    .option(...MFA_CODE_OPTION)
+    .option(...MFA_DEVICE_OPTION)
     .addHelpText(
       "after",
       `
@@ -22,8 +22,8 @@ Only reads, as the deploy role, and works on a half-built environment. up runs
 it after a failure.
 
 Examples:
-  ${spellCommand("diagnose dev")}
-  ${spellCommand("diagnose prod --out diagnosis.json")}
+  ${formatCliCommand("diagnose dev")}
+  ${formatCliCommand("diagnose prod --out diagnosis.json")}
 
 Exit codes:
   0  every check passed, or only warns
@@ -31,7 +31,7 @@ Exit codes:
   2  neither, but a check could not run`,
     )
     .action(async (environment: string, options: DiagnoseOptions) => {
-      const { diagnose } = require("./diagnose") as typeof import("./diagnose");
-      process.exitCode = await diagnose(environment, options);
+      const { runDiagnoseCommand } = require("./diagnose") as typeof import("./diagnose");
+      process.exitCode = await runDiagnoseCommand(environment, options);
     });
 }

@@ -1,23 +1,23 @@
 /** The `diagnose` command runs read-only checks on an environment, and reports the first problem. */
 
 import { ConfigError } from "../../../config/error";
-import { requireCaller } from "../../../operations/aws-identity";
-import { CHECK_SECONDS, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
-import { type CheckResult, findFirstProblem } from "../../../operations/diagnose/finding";
-import type { FailedRun } from "../../../operations/diagnose/run-errors";
-import { messageOf } from "../../../operations/step-error";
-import { type LoadedEnvironment, loadForOperation } from "../../lib/environment";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { CHECK_TIMEOUT_SECONDS, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
+import { type DiagnosisCheckResult, findFirstProblem } from "../../../operations/diagnose/finding";
+import type { FailedPulumiRun } from "../../../operations/diagnose/run-errors";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, selectionOf } from "../../lib/options";
+import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
-import { palisadeVersion } from "../../lib/project";
+import { readPalisadeVersion } from "../../lib/project";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { formatJson, tell, withProgress } from "../../lib/terminal";
-import { Backend } from "../bootstrap/backend";
-import { adoptCredentials, assumeDeployRole, isDeployRole, type MfaOptions } from "../up/role-session";
+import { formatJson, printNotice, withProgress } from "../../lib/terminal";
+import { S3StateBackend } from "../bootstrap/backend";
+import { assumeDeployRole, isCallerDeployRole, type MfaOptions, setProcessCredentials } from "../up/role-session";
 import { loadFailedRun } from "./last-run";
 import { redactSettings } from "./redact";
-import { renderDiagnosis, sanitize } from "./render";
+import { renderDiagnosis, sanitizeCheckResult } from "./render";
 
 export interface DiagnoseOptions extends ConfigOption, MfaOptions {
   readonly out?: string;
@@ -25,34 +25,37 @@ export interface DiagnoseOptions extends ConfigOption, MfaOptions {
 }
 
 /** The tolerance for comparing a local time with S3's, because this machine's clock may be behind. */
-const SKEW_MILLISECONDS = 5 * 60_000;
+const CLOCK_SKEW_MILLISECONDS = 5 * 60_000;
 
 /** Runs the checks, prints their results, and writes a bundle for a bug report if asked. Returns the exit code. */
-export async function diagnose(environment: string, options: DiagnoseOptions): Promise<number> {
-  const loaded = loadForOperation(selectionOf(environment, options));
+export async function runDiagnoseCommand(environment: string, options: DiagnoseOptions): Promise<number> {
+  const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const { config } = loaded;
   // The AWS account is checked first, because another account may have a healthy environment of the same name.
-  const caller = await withProgress(requireCaller(config.account));
+  const caller = await withProgress(requireCallerInAccount(config.account));
   try {
-    if (!isDeployRole(config, caller)) adoptCredentials((await assumeDeployRole(config, caller, options)).first);
+    if (!isCallerDeployRole(config, caller))
+      setProcessCredentials((await assumeDeployRole(config, caller, options)).first);
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    tell(`Continuing with your own credentials, with which some checks may not run: ${messageOf(error)}`);
+    printNotice(
+      `Continuing with your own credentials, with which some checks may not run: ${formatErrorMessage(error)}`,
+    );
   }
   const run = await findCurrentRun(loaded);
-  if (run !== undefined) tell(`Including the errors of the up that failed here at ${run.ended}.`);
+  if (run !== undefined) printNotice(`Including the errors of the up that failed here at ${run.ended}.`);
   const results = await runDiagnosis(loaded, run);
   const first = findFirstProblem(results);
   const report = { environment, first: first ?? null, results };
   process.stdout.write(options.json ? formatJson(report) : renderDiagnosis(results));
   if (options.out !== undefined) {
-    const versions = { palisade: palisadeVersion(), node: process.version, platform: process.platform };
+    const versions = { palisade: readPalisadeVersion(), node: process.version, platform: process.platform };
     const bundle = { time: new Date().toISOString(), versions, ...report, settings: describeSettings(config) };
     writeOutputFile("--out", options.out, formatJson(bundle));
-    tell(`Wrote ${options.out}. It names your account, resources and addresses: read it before you share it.`);
+    printNotice(`Wrote ${options.out}. It names your account, resources and addresses: read it before you share it.`);
   }
   if (first !== undefined) return ExitCode.failed;
-  return results.some(({ status }) => status === "unknown") ? ExitCode.notJudged : ExitCode.passed;
+  return results.some(({ status }) => status === "unknown") ? ExitCode.noResult : ExitCode.passed;
 }
 
 /** Returns the configuration without secrets, or the paths of its problems if reading it throws a ConfigError. */
@@ -66,21 +69,24 @@ function describeSettings(config: LoadedEnvironment["config"]): unknown {
 }
 
 /** Runs all checks with this process's AWS credentials, and returns their results with secrets removed. */
-export async function runDiagnosis(loaded: LoadedEnvironment, run?: FailedRun): Promise<readonly CheckResult[]> {
-  tell(`Diagnosing ${loaded.config.environment}, for at most ${CHECK_SECONDS} s`);
-  const state = new Backend(loaded.config);
-  return (await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run))).map(sanitize);
+export async function runDiagnosis(
+  loaded: LoadedEnvironment,
+  run?: FailedPulumiRun,
+): Promise<readonly DiagnosisCheckResult[]> {
+  printNotice(`Diagnosing ${loaded.config.environment}, for at most ${CHECK_TIMEOUT_SECONDS} s`);
+  const state = new S3StateBackend(loaded.config);
+  return (await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run))).map(sanitizeCheckResult);
 }
 
 /**
  * Returns the last failed `up` that this machine recorded. Returns undefined if Pulumi's state is newer, because a
  * later run elsewhere, such as in a pipeline, makes the record outdated.
  */
-async function findCurrentRun({ config }: LoadedEnvironment): Promise<FailedRun | undefined> {
+async function findCurrentRun({ config }: LoadedEnvironment): Promise<FailedPulumiRun | undefined> {
   const run = loadFailedRun(config.environment);
   if (run === undefined) return undefined;
-  const state = await withProgress(new Backend(config).findStateObject()).catch(() => undefined);
+  const state = await withProgress(new S3StateBackend(config).findStateObject()).catch(() => undefined);
   const stateWritten = state?.LastModified?.getTime() ?? 0;
-  const isOutdated = stateWritten > Date.parse(run.ended) + SKEW_MILLISECONDS;
+  const isOutdated = stateWritten > Date.parse(run.ended) + CLOCK_SKEW_MILLISECONDS;
   return isOutdated ? undefined : run;
 }

@@ -7,32 +7,32 @@ import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFil
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import { defined } from "../../../model/defined";
-import type { FailedRun, RunError } from "../../../operations/diagnose/run-errors";
-import { attempt } from "../../../pki/attempt";
+import { omitUndefined } from "../../../model/optional-properties";
+import type { FailedPulumiRun, PulumiRunError } from "../../../operations/diagnose/run-errors";
+import { tryOrUndefined } from "../../../pki/attempt";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { PRIVATE_FILE } from "../../lib/system";
-import { redact } from "./redact";
+import { PRIVATE_FILE_MODE } from "../../lib/system";
+import { redactSecrets } from "./redact";
 
 /**
  * What Pulumi's event log records about the update, or about the preview if no update followed. Pulumi starts the file
  * anew for each of the two.
  */
-export interface RunEvents {
-  readonly errors: readonly RunError[];
+export interface PulumiRunSummary {
+  readonly errors: readonly PulumiRunError[];
   readonly isCancelled: boolean;
   readonly violatesPolicy: boolean;
   readonly isPreview: boolean;
 }
 
-const engineEvent = z.object({
+const engineEventSchema = z.object({
   diagnosticEvent: z.object({ urn: z.string().optional(), message: z.string(), severity: z.string() }).optional(),
   stdoutEvent: z.object({ message: z.string() }).optional(),
   policyEvent: z.object({ enforcementLevel: z.string() }).optional(),
   summaryEvent: z.object({ isPreview: z.boolean() }).optional(),
 });
 
-const failedRun = z.object({
+const failedRunSchema = z.object({
   ended: z.iso.datetime(),
   errors: z.array(z.object({ urn: z.string().exactOptional(), message: z.string() })),
   isHarmless: z.literal(true).exactOptional(),
@@ -44,19 +44,19 @@ const COLORS = /<\{%.*?%\}>/g;
 const CONCLUSION = /^(?:update|preview|refresh) failed$/;
 
 /** Reads Pulumi's event log, and returns the run's errors without secrets. A missing file counts as empty. */
-export async function readEventLog(file: string): Promise<RunEvents> {
-  const errors: RunError[] = [];
-  const seen = { isCancelled: false, violatesPolicy: false, isPreview: false };
+export async function readPulumiEventLog(file: string): Promise<PulumiRunSummary> {
+  const errors: PulumiRunError[] = [];
+  const flags = { isCancelled: false, violatesPolicy: false, isPreview: false };
   for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
-    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent } = parseJson(engineEvent, line) ?? {};
-    seen.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
-    seen.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory";
-    seen.isPreview ||= summaryEvent?.isPreview === true;
+    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent } = parseJson(engineEventSchema, line) ?? {};
+    flags.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
+    flags.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory";
+    flags.isPreview ||= summaryEvent?.isPreview === true;
     if (diagnosticEvent?.severity !== "error") continue;
-    const message = redact(diagnosticEvent.message.replace(COLORS, "").trim());
-    if (!CONCLUSION.test(message)) errors.push({ message, ...defined({ urn: diagnosticEvent.urn }) });
+    const message = redactSecrets(diagnosticEvent.message.replace(COLORS, "").trim());
+    if (!CONCLUSION.test(message)) errors.push({ message, ...omitUndefined({ urn: diagnosticEvent.urn }) });
   }
-  return { errors, ...seen };
+  return { errors, ...flags };
 }
 
 function locateRecord(environment: string): string {
@@ -64,21 +64,21 @@ function locateRecord(environment: string): string {
 }
 
 /** Records a failed `up` on this machine, for `diagnose`. If `run` is undefined, deletes the previous record. */
-export function saveFailedRun(environment: string, run: FailedRun | undefined): void {
+export function saveFailedRun(environment: string, run: FailedPulumiRun | undefined): void {
   const file = locateRecord(environment);
   rmSync(file, { force: true });
   if (run === undefined) return;
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, JSON.stringify(run), { mode: PRIVATE_FILE });
+  writeFileSync(file, JSON.stringify(run), { mode: PRIVATE_FILE_MODE });
 }
 
 /** Returns the failed `up` that this machine recorded, or undefined if there is no readable record. */
-export function loadFailedRun(environment: string): FailedRun | undefined {
+export function loadFailedRun(environment: string): FailedPulumiRun | undefined {
   const file = locateRecord(environment);
-  return existsSync(file) ? parseJson(failedRun, readFileSync(file, "utf8")) : undefined;
+  return existsSync(file) ? parseJson(failedRunSchema, readFileSync(file, "utf8")) : undefined;
 }
 
 /** Parses JSON with a schema. Returns undefined for invalid text, because a killed process leaves half a line. */
 function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
-  return attempt(() => schema.parse(JSON.parse(text)));
+  return tryOrUndefined(() => schema.parse(JSON.parse(text)));
 }

@@ -3,11 +3,11 @@
  * not be a secret is removed too.
  */
 import { stripVTControlCharacters } from "node:util";
-import { isNoSecret, isSecretName, looksSecret } from "../../../config/read/secret-form";
+import { isNonSecretValue, looksLikeSecret, nameImpliesSecret } from "../../../config/read/secret-detection";
 
 const HIDDEN = "[secret]";
 /** The number of characters that are kept of each line, so that the patterns take bounded time. */
-const LONGEST_LINE = 6000;
+const MAX_LINE_LENGTH = 6000;
 
 /**
  * Matches a PEM block, even if its end was cut off. If its beginning was cut off, its lines are removed as random words
@@ -30,32 +30,32 @@ const OTHER_SECRET_NAMES =
 const RANDOM_WORD = /[A-Za-z0-9+/_-]{24,}={0,2}/g;
 
 /** Returns the text without terminal control sequences, and with "[secret]" in place of what looks like a secret. */
-export function redact(text: string): string {
+export function redactSecrets(text: string): string {
   let rest = stripVTControlCharacters(text).replace(PEM, HIDDEN);
   for (const [name, value = ""] of Object.entries(process.env)) {
-    if (isSecretName(name) && value.length >= 8 && !isNoSecret(value)) rest = rest.replaceAll(value, HIDDEN);
+    if (nameImpliesSecret(name) && value.length >= 8 && !isNonSecretValue(value)) rest = rest.replaceAll(value, HIDDEN);
   }
   rest = rest
-    .replace(NAME_AT_END, (text, name: string) => (hidesValue(name) ? `${name}: ` : text))
+    .replace(NAME_AT_END, (text, name: string) => (isNameOfSecret(name) ? `${name}: ` : text))
     .replace(PASSWORD, `$1${HIDDEN}`);
   return rest.split("\n").map(redactLine).join("\n");
 }
 
-function redactLine(whole: string): string {
-  const line = hideAssigned(whole.slice(0, LONGEST_LINE))
+function redactLine(fullLine: string): string {
+  const line = hideAssignedSecrets(fullLine.slice(0, MAX_LINE_LENGTH))
     .replace(/\bBearer \S+/gi, `Bearer ${HIDDEN}`)
     .replace(/(:\/\/[^\s?"]{1,2000})\?[^\s"]+/g, `$1?${HIDDEN}`)
     .replace(/:\/\/[^/\s@":]{0,200}(?::(?!\d{1,5}\/)[^\s@"]{0,200})?@/g, "://")
     .replace(/[^\s"']+/g, hideWord);
-  return looksSecret(line) ? HIDDEN : line;
+  return looksLikeSecret(line) ? HIDDEN : line;
 }
 
 /** Hides the value of each assignment in a line whose name suggests a secret. Booleans, null and ARNs stay. */
-function hideAssigned(line: string): string {
+function hideAssignedSecrets(line: string): string {
   let result = "";
   let end = 0;
   for (const { 0: start, 1: name = "", index } of line.matchAll(ASSIGNMENT)) {
-    if (index < end || !hidesValue(name)) continue;
+    if (index < end || !isNameOfSecret(name)) continue;
     const from = index + start.length;
     const [value = ""] = VALUE.exec(line.slice(from)) ?? [];
     if (/^["']?(?:true|false|null|arn:.*)?["']?$/.test(value)) continue;
@@ -65,13 +65,13 @@ function hideAssigned(line: string): string {
   return result + line.slice(end);
 }
 
-function hidesValue(name: string): boolean {
-  return isSecretName(name) || OTHER_SECRET_NAMES.test(name);
+function isNameOfSecret(name: string): boolean {
+  return nameImpliesSecret(name) || OTHER_SECRET_NAMES.test(name);
 }
 
 /** Hides a word that looks like a secret, or else its long random parts. ARNs and SHA-256 digests stay. */
 function hideWord(word: string): string {
-  if (looksSecret(word)) return HIDDEN;
+  if (looksLikeSecret(word)) return HIDDEN;
   if (word.startsWith("arn:")) return word;
   return word.replace(RANDOM_WORD, (run, index: number) => {
     const isDigest = word.endsWith("sha256:", index);
@@ -95,9 +95,11 @@ const FREE_FORM = /^(?:patch(?:es)?|values|env|alarmEmails)$|Values$|Patches$/;
 /** Returns a copy of a parsed configuration without secrets and without free-form settings. */
 export function redactSettings(value: unknown, name = ""): unknown {
   if (FREE_FORM.test(name)) return "[omitted]";
-  if (hidesValue(name) && typeof value !== "boolean") return HIDDEN;
-  if (typeof value === "string") return redact(value);
+  if (isNameOfSecret(name) && typeof value !== "boolean") return HIDDEN;
+  if (typeof value === "string") return redactSecrets(value);
   if (Array.isArray(value)) return value.map((item: unknown) => redactSettings(item));
   if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, child]) => [redact(key), redactSettings(child, key)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, child]) => [redactSecrets(key), redactSettings(child, key)]),
+  );
 }

@@ -1,13 +1,13 @@
 /** Declares the arguments, options and help text of the `doctor` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { ENVIRONMENT } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 
 export function addDoctorCommand(program: Command): void {
   program
     .command("doctor")
     .description("check this machine and the AWS account before up")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option("--json", "print the results as JSON")
     .addHelpText(
       "after",
@@ -16,7 +16,7 @@ Changes nothing. Run it with your own credentials: the deploy role may not read
 quotas or the account's settings.
 
 Example:
-  ${spellCommand("doctor dev")}
+  ${formatCliCommand("doctor dev")}
 
 Exit codes:
   0  every check passed, or only warns
@@ -24,7 +24,7 @@ Exit codes:
   2  none failed, but one could not run`,
     )
     .action(async (environment: string, options: { readonly json?: true }) => {
-      const { doctor } = require("./doctor") as typeof import("./doctor");
-      process.exitCode = await doctor(environment, options.json === true);
+      const { runDoctorCommand } = require("./doctor") as typeof import("./doctor");
+      process.exitCode = await runDoctorCommand(environment, options.json === true);
     });
 }

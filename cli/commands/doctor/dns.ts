@@ -7,18 +7,18 @@ import {
   Route53,
   type VPCRegion,
 } from "@aws-sdk/client-route-53";
-import { renderPath } from "../../../config/read/secret-text";
-import { type Gateway, type GatewayName, listGateways } from "../../../config/schema/gateways";
-import { isWithin } from "../../../config/schema/host-schema";
+import { formatConfigPath } from "../../../config/read/redacted-text";
+import { type ConfiguredGateway, type GatewayDnsName, listGateways } from "../../../config/schema/gateways";
+import { isWithinDomain } from "../../../config/schema/host-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { planDns } from "../../../model/network/dns";
-import { ignoreMissing } from "../../../operations/aws-error";
-import { collect, connect } from "../../lib/aws/client";
-import { tolerateDenial } from "./resource-lookups";
-import { gather, type Results, report, type Surroundings } from "./result";
+import { ignoreMissingResource } from "../../../operations/aws-error";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { warnOnAccessDenied } from "./resource-lookups";
+import { collectDoctorResults, type DoctorContext, type DoctorResults, toDoctorResults } from "./result";
 
 /** A Route 53 hosted zone that the VPC resolves. */
-interface Zone {
+interface ResolvedZone {
   readonly id: string;
   readonly name: string;
   readonly isPrivate: boolean;
@@ -34,7 +34,7 @@ interface DnsCheckContext {
 }
 
 /** Converts a DNS name from Route 53's form, which ends with a dot and has the octal code `\052` for an asterisk. */
-function normalize(name = ""): string {
+function normalizeDnsName(name = ""): string {
   return name.replace(/\.$/, "").replace("\\052", "*");
 }
 
@@ -42,17 +42,17 @@ function normalize(name = ""): string {
  * Checks that the environment's private zone hides no names from the VPC, and that no existing record or private zone
  * conflicts with the names of the application gateways.
  */
-export async function checkDns({ config, getManaged }: Surroundings): Promise<Results> {
-  const client = connect(Route53, config.account);
+export async function checkDnsConflicts({ config, getManaged }: DoctorContext): Promise<DoctorResults> {
+  const client = createAccountSetupClient(Route53, config.account);
   const managed = [...(await getManaged())].map(String);
   const context: DnsCheckContext = { client, config, managed };
-  const accountZones = await collect(paginateListHostedZones({ client }, {}), (page) => page.HostedZones);
+  const accountZones = await collectPageItems(paginateListHostedZones({ client }, {}), (page) => page.HostedZones);
 
   const vpcId = config.network.vpcId ?? managed.find((id) => /^vpc-[0-9a-f]+$/.test(id));
   const vpcZonesRequest = listVpcZones(context, vpcId);
   const vpcZonesCheck = vpcZonesRequest.then(
-    (): Results => [],
-    tolerateDenial(`ask the owner of ${vpcId} which private zones it has`),
+    (): DoctorResults => [],
+    warnOnAccessDenied(`ask the owner of ${vpcId} which private zones it has`),
   );
   // If the VPC's zones can't be listed, `vpcZonesCheck` reports that, and the other checks run without those zones.
   const [vpcZones] = await Promise.allSettled([vpcZonesRequest, vpcZonesCheck]);
@@ -62,7 +62,7 @@ export async function checkDns({ config, getManaged }: Surroundings): Promise<Re
     names.map((gatewayName) => checkGatewayName(context, zones, gatewayName, dnsRecord)),
   );
   const zoneChecks = zones.map((zone) => checkHiddenNames(context, zone));
-  return gather([vpcZonesCheck, ...zoneChecks, ...nameChecks], "no zone or record is in the way");
+  return collectDoctorResults([vpcZonesCheck, ...zoneChecks, ...nameChecks], "no zone or record is in the way");
 }
 
 /** Returns the private hosted zones that are associated with a VPC, or none if the VPC doesn't exist yet. */
@@ -83,12 +83,12 @@ function listResolvedZones(
   config: StackConfig,
   accountZones: readonly HostedZone[],
   vpcZones: readonly HostedZoneSummary[],
-): readonly Zone[] {
+): readonly ResolvedZone[] {
   const { hostedZoneId } = planDns(config);
-  const toZone = (path = "", name = "", isPrivate = true): Zone => {
+  const toZone = (path = "", name = "", isPrivate = true): ResolvedZone => {
     const id = path.replace("/hostedzone/", "");
     const isInAccount = accountZones.some(({ Id }) => Id?.endsWith(id));
-    return { id, name: normalize(name), isPrivate, isInAccount };
+    return { id, name: normalizeDnsName(name), isPrivate, isInAccount };
   };
   const publicOrNamedZones = accountZones
     .filter(({ Id, Config }) => !Config?.PrivateZone || Id?.endsWith(`/${hostedZoneId}`))
@@ -103,36 +103,41 @@ function listResolvedZones(
  * their reversed labels, so that those at and below the name come first.
  */
 async function listRecords(client: Route53, HostedZoneId: string, name: string): Promise<readonly ResourceRecordSet[]> {
-  const page = await client.listResourceRecordSets({ HostedZoneId, StartRecordName: name }).catch(ignoreMissing);
+  const page = await client
+    .listResourceRecordSets({ HostedZoneId, StartRecordName: name })
+    .catch(ignoreMissingResource);
   return page?.ResourceRecordSets ?? [];
 }
 
 /** Checks that the private zone which Palisade creates doesn't hide another zone, or its records, from the VPC. */
-async function checkHiddenNames({ client, config, managed }: DnsCheckContext, zone: Zone): Promise<Results> {
+async function checkHiddenNames(
+  { client, config, managed }: DnsCheckContext,
+  zone: ResolvedZone,
+): Promise<DoctorResults> {
   const dns = planDns(config);
   if (dns.hostedZoneId !== undefined || managed.includes(zone.id)) return [];
-  const mayHaveHiddenRecords = zone.isInAccount && isWithin(dns.zone, zone.name);
+  const mayHaveHiddenRecords = zone.isInAccount && isWithinDomain(dns.zone, zone.name);
   const records = mayHaveHiddenRecords ? await listRecords(client, zone.id, dns.zone) : [];
   // A private zone as a whole is hidden only by a zone of the same name, because the more specific of two private zones
   // answers a query.
   const zoneNames = zone.isPrivate && zone.name !== dns.zone ? [] : [zone.name];
-  const names = [...zoneNames, ...records.map(({ Name }) => normalize(Name))];
-  const hiddenName = names.find((name) => isWithin(name, dns.zone) && name !== dns.apiName);
+  const names = [...zoneNames, ...records.map(({ Name }) => normalizeDnsName(Name))];
+  const hiddenName = names.find((name) => isWithinDomain(name, dns.zone) && name !== dns.apiName);
   if (hiddenName === undefined) return [];
   const problem = `network.dnsZone: ${dns.zone} hides ${hiddenName} (zone ${zone.id}) from the whole VPC`;
   const isDeployed = managed.includes(dns.zone);
   return isDeployed
-    ? report("warn", `${problem}; add the records that the VPC needs to the private zone`)
-    : report("fail", `${problem}; choose an unused name before the first up`);
+    ? toDoctorResults("warn", `${problem}; add the records that the VPC needs to the private zone`)
+    : toDoctorResults("fail", `${problem}; choose an unused name before the first up`);
 }
 
 /** Checks that one of a gateway's names has no conflicting record, and that no private zone of the VPC hides it. */
 async function checkGatewayName(
   context: DnsCheckContext,
-  zones: readonly Zone[],
-  { name, hostedZoneId, path }: GatewayName,
-  dnsRecord: Gateway["dnsRecord"],
-): Promise<Results> {
+  zones: readonly ResolvedZone[],
+  { name, hostedZoneId, path }: GatewayDnsName,
+  dnsRecord: ConfiguredGateway["dnsRecord"],
+): Promise<DoctorResults> {
   // A name without a `hostedZoneId` is skipped, because the team provides its record and certificate, which may be
   // private.
   if (hostedZoneId === undefined) return [];
@@ -143,13 +148,15 @@ async function checkGatewayName(
       dnsRecord === "shared" ? "make it a weighted A record" : "delete it, or set dnsRecord to shared or none";
     problems.push(`the stack does not own the ${conflict.Type} record of ${name} in ${hostedZoneId}; ${fix}`);
   }
-  const hidingZones = zones.filter((zone) => zone.isPrivate && isWithin(name, zone.name));
+  const hidingZones = zones.filter((zone) => zone.isPrivate && isWithinDomain(name, zone.name));
   for (const zone of hidingZones) {
     problems.push(
       `the VPC's private zone ${zone.name} (${zone.id}) hides ${name} from pods and cert-manager, so no certificate is issued; use a name outside it, or your own certificate and record instead of hostedZoneId`,
     );
   }
-  return problems.flatMap((problem) => report("fail", `${renderPath(path).replace("palisade:", "")}: ${problem}`));
+  return problems.flatMap((problem) =>
+    toDoctorResults("fail", `${formatConfigPath(path).replace("palisade:", "")}: ${problem}`),
+  );
 }
 
 /** Returns an A or CNAME record of the name that isn't the stack's, and that can't coexist with the stack's record. */
@@ -157,7 +164,7 @@ async function findConflictingRecord(
   { client, config, managed }: DnsCheckContext,
   hostedZoneId: string,
   name: string,
-  dnsRecord: Gateway["dnsRecord"],
+  dnsRecord: ConfiguredGateway["dnsRecord"],
 ): Promise<ResourceRecordSet | undefined> {
   // Existing records are no conflict for a standby, because a standby overwrites the records of its primary.
   if (dnsRecord === "none" || config.standby !== undefined) return undefined;
@@ -166,10 +173,10 @@ async function findConflictingRecord(
   // The alias target identifies the stack's record, because a record's ID in the state doesn't follow changes of its
   // set identifier.
   const isOwnRecord = ({ AliasTarget }: ResourceRecordSet): boolean =>
-    isInState && AliasTarget !== undefined && managed.includes(normalize(AliasTarget.DNSName));
+    isInState && AliasTarget !== undefined && managed.includes(normalizeDnsName(AliasTarget.DNSName));
   const canCoexist = ({ Type, Weight }: ResourceRecordSet): boolean =>
     dnsRecord === "shared" && Type === "A" && Weight !== undefined;
   return records
-    .filter(({ Name, Type }) => normalize(Name) === name && (Type === "A" || Type === "CNAME"))
+    .filter(({ Name, Type }) => normalizeDnsName(Name) === name && (Type === "A" || Type === "CNAME"))
     .find((record) => !isOwnRecord(record) && !canCoexist(record));
 }

@@ -3,92 +3,109 @@
  * prints their results.
  */
 
-import { visible } from "../../../config/read/visible-text";
-import { warnOfUnknownNames } from "../../../model/unknown-names";
-import { type Caller, requireCaller } from "../../../operations/aws-identity";
-import { messageOf } from "../../../operations/step-error";
-import { spellCommand } from "../../../policy/spelling";
-import { recordWithoutIds } from "../../evaluate/program";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
+import { type CallerIdentity, requireCallerInAccount } from "../../../operations/aws-identity";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { formatCliCommand } from "../../../policy/spelling";
+import { recordProgramWithUnknownIds } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { progress, withProgress } from "../../lib/terminal";
-import { Backend } from "../bootstrap/backend";
-import { preparePolicies } from "../bootstrap/documents";
-import { StackText } from "../bootstrap/stack-text";
-import { surveyBackend } from "../bootstrap/survey";
-import { renderRow } from "../diagnose/render";
-import { checkGuardDuty, checkNames, checkPublicAccess } from "./account";
-import { checkBoundaries } from "./boundaries";
-import { checkDns } from "./dns";
-import { checkImages, checkInstanceTypes } from "./machines";
-import { checkExistingVpc } from "./network";
-import { checkNewAccount } from "./new-account";
-import { checkQuotas } from "./quotas";
-import { checkReferences } from "./references";
-import { checkRegions } from "./regions";
-import { gather, type Result, type Results, report } from "./result";
-import { checkDeployRole, checkIdentity, checkTools, reportSteps } from "./setup";
-import { checkUnknownNames } from "./unknown-names";
+import { showProgressLine, withProgress } from "../../lib/terminal";
+import { S3StateBackend } from "../bootstrap/backend";
+import { inspectStateBackend } from "../bootstrap/backend-status";
+import { createManagedPolicyRenderer } from "../bootstrap/iam-documents";
+import { StackFileText } from "../bootstrap/stack-text";
+import { renderCheckRow } from "../diagnose/render";
+import { checkGuardDuty, checkNameCollisions, checkS3BlockPublicAccess } from "./account";
+import { checkPermissionsBoundaries } from "./boundaries";
+import { checkDnsConflicts } from "./dns";
+import { checkInstanceAmis, checkInstanceTypeOfferings } from "./instances";
+import { checkExistingVpcInAws } from "./network";
+import { checkNewAccountLimits } from "./new-account";
+import { checkServiceQuotas } from "./quotas";
+import { checkAwsReferences } from "./references";
+import { checkRegionAccess } from "./regions";
+import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
+import { checkCallerIdentity, checkDeployRoleIsCurrent, checkLocalTools, reportPendingBootstrapSteps } from "./setup";
+import { checkUnknownRegionsAndInstanceTypes } from "./unknown-names";
 
 /** Runs the `doctor` command, and returns its exit code. */
-export async function doctor(environment: string, json: boolean): Promise<number> {
+export async function runDoctorCommand(environment: string, json: boolean): Promise<number> {
   const loaded = loadEnvironment({ environment });
   const { config, plan } = loaded;
-  const file = new StackText(environment);
-  const backend = new Backend(config);
+  const file = new StackFileText(environment);
+  const backend = new S3StateBackend(config);
   // Without valid credentials, `caller` is the error's message, so that the checks which need none still run.
-  const caller = await withProgress(requireCaller(config.account)).catch(messageOf);
-  const getPolicies = memoize(() => preparePolicies(loaded, backend.bucket.Bucket));
-  const getSurvey = memoize(() => surveyBackend(loaded, backend, file));
+  const caller = await withProgress(requireCallerInAccount(config.account)).catch(formatErrorMessage);
+  const getPolicies = memoize(() => createManagedPolicyRenderer(loaded, backend.bucket.Bucket));
+  const getBackendStatus = memoize(() => inspectStateBackend(loaded, backend, file));
   const getManaged = memoize(() => backend.readManagedNames());
-  const record = async () => (await recordWithoutIds(loaded.stackFile)).judged;
-  progress("Checking");
+  const record = async () => (await recordProgramWithUnknownIds(loaded.stackFile)).withSecrets;
+  showProgressLine("Checking");
   // The program is recorded before the checks start, because recording blocks the event loop, and that time would count
   // against the timeouts of AWS requests.
   if (typeof caller !== "string") await Promise.allSettled([getPolicies()]);
-  const inAccount = async (check: (caller: Caller) => Promise<Results>, why = "needs credentials of the account") =>
-    typeof caller === "string" ? report("unknown", why) : await check(caller);
+  const runWithCredentials = async (
+    check: (caller: CallerIdentity) => Promise<DoctorResults>,
+    why = "needs credentials of the account",
+  ) => (typeof caller === "string" ? toDoctorResults("unknown", why) : await check(caller));
   const problem = file.findProblem();
   const hasDnsSettings = (config.network.dnsZone ?? config.network.vpcId ?? config.applications.domain) !== undefined;
-  const checks: Readonly<Record<string, Promise<Results>>> = {
-    tools: checkTools(plan),
-    "stack file": Promise.resolve(report(problem === undefined ? "pass" : "fail", problem ?? "no unverified value")),
-    identity: inAccount((known) => checkIdentity(config, known), String(caller)),
-    "new account": inAccount(() => checkNewAccount(plan)),
-    regions: inAccount(() => checkRegions(plan)),
-    quotas: inAccount(() => checkQuotas(plan)),
-    AMIs: inAccount(() => checkImages(loaded)),
-    "instance types": inAccount(() => checkInstanceTypes(plan)),
-    ...(warnOfUnknownNames(config).length > 0 && { "unknown names": inAccount(() => checkUnknownNames(config)) }),
-    "public access": inAccount(() => checkPublicAccess(plan)),
-    GuardDuty: inAccount(() => checkGuardDuty(plan, getManaged)),
-    names: inAccount(() => checkNames(plan, getManaged)),
-    references: inAccount(() => checkReferences({ config, getManaged })),
-    ...(hasDnsSettings && { DNS: inAccount(() => checkDns({ config, getManaged })) }),
-    ...(plan.network.vpcId !== undefined && { network: inAccount(() => checkExistingVpc(loaded, record)) }),
-    boundaries: inAccount(async () => {
+  const checks: Readonly<Record<string, Promise<DoctorResults>>> = {
+    tools: checkLocalTools(plan),
+    "stack file": Promise.resolve(
+      toDoctorResults(problem === undefined ? "pass" : "fail", problem ?? "no unverified value"),
+    ),
+    identity: runWithCredentials((known) => checkCallerIdentity(config, known), String(caller)),
+    "new account": runWithCredentials(() => checkNewAccountLimits(plan)),
+    regions: runWithCredentials(() => checkRegionAccess(plan)),
+    quotas: runWithCredentials(() => checkServiceQuotas(plan)),
+    AMIs: runWithCredentials(() => checkInstanceAmis(loaded)),
+    "instance types": runWithCredentials(() => checkInstanceTypeOfferings(plan)),
+    ...(warnOfUnknownRegionsAndTypes(config).length > 0 && {
+      "unknown names": runWithCredentials(() => checkUnknownRegionsAndInstanceTypes(config)),
+    }),
+    "public access": runWithCredentials(() => checkS3BlockPublicAccess(plan)),
+    GuardDuty: runWithCredentials(() => checkGuardDuty(plan, getManaged)),
+    names: runWithCredentials(() => checkNameCollisions(plan, getManaged)),
+    references: runWithCredentials(() => checkAwsReferences({ config, getManaged })),
+    ...(hasDnsSettings && { DNS: runWithCredentials(() => checkDnsConflicts({ config, getManaged })) }),
+    ...(plan.network.vpcId !== undefined && {
+      network: runWithCredentials(() => checkExistingVpcInAws(loaded, record)),
+    }),
+    boundaries: runWithCredentials(async () => {
       // If the KMS keys can't be found, placeholders for their ARNs are enough here. The "backend" check reports the
       // error.
-      const survey = await getSurvey().catch(() => undefined);
-      return checkBoundaries(config, (await getPolicies())(survey?.stateKey.arn, survey?.configKey.arn));
+      const backendStatus = await getBackendStatus().catch(() => undefined);
+      return checkPermissionsBoundaries(
+        config,
+        (await getPolicies())(backendStatus?.stateKey.arn, backendStatus?.configKey.arn),
+      );
     }),
-    backend: inAccount(async () => reportSteps(config, (await getSurvey()).steps, backend.url)),
-    "deploy role": inAccount(async () => checkDeployRole(config, await getSurvey(), await getPolicies())),
+    backend: runWithCredentials(async () =>
+      reportPendingBootstrapSteps(config, (await getBackendStatus()).steps, backend.url),
+    ),
+    "deploy role": runWithCredentials(async () =>
+      checkDeployRoleIsCurrent(config, await getBackendStatus(), await getPolicies()),
+    ),
   };
-  const named = Object.entries(checks).map(async ([check, run]) =>
-    (await gather([run])).map((result) => ({ check, ...result })),
+  const labeledChecks = Object.entries(checks).map(async ([check, run]) =>
+    (await collectDoctorResults([run])).map((result) => ({ check, ...result })),
   );
-  const results = (await withProgress(Promise.all(named))).flat();
-  const count = (status: Result["status"]) => results.filter((result) => result.status === status).length;
+  const results = (await withProgress(Promise.all(labeledChecks))).flat();
+  const count = (status: DoctorResult["status"]) => results.filter((result) => result.status === status).length;
   const ready = count("fail") + count("unknown") === 0;
   const summary = ready
-    ? `Ready. Next: ${spellCommand("up", environment)}`
+    ? `Ready. Next: ${formatCliCommand("up", environment)}`
     : `Not ready: ${count("fail")} failed, ${count("unknown")} unknown`;
-  const rows = results.map(({ message, ...row }) => renderRow({ ...row, summary: visible(message) }));
+  const rows = results.map(({ message, ...row }) =>
+    renderCheckRow({ ...row, summary: escapeControlCharacters(message) }),
+  );
   const lines = json ? [JSON.stringify({ environment, ready, results }, null, 2)] : [...rows, "", summary];
   process.stdout.write(`${lines.join("\n")}\n`);
   if (ready) return ExitCode.passed;
-  return count("fail") > 0 ? ExitCode.failed : ExitCode.notJudged;
+  return count("fail") > 0 ? ExitCode.failed : ExitCode.noResult;
 }
 
 function memoize<T>(load: () => Promise<T>): () => Promise<T> {

@@ -1,78 +1,89 @@
 /** Evaluates the port matrix against the real routes and network ACLs of an existing VPC. */
-import { grouped } from "../../../model/grouped";
+import { groupByKey } from "../../../model/grouping";
 import { mergeCidrs } from "../../../model/network/cidr";
 import { ANY_CIDR } from "../../../model/network/network";
-import { ROUTE_TABLE, ROUTE_TABLE_ASSOCIATION } from "../../../policy/network/routes";
-import { cidrOf, type Network } from "../../../policy/reachability/network";
-import { ACL } from "../../../policy/reachability/network-acls";
-import { proofOf, Wanted } from "../../../policy/reachability/proof";
-import { type End, nameOf, type Pair, pathsBetween } from "../../../policy/reachability/survey";
+import { ROUTE_TABLE_ASSOCIATION_TYPE, ROUTE_TABLE_TYPE } from "../../../policy/network/routes";
 import {
-  covers,
-  difference,
-  EVERY_TCP,
-  type Gate,
-  intersection,
-  isEmpty,
-  NONE,
-  overlaps,
-  type Traffic,
-  trafficText,
-  union,
+  getHostDisplayName,
+  type HostPair,
+  listPathsBetweenHosts,
+  type NetworkHost,
+} from "../../../policy/reachability/host-pairs";
+import { type NetworkModel, readResourceCidrBlocks } from "../../../policy/reachability/network";
+import { NETWORK_ACL_TYPE } from "../../../policy/reachability/network-acls";
+import { analyzeReachability, PortMatrixLookup } from "../../../policy/reachability/port-matrix-comparison";
+import {
+  ALL_TCP_TRAFFIC,
+  describeTrafficSet,
+  intersectTraffic,
+  isTrafficEmpty,
+  NO_TRAFFIC,
+  subtractTraffic,
+  type TrafficFilter,
+  type TrafficSet,
+  trafficContains,
+  trafficOverlaps,
+  unionTraffic,
 } from "../../../policy/reachability/traffic";
 import { SUBNET } from "../../../policy/stack/aws-types";
 import type { ResourceView, StackView } from "../../../policy/stack/stack";
-import type { RealNetwork } from "./network-view";
-import { type Result, type Results, report } from "./result";
+import type { ExistingVpcView } from "./network-view";
+import { type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
 
 /** A route table, network ACL or gateway that blocks a flow ("fail"), or that may block it ("warn"). */
 interface Obstacle {
   readonly status: "fail" | "warn";
   /** The obstacle's name in messages, such as "network ACL acl-0a1b2c3d". */
   readonly where: string;
-  readonly pair: Pair;
+  readonly pair: HostPair;
   /** The protocols and ports of the flow that the obstacle affects. */
-  readonly traffic: Traffic;
+  readonly traffic: TrafficSet;
   /**
    * The advice that removes the obstacle. Obstacles with the same `status`, `where` and `fix` are reported together.
    */
   readonly fix: string;
   /** The values for the placeholders PORTS and CIDRS in `fix`. */
-  readonly entry?: { readonly ports: Traffic; readonly cidr: string };
+  readonly entry?: { readonly ports: TrafficSet; readonly cidr: string };
 }
 
 /** The rule number of the entry that ends every network ACL, and denies all remaining traffic. */
-const LAST_RULE = 32767;
+const DEFAULT_DENY_RULE_NUMBER = 32767;
 
 /**
  * Reports the route tables and network ACLs that block a flow of the port matrix. It also warns about route tables that
  * send S3 traffic over the default route.
  */
-export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
-  const { network, pairs, matrix } = proofOf(stack);
-  if (matrix === undefined) return report("unknown", "the program has no port matrix; call deploy() once in it");
-  const wanted = new Wanted(network, matrix);
-  const isSample = selectSamples(network);
+export function checkPortMatrixFlows({ stack, withoutS3Endpoint }: ExistingVpcView): DoctorResults {
+  const { network, pairs, matrix } = analyzeReachability(stack);
+  if (matrix === undefined)
+    return toDoctorResults("unknown", "the program has no port matrix; call deploy() once in it");
+  const wanted = new PortMatrixLookup(network, matrix);
+  const isCheckedHost = createHostFilter(network);
   const needed = pairs.flatMap((pair) => {
     const traffic = wanted.findExpected(pair);
-    return isEmpty(traffic) || !isSample(pair.from) || !isSample(pair.to) ? [] : { pair, traffic };
+    return isTrafficEmpty(traffic) || !isCheckedHost(pair.from) || !isCheckedHost(pair.to) ? [] : { pair, traffic };
   });
   const obstacles = needed.flatMap(({ pair, traffic }) => findObstacles(network, pair, traffic));
-  const same = grouped(obstacles, ({ status, where, fix }) => [status, where, fix].join("\n"));
-  const detours = needed
-    .flatMap(({ pair: { from, to } }) => ("place" in from && nameOf(to) === "s3" ? [from.place.subnet] : []))
-    .map((subnet) => findTable(stack, subnet))
+  const obstacleGroups = groupByKey(obstacles, ({ status, where, fix }) => [status, where, fix].join("\n"));
+  const tablesWithoutS3Endpoint = needed
+    .flatMap(({ pair: { from, to } }) =>
+      "place" in from && getHostDisplayName(to) === "s3" ? [from.place.subnet] : [],
+    )
+    .map((subnet) => findRouteTableId(stack, subnet))
     .filter((id) => withoutS3Endpoint.has(id));
   return [
     ...(obstacles.some(({ status }) => status === "fail")
       ? []
-      : report("pass", "no route table or network ACL that this account can see blocks a flow of the port matrix")),
-    ...[...same.values()].flatMap(describeObstacles).toSorted((a, b) => a.status.localeCompare(b.status)),
-    ...(detours.length === 0
+      : toDoctorResults(
+          "pass",
+          "no route table or network ACL that this account can see blocks a flow of the port matrix",
+        )),
+    ...[...obstacleGroups.values()].flatMap(describeObstacles).toSorted((a, b) => a.status.localeCompare(b.status)),
+    ...(tablesWithoutS3Endpoint.length === 0
       ? []
-      : report(
+      : toDoctorResults(
           "warn",
-          `${listOnce(detours)}: no route to an S3 gateway endpoint, so images and backups take the default route; request one`,
+          `${joinDistinct(tablesWithoutS3Endpoint)}: no route to an S3 gateway endpoint, so images and backups take the default route; request one`,
         )),
   ];
 }
@@ -82,8 +93,8 @@ export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
  * because a company may deny single public networks without cutting nodes off from the internet. Other hosts with
  * public addresses count only if the stack file names them.
  */
-function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
-  const readPrefix = ({ address }: End) => addresses.blockOf(address)?.prefix ?? 0;
+function createHostFilter({ outside, addresses }: NetworkModel): (end: NetworkHost) => boolean {
+  const readPrefix = ({ address }: NetworkHost) => addresses.blockOf(address)?.prefix ?? 0;
   const widest = Math.min(...outside.filter(({ name }) => name === "internet").map(readPrefix));
   return (end) => {
     if ("place" in end) return true;
@@ -94,16 +105,16 @@ function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
 /**
  * Returns every obstacle on the path of a flow, not only the first, so that one request to the network team is enough.
  */
-function findObstacles(network: Network, pair: Pair, expected: Traffic): readonly Obstacle[] {
+function findObstacles(network: NetworkModel, pair: HostPair, expected: TrafficSet): readonly Obstacle[] {
   const { works } = pair.outcome;
-  const blocked = difference(expected, works.maybe);
-  const paths = pair.forwarded?.paths ?? pathsBetween(network, pair.from, pair.to);
+  const blocked = subtractTraffic(expected, works.maybe);
+  const paths = pair.forwarded?.paths ?? listPathsBetweenHosts(network, pair.from, pair.to);
   // If several paths are possible, the first is the one whose route is known to match.
   const [path] = paths;
   if (path === undefined) return [];
-  const tcp = intersection(expected, EVERY_TCP);
+  const tcp = intersectTraffic(expected, ALL_TCP_TRAFFIC);
   const requestFilters = path.requests.map((gate) => ({ gate, ports: expected, isReply: false }));
-  const replyFilters = (isEmpty(tcp) ? [] : path.answers).map((gate) => ({
+  const replyFilters = (isTrafficEmpty(tcp) ? [] : path.answers).map((gate) => ({
     gate,
     ports: gate.clientPorts ?? path.clientPorts,
     isReply: true,
@@ -112,45 +123,48 @@ function findObstacles(network: Network, pair: Pair, expected: Traffic): readonl
     // Security groups and listeners are skipped, because they belong to the stack, and the `gate` command evaluates
     // them.
     if (gate.resource?.isExisting !== true && !gate.what.includes("NAT gateway")) return [];
-    const stopped = difference(ports, gate.passes.maybe);
+    const stopped = subtractTraffic(ports, gate.passes.maybe);
     const traffic = isReply ? tcp : stopped;
-    if (!isEmpty(stopped) && overlaps(blocked, traffic))
+    if (!isTrafficEmpty(stopped) && trafficOverlaps(blocked, traffic))
       return [{ status: "fail", pair, traffic, ...proposeFix(network, pair, gate, stopped, isReply) }];
-    if (!isEmpty(stopped)) return [];
-    const isKnownToPass = covers(gate.passes.sure, ports) && !gate.isAssumed;
+    if (!isTrafficEmpty(stopped)) return [];
+    const isKnownToPass = trafficContains(gate.passes.sure, ports) && !gate.isAssumed;
     if (isKnownToPass) return [];
-    return [{ status: "warn", pair, traffic: expected, where: describeUnseen(network.stack, gate), fix: "" }];
+    return [{ status: "warn", pair, traffic: expected, where: describeUncheckedPart(network.stack, gate), fix: "" }];
   });
-  if (found.length > 0 || paths.length === 1 || covers(works.sure, expected)) return found;
+  if (found.length > 0 || paths.length === 1 || trafficContains(works.sure, expected)) return found;
   return [{ status: "warn", pair, traffic: expected, where: "a route whose prefix list can't be read", fix: "" }];
 }
 
 /** Returns the name of the network ACL or route table that blocks a flow, and what to request from the VPC's owner. */
 function proposeFix(
-  network: Network,
-  { from, to }: Pair,
-  { what, resource, openers, far, reason }: Gate,
-  ports: Traffic,
+  network: NetworkModel,
+  { from, to }: HostPair,
+  { what, resource, openers, far, reason }: TrafficFilter,
+  ports: TrafficSet,
   isReply: boolean,
 ): Pick<Obstacle, "where" | "fix" | "entry"> {
   const { stack, addresses } = network;
   const name = resource?.name ?? "";
   if (far === undefined) {
-    if (nameOf(to) !== "s3") return { where: `${what} of ${name}`, fix: reason ?? "" };
-    return { where: `route table ${findTable(stack, resource)}`, fix: "request a route to an S3 gateway endpoint" };
+    if (getHostDisplayName(to) !== "s3") return { where: `${what} of ${name}`, fix: reason ?? "" };
+    return {
+      where: `route table ${findRouteTableId(stack, resource)}`,
+      fix: "request a route to an S3 gateway endpoint",
+    };
   }
-  const entry = { ports, cidr: locate(network, far) };
-  if (resource?.type === ACL) {
-    const denying = openers.find(({ refuses, passes }) => refuses && overlaps(passes.maybe, ports));
-    const number = Number(denying?.resource.props["ruleNumber"] ?? LAST_RULE);
-    const order = number >= LAST_RULE ? "" : `, before the deny rule ${number}`;
+  const entry = { ports, cidr: findCidrForEntry(network, far) };
+  if (resource?.type === NETWORK_ACL_TYPE) {
+    const denying = openers.find(({ denies: refuses, passes }) => refuses && trafficOverlaps(passes.maybe, ports));
+    const number = Number(denying?.resource.props["ruleNumber"] ?? DEFAULT_DENY_RULE_NUMBER);
+    const order = number >= DEFAULT_DENY_RULE_NUMBER ? "" : `, before the deny rule ${number}`;
     const rule = what.startsWith("ingress") ? "an inbound rule for PORTS from" : "an outbound rule for PORTS to";
     return { where: `network ACL ${name}`, fix: `request ${rule} CIDRS${isReply ? " (replies)" : ""}${order}`, entry };
   }
   // Traffic to a private network must not take the default route to a NAT gateway, so the missing route belongs in the
   // route table of the source's subnet.
   const isBeforeNat = what.includes("NAT gateway") && !addresses.isPublic(far) && "place" in from;
-  const table = findTable(stack, isBeforeNat ? from.place.subnet : resource);
+  const table = findRouteTableId(stack, isBeforeNat ? from.place.subnet : resource);
   return { where: `route table ${table}`, fix: `request a route to CIDRS${describeRoute(reason, isBeforeNat)}`, entry };
 }
 
@@ -163,10 +177,10 @@ function describeRoute(reason: string | undefined, isBeforeNat: boolean): string
  * Returns the CIDR block that a route or network ACL entry should name for the address `far`. For a host in a subnet,
  * that is the whole subnet, because nodes are replaced and their addresses change.
  */
-function locate({ stack, addresses, outside }: Network, far: number): string {
+function findCidrForEntry({ stack, addresses, outside }: NetworkModel, far: number): string {
   const subnet = stack
     .ofType(SUBNET)
-    .flatMap(cidrOf)
+    .flatMap(readResourceCidrBlocks)
     .find((block) => addresses.has(block, far));
   const names = outside.filter(({ address }) => address === far).map(({ name }) => name);
   if (names.includes("internet") && !names.includes("s3")) return ANY_CIDR;
@@ -174,44 +188,47 @@ function locate({ stack, addresses, outside }: Network, far: number): string {
 }
 
 /** Returns the ID of a subnet's route table, or "" if it is unknown. */
-function findTable(stack: StackView, subnet: ResourceView | undefined): string {
+function findRouteTableId(stack: StackView, subnet: ResourceView | undefined): string {
   const [association] =
-    subnet === undefined ? [] : stack.referrers(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId").resources;
-  return (association && stack.refer(association, ["routeTableId"], ROUTE_TABLE).resources[0]?.name) ?? "";
+    subnet === undefined ? [] : stack.referrers(subnet, ROUTE_TABLE_ASSOCIATION_TYPE, "subnetId").resources;
+  return (association && stack.refer(association, ["routeTableId"], ROUTE_TABLE_TYPE).resources[0]?.name) ?? "";
 }
 
 /** Names a part of a path that can't be checked, for a "not checked" warning. */
-function describeUnseen(stack: StackView, { what, resource, isAssumed }: Gate): string {
+function describeUncheckedPart(stack: StackView, { what, resource, isAssumed }: TrafficFilter): string {
   if (isAssumed) return `${what} ${resource?.name}, which this account can't see`;
   if (resource?.type !== SUBNET) return "a NAT gateway whose subnet this account can't see";
-  return `the gateway or firewall that ${findTable(stack, resource)} leads to`;
+  return `the gateway or firewall that ${findRouteTableId(stack, resource)} leads to`;
 }
 
 /** Returns one result for a group of obstacles that have the same status, location and fix. */
-function describeObstacles(same: readonly [Obstacle, ...Obstacle[]]): readonly Result[] {
-  const [first] = same;
-  const obstaclesByHosts = grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`);
+function describeObstacles(obstacles: readonly [Obstacle, ...Obstacle[]]): readonly DoctorResult[] {
+  const [first] = obstacles;
+  const obstaclesByHosts = groupByKey(
+    obstacles,
+    ({ pair }) => `${getHostDisplayName(pair.from)} to ${getHostDisplayName(pair.to)}`,
+  );
   const flows = [...obstaclesByHosts]
     .map(([hosts, group]) => `${hosts} (${describeCombinedTraffic(group.map(({ traffic }) => traffic))})`)
     .join(", ");
-  if (first.status === "warn") return report("warn", `not checked: ${flows}, beyond ${first.where}`);
-  const missingEntries = same.flatMap(({ entry }) => entry ?? []);
-  const portsOfEachCidr = [...grouped(missingEntries, ({ cidr }) => cidr)].map(([cidr, group]) => ({
+  if (first.status === "warn") return toDoctorResults("warn", `not checked: ${flows}, beyond ${first.where}`);
+  const missingEntries = obstacles.flatMap(({ entry }) => entry ?? []);
+  const portsOfEachCidr = [...groupByKey(missingEntries, ({ cidr }) => cidr)].map(([cidr, group]) => ({
     cidr,
     ports: first.fix.includes("PORTS") ? describeCombinedTraffic(group.map(({ ports }) => ports)) : "",
   }));
   // CIDR blocks that need the same ports share one request.
-  const fixes = [...grouped(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
+  const fixes = [...groupByKey(portsOfEachCidr, ({ ports }) => ports)].map(([ports, group]) => {
     const cidrs = mergeCidrs(group.map(({ cidr }) => cidr)).join(", ");
     return first.fix.replace("PORTS", ports).replace("CIDRS", cidrs);
   });
-  return report("fail", `${first.where} blocks ${flows}; ${fixes.join("; ") || first.fix}`);
+  return toDoctorResults("fail", `${first.where} blocks ${flows}; ${fixes.join("; ") || first.fix}`);
 }
 
-function describeCombinedTraffic(parts: readonly Traffic[]): string {
-  return trafficText(parts.reduce(union, NONE));
+function describeCombinedTraffic(parts: readonly TrafficSet[]): string {
+  return describeTrafficSet(parts.reduce(unionTraffic, NO_TRAFFIC));
 }
 
-function listOnce(names: readonly string[]): string {
+function joinDistinct(names: readonly string[]): string {
   return [...new Set(names)].sort().join(", ");
 }

@@ -13,19 +13,19 @@ import {
   type RouteTable,
 } from "@aws-sdk/client-ec2";
 import { ANY_CIDR } from "../../../model/network/network";
-import { ignoreHidden } from "../../../operations/aws-error";
-import { type DescribedVpc, findRouteTable } from "../../../operations/network/describe-vpc";
-import { NAT_GATEWAY, ROUTE_TABLE, ROUTE_TABLE_ASSOCIATION } from "../../../policy/network/routes";
-import { ACL, ACL_RULE } from "../../../policy/reachability/network-acls";
-import { TRANSIT_ATTACHMENT } from "../../../policy/reachability/paths";
+import { ignoreMissingOrDenied } from "../../../operations/aws-error";
+import { type DescribedVpc, findSubnetRouteTable } from "../../../operations/network/describe-vpc";
+import { NAT_GATEWAY_TYPE, ROUTE_TABLE_ASSOCIATION_TYPE, ROUTE_TABLE_TYPE } from "../../../policy/network/routes";
+import { NETWORK_ACL_RULE_TYPE, NETWORK_ACL_TYPE } from "../../../policy/reachability/network-acls";
+import { TRANSIT_GATEWAY_ATTACHMENT_TYPE } from "../../../policy/reachability/paths";
 import { PREFIX_LIST, SUBNET, VPC_ENDPOINT } from "../../../policy/stack/aws-types";
-import { viewExisting } from "../../../policy/stack/existing-vpc";
+import { createExistingResourceView } from "../../../policy/stack/existing-vpc";
 import { type ResourceView, StackView } from "../../../policy/stack/stack";
-import { properties } from "../../../policy/stack/value";
-import { collect } from "../../lib/aws/client";
+import { toResourceProperties } from "../../../policy/stack/value";
+import { collectPageItems } from "../../lib/aws/client";
 
 /** An existing VPC as AWS reports it, combined with the stack's planned resources. */
-export interface RealNetwork {
+export interface ExistingVpcView {
   /** The stack's resources, together with the VPC's real subnets, route tables, network ACLs and gateways. */
   readonly stack: StackView;
   /** The IDs of the route tables that reach S3 only through their default route. */
@@ -33,7 +33,7 @@ export interface RealNetwork {
 }
 
 /** A resource of the existing VPC, as its Pulumi type, its AWS ID and its Pulumi properties. */
-type Part = readonly [type: string, name: string | undefined, props: object];
+type VpcResource = readonly [type: string, name: string | undefined, props: object];
 
 /**
  * Reads the VPC's prefix lists and gateways, and adds them and the described VPC to the planned stack. Throws
@@ -41,14 +41,17 @@ type Part = readonly [type: string, name: string | undefined, props: object];
  *
  * @param planned The stack with the subnets that the stack file declares.
  */
-export async function readNetwork(
+export async function readExistingVpcView(
   client: EC2,
   planned: StackView,
   described: DescribedVpc,
   s3ServiceName: string,
-): Promise<RealNetwork> {
+): Promise<ExistingVpcView> {
   const { vpc, subnets, routeTables, networkAcls } = described;
-  const [lists, gateways] = await Promise.all([listPrefixLists(client, routeTables), listGateways(client, described)]);
+  const [lists, gateways] = await Promise.all([
+    listPrefixLists(client, routeTables),
+    listVpcGateways(client, described),
+  ]);
   const s3 = lists.find(({ name }) => name === s3ServiceName);
   const findTables = (matches: (route: Route) => boolean) =>
     routeTables
@@ -57,15 +60,15 @@ export async function readNetwork(
   const toEndpoint = findTables((route) => s3 !== undefined && route.DestinationPrefixListId === s3.id);
   const toAnywhere = findTables(({ DestinationCidrBlock }) => DestinationCidrBlock === ANY_CIDR);
   const declared = planned.existing;
-  const parts: readonly Part[] = [
-    ...subnets.flatMap(({ SubnetId, CidrBlock, AvailabilityZone }): readonly Part[] => {
-      const routeTableId = findRouteTable(described, SubnetId)?.RouteTableId;
-      const subnet: Part = [
+  const parts: readonly VpcResource[] = [
+    ...subnets.flatMap(({ SubnetId, CidrBlock, AvailabilityZone }): readonly VpcResource[] => {
+      const routeTableId = findSubnetRouteTable(described, SubnetId)?.RouteTableId;
+      const subnet: VpcResource = [
         SUBNET,
         SubnetId,
         { vpcId: vpc.VpcId, cidrBlock: CidrBlock, availabilityZone: AvailabilityZone },
       ];
-      const association: Part = [ROUTE_TABLE_ASSOCIATION, SubnetId, { subnetId: SubnetId, routeTableId }];
+      const association: VpcResource = [ROUTE_TABLE_ASSOCIATION_TYPE, SubnetId, { subnetId: SubnetId, routeTableId }];
       return [
         ...(declared.some(({ name }) => name === SubnetId) ? [] : [subnet]),
         ...(routeTableId === undefined ? [] : [association]),
@@ -73,7 +76,7 @@ export async function readNetwork(
     }),
     ...routeTables.map(convertRouteTable),
     ...networkAcls.flatMap(convertAcl),
-    ...lists.map(({ id, cidrs }): Part => [PREFIX_LIST, id, { entries: cidrs.map((cidr) => ({ cidr })) }]),
+    ...lists.map(({ id, cidrs }): VpcResource => [PREFIX_LIST, id, { entries: cidrs.map((cidr) => ({ cidr })) }]),
     ...gateways,
   ];
   const addRoutes = (endpoint: ResourceView): ResourceView => ({
@@ -82,7 +85,9 @@ export async function readNetwork(
   });
   const existing = [
     ...declared.map((resource) => (resource.type === VPC_ENDPOINT ? addRoutes(resource) : resource)),
-    ...parts.map(([type, name = "", props]) => viewExisting(planned, type, name, properties(props))),
+    ...parts.map(([type, name = "", props]) =>
+      createExistingResourceView(planned, type, name, toResourceProperties(props)),
+    ),
   ];
   return {
     stack: new StackView(planned.resources, existing),
@@ -90,7 +95,7 @@ export async function readNetwork(
   };
 }
 
-function convertRouteTable({ RouteTableId, Routes = [] }: RouteTable): Part {
+function convertRouteTable({ RouteTableId, Routes = [] }: RouteTable): VpcResource {
   // Routes are sorted by EC2's priority among routes with the same prefix: a static route comes before a propagated
   // one, and a CIDR block before a prefix list.
   const rank = ({ Origin, DestinationPrefixListId }: Route): number => {
@@ -106,15 +111,15 @@ function convertRouteTable({ RouteTableId, Routes = [] }: RouteTable): Part {
     vpcPeeringConnectionId: route.VpcPeeringConnectionId,
     state: route.State,
   }));
-  return [ROUTE_TABLE, RouteTableId, { routes }];
+  return [ROUTE_TABLE_TYPE, RouteTableId, { routes }];
 }
 
-function convertAcl({ NetworkAclId, Associations = [], Entries = [] }: NetworkAcl): readonly Part[] {
+function convertAcl({ NetworkAclId, Associations = [], Entries = [] }: NetworkAcl): readonly VpcResource[] {
   return [
-    [ACL, NetworkAclId, { subnetIds: Associations.flatMap(({ SubnetId }) => SubnetId ?? []) }],
+    [NETWORK_ACL_TYPE, NetworkAclId, { subnetIds: Associations.flatMap(({ SubnetId }) => SubnetId ?? []) }],
     ...Entries.map(
-      (entry): Part => [
-        ACL_RULE,
+      (entry): VpcResource => [
+        NETWORK_ACL_RULE_TYPE,
         `${NetworkAclId}-${entry.Egress ? "egress" : "ingress"}-${entry.RuleNumber}`,
         {
           networkAclId: NetworkAclId,
@@ -143,7 +148,7 @@ interface PrefixList {
  * the route tables refer to.
  */
 async function listPrefixLists(client: EC2, tables: readonly RouteTable[]): Promise<readonly PrefixList[]> {
-  const ofServices = await collect(paginateDescribePrefixLists({ client }, {}), ({ PrefixLists }) =>
+  const serviceLists = await collectPageItems(paginateDescribePrefixLists({ client }, {}), ({ PrefixLists }) =>
     PrefixLists?.map(({ PrefixListId, PrefixListName, Cidrs = [] }) => ({
       id: PrefixListId,
       name: PrefixListName,
@@ -152,44 +157,45 @@ async function listPrefixLists(client: EC2, tables: readonly RouteTable[]): Prom
   );
   const named = tables.flatMap(({ Routes = [] }) => Routes.flatMap((route) => route.DestinationPrefixListId ?? []));
   const others = [...new Set(named)]
-    .filter((id) => !ofServices.some((list) => list.id === id))
+    .filter((id) => !serviceLists.some((list) => list.id === id))
     .map(async (id) => {
-      const cidrs = await collect(paginateGetManagedPrefixListEntries({ client }, { PrefixListId: id }), (page) =>
-        page.Entries?.flatMap(({ Cidr }) => Cidr ?? []),
-      ).catch(ignoreHidden);
+      const cidrs = await collectPageItems(
+        paginateGetManagedPrefixListEntries({ client }, { PrefixListId: id }),
+        (page) => page.Entries?.flatMap(({ Cidr }) => Cidr ?? []),
+      ).catch(ignoreMissingOrDenied);
       return cidrs === undefined ? [] : [{ id, cidrs }];
     });
-  return [...ofServices, ...(await Promise.all(others)).flat()];
+  return [...serviceLists, ...(await Promise.all(others)).flat()];
 }
 
 /**
  * Returns the VPC's NAT gateways and transit gateway attachments. They matter because packets also pass the network
  * ACLs of their subnets.
  */
-async function listGateways(client: EC2, { vpc: { VpcId = "" } }: DescribedVpc): Promise<readonly Part[]> {
+async function listVpcGateways(client: EC2, { vpc: { VpcId = "" } }: DescribedVpc): Promise<readonly VpcResource[]> {
   const Filters = [
     { Name: "vpc-id", Values: [VpcId] },
     { Name: "state", Values: ["available"] },
   ];
   const found = await Promise.all([
-    collect(paginateDescribeNatGateways({ client }, { Filter: Filters }), ({ NatGateways }) =>
+    collectPageItems(paginateDescribeNatGateways({ client }, { Filter: Filters }), ({ NatGateways }) =>
       NatGateways?.map(
-        (gateway): Part => [
-          NAT_GATEWAY,
+        (gateway): VpcResource => [
+          NAT_GATEWAY_TYPE,
           gateway.NatGatewayId,
           { subnetId: gateway.SubnetId, connectivityType: gateway.ConnectivityType },
         ],
       ),
-    ).catch(ignoreHidden),
-    collect(paginateDescribeTransitGatewayVpcAttachments({ client }, { Filters }), (page) =>
+    ).catch(ignoreMissingOrDenied),
+    collectPageItems(paginateDescribeTransitGatewayVpcAttachments({ client }, { Filters }), (page) =>
       page.TransitGatewayVpcAttachments?.map(
-        (attachment): Part => [
-          TRANSIT_ATTACHMENT,
+        (attachment): VpcResource => [
+          TRANSIT_GATEWAY_ATTACHMENT_TYPE,
           attachment.TransitGatewayAttachmentId,
           { vpcId: VpcId, subnetIds: attachment.SubnetIds },
         ],
       ),
-    ).catch(ignoreHidden),
+    ).catch(ignoreMissingOrDenied),
   ]);
   return found.flatMap((parts) => parts ?? []);
 }

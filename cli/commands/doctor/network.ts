@@ -4,16 +4,16 @@ import type { Problem } from "../../../config/error";
 import type { StackConfig } from "../../../config/schema/schema";
 import { cidrContains } from "../../../model/network/cidr";
 import { listEndpointServices } from "../../../model/network/endpoints";
-import { listEndpointCidrs } from "../../../model/network/existing-vpc";
-import { findInterfaceProblems } from "../../../operations/network/check-vpc";
-import { type DescribedVpc, describeVpc, listVpcBlocks } from "../../../operations/network/describe-vpc";
-import { findVpcProblems, isShared } from "../../../operations/network/vpc-problems";
-import { type State, stackOf } from "../../evaluate/judge";
-import { collect, connect } from "../../lib/aws/client";
+import { listInterfaceEndpointCidrs } from "../../../model/network/existing-vpc";
+import { findForeignInterfaceProblems } from "../../../operations/network/check-vpc";
+import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
+import { findVpcProblems, isVpcOwnedByOtherAccount } from "../../../operations/network/vpc-problems";
+import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
-import { checkFlows } from "./network-flows";
-import { readNetwork } from "./network-view";
-import { gather, type Result, type Results, report } from "./result";
+import { checkPortMatrixFlows } from "./network-flows";
+import { readExistingVpcView } from "./network-view";
+import { collectDoctorResults, type DoctorResult, type DoctorResults, toDoctorResults } from "./result";
 
 /**
  * Checks an existing VPC's subnets, routes, network ACLs, DNS attributes, endpoints, flow logs and default security
@@ -21,47 +21,49 @@ import { gather, type Result, type Results, report } from "./result";
  *
  * @param record Records the program offline, and returns its resources.
  */
-export async function checkExistingVpc(
+export async function checkExistingVpcInAws(
   { config, plan }: Pick<LoadedEnvironment, "config" | "plan">,
-  record: () => Promise<State>,
-): Promise<Results> {
+  record: () => Promise<EvaluatedState>,
+): Promise<DoctorResults> {
   const { vpcId, subnets = [] } = config.network;
   if (vpcId === undefined) return [];
-  const client = connect(EC2, plan.account);
+  const client = createAccountSetupClient(EC2, plan.account);
   const subnetIds = subnets.map(({ id }) => id);
   const [described, interfaces] = await Promise.all([
     describeVpc(client, vpcId, subnetIds),
-    findInterfaceProblems(client, config, plan),
+    findForeignInterfaceProblems(client, config, plan),
   ]);
   const problems = [...findVpcProblems(config, described), ...interfaces.problems];
   const compared = [
     ...problems.map((problem) => convertProblem("fail", problem)),
     ...interfaces.warnings.map((warning) => convertProblem("warn", warning)),
-    ...(problems.length > 0 ? [] : report("pass", `${vpcId} and its subnets match the stack file`)),
+    ...(problems.length > 0 ? [] : toDoctorResults("pass", `${vpcId} and its subnets match the stack file`)),
   ];
   if (described === undefined) return compared;
   const evaluate = async () =>
-    checkFlows(await readNetwork(client, stackOf(await record()), described, plan.endpoints.s3.serviceName));
+    checkPortMatrixFlows(
+      await readExistingVpcView(client, getStackViewOfState(await record()), described, plan.endpoints.s3.serviceName),
+    );
   const hidden = `not checked: the flow logs and the default security group, which only account ${described.vpc.OwnerId} can see`;
-  const isHidden = isShared(described, plan.account.id);
-  return await gather([
+  const isHidden = isVpcOwnedByOtherAccount(described, plan.account.id);
+  return await collectDoctorResults([
     Promise.resolve([...compared, ...checkDnsAttributes(described)]),
     evaluate(),
     Promise.resolve(checkEndpoints(config, described)),
     ...(isHidden
-      ? [Promise.resolve(report("warn", hidden))]
-      : [checkFlowLogs(client, vpcId, subnetIds), checkDefaultGroup(client, vpcId)]),
+      ? [Promise.resolve(toDoctorResults("warn", hidden))]
+      : [checkFlowLogs(client, vpcId, subnetIds), checkDefaultSecurityGroup(client, vpcId)]),
   ]);
 }
 
-function convertProblem(status: Result["status"], { path, message, got, fix }: Problem): Result {
+function convertProblem(status: DoctorResult["status"], { path, message, got, fix }: Problem): DoctorResult {
   return { status, message: `${path} ${message}${got === undefined ? "" : ` (got ${got})`}; ${fix}` };
 }
 
 /** Warns if the VPC's DNS attributes could not be read. `findVpcProblems` reports attributes that are turned off. */
-function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): Results {
+function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): DoctorResults {
   return dnsSupport === undefined || dnsHostnames === undefined
-    ? report("warn", "not checked: enableDnsSupport and enableDnsHostnames, without ec2:DescribeVpcAttribute")
+    ? toDoctorResults("warn", "not checked: enableDnsSupport and enableDnsHostnames, without ec2:DescribeVpcAttribute")
     : [];
 }
 
@@ -69,10 +71,10 @@ function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): Results
  * Checks that the VPC has an interface endpoint for each AWS service that the cluster needs, and that the endpoints are
  * in the ranges which the security groups allow.
  */
-function checkEndpoints(config: StackConfig, described: DescribedVpc): Results {
+function checkEndpoints(config: StackConfig, described: DescribedVpc): DoctorResults {
   const services = listEndpointServices(config).map(({ service }) => service);
   if (services.length === 0) return [];
-  const cidrs = listEndpointCidrs(config);
+  const cidrs = listInterfaceEndpointCidrs(config);
   // Only endpoints with private DNS count. Without private DNS, a hosted zone or a Resolver rule decides whether
   // clients use the endpoint.
   const findEndpoint = (service: string): VpcEndpoint | undefined =>
@@ -82,17 +84,18 @@ function checkEndpoints(config: StackConfig, described: DescribedVpc): Results {
         State?.toLowerCase() === "available" &&
         PrivateDnsEnabled,
     );
-  const strays = described.subnets.filter(
+  const blockedEndpointSubnets = described.subnets.filter(
     ({ SubnetId = "", CidrBlock = "" }) =>
       services.some((service) => findEndpoint(service)?.SubnetIds?.includes(SubnetId)) &&
       !cidrs.some((cidr) => cidrContains(cidr, CidrBlock) || cidrContains(CidrBlock, cidr)),
   );
   const missing = services.filter((service) => findEndpoint(service) === undefined).join(", ");
-  const isLocal = cidrs.every((cidr) => listVpcBlocks(described).some((block) => cidrContains(block, cidr)));
-  const isVisible = isLocal && described.endpoints !== undefined && !isShared(described, config.account.id);
-  const results: Result[] = [];
-  if (strays.length > 0) {
-    const message = `the VPC has interface endpoints in ${strays.map(({ CidrBlock }) => CidrBlock).join(", ")}, which the security groups block; add that to network.endpointCidrs`;
+  const isLocal = cidrs.every((cidr) => listVpcCidrBlocks(described).some((block) => cidrContains(block, cidr)));
+  const isVisible =
+    isLocal && described.endpoints !== undefined && !isVpcOwnedByOtherAccount(described, config.account.id);
+  const results: DoctorResult[] = [];
+  if (blockedEndpointSubnets.length > 0) {
+    const message = `the VPC has interface endpoints in ${blockedEndpointSubnets.map(({ CidrBlock }) => CidrBlock).join(", ")}, which the security groups block; add that to network.endpointCidrs`;
     results.push({ status: "fail", message });
   }
   if (missing !== "" && isVisible) {
@@ -104,30 +107,37 @@ function checkEndpoints(config: StackConfig, described: DescribedVpc): Results {
   }
   return results.length > 0
     ? results
-    : report("pass", "every service has an interface endpoint; their security groups and policies were not checked");
+    : toDoctorResults(
+        "pass",
+        "every service has an interface endpoint; their security groups and policies were not checked",
+      );
 }
 
-async function checkFlowLogs(client: EC2, vpcId: string, subnetIds: readonly string[]): Promise<Results> {
+async function checkFlowLogs(client: EC2, vpcId: string, subnetIds: readonly string[]): Promise<DoctorResults> {
   const Filter = [{ Name: "resource-id", Values: [vpcId, ...subnetIds] }];
-  const logged = await collect(paginateDescribeFlowLogs({ client }, { Filter }), ({ FlowLogs }) =>
+  const logged = await collectPageItems(paginateDescribeFlowLogs({ client }, { Filter }), ({ FlowLogs }) =>
     FlowLogs?.filter((log) => log.TrafficType === "ALL" && log.DeliverLogsStatus !== "FAILED").map(
       ({ ResourceId }) => ResourceId,
     ),
   );
   return logged.includes(vpcId) || subnetIds.every((id) => logged.includes(id))
-    ? report("pass", "a flow log records all traffic; its encryption and retention were not checked")
-    : report("warn", `no working flow log records all traffic (MON-01); request one for ${vpcId}`);
+    ? toDoctorResults("pass", "a flow log records all traffic; its encryption and retention were not checked")
+    : toDoctorResults("warn", `no working flow log records all traffic (MON-01); request one for ${vpcId}`);
 }
 
-async function checkDefaultGroup(client: EC2, vpcId: string): Promise<Results> {
+async function checkDefaultSecurityGroup(client: EC2, vpcId: string): Promise<DoctorResults> {
   const Filters = [
     { Name: "vpc-id", Values: [vpcId] },
     { Name: "group-name", Values: ["default"] },
   ];
   const { SecurityGroups: [group] = [] } = await client.describeSecurityGroups({ Filters });
-  if (group === undefined) return report("warn", "not checked: the default security group, which is not visible");
+  if (group === undefined)
+    return toDoctorResults("warn", "not checked: the default security group, which is not visible");
   const { GroupId, IpPermissions = [], IpPermissionsEgress = [] } = group;
   return IpPermissions.length + IpPermissionsEgress.length === 0
-    ? report("pass", "the default security group has no rule")
-    : report("warn", `the default security group ${GroupId} has rules (INF-12); ask the VPC's owner to remove them`);
+    ? toDoctorResults("pass", "the default security group has no rule")
+    : toDoctorResults(
+        "warn",
+        `the default security group ${GroupId} has rules (INF-12); ask the VPC's owner to remove them`,
+      );
 }

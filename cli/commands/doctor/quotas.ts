@@ -12,12 +12,12 @@ import {
 import { ServiceQuotas } from "@aws-sdk/client-service-quotas";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import type { Plan } from "../../../model/plan";
-import { tagOf } from "../../../operations/aws-call";
-import { ignoreMissing } from "../../../operations/aws-error";
-import { collect, connect } from "../../lib/aws/client";
-import { listInstances } from "../../lib/instances";
-import { describeTypes } from "./machines";
-import { gather, type Results, report } from "./result";
+import { getEc2Tag } from "../../../operations/aws-call";
+import { ignoreMissingResource } from "../../../operations/aws-error";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { listPlannedInstances } from "../../lib/instances";
+import { fetchInstanceTypeInfo } from "./instances";
+import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
  * EC2's vCPU quotas. Each row has a pattern for the start of an instance type, the quota's name, its On-Demand code and
@@ -37,7 +37,7 @@ const VCPU_QUOTAS: readonly (readonly [RegExp, string, string, string?])[] = [
 ];
 
 /** The amount of one service quota that the environment needs, and the amount that others use. */
-interface Demand {
+interface QuotaDemand {
   readonly name: string;
   readonly ServiceCode: "ec2" | "vpc";
   readonly QuotaCode: string;
@@ -64,16 +64,23 @@ interface Tagged {
 }
 
 /** Checks the quotas of vCPUs, Elastic IPs, VPCs and internet gateways. */
-export function checkQuotas(plan: Plan): Promise<Results> {
-  const client = connect(EC2, plan.account);
+export function checkServiceQuotas(plan: Plan): Promise<DoctorResults> {
+  const client = createAccountSetupClient(EC2, plan.account);
   const { natZoneKeys, internetGateway, vpcId } = plan.network;
-  const count = async (
+  const checkResourceCount = async (
     name: string,
-    ServiceCode: Demand["ServiceCode"],
+    ServiceCode: QuotaDemand["ServiceCode"],
     QuotaCode: string,
     needed: number,
     list: Promise<readonly Tagged[]>,
-  ) => compareQuota(plan, { name, ServiceCode, QuotaCode, needed, usedByOthers: keepOthers(plan, await list).length });
+  ) =>
+    checkQuotaDemand(plan, {
+      name,
+      ServiceCode,
+      QuotaCode,
+      needed,
+      usedByOthers: excludeOwnResources(plan, await list).length,
+    });
   // Elastic IPs that AWS manages for load balancers, and those from the account's own address pool, don't count against
   // the quota.
   const addresses = client
@@ -83,28 +90,30 @@ export function checkQuotas(plan: Plan): Promise<Results> {
         ({ ServiceManaged, PublicIpv4Pool = "amazon" }) => !ServiceManaged && PublicIpv4Pool === "amazon",
       ),
     );
-  const vpcs = collect(paginateDescribeVpcs({ client }, {}), ({ Vpcs }) =>
+  const vpcs = collectPageItems(paginateDescribeVpcs({ client }, {}), ({ Vpcs }) =>
     Vpcs?.filter(({ OwnerId }) => OwnerId === plan.account.id),
   );
-  const gateways = collect(paginateDescribeInternetGateways({ client }, {}), (page) => page.InternetGateways);
-  return gather([
-    listVcpuDemands(client, plan).then((demands) => gather(demands.map((demand) => compareQuota(plan, demand)))),
-    count("Elastic IPs", "ec2", "L-0263D0A3", natZoneKeys.length, addresses),
-    count("VPCs", "vpc", "L-F678F1CE", Number(vpcId === undefined), vpcs),
-    count("Internet gateways", "vpc", "L-A4707A72", Number(internetGateway), gateways),
+  const gateways = collectPageItems(paginateDescribeInternetGateways({ client }, {}), (page) => page.InternetGateways);
+  return collectDoctorResults([
+    listVcpuDemands(client, plan).then((demands) =>
+      collectDoctorResults(demands.map((demand) => checkQuotaDemand(plan, demand))),
+    ),
+    checkResourceCount("Elastic IPs", "ec2", "L-0263D0A3", natZoneKeys.length, addresses),
+    checkResourceCount("VPCs", "vpc", "L-F678F1CE", Number(vpcId === undefined), vpcs),
+    checkResourceCount("Internet gateways", "vpc", "L-A4707A72", Number(internetGateway), gateways),
   ]);
 }
 
 /** Returns the resources that don't have this environment's tag. */
-function keepOthers<T extends Tagged>({ environment }: Plan, resources: readonly T[]): readonly T[] {
-  return resources.filter((resource) => tagOf(resource, ENVIRONMENT_TAG) !== environment);
+function excludeOwnResources<T extends Tagged>({ environment }: Plan, resources: readonly T[]): readonly T[] {
+  return resources.filter((resource) => getEc2Tag(resource, ENVIRONMENT_TAG) !== environment);
 }
 
 /** Counts the environment's planned instances, and the other instances that run in the region. */
 async function countInstances(client: EC2, plan: Plan): Promise<readonly InstanceCounts[]> {
   const Filters = [{ Name: "instance-state-name", Values: ["pending", "running"] }];
-  const running = await collect(paginateDescribeInstances({ client }, { Filters }), ({ Reservations }) =>
-    Reservations?.flatMap(({ Instances = [] }) => keepOthers(plan, Instances)),
+  const running = await collectPageItems(paginateDescribeInstances({ client }, { Filters }), ({ Reservations }) =>
+    Reservations?.flatMap(({ Instances = [] }) => excludeOwnResources(plan, Instances)),
   );
   return [
     ...running.map(({ InstanceType, InstanceLifecycle }) => ({
@@ -114,7 +123,7 @@ async function countInstances(client: EC2, plan: Plan): Promise<readonly Instanc
       max: 0,
       others: 1,
     })),
-    ...listInstances(plan).flatMap(({ instanceType: type, size, max, spotPercent }) => {
+    ...listPlannedInstances(plan).flatMap(({ instanceType: type, size, max, spotPercent }) => {
       // The number of Spot instances is rounded down, because Auto Scaling rounds in favor of On-Demand.
       const countSpot = (all: number) => Math.floor((all * spotPercent) / 100);
       return [
@@ -126,10 +135,10 @@ async function countInstances(client: EC2, plan: Plan): Promise<readonly Instanc
 }
 
 /** Returns the demand on each of EC2's On-Demand and Spot vCPU quotas. */
-async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand[]> {
+async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly QuotaDemand[]> {
   const uses = await countInstances(client, plan);
   const typeNames = uses.map(({ type }) => type);
-  const types = await describeTypes(client, typeNames);
+  const types = await fetchInstanceTypeInfo(client, typeNames);
   // An unknown number of vCPUs is NaN. It makes the sums NaN too, and `checkQuotaDemand` then reports "unknown".
   const readVcpus = (type: string) =>
     types.find(({ InstanceType }) => InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
@@ -162,29 +171,33 @@ async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand
  * Reads a service quota, and checks that the demand fits into what others have left. It only warns if `needed` fits and
  * `most` doesn't.
  */
-export async function compareQuota({ account }: Pick<Plan, "account">, demand: Demand): Promise<Results> {
+export async function checkQuotaDemand(
+  { account }: Pick<Plan, "account">,
+  demand: QuotaDemand,
+): Promise<DoctorResults> {
   const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
   if (most === 0) return [];
-  const quotas = connect(ServiceQuotas, account);
+  const quotas = createAccountSetupClient(ServiceQuotas, account);
   // Fall back to the default value, because some quotas have an applied value only after an increase.
   const { Quota } =
-    (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissing)) ??
+    (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissingResource)) ??
     (await quotas.getAWSDefaultServiceQuota({ ServiceCode, QuotaCode }));
   const free = Math.max(0, Number(Quota?.Value) - usedByOthers);
   const lacksFigure = Number.isNaN(free) || Number.isNaN(most);
-  if (lacksFigure) return report("unknown", `${name}: AWS gave no figure; look at ${QuotaCode} in Service Quotas`);
+  if (lacksFigure)
+    return toDoctorResults("unknown", `${name}: AWS gave no figure; look at ${QuotaCode} in Service Quotas`);
   const neededText = most > needed ? `${needed} (${most} at most)` : `${needed}`;
   const freeText = usedByOthers > 0 ? `${free} left of ${Quota?.Value}` : `${free}`;
   const found = `${name}: needs ${neededText}, has ${freeText}`;
-  if (most <= free) return report("pass", found);
-  return report(
+  if (most <= free) return toDoctorResults("pass", found);
+  return toDoctorResults(
     needed <= free ? "warn" : "fail",
-    `${found}; ${describeIncrease(account.region, demand, usedByOthers + most)}`,
+    `${found}; ${describeQuotaIncreaseCommand(account.region, demand, usedByOthers + most)}`,
   );
 }
 
 /** Returns the advice to request a quota increase, with the AWS CLI command for it. */
-export function describeIncrease(
+export function describeQuotaIncreaseCommand(
   region: string,
   { ServiceCode, QuotaCode }: { readonly ServiceCode: string; readonly QuotaCode: string },
   value: number,

@@ -3,61 +3,67 @@
  * lookups with the stack file's schema.
  */
 
-import { partOf } from "../../../config/read/schema-walk";
+import { getOwnProperty } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
-import { messageOf } from "../../../operations/step-error";
+import { formatErrorMessage } from "../../../operations/step-error";
 import {
-  checkAccount,
-  checkBucket,
-  checkCertificate,
-  checkPrincipal,
-  checkRepositories,
-  checkRevocationList,
+  checkAcmCertificate,
+  checkEcrRepositories,
+  checkExistingTrailIsLogging,
+  checkIamPrincipalExists,
   checkSamlProvider,
-  checkSecondAccount,
-  checkTrail,
+  checkSecondBackupAccount,
+  checkVpnRevocationList,
+  checkWorkloadBucket,
+  warnOfUnverifiableAccount,
 } from "./resource-lookups";
-import { gather, type Lookup, type Results, report, type Surroundings } from "./result";
 import {
-  checkPeering,
-  checkPrefixList,
-  checkPrivateZone,
-  checkPublicZone,
+  type AwsReferenceCheck,
+  collectDoctorResults,
+  type DoctorContext,
+  type DoctorResults,
+  toDoctorResults,
+} from "./result";
+import {
+  checkAllowListPrefixList,
+  checkPeeringConnection,
+  checkPrivateHostedZone,
+  checkPublicHostedZone,
   checkStsEndpoint,
-  checkTransitGateway,
-  checkVpcRange,
+  checkTransitGatewayAvailable,
+  checkVpcCidrOverlap,
 } from "./route-lookups";
 
 /**
  * The lookup for each stack file key that refers to something in AWS. In a key, `[]` stands for each entry of a list.
  */
-export const LOOKUPS: Readonly<Record<string, Lookup>> = {
-  "network.vpcCidr": checkVpcRange,
-  "network.hostedZoneId": checkPrivateZone,
-  "network.workloadBuckets[]": checkBucket,
-  "network.workloadAccounts[]": checkAccount,
-  "network.destinations[].peeringConnectionId": checkPeering,
-  "access.transitGatewayId": checkTransitGateway,
+export const REFERENCE_CHECKS_BY_KEY: Readonly<Record<string, AwsReferenceCheck>> = {
+  "network.vpcCidr": checkVpcCidrOverlap,
+  "network.hostedZoneId": checkPrivateHostedZone,
+  "network.workloadBuckets[]": checkWorkloadBucket,
+  "network.workloadAccounts[]": warnOfUnverifiableAccount,
+  "network.destinations[].peeringConnectionId": checkPeeringConnection,
+  "access.transitGatewayId": checkTransitGatewayAvailable,
   "access.podRoleVpcArns[]": checkStsEndpoint,
-  "access.clientVpn.serverCertificateArn": checkCertificate,
-  "access.clientVpn.clientCaCertificateArn": checkCertificate,
+  "access.clientVpn.serverCertificateArn": checkAcmCertificate,
+  "access.clientVpn.clientCaCertificateArn": checkAcmCertificate,
   "access.clientVpn.samlProviderArn": checkSamlProvider,
-  "access.clientVpn.revocationList": checkRevocationList,
-  "access.talos.admin[]": checkPrincipal,
-  "access.talos.operator[]": checkPrincipal,
-  "access.talos.reader[]": checkPrincipal,
-  "applications.hostedZoneId": checkPublicZone,
-  "applications.additionalNames[].hostedZoneId": checkPublicZone,
-  "applications.secondGateway.hostedZoneId": checkPublicZone,
-  "applications.secondGateway.additionalNames[].hostedZoneId": checkPublicZone,
-  "applications.allowList.prefixListId": checkPrefixList,
-  "applications.images[]": checkRepositories,
-  "logs.trail.arn": checkTrail,
-  "backups.secondAccount.keyArn": checkSecondAccount,
+  "access.clientVpn.revocationList": checkVpnRevocationList,
+  "access.talos.admin[]": checkIamPrincipalExists,
+  "access.talos.operator[]": checkIamPrincipalExists,
+  "access.talos.reader[]": checkIamPrincipalExists,
+  "applications.hostedZoneId": checkPublicHostedZone,
+  "applications.additionalNames[].hostedZoneId": checkPublicHostedZone,
+  "applications.secondGateway.hostedZoneId": checkPublicHostedZone,
+  "applications.secondGateway.additionalNames[].hostedZoneId": checkPublicHostedZone,
+  "applications.allowList.prefixListId": checkAllowListPrefixList,
+  "applications.images[]": checkEcrRepositories,
+  "logs.trail.arn": checkExistingTrailIsLogging,
+  "backups.secondAccount.keyArn": checkSecondBackupAccount,
 };
 
 /** A value of the stack file, with its key and the map or list that contains it. */
-interface Found {
+interface StackFileValue {
   /** The value's full key, with list indexes, such as "access.talos.admin[0]". */
   readonly key: string;
   readonly value: unknown;
@@ -65,14 +71,14 @@ interface Found {
 }
 
 /** Returns the values of the configuration whose keys match a pattern such as "access.talos.admin[]". */
-function listValues(config: StackConfig, pattern: string): readonly Found[] {
-  const descend = ({ key, value: parent }: Found, part: string): readonly Found[] => {
+function listValues(config: StackConfig, pattern: string): readonly StackFileValue[] {
+  const descend = ({ key, value: parent }: StackFileValue, part: string): readonly StackFileValue[] => {
     if (part === "[]")
       return Array.isArray(parent) ? parent.map((value, index) => ({ key: `${key}[${index}]`, value, parent })) : [];
-    const value = partOf(parent, part);
+    const value = getOwnProperty(parent, part);
     return value === undefined ? [] : [{ key: key === "" ? part : `${key}.${part}`, value, parent }];
   };
-  let matches: readonly Found[] = [{ key: "", value: config, parent: undefined }];
+  let matches: readonly StackFileValue[] = [{ key: "", value: config, parent: undefined }];
   for (const part of pattern.match(/\w+|\[\]/g) ?? []) {
     matches = matches.flatMap((match) => descend(match, part));
   }
@@ -80,14 +86,14 @@ function listValues(config: StackConfig, pattern: string): readonly Found[] {
 }
 
 /** Runs the lookup of each AWS reference in the stack file, and puts the reference's key before each message. */
-export function checkReferences(surroundings: Surroundings): Promise<Results> {
-  const parts = Object.entries(LOOKUPS).flatMap(([pattern, lookUp]) =>
-    listValues(surroundings.config, pattern).map(async ({ key, value, parent }) => {
-      const results = await lookUp(String(value), { ...surroundings, key, parent }).catch((error: unknown) =>
-        report("unknown", `not checked: ${messageOf(error)}`),
+export function checkAwsReferences(context: DoctorContext): Promise<DoctorResults> {
+  const parts = Object.entries(REFERENCE_CHECKS_BY_KEY).flatMap(([pattern, lookUp]) =>
+    listValues(context.config, pattern).map(async ({ key, value, parent }) => {
+      const results = await lookUp(String(value), { ...context, key, parent }).catch((error: unknown) =>
+        toDoctorResults("unknown", `not checked: ${formatErrorMessage(error)}`),
       );
       return results.map(({ status, message }) => ({ status, message: `${key}: ${message}` }));
     }),
   );
-  return gather(parts);
+  return collectDoctorResults(parts);
 }

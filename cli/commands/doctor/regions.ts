@@ -1,36 +1,42 @@
 /** The `doctor` check that the account can use each region in which `up` creates resources. */
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
-import { describeSwitch } from "../../../config/schema/optional-parts";
+import { describeHowToDisablePart } from "../../../config/schema/optional-parts";
 import type { Plan } from "../../../model/plan";
-import { isFailure } from "../../../operations/aws-error";
-import { connect } from "../../lib/aws/client";
-import { gather, type Results, report } from "./result";
+import { isAwsErrorOfKind } from "../../../operations/aws-error";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
 /**
  * Tests each region with one call to CloudWatch Logs. The test uses that service because Control Tower's Region deny
  * control covers it, as it does EventBridge, but exempts KMS and STS.
  */
-export function checkRegions({ account, audit, storage }: Plan): Promise<Results> {
+export function checkRegionAccess({ account, audit, storage }: Plan): Promise<DoctorResults> {
   const uses = [
     { region: account.region, fix: "change account.region" },
     ...storage.replicas.map(({ region }) => ({ region, fix: "remove it from account.backupRegions" })),
     ...audit.forwardings
       .filter(({ rule }) => rule.key === "account-sign-in-forwarding")
-      .map(({ region }) => ({ region, fix: describeSwitch("sign-in-forwarding") })),
+      .map(({ region }) => ({ region, fix: describeHowToDisablePart("sign-in-forwarding") })),
   ];
   const tried = uses.map(async ({ region, fix }) => {
     try {
-      await connect(CloudWatchLogs, { region }).describeLogGroups({ limit: 1 });
+      await createAccountSetupClient(CloudWatchLogs, { region }).describeLogGroups({ limit: 1 });
       return [];
     } catch (error) {
-      if (isFailure(error, "denied") && error.isDeniedByScp) {
-        return report("fail", `a service control policy denies calls in ${region}; have the region allowed, or ${fix}`);
+      if (isAwsErrorOfKind(error, "denied") && error.isDeniedByScp) {
+        return toDoctorResults(
+          "fail",
+          `a service control policy denies calls in ${region}; have the region allowed, or ${fix}`,
+        );
       }
       // The same credentials have passed the identity check, so a region that rejects them isn't enabled for the
       // account.
-      if (!isFailure(error, "credentials")) throw error;
-      return report("fail", `${region} rejects the credentials; enable the region for the account, or ${fix}`);
+      if (!isAwsErrorOfKind(error, "credentials")) throw error;
+      return toDoctorResults("fail", `${region} rejects the credentials; enable the region for the account, or ${fix}`);
     }
   });
-  return gather(tried, `the account can use ${[...new Set(uses.map(({ region }) => region))].join(", ")}`);
+  return collectDoctorResults(
+    tried,
+    `the account can use ${[...new Set(uses.map(({ region }) => region))].join(", ")}`,
+  );
 }

@@ -4,19 +4,19 @@
 
 import type { StackConfig } from "../../../config/schema/schema";
 import { AwsError } from "../../../operations/aws-error";
-import { messageOf } from "../../../operations/step-error";
+import { formatErrorMessage } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
 
-export interface Result {
+export interface DoctorResult {
   /** The outcome of the check. With "warn", `up` can still succeed. "unknown" means that the check could not run. */
   readonly status: "pass" | "warn" | "fail" | "unknown";
   readonly message: string;
 }
 
-export type Results = readonly Result[];
+export type DoctorResults = readonly DoctorResult[];
 
 /** Returns a list with one result, so that callers can return it or spread it into a longer list. */
-export function report(status: Result["status"], message: string): Results {
+export function toDoctorResults(status: DoctorResult["status"], message: string): DoctorResults {
   return [{ status, message }];
 }
 
@@ -26,20 +26,23 @@ export function report(status: Result["status"], message: string): Results {
  *
  * @param passMessage The message of the passing result to return if the checks have no results.
  */
-export async function gather(parts: readonly Promise<Results>[], otherwise?: string): Promise<Results> {
+export async function collectDoctorResults(
+  parts: readonly Promise<DoctorResults>[],
+  passMessage?: string,
+): Promise<DoctorResults> {
   const all = (await Promise.all(parts.map((part) => part.catch(toErrorResults)))).flat();
-  if (all.length === 0 && otherwise !== undefined) return report("pass", otherwise);
+  if (all.length === 0 && passMessage !== undefined) return toDoctorResults("pass", passMessage);
   return [...new Map(all.map((result) => [result.message, result])).values()];
 }
 
 /** Converts an error to a result. It is "fail" for an `ExpectedError` that isn't from AWS, else "unknown". */
-function toErrorResults(error: unknown): Results {
+function toErrorResults(error: unknown): DoctorResults {
   const isFailedCheck = error instanceof ExpectedError && !(error instanceof AwsError);
-  return report(isFailedCheck ? "fail" : "unknown", messageOf(error));
+  return toDoctorResults(isFailedCheck ? "fail" : "unknown", formatErrorMessage(error));
 }
 
 /** The inputs that several `doctor` checks share. */
-export interface Surroundings {
+export interface DoctorContext {
   readonly config: StackConfig;
   /**
    * Returns the IDs and names of the resources in the stack's state. It is a function so that the state is read only if
@@ -52,7 +55,7 @@ export interface Surroundings {
  * A `doctor` check that looks up one value of the stack file in AWS, and throws if the lookup is impossible. `key` is
  * the value's path in the stack file, and `parent` is the map or list that contains the value.
  */
-export type Lookup = (
+export type AwsReferenceCheck = (
   value: string,
-  place: Surroundings & { readonly key: string; readonly parent: unknown },
-) => Promise<Results>;
+  context: DoctorContext & { readonly key: string; readonly parent: unknown },
+) => Promise<DoctorResults>;

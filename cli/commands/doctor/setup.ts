@@ -2,66 +2,80 @@
 import { IAM } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { Plan } from "../../../model/plan";
-import { waysBesidesBastion } from "../../../operations/access/routes";
-import { missingTools } from "../../../operations/access/session";
-import type { Caller } from "../../../operations/aws-identity";
-import { spellCommand } from "../../../policy/spelling";
-import { connect } from "../../lib/aws/client";
-import { describeUnfinished } from "../bootstrap/backend";
-import type { RenderPolicies } from "../bootstrap/documents";
-import { planIam } from "../bootstrap/iam";
-import type { Step } from "../bootstrap/step";
-import type { BackendSurvey } from "../bootstrap/survey";
-import { describeUntestedPulumi, requirePulumi } from "../up/pulumi";
-import { listCodeDevices, NO_MFA_DEVICE, requireRoleCapable } from "../up/role-session";
-import { gather, type Results, report } from "./result";
+import { listNonBastionAccessMethods } from "../../../operations/access/routes";
+import { listMissingTunnelTools } from "../../../operations/access/session";
+import type { CallerIdentity } from "../../../operations/aws-identity";
+import { formatCliCommand } from "../../../policy/spelling";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { describeUnfinishedBootstrap } from "../bootstrap/backend";
+import type { StateBackendStatus } from "../bootstrap/backend-status";
+import { planIamSteps } from "../bootstrap/iam";
+import type { ManagedPolicyRenderer } from "../bootstrap/iam-documents";
+import type { BootstrapStep } from "../bootstrap/step";
+import { describeUntestedPulumiVersion, requirePulumiCli } from "../up/pulumi";
+import { listMfaCodeDevices, NO_MFA_DEVICE_MESSAGE, requireCallerCanAssumeRoles } from "../up/role-session";
+import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
-function reportPulumi(version: string): Results {
-  const warning = describeUntestedPulumi(version);
-  return warning === undefined ? report("pass", `pulumi ${version}`) : report("warn", warning);
+function reportPulumi(version: string): DoctorResults {
+  const warning = describeUntestedPulumiVersion(version);
+  return warning === undefined ? toDoctorResults("pass", `pulumi ${version}`) : toDoctorResults("warn", warning);
 }
 
 /** Checks the Pulumi CLI's version and, if the plan has a bastion, that the tools for Session Manager are installed. */
-export async function checkTools(plan: Plan): Promise<Results> {
-  const pulumi = await gather([requirePulumi().then(reportPulumi)]);
+export async function checkLocalTools(plan: Plan): Promise<DoctorResults> {
+  const pulumi = await collectDoctorResults([requirePulumiCli().then(reportPulumi)]);
   if (plan.access.bastion === undefined) return pulumi;
-  const missing = missingTools();
-  if (missing.length === 0) return [...pulumi, ...report("pass", "aws and session-manager-plugin are on PATH")];
-  const others = waysBesidesBastion(plan);
+  const missing = listMissingTunnelTools();
+  if (missing.length === 0)
+    return [...pulumi, ...toDoctorResults("pass", "aws and session-manager-plugin are on PATH")];
+  const others = listNonBastionAccessMethods(plan);
   const fixes = [`install ${missing.join(" and ")}`, ...others].join(", or ");
-  return [...pulumi, ...report(others.length > 0 ? "warn" : "fail", `up must reach the Kubernetes API; ${fixes}`)];
+  return [
+    ...pulumi,
+    ...toDoctorResults(others.length > 0 ? "warn" : "fail", `up must reach the Kubernetes API; ${fixes}`),
+  ];
 }
 
 /** Checks that the caller is of a kind that can assume a role, and warns if an IAM user has no MFA device for codes. */
-export async function checkIdentity({ account }: StackConfig, caller: Caller): Promise<Results> {
-  requireRoleCapable(caller);
-  const lacksMfa = caller.type === "user" && (await listCodeDevices(connect(IAM, account), caller)).length === 0;
-  return lacksMfa ? report("warn", `${caller.arn} ${NO_MFA_DEVICE}`) : report("pass", caller.arn);
+export async function checkCallerIdentity({ account }: StackConfig, caller: CallerIdentity): Promise<DoctorResults> {
+  requireCallerCanAssumeRoles(caller);
+  const lacksMfa =
+    caller.type === "user" && (await listMfaCodeDevices(createAccountSetupClient(IAM, account), caller)).length === 0;
+  return lacksMfa
+    ? toDoctorResults("warn", `${caller.arn} ${NO_MFA_DEVICE_MESSAGE}`)
+    : toDoctorResults("pass", caller.arn);
 }
 
 /** Checks that `bootstrap` has nothing left to change in the deploy roles and their IAM policies. */
-export async function checkDeployRole(
+export async function checkDeployRoleIsCurrent(
   config: StackConfig,
-  { stateKey, configKey }: BackendSurvey,
-  render: RenderPolicies,
-): Promise<Results> {
-  const steps = await planIam(config, () => render(stateKey.arn, configKey.arn), {
+  { stateKey, configKey }: StateBackendStatus,
+  render: ManagedPolicyRenderer,
+): Promise<DoctorResults> {
+  const steps = await planIamSteps(config, () => render(stateKey.arn, configKey.arn), {
     named: [],
     findDefault: async () => [],
   });
-  return reportSteps(config, steps, "its policies are current");
+  return reportPendingBootstrapSteps(config, steps, "its policies are current");
 }
 
 /**
  * Converts pending `bootstrap` steps to results: one failure for all required steps, and a warning for each optional
  * step. If no required step is pending, the results include a pass with `passMessage`.
  */
-export function reportSteps({ environment }: StackConfig, steps: readonly Step[], otherwise: string): Results {
+export function reportPendingBootstrapSteps(
+  { environment }: StackConfig,
+  steps: readonly BootstrapStep[],
+  passMessage: string,
+): DoctorResults {
   const warnings = steps.flatMap(({ text, isOptional }) =>
-    isOptional ? report("warn", `${text}; run ${spellCommand("bootstrap", environment)}`) : [],
+    isOptional ? toDoctorResults("warn", `${text}; run ${formatCliCommand("bootstrap", environment)}`) : [],
   );
   const [first, ...rest] = steps.filter(({ isOptional }) => !isOptional);
-  if (first === undefined) return [...report("pass", otherwise), ...warnings];
+  if (first === undefined) return [...toDoctorResults("pass", passMessage), ...warnings];
   const more = rest.length === 0 ? "" : `, and ${rest.length} more`;
-  return [...report("fail", describeUnfinished(environment, `left to do: ${first.text}${more}`)), ...warnings];
+  return [
+    ...toDoctorResults("fail", describeUnfinishedBootstrap(environment, `left to do: ${first.text}${more}`)),
+    ...warnings,
+  ];
 }

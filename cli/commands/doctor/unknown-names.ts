@@ -4,33 +4,39 @@
  */
 import { EC2 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
-import { listUnknownRegions, listUnknownTypes } from "../../../model/unknown-names";
-import { findTypeProblems } from "../../../operations/instance-types";
-import { connect } from "../../lib/aws/client";
-import { gather, type Results, report } from "./result";
+import { listUnknownInstanceTypes, listUnknownRegions } from "../../../model/unknown-names";
+import { findInstanceTypeProblems } from "../../../operations/instance-types";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { collectDoctorResults, type DoctorResults, toDoctorResults } from "./result";
 
-export function checkUnknownNames(config: StackConfig): Promise<Results> {
-  const ec2 = connect(EC2, config.account);
-  const types = findTypeProblems(ec2, listUnknownTypes(config), config.account.region).then((problems) =>
-    problems.flatMap((problem) => report("fail", problem)),
+export function checkUnknownRegionsAndInstanceTypes(config: StackConfig): Promise<DoctorResults> {
+  const ec2 = createAccountSetupClient(EC2, config.account);
+  const types = findInstanceTypeProblems(ec2, listUnknownInstanceTypes(config), config.account.region).then(
+    (problems) => problems.flatMap((problem) => toDoctorResults("fail", problem)),
   );
-  return gather([checkRegions(ec2, config), types], "AWS has the regions and instance types that are new to Palisade");
+  return collectDoctorResults(
+    [checkUnknownRegions(ec2, config), types],
+    "AWS has the regions and instance types that are new to Palisade",
+  );
 }
 
-async function checkRegions(ec2: EC2, config: StackConfig): Promise<Results> {
+async function checkUnknownRegions(ec2: EC2, config: StackConfig): Promise<DoctorResults> {
   const unknown = listUnknownRegions(config);
   if (unknown.length === 0) return [];
   const { Regions = [] } = await ec2.describeRegions({ AllRegions: true });
   return unknown.flatMap(({ key, region }) => {
     const found = Regions.find(({ RegionName }) => RegionName === region);
     if (found === undefined) {
-      return report(
+      return toDoctorResults(
         "fail",
         `${key}: AWS has no region ${region}; choose one from aws ec2 describe-regions --all-regions`,
       );
     }
     return found.OptInStatus === "not-opted-in"
-      ? report("fail", `${key}: ${region} is not enabled; run aws account enable-region --region-name ${region}`)
+      ? toDoctorResults(
+          "fail",
+          `${key}: ${region} is not enabled; run aws account enable-region --region-name ${region}`,
+        )
       : [];
   });
 }

@@ -1,25 +1,25 @@
 /** Declares the arguments, options and help of the `raise-quota` command. */
 import type { Command } from "commander";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT } from "../../lib/options";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { IncidentOptions } from "../incidents/procedure";
 
 export function addRaiseQuotaCommand(program: Command): void {
   program
     .command("raise-quota")
     .description("raise the storage quota of a full etcd")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option("--yes", "do not ask")
-    .option(...CONFIG)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
       `
 Reboots one control plane node at a time with 0.5 GiB more than the stack file's
 quota. Asks once. After an interruption, run it again.
-Runbook: ${spellDocs("docs/runbooks/full-etcd.md")}
+Runbook: ${formatDocsPath("docs/runbooks/full-etcd.md")}
 
 Example:
-  ${spellCommand("raise-quota prod")}
+  ${formatCliCommand("raise-quota prod")}
 
 Exit codes:
   0  done
@@ -27,9 +27,9 @@ Exit codes:
   2  nothing was changed`,
     )
     .action(async (environment: string, options: IncidentOptions) => {
-      const { runProcedure } = require("../incidents/procedure") as typeof import("../incidents/procedure");
-      const { planQuotaRaise } =
+      const { runIncidentProcedure } = require("../incidents/procedure") as typeof import("../incidents/procedure");
+      const { planEtcdQuotaRaise } =
         require("../../../operations/incidents/raise-quota") as typeof import("../../../operations/incidents/raise-quota");
-      process.exitCode = await runProcedure("raise-quota", environment, options, planQuotaRaise);
+      process.exitCode = await runIncidentProcedure("raise-quota", environment, options, planEtcdQuotaRaise);
     });
 }

@@ -6,52 +6,52 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StackConfig } from "../../../config/schema/schema";
-import type { Standby, StandbyStage } from "../../../config/schema/standby-schema";
-import { defined } from "../../../model/defined";
-import { openDeployed } from "../../../operations/access/deployed";
+import type { StandbyConfig, StandbyStage } from "../../../config/schema/standby-schema";
+import { omitUndefined } from "../../../model/optional-properties";
+import { openRunningEnvironment } from "../../../operations/access/deployed";
 import { withCredentials } from "../../../operations/aws-client";
-import { requireCaller } from "../../../operations/aws-identity";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
 import {
   DeploymentError,
-  type FailoverChoices,
-  type FailoverEffects,
-  isUnfinished,
+  type FailoverOperations,
+  type FailoverStepOptions,
+  isFailoverUnfinished,
   planFailover,
 } from "../../../operations/failover/failover";
-import { Cluster } from "../../../operations/kubernetes/objects";
+import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
 import { requireSnapshotAddOns } from "../../../operations/volumes/binding";
-import { copySources } from "../../../operations/volumes/copies";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { copyVolumeSources } from "../../../operations/volumes/copies";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { tell, withProgress } from "../../lib/terminal";
-import { StackText } from "../bootstrap/stack-text";
-import { confirmAndRun, type IncidentOptions, withoutRepeats } from "../incidents/procedure";
-import { requirePulumi } from "../up/pulumi";
+import { printNotice, withProgress } from "../../lib/terminal";
+import { StackFileText } from "../bootstrap/stack-text";
+import { confirmAndRunProcedure, createDeduplicatingLog, type IncidentOptions } from "../incidents/procedure";
+import { requirePulumiCli } from "../up/pulumi";
 import {
-  adoptMfaSession,
   assumeDeployRole,
-  isDeployRole,
+  createRenewingCredentialProvider,
+  isCallerDeployRole,
   type MfaOptions,
-  provideCredentials,
+  signProcessInWithMfa,
 } from "../up/role-session";
-import { up } from "../up/up";
-import { prepareStep } from "../upgrade/step";
-import { save } from "../upgrade/upgrade";
-import { findPrimary, type RestorationOptions, readRestoration } from "./restoration";
+import { runUpCommand } from "../up/up";
+import { prepareStackEdit } from "../upgrade/step";
+import { saveStackFile } from "../upgrade/upgrade";
+import { findPrimaryCluster, type RestorationOptions, readDataToRestore } from "./restoration";
 
-export type FailoverOptions = IncidentOptions & MfaOptions & FailoverChoices & RestorationOptions;
+export type FailoverOptions = IncidentOptions & MfaOptions & FailoverStepOptions & RestorationOptions;
 
 /**
  * The environment variables that let the Kubernetes provider adopt a declared object that already exists, such as a
  * restored PVC. From version 4.29 on, the provider otherwise rejects the object.
  */
-const ADOPTION = { PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" };
+const ADOPTION_VARIABLES = { PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" };
 
 /** Fails over to the standby `environment`, or continues an unfinished failover. Returns the exit code. */
-export async function failOver(environment: string, options: FailoverOptions): Promise<number> {
+export async function runFailoverCommand(environment: string, options: FailoverOptions): Promise<number> {
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
   const isActive = requireStandby(config).stage === "active";
@@ -59,64 +59,67 @@ export async function failOver(environment: string, options: FailoverOptions): P
     ...checkConfigOption(environment, options),
     ...(isActive ? [] : checkBackupOptions(config, options)),
   ]);
-  let primary = isActive ? undefined : findPrimary(config, options);
-  const unfinished = new StackText(environment).findProblem();
+  let primary = isActive ? undefined : findPrimaryCluster(config, options);
+  const unfinished = new StackFileText(environment).findProblem();
   if (unfinished !== undefined) throw new ExpectedError(unfinished);
-  await requirePulumi();
-  tell(`Looking at ${environment} (account ${config.account.id}, ${config.account.region})`);
-  const caller = await withProgress(requireCaller(config.account));
-  if (isDeployRole(config, caller)) {
+  await requirePulumiCli();
+  printNotice(`Looking at ${environment} (account ${config.account.id}, ${config.account.region})`);
+  const caller = await withProgress(requireCallerInAccount(config.account));
+  if (isCallerDeployRole(config, caller)) {
     throw new ExpectedError(
-      `${caller.arn} may not copy another environment's snapshots; leave ${spellCommand("shell")}, and run this as an administrator`,
+      `${caller.arn} may not copy another environment's snapshots; leave ${formatCliCommand("shell")}, and run this as an administrator`,
     );
   }
-  await adoptMfaSession(config.account, caller, options);
+  await signProcessInWithMfa(config.account, caller, options);
   const session = await assumeDeployRole(config, caller, {});
 
-  const log = withoutRepeats();
+  const log = createDeduplicatingLog();
   const report = (what: string): void => log({ step: "look", what });
-  let opened: ReturnType<typeof openDeployed> | undefined;
+  let opened: ReturnType<typeof openRunningEnvironment> | undefined;
   const close = async (): Promise<void> =>
     await opened?.then(
       (deployed) => deployed.close(),
       () => undefined,
     );
   const openSession = async () => {
-    opened ??= openDeployed(loaded, log, tell);
+    opened ??= openRunningEnvironment(loaded, log, printNotice);
     return await (await opened).session();
   };
-  const cluster = new Cluster({ config, session: openSession });
-  const effects: FailoverEffects = {
+  const cluster = new KubernetesObjectClient({ config, session: openSession });
+  const effects: FailoverOperations = {
     ...loaded,
     cluster,
     deploy: (next, { adopts } = { adopts: false }) =>
       withCredentials(undefined, () => deployStage(environment, next, adopts)),
     copy: (sources) =>
-      withCredentials(undefined, () => copySources(config, sources, defined({ region: primary?.region }), report)),
+      withCredentials(undefined, () =>
+        copyVolumeSources(config, sources, omitUndefined({ region: primary?.region }), report),
+      ),
     report,
   };
   cleanUpOnSignal(close);
-  const asDeployRole = <T>(work: () => Promise<T>): Promise<T> => withCredentials(provideCredentials(session), work);
+  const asDeployRole = <T>(work: () => Promise<T>): Promise<T> =>
+    withCredentials(createRenewingCredentialProvider(session), work);
   try {
     // An active standby reads the backup only if its failover is unfinished. After a complete failover, a restore would
     // bring back what the user has deleted since.
-    if (primary === undefined && (await withProgress(asDeployRole(() => isUnfinished(cluster))))) {
+    if (primary === undefined && (await withProgress(asDeployRole(() => isFailoverUnfinished(cluster))))) {
       rejectProblems(checkBackupOptions(config, options));
-      primary = findPrimary(config, options);
+      primary = findPrimaryCluster(config, options);
     }
-    const restoration = primary && (await readRestoration(config, primary, caller, options));
+    const restoration = primary && (await readDataToRestore(config, primary, caller, options));
     if (restoration?.volumes.restores.length) requireSnapshotAddOns(loaded.plan);
     const procedure = planFailover(effects, restoration, options);
-    return await asDeployRole(() => confirmAndRun("failover", config, procedure, options));
+    return await asDeployRole(() => confirmAndRunProcedure("failover", config, procedure, options));
   } finally {
     await close();
   }
 }
 
-function requireStandby({ environment, standby }: StackConfig): Standby {
+function requireStandby({ environment, standby }: StackConfig): StandbyConfig {
   if (standby === undefined) {
     throw new ExpectedError(
-      `${environment}: is no standby; name the environment that takes over, or create one with ${spellCommand("init NAME --standby-of", environment)} (${spellDocs("docs/runbooks/lost-region.md")})`,
+      `${environment}: is no standby; name the environment that takes over, or create one with ${formatCliCommand("init NAME --standby-of", environment)} (${formatDocsPath("docs/runbooks/lost-region.md")})`,
     );
   }
   return standby;
@@ -141,7 +144,7 @@ function checkBackupOptions(config: StackConfig, options: FailoverOptions): read
       "--secrets-identity: is needed to restore Secrets; add secrets.txt, or restore only the PVCs with --only-volumes",
     file !== undefined &&
       !onlyVolumes &&
-      `--file: needs --only-volumes, because nothing proves who wrote the file; review its other objects first (${spellDocs("docs/runbooks/new-cluster.md")})`,
+      `--file: needs --only-volumes, because nothing proves who wrote the file; review its other objects first (${formatDocsPath("docs/runbooks/new-cluster.md")})`,
   ].filter((problem) => problem !== false);
 }
 
@@ -150,7 +153,10 @@ function checkBackupOptions(config: StackConfig, options: FailoverOptions): read
  */
 async function deployStage(environment: string, stage: StandbyStage, adopts: boolean): Promise<void> {
   await writeStage(environment, stage);
-  const code = await up(environment, [], { yes: true, asStep: adopts ? { variables: ADOPTION } : {} });
+  const code = await runUpCommand(environment, [], {
+    yes: true,
+    asStep: adopts ? { variables: ADOPTION_VARIABLES } : {},
+  });
   if (code !== 0) throw new DeploymentError(`up has exited with ${code}`);
 }
 
@@ -160,7 +166,7 @@ async function writeStage(environment: string, stage: StandbyStage): Promise<voi
   const name = `Pulumi.${environment}.yaml`;
   const file = join(PROJECT_FOLDER, name);
   const source = { ...loaded, name, text: readFileSync(file, "utf8") };
-  const step = prepareStep(source, [{ path: ["standby", "stage"], value: stage }]);
+  const step = prepareStackEdit(source, [{ path: ["standby", "stage"], value: stage }]);
   if ("problems" in step) throw new ExpectedError(`${name}: ${step.problems.join("; ")}`);
-  await save(file, source, step.text);
+  await saveStackFile(file, source, step.text);
 }

@@ -4,23 +4,23 @@
  */
 import { text } from "node:stream/consumers";
 import type { StackConfig } from "../../../config/schema/schema";
-import { defined } from "../../../model/defined";
+import { omitUndefined } from "../../../model/optional-properties";
 import { withCredentials } from "../../../operations/aws-client";
-import type { Caller } from "../../../operations/aws-identity";
-import { ageOf, type Source } from "../../../operations/backup/source";
+import type { CallerIdentity } from "../../../operations/aws-identity";
+import { type AuthenticatedBackup, formatBackupAge } from "../../../operations/backup/source";
 import { findEncryptionKeys } from "../../../operations/etcd/encryption-keys";
-import { readContents } from "../../../operations/failover/contents";
-import type { Restoration } from "../../../operations/failover/failover";
-import { chooseSources } from "../../../operations/failover/sources";
-import { messageOf } from "../../../operations/step-error";
-import { loadForOperation } from "../../lib/environment";
+import { readFailoverObjects } from "../../../operations/failover/contents";
+import type { FailoverRestoreData } from "../../../operations/failover/failover";
+import { chooseFailoverPvcSources } from "../../../operations/failover/sources";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { withProgress } from "../../lib/terminal";
-import { withDecrypter } from "../backups/source";
-import { type DatabaseOptions, readDatabase } from "../incidents/snapshot-files";
-import { assumeDeployRole, provideCredentials } from "../up/role-session";
+import { withAgeDecrypter } from "../backups/source";
+import { type EtcdSnapshotOptions, readEtcdDatabase } from "../incidents/snapshot-files";
+import { assumeDeployRole, createRenewingCredentialProvider } from "../up/role-session";
 
-export interface RestorationOptions extends DatabaseOptions {
+export interface RestorationOptions extends EtcdSnapshotOptions {
   readonly secretsIdentity?: string;
   readonly onlyVolumes?: true;
   readonly fromSnapshots?: true;
@@ -29,7 +29,7 @@ export interface RestorationOptions extends DatabaseOptions {
 }
 
 /** The cluster that a standby takes over from. */
-export interface Primary {
+export interface PrimaryCluster {
   /** The primary's configuration, or undefined if the primary is not an environment of this project. */
   readonly config: StackConfig | undefined;
   /** The region in which the primary's backups, volumes and snapshots are read. */
@@ -41,8 +41,8 @@ export interface Primary {
  * another region needs `--from-snapshots`. With that option, the default is the standby's region if it has the data,
  * then the first backup region, and last the primary's own region.
  */
-export function findPrimary({ account, standby }: StackConfig, options: RestorationOptions): Primary {
-  const config = standby?.of === undefined ? undefined : loadForOperation({ environment: standby.of }).config;
+export function findPrimaryCluster({ account, standby }: StackConfig, options: RestorationOptions): PrimaryCluster {
+  const config = standby?.of === undefined ? undefined : loadEnvironmentLeniently({ environment: standby.of }).config;
   const home = config?.account.region ?? standby?.region ?? account.region;
   const copies = config?.account.backupRegions ?? [];
   const usesDeployRole = (options.profile ?? options.file) === undefined;
@@ -60,15 +60,15 @@ export function findPrimary({ account, standby }: StackConfig, options: Restorat
 }
 
 /** Reads the primary's backup, and chooses a volume or snapshot for its PVCs. */
-export async function readRestoration(
+export async function readDataToRestore(
   standby: StackConfig,
-  primary: Primary,
-  caller: Caller,
+  primary: PrimaryCluster,
+  caller: CallerIdentity,
   options: RestorationOptions,
-): Promise<Restoration> {
+): Promise<FailoverRestoreData> {
   const backup = await readBackup(standby, primary, caller, options).catch((error: unknown) => {
     if (options.fromSnapshots || primary.region === standby.account.region) throw error;
-    throw new ExpectedError(`${messageOf(error)}\nIf ${primary.region} is lost, add --from-snapshots.`, {
+    throw new ExpectedError(`${formatErrorMessage(error)}\nIf ${primary.region} is lost, add --from-snapshots.`, {
       cause: error,
     });
   });
@@ -79,36 +79,36 @@ export async function readRestoration(
     allowEmpty: options.allowEmpty === true,
     wanted: options.source ?? new Map<string, string>(),
   };
-  return { ...backup, volumes: await withProgress(chooseSources(standby, backup.contents.claims, choices)) };
+  return { ...backup, volumes: await withProgress(chooseFailoverPvcSources(standby, backup.contents.claims, choices)) };
 }
 
 async function readBackup(
   standby: StackConfig,
-  { config = standby, region }: Primary,
-  caller: Caller,
+  { config = standby, region }: PrimaryCluster,
+  caller: CallerIdentity,
   options: RestorationOptions,
-): Promise<Omit<Restoration, "volumes">> {
+): Promise<Omit<FailoverRestoreData, "volumes">> {
   const { secondAccount, profile, file, secretsIdentity } = options;
-  const place = { ...options, ...defined({ region: secondAccount ? undefined : region }) };
+  const readOptions = { ...options, ...omitUndefined({ region: secondAccount ? undefined : region }) };
   // IAM roles are global, so STS is called in the region that the data is read in, in case the primary's is down.
   const session =
     (profile ?? file) === undefined
       ? await assumeDeployRole({ ...config, account: { ...config.account, region } }, caller, {})
       : undefined;
-  return await withCredentials(session && provideCredentials(session), () =>
-    readDatabase(
+  return await withCredentials(session && createRenewingCredentialProvider(session), () =>
+    readEtcdDatabase(
       () => config,
-      place,
+      readOptions,
       async (database, source) => {
         const { backup } = source ?? {};
-        const keys = secretsIdentity && source ? await readKeys(source, secretsIdentity) : undefined;
+        const keys = secretsIdentity && source ? await readEncryptionKeys(source, secretsIdentity) : undefined;
         return {
           origin: `${standby.environment}/${backup?.id ?? "file"}`,
           description:
             backup === undefined
               ? "The PVCs come from the file."
-              : `The backup ${backup.id} of ${config.environment} is ${ageOf(backup)} old. WHAT WAS WRITTEN TO KUBERNETES AFTER IT, AND TO A VOLUME AFTER ITS SNAPSHOT, IS NOT RESTORED.`,
-          contents: await readContents(database, keys),
+              : `The backup ${backup.id} of ${config.environment} is ${formatBackupAge(backup)} old. WHAT WAS WRITTEN TO KUBERNETES AFTER IT, AND TO A VOLUME AFTER ITS SNAPSHOT, IS NOT RESTORED.`,
+          contents: await readFailoverObjects(database, keys),
         };
       },
     ),
@@ -119,8 +119,11 @@ async function readBackup(
  * Returns the keys that encrypt a backup's Kubernetes Secrets. The keys are in the backup's secrets bundle, which needs
  * another age identity than the snapshot.
  */
-function readKeys({ store, backup, manifest }: Source, identity: string): Promise<readonly string[]> {
-  return withDecrypter(
+function readEncryptionKeys(
+  { store, backup, manifest }: AuthenticatedBackup,
+  identity: string,
+): Promise<readonly string[]> {
+  return withAgeDecrypter(
     identity,
     () => manifest.secrets.recipients,
     async (decrypter) => findEncryptionKeys(await text(store.secrets(backup, manifest, decrypter))),

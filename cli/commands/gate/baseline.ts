@@ -1,23 +1,28 @@
 /** Compares a gate report with an earlier report, the baseline. New and worse findings fail the gate. */
 
 import { z } from "zod";
-import { visible } from "../../../config/read/visible-text";
-import { configurationSchema } from "../../../model/change/configuration";
-import { defined } from "../../../model/defined";
-import { grouped } from "../../../model/grouped";
-import { attempt } from "../../../pki/attempt";
-import { spellCommand } from "../../../policy/spelling";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { configSnapshotSchema } from "../../../model/change/config-snapshot";
+import { groupByKey } from "../../../model/grouping";
+import { omitUndefined } from "../../../model/optional-properties";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { formatCliCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { COMPILE_POLICY, typeCheckSchema } from "../../evaluate/type-check";
-import { failing } from "../../evaluate/verdict";
-import { count } from "../../lib/render/findings";
-import { expandCharts } from "./charts";
-import { assessImpact, type Impact } from "./impact";
-import { chartSchema, followAliases, type Lifecycles, lifecycleSchema } from "./lifecycle";
-import { type MachineDifference, machineDifference } from "./machine-fields";
-import { mockedSchema } from "./mocks";
-import { type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
-import { type ResourceDifference, resourceDifference } from "./resource-changes";
+import { listBlockingFindings } from "../../evaluate/evaluation";
+import { PROGRAM_COMPILES_POLICY_NAME, typeCheckResultSchema } from "../../evaluate/type-check";
+import { formatCountWithNoun } from "../../lib/render/findings";
+import { addChartObjectsAsResources } from "./charts";
+import { assessChangeImpact, type ChangeImpact } from "./impact";
+import {
+  chartDigestsSchema,
+  type ResourceLifecyclesByUrn,
+  rekeyByCurrentUrns,
+  resourceLifecycleSchema,
+} from "./lifecycle";
+import { compareMachineConfigFields, type MachineConfigDifference } from "./machine-fields";
+import { mockDigestsSchema } from "./mocks";
+import { GATE_REPORT_VERSION, type GateReport, type ReportedFinding } from "./report";
+import { compareResourceDigests, type ResourceDifference } from "./resource-changes";
 
 const SEVERITIES = ["low", "medium", "high", "critical"] as const;
 
@@ -27,11 +32,11 @@ const SEVERITIES = ["low", "medium", "high", "critical"] as const;
  * - CMP-04, because a suppression may have expired, which depends on the date and not on the change.
  * - CMP-09, because nothing was checked, so nothing can be compared.
  */
-const ALWAYS_NEW: ReadonlySet<string> = new Set<ReportedFinding["id"]>(["CMP-04", "CMP-09"]);
+const ALWAYS_NEW_CHECKLIST_IDS: ReadonlySet<string> = new Set<ReportedFinding["id"]>(["CMP-04", "CMP-09"]);
 
 /** The schema of the part of a report that a comparison needs. The rest of a report may differ between releases. */
 const baselineSchema = z.object({
-  reportVersion: z.literal(REPORT_VERSION),
+  reportVersion: z.literal(GATE_REPORT_VERSION),
   stack: z.string(),
   rules: z.array(z.object({ policy: z.string(), level: z.enum(["mandatory", "advisory"]), outcome: z.string() })),
   findings: z.array(
@@ -52,8 +57,8 @@ const baselineSchema = z.object({
   properties: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   flows: z.array(z.string()).optional(),
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
-  lifecycles: z.record(z.string(), lifecycleSchema).optional(),
-  charts: z.record(z.string(), chartSchema).optional(),
+  lifecycles: z.record(z.string(), resourceLifecycleSchema).optional(),
+  charts: z.record(z.string(), chartDigestsSchema).optional(),
   release: z.string().optional(),
   notEvaluated: z.object({ values: z.array(z.string()).readonly().optional() }).optional(),
   warnings: z.array(z.string()).optional(),
@@ -61,16 +66,16 @@ const baselineSchema = z.object({
   encryption: z.record(z.string(), z.string()).optional(),
   // If another Palisade release wrote this field in another format, it is dropped, so that the findings can still be
   // compared.
-  configuration: configurationSchema.required().optional().catch(undefined),
+  configuration: configSnapshotSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
-  types: typeCheckSchema.optional().catch(undefined),
-  mocked: mockedSchema.optional().catch(undefined),
+  types: typeCheckResultSchema.optional().catch(undefined),
+  mocked: mockDigestsSchema.optional().catch(undefined),
 });
 
-export type Baseline = z.infer<typeof baselineSchema>;
+export type BaselineReport = z.infer<typeof baselineSchema>;
 
 /** The differences between a gate report and its baseline. */
-export interface Difference {
+export interface BaselineDifference {
   /** The new findings, which fail the gate. */
   readonly fresh: readonly ReportedFinding[];
   /** The findings that got worse since the baseline, which fail the gate too. */
@@ -95,8 +100,8 @@ export interface Difference {
   readonly resources: ResourceDifference;
   /** The network flows that the change adds and removes. Missing if the baseline has no flows. */
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
-  readonly machines?: MachineDifference;
-  readonly impact: Impact;
+  readonly machines?: MachineConfigDifference;
+  readonly impact: ChangeImpact;
 }
 
 /**
@@ -109,27 +114,27 @@ export interface LoweredPolicy {
 }
 
 /** Describes how a policy was lowered, for example "is disabled", "is gone" or "has nothing to check". */
-export function loweredText({ to }: LoweredPolicy): string {
+export function describeLoweredPolicy({ to }: LoweredPolicy): string {
   return to === "without a subject" ? "has nothing to check" : `is ${to}`;
 }
 
 /** Parses an earlier gate report. If the text isn't a report of this stack, returns the reason in `wrong`. */
-export function readBaseline(text: string, stack: string): Baseline | { readonly wrong: string } {
-  const json: unknown = attempt(() => JSON.parse(text));
+export function parseBaselineReport(text: string, stack: string): BaselineReport | { readonly wrong: string } {
+  const json: unknown = tryOrUndefined(() => JSON.parse(text));
   if (json === undefined) {
     if (text.trim() === "") return { wrong: "is empty" };
     return { wrong: /^\s*\{\s*"reportVersion"/.test(text) ? "is cut off or damaged" : "is not JSON" };
   }
   const parsed = baselineSchema.safeParse(json);
   if (!parsed.success)
-    return { wrong: `is not a report by ${spellCommand("gate --format json")} (version ${REPORT_VERSION})` };
+    return { wrong: `is not a report by ${formatCliCommand("gate --format json")} (version ${GATE_REPORT_VERSION})` };
   if (parsed.data.stack !== stack) {
-    return { wrong: `is the report of another stack, got "${visible(parsed.data.stack)}"` };
+    return { wrong: `is the report of another stack, got "${escapeControlCharacters(parsed.data.stack)}"` };
   }
   return parsed.data;
 }
 
-export interface Surroundings {
+export interface BaselineComparisonOptions {
   /** Evaluates the named policies at their default enforcement levels, and returns their findings. */
   evaluate?(policies: readonly string[]): readonly ReportedFinding[];
   /** The digests that the suppressions name, which identify the content that was reviewed. */
@@ -141,10 +146,10 @@ export interface Surroundings {
  * finding whatever the pin is. This applies only to policies that the baseline evaluated, since otherwise it is not
  * known whether a finding is new.
  */
-function enforceDeferred(report: GateReport, baseline: Baseline): readonly [GateReport, Baseline] {
+function enforceDeferredPolicies(report: GateReport, baseline: BaselineReport): readonly [GateReport, BaselineReport] {
   const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
   const deferred = new Set(report.findings.flatMap(({ policy, deferred }) => (deferred === undefined ? [] : policy)));
-  const enforce = <Found extends Baseline["findings"][number]>(finding: Found): Found =>
+  const enforce = <AnyFinding extends BaselineReport["findings"][number]>(finding: AnyFinding): AnyFinding =>
     deferred.has(finding.policy) && evaluated.has(finding.policy) ? { ...finding, level: "mandatory" } : finding;
   return [
     { ...report, findings: report.findings.map(enforce) },
@@ -153,48 +158,48 @@ function enforceDeferred(report: GateReport, baseline: Baseline): readonly [Gate
 }
 
 /** Compares a report's findings, policies and resources with the baseline's, and assesses the impact of the change. */
-export function differenceOf(
+export function compareWithBaseline(
   head: GateReport,
-  earlier: Baseline,
-  { evaluate, reviewed }: Surroundings = {},
-): Difference {
-  const [report, baseline] = enforceDeferred(head, earlier);
-  const before = byFingerprint(failing(baseline));
+  earlier: BaselineReport,
+  { evaluate, reviewed }: BaselineComparisonOptions = {},
+): BaselineDifference {
+  const [report, baseline] = enforceDeferredPolicies(head, earlier);
+  const before = groupByFingerprint(listBlockingFindings(baseline));
   const isSameRelease = baseline.release === undefined || baseline.release === report.release;
   const { fresh, worsened, known } = classifyFailingFindings(report, before, isSameRelease);
-  const unreviewed = reviewed === undefined ? [] : findUnreviewed(report, baseline, reviewed);
+  const unreviewed = reviewed === undefined ? [] : findUnreviewedFindings(report, baseline, reviewed);
   worsened.push(...unreviewed.map(({ suppression: _, ...finding }) => finding));
   const { flows, machines } = baseline;
   const renamed = applyAliasesToBaseline(baseline, report.lifecycles ?? {});
-  const current = expandCharts(report, renamed);
-  const base = expandCharts(renamed, report);
+  const current = addChartObjectsAsResources(report, renamed);
+  const base = addChartObjectsAsResources(renamed, report);
   const changes = {
-    resources: resourceDifference(current, base),
-    ...defined({
-      flows: flows && flowsOf(report.flows, flows),
-      machines: machines && machineDifference(report.machines, machines),
+    resources: compareResourceDigests(current, base),
+    ...omitUndefined({
+      flows: flows && compareFlows(report.flows, flows),
+      machines: machines && compareMachineConfigFields(report.machines, machines),
     }),
   };
-  const lowered = loweredOf(report, baseline);
+  const lowered = listLoweredPolicies(report, baseline);
   const disabled = lowered.flatMap(({ policy, to }) => (to === "disabled" ? [policy] : []));
   return {
     fresh,
     worsened,
     repeated: listRepeatedFindings(worsened, before),
     known,
-    fixed: fixedOf(report, before),
-    accepted: acceptedOf(report, baseline).filter((finding) => !unreviewed.includes(finding)),
+    fixed: listFixedFindings(report, before),
+    accepted: listNewlySuppressedFindings(report, baseline).filter((finding) => !unreviewed.includes(finding)),
     lowered,
     hidden: disabled.length === 0 ? [] : (evaluate?.(disabled) ?? []),
     advice: listNewAdvice(report, baseline),
     warnings: report.warnings.filter((warning) => baseline.warnings?.includes(warning) !== true),
     ...changes,
-    impact: assessImpact(current, base, changes),
+    impact: assessChangeImpact(current, base, changes),
   };
 }
 
 /** The baseline's findings that fail the gate, by fingerprint. */
-type FailingBaselineFindings = ReadonlyMap<string, Baseline["findings"]>;
+type FailingBaselineFindings = ReadonlyMap<string, BaselineReport["findings"]>;
 
 /** Sorts a report's failing findings into those that are new, worse than in the baseline, and known from it. */
 function classifyFailingFindings(
@@ -205,9 +210,9 @@ function classifyFailingFindings(
   const fresh: ReportedFinding[] = [];
   const worsened: ReportedFinding[] = [];
   const known: ReportedFinding[] = [];
-  for (const [fingerprint, findings] of byFingerprint(failing(report))) {
+  for (const [fingerprint, findings] of groupByFingerprint(listBlockingFindings(report))) {
     const old = before.get(fingerprint);
-    if (old === undefined || findings.some(({ id }) => ALWAYS_NEW.has(id))) fresh.push(...findings);
+    if (old === undefined || findings.some(({ id }) => ALWAYS_NEW_CHECKLIST_IDS.has(id))) fresh.push(...findings);
     else if (isWorse(findings, old, isSameRelease)) worsened.push(...findings);
     else known.push(...findings);
   }
@@ -219,21 +224,21 @@ function listRepeatedFindings(
   worsened: readonly ReportedFinding[],
   before: FailingBaselineFindings,
 ): readonly ReportedFinding[] {
-  return [...byFingerprint(worsened)].flatMap(([fingerprint, findings]) => {
-    const unchanged = findings.filter((finding) => !saysMore([finding], before.get(fingerprint) ?? []));
+  return [...groupByFingerprint(worsened)].flatMap(([fingerprint, findings]) => {
+    const unchanged = findings.filter((finding) => !hasNewMessage([finding], before.get(fingerprint) ?? []));
     return unchanged.length < findings.length ? unchanged : [];
   });
 }
 
 /** Returns the baseline with the entries of renamed resources under their current URNs. */
-function applyAliasesToBaseline(baseline: Baseline, currentLifecycles: Lifecycles): Baseline {
+function applyAliasesToBaseline(baseline: BaselineReport, currentLifecycles: ResourceLifecyclesByUrn): BaselineReport {
   const { properties, lifecycles } = baseline;
   return {
     ...baseline,
-    resources: followAliases(baseline.resources, currentLifecycles),
-    properties: properties && followAliases(properties, currentLifecycles),
-    lifecycles: lifecycles && followAliases(lifecycles, currentLifecycles),
-    charts: followAliases(baseline.charts ?? {}, currentLifecycles),
+    resources: rekeyByCurrentUrns(baseline.resources, currentLifecycles),
+    properties: properties && rekeyByCurrentUrns(properties, currentLifecycles),
+    lifecycles: lifecycles && rekeyByCurrentUrns(lifecycles, currentLifecycles),
+    charts: rekeyByCurrentUrns(baseline.charts ?? {}, currentLifecycles),
   };
 }
 
@@ -242,8 +247,8 @@ function applyAliasesToBaseline(baseline: Baseline, currentLifecycles: Lifecycle
  * without the resource, because many resources repeat the advice about one stack file key. A new worker pool or zone
  * therefore brings no new advice.
  */
-function listNewAdvice(report: GateReport, baseline: Baseline): readonly ReportedFinding[] {
-  const identify = ({ policy, urn, message }: Baseline["findings"][number]): string =>
+function listNewAdvice(report: GateReport, baseline: BaselineReport): readonly ReportedFinding[] {
+  const identify = ({ policy, urn, message }: BaselineReport["findings"][number]): string =>
     JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
   const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
   return report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding)));
@@ -255,27 +260,30 @@ function listNewAdvice(report: GateReport, baseline: Baseline): readonly Reporte
  * A digest in the format of an earlier release covers no strings, so it still matches a chart with another image. A
  * baseline that has a `configuration` has digests in the current format, and so reveals that change.
  */
-function findUnreviewed(
+function findUnreviewedFindings(
   { findings }: GateReport,
-  baseline: Baseline,
+  baseline: BaselineReport,
   reviewed: readonly (string | undefined)[],
 ): readonly ReportedFinding[] {
   if (baseline.configuration === undefined) return [];
   const known = [...reviewed, ...baseline.findings.map(({ digest }) => digest)];
   return findings.filter(
-    (finding) => isAccepted(finding) && finding.digest !== undefined && !known.includes(finding.digest),
+    (finding) => isSuppressed(finding) && finding.digest !== undefined && !known.includes(finding.digest),
   );
 }
 
-function byFingerprint<Found extends { readonly fingerprint: string }>(findings: readonly Found[]) {
-  return grouped(findings, ({ fingerprint }) => fingerprint);
+function groupByFingerprint<AnyFinding extends { readonly fingerprint: string }>(findings: readonly AnyFinding[]) {
+  return groupByKey(findings, ({ fingerprint }) => fingerprint);
 }
 
 /**
  * Returns the findings that are gone although their policy is still mandatory. Suppressed findings and those of lowered
  * policies don't count as fixed.
  */
-function fixedOf({ rules, findings }: GateReport, before: FailingBaselineFindings): Difference["fixed"] {
+function listFixedFindings(
+  { rules, findings }: GateReport,
+  before: FailingBaselineFindings,
+): BaselineDifference["fixed"] {
   const strict = new Set(rules.filter(({ level }) => level === "mandatory").map(({ policy }) => policy));
   const found = new Set(findings.map(({ fingerprint }) => fingerprint));
   return [...before].flatMap(([fingerprint, [first]]) =>
@@ -285,15 +293,20 @@ function fixedOf({ rules, findings }: GateReport, before: FailingBaselineFinding
   );
 }
 
-function acceptedOf(report: GateReport, baseline: Baseline): readonly ReportedFinding[] {
-  const before = byFingerprint(baseline.findings.filter(isAccepted));
-  return [...byFingerprint(report.findings.filter(isAccepted))].flatMap(([fingerprint, findings]) => {
+function listNewlySuppressedFindings(report: GateReport, baseline: BaselineReport): readonly ReportedFinding[] {
+  const before = groupByFingerprint(baseline.findings.filter(isSuppressed));
+  return [...groupByFingerprint(report.findings.filter(isSuppressed))].flatMap(([fingerprint, findings]) => {
     const old = before.get(fingerprint);
-    return old === undefined || isWorse(findings, old) || lastDay(findings) > lastDay(old) ? findings : [];
+    return old === undefined || isWorse(findings, old) || findLatestExpiry(findings) > findLatestExpiry(old)
+      ? findings
+      : [];
   });
 }
 
-function isAccepted({ level, suppression }: Pick<Baseline["findings"][number], "level" | "suppression">): boolean {
+function isSuppressed({
+  level,
+  suppression,
+}: Pick<BaselineReport["findings"][number], "level" | "suppression">): boolean {
   return level === "mandatory" && suppression !== undefined;
 }
 
@@ -301,32 +314,34 @@ function isAccepted({ level, suppression }: Pick<Baseline["findings"][number], "
  * Returns the latest expiry date of the findings' suppressions. Dates are "YYYY-MM-DD", so they can be compared as
  * text.
  */
-function lastDay(findings: readonly Pick<Baseline["findings"][number], "suppression">[]): string {
+function findLatestExpiry(findings: readonly Pick<BaselineReport["findings"][number], "suppression">[]): string {
   const days = findings.map(({ suppression }) => suppression?.expires ?? "9999-12-31");
   return days.toSorted().at(-1) ?? "";
 }
 
 const STRICTNESS = { mandatory: 2, advisory: 1, disabled: 0, gone: 0 } as const;
 
-function loweredOf({ rules }: GateReport, baseline: Baseline): readonly LoweredPolicy[] {
-  const now = new Map(rules.map((rule) => [rule.policy, rule]));
-  return baseline.rules.flatMap((rule): readonly LoweredPolicy[] => {
+function listLoweredPolicies({ rules }: GateReport, baseline: BaselineReport): readonly LoweredPolicy[] {
+  const now = new Map(rules.map((policyResult) => [policyResult.policy, policyResult]));
+  return baseline.rules.flatMap((policyResult): readonly LoweredPolicy[] => {
     // A report lists the policy for type errors only while it fails, so its absence is not a lowering.
-    if (rule.policy === COMPILE_POLICY) return [];
-    const current = now.get(rule.policy);
-    const to = current === undefined ? "gone" : strictnessOf(current);
-    if (to === "mandatory" && current?.outcome === "not-applicable" && hadSubject(rule)) {
-      return [{ policy: rule.policy, to: "without a subject" }];
+    if (policyResult.policy === PROGRAM_COMPILES_POLICY_NAME) return [];
+    const current = now.get(policyResult.policy);
+    const to = current === undefined ? "gone" : toEffectiveLevel(current);
+    if (to === "mandatory" && current?.outcome === "not-applicable" && checkedAnyResource(policyResult)) {
+      return [{ policy: policyResult.policy, to: "without a subject" }];
     }
-    return to === "mandatory" || STRICTNESS[to] >= STRICTNESS[strictnessOf(rule)] ? [] : [{ policy: rule.policy, to }];
+    return to === "mandatory" || STRICTNESS[to] >= STRICTNESS[toEffectiveLevel(policyResult)]
+      ? []
+      : [{ policy: policyResult.policy, to }];
   });
 }
 
-function hadSubject({ outcome }: Baseline["rules"][number]): boolean {
+function checkedAnyResource({ outcome }: BaselineReport["rules"][number]): boolean {
   return outcome !== "not-applicable" && outcome !== "disabled";
 }
 
-function strictnessOf({ level, outcome }: Baseline["rules"][number]): "mandatory" | "advisory" | "disabled" {
+function toEffectiveLevel({ level, outcome }: BaselineReport["rules"][number]): "mandatory" | "advisory" | "disabled" {
   return outcome === "disabled" ? outcome : level;
 }
 
@@ -334,12 +349,15 @@ function strictnessOf({ level, outcome }: Baseline["rules"][number]): "mandatory
  * Checks whether a policy's findings about one resource are worse than in the baseline. Another Palisade release may
  * word the same finding differently, so across releases the number of findings is compared instead of the messages.
  */
-function isWorse(findings: readonly ReportedFinding[], old: Baseline["findings"], isSameRelease = true): boolean {
-  return badness(findings) > badness(old) || (isSameRelease ? saysMore(findings, old) : findings.length > old.length);
+function isWorse(findings: readonly ReportedFinding[], old: BaselineReport["findings"], isSameRelease = true): boolean {
+  return (
+    rankWorstFinding(findings) > rankWorstFinding(old) ||
+    (isSameRelease ? hasNewMessage(findings, old) : findings.length > old.length)
+  );
 }
 
 /** Returns a rank for the worst of the findings: first by severity, then a failure above an undecided result. */
-function badness(findings: readonly Pick<ReportedFinding, "severity" | "outcome">[]): number {
+function rankWorstFinding(findings: readonly Pick<ReportedFinding, "severity" | "outcome">[]): number {
   return Math.max(
     ...findings.map(({ severity, outcome }) => 2 * SEVERITIES.indexOf(severity) + (outcome === "fail" ? 1 : 0)),
   );
@@ -349,15 +367,16 @@ function badness(findings: readonly Pick<ReportedFinding, "severity" | "outcome"
  * Matches the amount that objects need in a message about an exceeded quota. It is ignored, so that a known excess may
  * shrink.
  */
-const AMOUNT = /(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/;
+const QUOTA_AMOUNT_PATTERN = /(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/;
 
 /**
  * Checks whether a message occurs more often than in the baseline. Apart from quota amounts, messages contain no
  * values, so a new message means a new mistake even if the number of findings is the same.
  */
-function saysMore(findings: readonly ReportedFinding[], old: Baseline["findings"]): boolean {
+function hasNewMessage(findings: readonly ReportedFinding[], old: BaselineReport["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>
-    of.filter(({ message }) => message.replace(AMOUNT, "") === text.replace(AMOUNT, "")).length;
+    of.filter(({ message }) => message.replace(QUOTA_AMOUNT_PATTERN, "") === text.replace(QUOTA_AMOUNT_PATTERN, ""))
+      .length;
   return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 
@@ -365,13 +384,16 @@ function saysMore(findings: readonly ReportedFinding[], old: Baseline["findings"
  * Formats the numbers of changed resources, such as "0 added, 2 changed, 0 removed". Changed machine configurations are
  * counted separately, because they are secrets and so don't show as changed resources.
  */
-export function resourceCounts({ resources: { added, changed, removed }, machines }: Difference): string {
+export function formatResourceChangeCounts({
+  resources: { added, changed, removed },
+  machines,
+}: BaselineDifference): string {
   const nodes = new Set(machines?.fields.flatMap((field) => field.nodes)).size;
-  const configurations = nodes === 0 ? "" : `, plus the configurations of ${count(nodes, "node")}`;
+  const configurations = nodes === 0 ? "" : `, plus the configurations of ${formatCountWithNoun(nodes, "node")}`;
   return `${added.length} added, ${changed.length} changed, ${removed.length} removed${configurations}`;
 }
 
-function flowsOf(now: readonly string[], before: readonly string[]): NonNullable<Difference["flows"]> {
+function compareFlows(now: readonly string[], before: readonly string[]): NonNullable<BaselineDifference["flows"]> {
   const current = new Set(now);
   const former = new Set(before);
   return {

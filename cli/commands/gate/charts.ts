@@ -4,34 +4,34 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { readPath } from "../../../config/read/schema-walk";
-import { resourceName, typeOf } from "../../../model/state";
-import { computeDigest, hashChart } from "../../../policy/kubernetes/helm-digest";
-import { type KubernetesObject, kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
+import { getAtDottedPath } from "../../../config/read/schema-walk";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import { computeDigest, hashChartFiles } from "../../../policy/kubernetes/helm-digest";
+import { collectKubernetesObjects, type KubernetesObject } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { at, isHidden, type Value } from "../../../policy/stack/value";
-import { type State, stackOf } from "../../evaluate/judge";
-import type { StateResource } from "../../evaluate/state-view";
+import { getAtPath, isUnknownOrSecret, type ResourceValue } from "../../../policy/stack/value";
+import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import type { UntypedStateResource } from "../../evaluate/state-view";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { SECRET_SIGNATURE, UNKNOWN } from "../../offline/deployment";
-import { type Charts, collectLifecycles } from "./lifecycle";
-import type { Side } from "./replacements";
-import { digest, listDiffering, propertyDigests } from "./resource-changes";
-import { stabilizeInputs } from "./stable-inputs";
-import { HIDDEN } from "./values";
+import { PULUMI_SECRET_SIGNATURE, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
+import { type ChartDigestsByUrn, collectResourceLifecycles } from "./lifecycle";
+import type { ReportedResources } from "./replacements";
+import { computeShortDigest, digestEachInput, listDifferingKeys } from "./resource-changes";
+import { normalizeInputsForDigest } from "./stable-inputs";
+import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
-type ChartEntry = Charts[string];
+type ChartEntry = ChartDigestsByUrn[string];
 type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
 
 /** Matches the texts of the secrets in the JSON of a resource's inputs. */
-const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
+const SECRET_TEXTS = new RegExp(String.raw`(?<=${PULUMI_SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
 /**
  * A JSON replacer that writes hidden values as unknown, and a quoted number as that number, as earlier releases'
  * reports do.
  */
-function convertValue(_: string, value: Value): Value {
-  if (isHidden(value)) return UNKNOWN;
+function normalizeJsonValue(_: string, value: ResourceValue): ResourceValue {
+  if (isUnknownOrSecret(value)) return UNKNOWN_VALUE_MARKER;
   return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
 }
 
@@ -39,7 +39,7 @@ function convertValue(_: string, value: Value): Value {
  * Returns a digest of the local files of each of a team's charts, manifests and kustomizations. For a Helm chart that
  * the policies have rendered, it also returns digests of the objects.
  */
-export function collectCharts(state: State): Charts {
+export function collectChartDigests(state: EvaluatedState): ChartDigestsByUrn {
   const { resources } = state.deployment;
   const charts = resources.flatMap((resource) => {
     const { urn, type } = resource;
@@ -50,22 +50,23 @@ export function collectCharts(state: State): Charts {
   return Object.fromEntries(charts);
 }
 
-function buildChartEntry({ urn, type, inputs }: StateResource, state: State): ChartEntry {
+function buildChartEntry({ urn, type, inputs }: UntypedStateResource, state: EvaluatedState): ChartEntry {
   const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
   const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
-  const files = computeDigest(paths.map(hashChart));
+  const files = computeDigest(paths.map(hashChartFiles));
   // The digest is partial if there is a glob pattern, a URL or a Kustomize base, whose files can change unnoticed.
   const isPartial = type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length);
   if (isPartial) return { files, isPartial: true };
 
-  const { objects, sources } = kubernetesObjects(stackOf(state));
+  const { objects, sources } = collectKubernetesObjects(getStackViewOfState(state));
   const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
   if (!isRendered || !type.includes("helm")) return { files };
 
   // The objects of a chart with a secret input are masked, because a template can copy the secret into any field.
-  const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
+  const hasSecret = JSON.stringify(inputs).includes(PULUMI_SECRET_SIGNATURE);
   const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
-  const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
+  const mask = (name: string): string =>
+    secrets.some((text) => name.includes(text)) ? computeShortDigest(name, 4) : name;
   const rendered = objects.flatMap((object) => {
     const { resource, kind, name, namespace } = object;
     // Skip hooks and the namespace that Helm created, because Helm neither updates nor deletes them with the release.
@@ -73,51 +74,54 @@ function buildChartEntry({ urn, type, inputs }: StateResource, state: State): Ch
     if (resource.parent !== urn || readHelmAnnotation(object, "hook")) return [];
     const parts = [namespace, name].filter((part) => typeof part === "string");
     // The key replaces the API version by v1, because an object stays the same object in another API version.
-    const key = `${typeOf(resource.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
+    const key = `${getResourceTypeFromUrn(resource.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
     return [[key, buildRenderedObjectEntry(object, hasSecret)] as const];
   });
   return { files, objects: Object.fromEntries(rendered) };
 }
 
-function readHelmAnnotation({ body }: KubernetesObject, key: string): Value | undefined {
-  return at(body, "metadata", "annotations", `helm.sh/${key}`);
+function readHelmAnnotation({ body }: KubernetesObject, key: string): ResourceValue | undefined {
+  return getAtPath(body, "metadata", "annotations", `helm.sh/${key}`);
 }
 
 /** Returns the digests and lifecycle data of an object that a chart renders. With `hasSecret`, it hides all values. */
 function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean): RenderedObjectEntry {
   const { urn, type } = object.resource;
-  const inputs = stabilizeInputs(JSON.parse(JSON.stringify(object.body, convertValue)));
+  const inputs = normalizeInputsForDigest(JSON.parse(JSON.stringify(object.body, normalizeJsonValue)));
   // Ignore the object's own version labels, which change with each chart version. In a selector or a pod template,
   // they still count.
-  const labels = readPath(inputs, "metadata.labels");
+  const labels = getAtDottedPath(inputs, "metadata.labels");
   for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
   const asResource = { urn, type, custom: true, inputs, outputs: {} };
-  const { guards, grants, nested, mayHoldData } = collectLifecycles([asResource])[urn] ?? {};
+  const { guards, grants, nested, mayHoldData } = collectResourceLifecycles([asResource])[urn] ?? {};
   const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
-  const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN]));
+  const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN_VALUE_PLACEHOLDER]));
   const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
-  return { properties: propertyDigests({ ...inputs, ...options }), lifecycle };
+  return { properties: digestEachInput({ ...inputs, ...options }), lifecycle };
 }
 
 /**
  * Returns `side` with the rendered objects of its changed charts added as resources. Unchanged charts are left out,
  * because they may still render random values.
  */
-export function expandCharts<One extends Side>(side: One, other: Side): One {
+export function addChartObjectsAsResources<Report extends ReportedResources>(
+  side: Report,
+  other: ReportedResources,
+): Report {
   const resources = { ...side.resources };
   const properties = { ...side.properties };
   const lifecycles = { ...side.lifecycles };
   for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {
-    const twin = other.charts?.[urn];
-    if (urn in other.resources && twin === undefined) continue;
+    const otherChart = other.charts?.[urn];
+    if (urn in other.resources && otherChart === undefined) continue;
     properties[urn] = { ...properties[urn], "local files": files };
-    const secrets = listDiffering(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
-    const isSame = files === twin?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
-    if (isSame || (urn in other.resources && twin?.objects === undefined)) continue;
+    const secrets = listDifferingKeys(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
+    const isSame = files === otherChart?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
+    if (isSame || (urn in other.resources && otherChart?.objects === undefined)) continue;
     if (!(urn in other.resources) && "option retainOnDelete" in properties[urn]) continue;
     for (const [key, object] of Object.entries(objects)) {
-      const child = `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${resourceName(urn)}:`)}`;
-      resources[child] = digest(object.properties, 8);
+      const child = `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${getResourceNameFromUrn(urn)}:`)}`;
+      resources[child] = computeShortDigest(object.properties, 8);
       properties[child] = object.properties;
       lifecycles[child] = object.lifecycle;
     }

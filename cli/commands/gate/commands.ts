@@ -1,25 +1,36 @@
 /** Defines the arguments, options and help of the `gate` command. */
 
 import { type Command, Option } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
-import type { GateFormat } from "./forms";
-import type { GateArgs } from "./gate";
+import { formatCliCommand } from "../../../policy/spelling";
+import {
+  CONFIG_FILE_OPTION,
+  ENVIRONMENT_OR_STATE_ARGUMENT,
+  parseNonEmptyValue,
+  resolveStackSource,
+  STATE_FILE_OPTION,
+  type StackSourceOptions,
+} from "../../lib/options";
+import type { GateCommandOptions } from "./gate";
+import type { GateOutputFormat } from "./report-formats";
 
-const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
+const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const satisfies readonly GateOutputFormat[];
 
-export function gateCommand(program: Command): void {
+export function addGateCommand(program: Command): void {
   program
     .command("gate")
     .description("evaluate the policies in CI, and compare with a baseline")
-    .argument(...ENVIRONMENT_OR_STATE)
-    .option(...STATE)
-    .option("--refresh-log <file>", "with --state: find additions in this event log of a refresh", nonEmpty)
-    .option(...CONFIG)
+    .argument(...ENVIRONMENT_OR_STATE_ARGUMENT)
+    .option(...STATE_FILE_OPTION)
+    .option("--refresh-log <file>", "with --state: find additions in this event log of a refresh", parseNonEmptyValue)
+    .option(...CONFIG_FILE_OPTION)
     .addOption(new Option("--format <format>", "format of the report").choices(FORMATS).default("text"))
-    .option("--baseline <file>", "fail only for findings that are new or worse since this JSON report", nonEmpty)
-    .option("--out <file>", "write the report to this file, and nothing to the terminal", nonEmpty)
-    .option("--reports <folder>", "also write it there as JSON, SARIF, JUnit and Markdown", nonEmpty)
+    .option(
+      "--baseline <file>",
+      "fail only for findings that are new or worse since this JSON report",
+      parseNonEmptyValue,
+    )
+    .option("--out <file>", "write the report to this file, and nothing to the terminal", parseNonEmptyValue)
+    .option("--reports <folder>", "also write it there as JSON, SARIF, JUnit and Markdown", parseNonEmptyValue)
     .addHelpText(
       "after",
       `
@@ -31,20 +42,22 @@ the change does to data, access, nodes, ports and cost, and a change that cannot
 be deployed fails the gate.
 
 Examples:
-  ${spellCommand("gate prod")}
-  ${spellCommand("gate prod --format sarif --out palisade.sarif")}
-  ${spellCommand("gate prod --format json --out baseline.json")}
-  ${spellCommand("gate prod --baseline baseline.json --reports reports")}
-  pulumi stack export -s prod --show-secrets | ${spellCommand("gate --state -")}
+  ${formatCliCommand("gate prod")}
+  ${formatCliCommand("gate prod --format sarif --out palisade.sarif")}
+  ${formatCliCommand("gate prod --format json --out baseline.json")}
+  ${formatCliCommand("gate prod --baseline baseline.json --reports reports")}
+  pulumi stack export -s prod --show-secrets | ${formatCliCommand("gate --state -")}
 
 Exit codes:
   0  every mandatory policy passed; with a baseline: nothing is new or worse
   1  a mandatory policy failed or is undecided, or the change cannot be deployed
   2  could not be evaluated (invalid configuration or file, wrong usage)`,
     )
-    .action(async (environment: string | undefined, options: SourceOptions & Omit<GateArgs, "source">) => {
-      const source = sourceOf(environment, options);
-      const { gate } = require("./gate") as typeof import("./gate");
-      process.exitCode = await gate({ ...options, source });
-    });
+    .action(
+      async (environment: string | undefined, options: StackSourceOptions & Omit<GateCommandOptions, "source">) => {
+        const source = resolveStackSource(environment, options);
+        const { runGateCommand } = require("./gate") as typeof import("./gate");
+        process.exitCode = await runGateCommand({ ...options, source });
+      },
+    );
 }

@@ -1,15 +1,15 @@
 /** Describes the effects of a change in words: the changed keys with their values, and their consequences. */
 import { isObject } from "../../../config/read/schema-walk";
-import type { Setting, SettingChange } from "../../../config/schema/change";
-import type { Effect } from "../../../model/change/effect";
-import { grouped } from "../../../model/grouped";
-import { resourceName, typeOf } from "../../../model/state";
-import { shortType } from "./resource-changes";
+import type { SettingChange, SettingValue } from "../../../config/schema/change-conditions";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import { toShortTypeName } from "./resource-changes";
 import type { ResourceEffect } from "./resource-effects";
-import { isWithin } from "./values";
+import { isPathWithin } from "./values";
 
 /** Formats names and text from the project for one output format, escaping them so that they are not read as markup. */
-export interface Style {
+export interface TextFormatter {
   code(name: string): string;
   text(words: string): string;
 }
@@ -19,21 +19,24 @@ const MAX_LIST_ENTRIES = 6;
 /** The most characters of a value that are shown. */
 const MAX_VALUE_LENGTH = 240;
 
-const PRODUCTS: Readonly<Record<string, string>> = { "talos.version": "Talos", "kubernetes.version": "Kubernetes" };
+const PRODUCT_NAME_BY_KEY: Readonly<Record<string, string>> = {
+  "talos.version": "Talos",
+  "kubernetes.version": "Kubernetes",
+};
 
 /** Joins items with commas. If there are more than `most`, the list is cut short and ends with "and N more". */
-export function listFirst(items: readonly string[], most = MAX_LIST_ENTRIES): string {
+export function formatTruncatedList(items: readonly string[], most = MAX_LIST_ENTRIES): string {
   if (items.length <= most) return items.join(", ");
   return [...items.slice(0, most - 1), `and ${items.length - most + 1} more`].join(", ");
 }
 
-function formatValue(value: Setting): string {
+function formatValue(value: SettingValue): string {
   if (Array.isArray(value)) return value.map(formatValue).join(" ");
   return isObject(value) ? listEntries(value).join("; ") : String(value ?? "unset");
 }
 
 /** Flattens a setting into text entries: "path: value" for each field of an object, or else the items of a list. */
-function listEntries(value: Setting, above = ""): readonly string[] {
+function listEntries(value: SettingValue, above = ""): readonly string[] {
   if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => listEntries(child, `${above}${key}.`));
   if (above !== "") return [`${above.slice(0, -1)}: ${formatValue(value)}`];
   if (Array.isArray(value)) return value.map(formatValue);
@@ -41,22 +44,22 @@ function listEntries(value: Setting, above = ""): readonly string[] {
 }
 
 /** Shortens a value and its image digest, and formats it as plain text or as code. */
-function styleValue(full: string, style: Style): string {
+function styleValue(full: string, style: TextFormatter): string {
   const value = full.replace(/(?<=@sha256:\w{12})\w+/, "...");
   const short = value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}...` : value;
   // A value that begins with www is formatted as code, because GitHub would turn it into a link.
   return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
 }
 
-function describeSecretChange(before: Setting, after: Setting): string {
+function describeSecretChange(before: SettingValue, after: SettingValue): string {
   if (before === null) return "added";
   return after === null ? "removed" : "set again";
 }
 
 /** Describes the change of one key: its old and new value, or the entries that the change edits, adds and drops. */
-export function describeChange({ key, before, after }: SettingChange, style: Style): string {
+export function describeSettingChange({ key, before, after }: SettingChange, style: TextFormatter): string {
   const show = (value: string): string => styleValue(value, style);
-  const name = PRODUCTS[key] ?? style.code(key);
+  const name = PRODUCT_NAME_BY_KEY[key] ?? style.code(key);
   if (String(before ?? after).startsWith("secret ")) {
     return `${name} (a secret) ${describeSecretChange(before, after)}`;
   }
@@ -77,12 +80,12 @@ export function describeChange({ key, before, after }: SettingChange, style: Sty
 }
 
 /** Describes the entries that a change of a list edits, adds and drops, such as "adds a, b; drops c". */
-function describeEntryChanges(added: readonly string[], removed: readonly string[], style: Style): string {
+function describeEntryChanges(added: readonly string[], removed: readonly string[], style: TextFormatter): string {
   // Patches and certificates appear as a name with a digest, so an edited one has the same name on both sides.
   const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
   const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
-    entries.length === 0 ? [] : [`${verb} ${listFirst(entries.map((entry) => styleValue(entry, style)))}`];
+    entries.length === 0 ? [] : [`${verb} ${formatTruncatedList(entries.map((entry) => styleValue(entry, style)))}`];
   const others = (entries: readonly string[]): readonly string[] =>
     entries.map(strip).filter((entry) => !edited.includes(entry));
   const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
@@ -90,18 +93,26 @@ function describeEntryChanges(added: readonly string[], removed: readonly string
 }
 
 /** Returns a resource's type as a program writes it, such as "rds.Instance". */
-function nameType(urn: string): string {
-  const module = /^aws:(\w+)\//.exec(typeOf(urn))?.[1];
-  return module === undefined ? shortType(urn) : `${module}.${shortType(urn)}`;
+function formatProgramType(urn: string): string {
+  const module = /^aws:(\w+)\//.exec(getResourceTypeFromUrn(urn))?.[1];
+  return module === undefined ? toShortTypeName(urn) : `${module}.${toShortTypeName(urn)}`;
 }
 
 /** Lists the names of resources, grouped by their type. */
-export function nameResources(urns: readonly string[], { code, text }: Style, name = resourceName): string {
+export function formatResourceNamesByType(
+  urns: readonly string[],
+  { code, text }: TextFormatter,
+  name = getResourceNameFromUrn,
+): string {
   const show = (urn: string): string => code(name(urn));
-  return listFirst([...grouped(urns, nameType)].map(([type, all]) => `${text(type)} ${listFirst(all.map(show), 4)}`));
+  return formatTruncatedList(
+    [...groupByKey(urns, formatProgramType)].map(
+      ([type, all]) => `${text(type)} ${formatTruncatedList(all.map(show), 4)}`,
+    ),
+  );
 }
 
-function isAboutResource(effect: Effect): effect is ResourceEffect {
+function isAboutResource(effect: ChangeEffect): effect is ResourceEffect {
   return "urn" in effect;
 }
 
@@ -110,32 +121,35 @@ function isAboutResource(effect: Effect): effect is ResourceEffect {
  * effect. The causes in `shown` are named without their values.
  */
 export function describeEffects(
-  effects: readonly Effect[],
-  style: Style,
+  effects: readonly ChangeEffect[],
+  style: TextFormatter,
   shown: ReadonlySet<SettingChange> = new Set(),
 ): readonly string[] {
-  const describeCauses = ({ causes }: Effect): readonly string[] =>
-    causes.map((cause) => (shown.has(cause) ? style.code(cause.key) : describeChange(cause, style)));
-  const withFix = ({ text, fix }: Effect): string =>
+  const describeCauses = ({ causes }: ChangeEffect): readonly string[] =>
+    causes.map((cause) => (shown.has(cause) ? style.code(cause.key) : describeSettingChange(cause, style)));
+  const withFix = ({ text, fix }: ChangeEffect): string =>
     style.text(fix === undefined ? text : `${text}. ${fix.charAt(0).toUpperCase()}${fix.slice(1)}`);
-  const ofKeys = grouped(
+  const effectsByKeys = groupByKey(
     effects.filter((effect) => !isAboutResource(effect)),
-    (effect) => listFirst(describeCauses(effect)),
+    (effect) => formatTruncatedList(describeCauses(effect)),
   );
-  const ofResources = grouped(effects.filter(isAboutResource), (effect) => {
-    const others = effect.inputs.filter((input) => !effect.causes.some(({ key }) => isWithin(key, input)));
+  const resourceEffectsByText = groupByKey(effects.filter(isAboutResource), (effect) => {
+    const others = effect.inputs.filter((input) => !effect.causes.some(({ key }) => isPathWithin(key, input)));
     const causes = [...describeCauses(effect), ...others.map(style.code)];
-    return `${causes.length === 0 ? "" : ` (${listFirst(causes)})`}: ${withFix(effect)}`;
+    return `${causes.length === 0 ? "" : ` (${formatTruncatedList(causes)})`}: ${withFix(effect)}`;
   });
   return [
-    ...[...ofKeys].map(([causes, same]) => {
+    ...[...effectsByKeys].map(([causes, same]) => {
       const text = [...new Set(same.map(withFix))].join("; ");
       if (causes === "") return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
       return text === "" ? causes : `${causes}: ${text}`;
     }),
-    ...[...ofResources].map(([rest, same]) => {
+    ...[...resourceEffectsByText].map(([rest, same]) => {
       const names = new Map(same.map(({ urn, name }) => [urn, name]));
-      return nameResources([...names.keys()], style, (urn) => names.get(urn) ?? resourceName(urn)) + rest;
+      return (
+        formatResourceNamesByType([...names.keys()], style, (urn) => names.get(urn) ?? getResourceNameFromUrn(urn)) +
+        rest
+      );
     }),
   ];
 }

@@ -2,16 +2,16 @@
  * Reports a stack in which no policy found anything to check. Such a stack fails, and needs a finding that says why,
  * because some report formats show only findings.
  */
-import { addFailure, type Verdict } from "../../evaluate/verdict";
+import { addMandatoryFailure, type StackEvaluation } from "../../evaluate/evaluation";
 
 /** Returns the evaluation result, with an additional finding if no policy checked anything. */
-export function withEmptiness(
-  verdict: Verdict,
+export function addFindingIfNothingChecked(
+  evaluation: StackEvaluation,
   stack: string,
   resources: readonly { readonly urn: string }[],
-): Verdict {
+): StackEvaluation {
   // If the stack didn't pass although no policy failed or is undecided, nothing was checked.
-  if (verdict.passed || verdict.counts.fail + verdict.counts.inconclusive > 0) return verdict;
+  if (evaluation.passed || evaluation.counts.fail + evaluation.counts.inconclusive > 0) return evaluation;
   const failure = {
     policy: "stack-must-have-a-subject",
     statement: "The stack has resources that rules can check",
@@ -19,5 +19,5 @@ export function withEmptiness(
     urn: resources[0]?.urn ?? `urn:pulumi:${stack}::${stack}::pulumi:pulumi:Stack::${stack}`,
   };
   const message = `0 resources checked: no active rule applies to any of the stack's ${resources.length}`;
-  return addFailure(verdict, failure, [{ message }]);
+  return addMandatoryFailure(evaluation, failure, [{ message }]);
 }

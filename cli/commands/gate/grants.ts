@@ -5,57 +5,68 @@
  */
 
 import { isObject } from "../../../config/read/schema-walk";
-import { resourceName, typeOf } from "../../../model/state";
-import { at, isHidden, listOf, type Properties, properties, type Value } from "../../../policy/stack/value";
-import type { StateResource } from "../../evaluate/state-view";
-import { SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
-import { HIDDEN } from "./values";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  type ResourceProperties,
+  type ResourceValue,
+  toResourceProperties,
+  toValueList,
+} from "../../../policy/stack/value";
+import type { UntypedStateResource } from "../../evaluate/state-view";
+import { PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
+import { HIDDEN_VALUE_PLACEHOLDER } from "./values";
 
-export const APPLICATION_NAMESPACE = "palisade:kubernetes:ApplicationNamespace";
+export const APPLICATION_NAMESPACE_TYPE = "palisade:kubernetes:ApplicationNamespace";
 
 /** Notes on what Kubernetes' built-in ClusterRoles allow, where the role's name doesn't make that obvious. */
-const MEANINGS: Readonly<Record<string, string>> = { edit: " (reads Secrets)", admin: " (reads Secrets, binds roles)" };
+const BUILT_IN_ROLE_NOTES: Readonly<Record<string, string>> = {
+  edit: " (reads Secrets)",
+  admin: " (reads Secrets, binds roles)",
+};
 
 /**
  * Returns one line for each grant of an RBAC role, a role binding or an ApplicationNamespace, such as "get list on pods
  * in shop". Returns undefined for other resource types.
  */
-export function listGrants({ type, inputs, outputs }: StateResource): readonly string[] | undefined {
-  if (type === APPLICATION_NAMESPACE) {
+export function listKubernetesGrants({ type, inputs, outputs }: UntypedStateResource): readonly string[] | undefined {
+  if (type === APPLICATION_NAMESPACE_TYPE) {
     const { access } = outputs;
     return Array.isArray(access) ? access.map(String) : undefined;
   }
   const [, kind] = /^kubernetes:rbac\.authorization\.k8s\.io\/\w+:((?:Cluster)?Role(?:Binding)?)$/.exec(type) ?? [];
   if (kind === undefined) return undefined;
-  const object = properties(JSON.parse(JSON.stringify(inputs), hideSecret));
+  const object = toResourceProperties(JSON.parse(JSON.stringify(inputs), hideSecret));
   const scope = kind.startsWith("Cluster")
     ? ""
-    : ` in ${formatField(at(object, "metadata", "namespace") ?? "default")}`;
+    : ` in ${formatField(getAtPath(object, "metadata", "namespace") ?? "default")}`;
   if (kind.endsWith("Binding")) return listBindingGrants(object, scope);
-  return listOf(object["rules"]).flatMap((rule) => listRuleGrants(rule, scope));
+  return toValueList(object["rules"]).flatMap((rule) => listRuleGrants(rule, scope));
 }
 
-function formatField(value: Value | undefined): string {
-  return isHidden(value) ? HIDDEN : String(value ?? "");
+function formatField(value: ResourceValue | undefined): string {
+  return isUnknownOrSecret(value) ? HIDDEN_VALUE_PLACEHOLDER : String(value ?? "");
 }
 
 /** Returns one line for each subject of a role binding. `scope` is " in NAMESPACE", or empty for the whole cluster. */
-function listBindingGrants(binding: Properties, scope: string): readonly string[] {
-  const roleKind = formatField(at(binding, "roleRef", "kind"));
-  const role = formatField(at(binding, "roleRef", "name"));
-  const meaning = (roleKind === "ClusterRole" && Object.hasOwn(MEANINGS, role) && MEANINGS[role]) || "";
-  return listOf(binding["subjects"]).map((subject) => {
+function listBindingGrants(binding: ResourceProperties, scope: string): readonly string[] {
+  const roleKind = formatField(getAtPath(binding, "roleRef", "kind"));
+  const role = formatField(getAtPath(binding, "roleRef", "name"));
+  const meaning =
+    (roleKind === "ClusterRole" && Object.hasOwn(BUILT_IN_ROLE_NOTES, role) && BUILT_IN_ROLE_NOTES[role]) || "";
+  return toValueList(binding["subjects"]).map((subject) => {
     const name = ["namespace", "name"]
-      .map((key) => formatField(at(subject, key)))
+      .map((key) => formatField(getAtPath(subject, key)))
       .filter(Boolean)
       .join("/");
-    return `${formatField(at(subject, "kind"))} ${name} gets ${role}${meaning}${scope || " in all namespaces"}`;
+    return `${formatField(getAtPath(subject, "kind"))} ${name} gets ${role}${meaning}${scope || " in all namespaces"}`;
   });
 }
 
 /** Returns one line for each resource and each non-resource URL of an RBAC rule. */
-function listRuleGrants(rule: Value, scope: string): readonly string[] {
-  const list = (key: string): readonly string[] => listOf(at(rule, key)).map(formatField);
+function listRuleGrants(rule: ResourceValue, scope: string): readonly string[] {
+  const list = (key: string): readonly string[] => toValueList(getAtPath(rule, key)).map(formatField);
   const named = list("resourceNames").length === 0 ? "" : ` named ${list("resourceNames").join(" ")}`;
   const resources = list("apiGroups").flatMap((group) =>
     list("resources").map((resource) => [resource, group].filter(Boolean).join(".")),
@@ -69,20 +80,25 @@ function listRuleGrants(rule: Value, scope: string): readonly string[] {
  * of its secrets.
  */
 function hideSecret(_: string, value: unknown): unknown {
-  return isObject(value) && SIGNATURE_KEY in value ? UNKNOWN : value;
+  return isObject(value) && PULUMI_SIGNATURE_KEY in value ? UNKNOWN_VALUE_MARKER : value;
 }
 
 /**
  * Returns the ApplicationNamespace among `urns` that created the Namespace or network policy `urn`, if there is one.
  */
-export function findOwningNamespace(urn: string, urns: readonly string[]): string | undefined {
-  if (!urn.includes(`${APPLICATION_NAMESPACE}$`) || !/(?::Namespace|NetworkPolicy)$/.test(typeOf(urn)))
+export function findOwningApplicationNamespace(urn: string, urns: readonly string[]): string | undefined {
+  if (
+    !urn.includes(`${APPLICATION_NAMESPACE_TYPE}$`) ||
+    !/(?::Namespace|NetworkPolicy)$/.test(getResourceTypeFromUrn(urn))
+  )
     return undefined;
   // The name is checked too, because a team can make the component the parent of its own network policy, which has
   // another name.
   const isChild = (owner: string): boolean =>
-    resourceName(urn).startsWith(resourceName(owner)) &&
-    (typeOf(urn).endsWith(":Namespace") ||
-      /^-(?:allow-|default-deny$|deny-destinations$)/.test(resourceName(urn).slice(resourceName(owner).length)));
+    getResourceNameFromUrn(urn).startsWith(getResourceNameFromUrn(owner)) &&
+    (getResourceTypeFromUrn(urn).endsWith(":Namespace") ||
+      /^-(?:allow-|default-deny$|deny-destinations$)/.test(
+        getResourceNameFromUrn(urn).slice(getResourceNameFromUrn(owner).length),
+      ));
   return urns.filter(isChild).toSorted((a, b) => b.length - a.length)[0];
 }

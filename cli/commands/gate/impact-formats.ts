@@ -1,47 +1,54 @@
 /** Converts the impact of a change for the machine-readable report formats: JSON, SARIF and JUnit. */
-import type { Effect } from "../../../model/change/effect";
-import { grouped } from "../../../model/grouped";
-import type { Difference } from "./baseline";
-import type { Impact } from "./impact";
-import type { MachineDifference } from "./machine-fields";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { groupByKey } from "../../../model/grouping";
+import type { BaselineDifference } from "./baseline";
+import type { ChangeImpact } from "./impact";
+import type { MachineConfigDifference } from "./machine-fields";
 import type { GateReport, ReportedFinding } from "./report";
-import { digest } from "./resource-changes";
+import { computeShortDigest } from "./resource-changes";
 
-const POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
+const DEPLOYABLE_CHANGE_POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
 
 /**
  * Adds a finding to the report for each change that cannot be deployed. SARIF and JUnit have only findings, and would
  * otherwise show no reason why the gate failed.
  */
-export function withRejections(report: GateReport, difference: Difference | undefined): GateReport {
+export function addRejectionsAsFindings(report: GateReport, difference: BaselineDifference | undefined): GateReport {
   const findings = (difference?.impact.rejected ?? []).map((effect): ReportedFinding => {
     const urn = "urn" in effect ? String(effect.urn) : undefined;
     return {
-      ...POLICY,
+      ...DEPLOYABLE_CHANGE_POLICY,
       severity: "high",
       outcome: "fail",
       urn: urn ?? Object.keys(report.resources)[0] ?? "",
       message: urn === undefined ? `the change of ${effect.key} ${effect.text}` : effect.text,
       remediation: `${urn === undefined ? `palisade:${effect.key}: ` : ""}${effect.fix}.`,
-      fingerprint: digest([POLICY.policy, effect.key], 32),
+      fingerprint: computeShortDigest([DEPLOYABLE_CHANGE_POLICY.policy, effect.key], 32),
     };
   });
   if (findings.length === 0) return report;
   const counts = { checked: findings.length, passed: 0, failed: findings.length, inconclusive: 0, suppressed: 0 };
-  const rule = { ...POLICY, ...counts, statement: "The change can be deployed", outcome: "fail" } as const;
-  return { ...report, rules: [...report.rules, rule], findings: [...report.findings, ...findings] };
+  const policyResult = {
+    ...DEPLOYABLE_CHANGE_POLICY,
+    ...counts,
+    statement: "The change can be deployed",
+    outcome: "fail",
+  } as const;
+  return { ...report, rules: [...report.rules, policyResult], findings: [...report.findings, ...findings] };
 }
 
 /**
  * Marks the new and worse findings of policies that are newer than the pin as mandatory, because they fail the gate
  * too.
  */
-export function enforceNewFindings(report: GateReport, difference: Difference | undefined): GateReport {
+export function markNewFindingsMandatory(report: GateReport, difference: BaselineDifference | undefined): GateReport {
   const added = [...(difference?.fresh ?? []), ...(difference?.worsened ?? [])].filter(({ deferred }) => deferred);
   return {
     ...report,
-    rules: report.rules.map((rule) =>
-      added.some(({ policy }) => policy === rule.policy) ? { ...rule, level: "mandatory" } : rule,
+    rules: report.rules.map((policyResult) =>
+      added.some(({ policy }) => policy === policyResult.policy)
+        ? { ...policyResult, level: "mandatory" }
+        : policyResult,
     ),
     findings: report.findings.map((finding) =>
       added.some(({ fingerprint }) => fingerprint === finding.fingerprint)
@@ -55,7 +62,10 @@ export function enforceNewFindings(report: GateReport, difference: Difference | 
  * Converts the impact for the JSON report. `nodes` and `data` keep the format of release 0.2.0, with stack file keys as
  * the `inputs` of nodes.
  */
-export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
+export function toImpactJson(
+  { effects, resourceEffects, ...rest }: ChangeImpact,
+  machines?: MachineConfigDifference,
+): object {
   const nodes = effects.flatMap((effect) => toNodeEntries(effect, machines));
   const blocked = new Set(resourceEffects.flatMap(({ kind, urn }) => (kind === "rejected" ? [urn] : [])));
   const data = resourceEffects.flatMap(({ urn, action, inputs }) =>
@@ -66,15 +76,15 @@ export function convertImpact({ effects, resourceEffects, ...rest }: Impact, mac
 
 /** Converts an effect into entries of the JSON report's `nodes`, one for each action that it takes on nodes. */
 function toNodeEntries(
-  { causes, kind, text, steps = [] }: Effect,
-  machines: MachineDifference | undefined,
+  { causes, kind, text, steps = [] }: ChangeEffect,
+  machines: MachineConfigDifference | undefined,
 ): readonly object[] {
   const inputs = causes.map((cause) => cause.key);
   if (kind === "rejected" && text.includes("the only control plane node")) {
     return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
   }
   const nodeSteps = steps.filter(({ target }) => target === "control-plane" || target === "workers");
-  const stepsByAction = grouped(nodeSteps, ({ action }) => (action === "deferred" ? "replaced" : action));
+  const stepsByAction = groupByKey(nodeSteps, ({ action }) => (action === "deferred" ? "replaced" : action));
   return [...stepsByAction].map(([action, group]) => {
     const names = group.map(({ name }) => name);
     const configurations = names.map((name) => name.replace(/^workers-(.+)-[^-]+$/, "worker-$1"));

@@ -3,34 +3,40 @@
  * cost.
  */
 import { isObject } from "../../../config/read/schema-walk";
-import { SECRET_KEYS, SECRETS } from "../../../config/schema/schema";
+import { SECRET_CONFIG_KEYS, SECRET_KEY_DECLARATIONS } from "../../../config/schema/schema";
 import { WORKLOAD_NAMES } from "../../../model/add-ons/workload-names";
 import { compareConfigurations } from "../../../model/change/compare";
-import type { Configuration } from "../../../model/change/configuration";
-import { type Effect, listWords, type Step } from "../../../model/change/effect";
-import { defined } from "../../../model/defined";
-import { ownerOf, resourceName, typeOf } from "../../../model/state";
-import { isFromAddOns } from "../../../policy/kubernetes/reviewed-charts";
-import { spellCommand } from "../../../policy/spelling";
+import type { ConfigSnapshot } from "../../../model/change/config-snapshot";
+import { type ChangeEffect, joinWithAnd, type ResourceAction } from "../../../model/change/effect";
+import { omitUndefined } from "../../../model/optional-properties";
+import { getResourceNameFromUrn, getResourceTypeFromUrn, parseStackAndProject } from "../../../model/state";
+import { isFromAddOnsComponent } from "../../../policy/kubernetes/reviewed-charts";
+import { formatCliCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { Mocked } from "./mocks";
-import { findOpened } from "./opened-ports";
-import { type Comparison, hasSameNodes, listChangedInputs, listTouchedNodes, type Side } from "./replacements";
-import { listDiffering } from "./resource-changes";
+import type { MockDigests } from "./mocks";
+import { findNewlyOpenedFlows } from "./opened-ports";
+import {
+  areNodesUnchanged,
+  listChangedInputs,
+  listPossiblyDisruptedNodes,
+  type ReportedResources,
+  type ResourceComparison,
+} from "./replacements";
+import { listDifferingKeys } from "./resource-changes";
 import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 /** What deploying a change would do to a running environment. */
-export interface Impact {
+export interface ChangeImpact {
   /** The effects of changed stack file keys and of changed resources. An effect on a resource has a `urn`. */
-  readonly effects: readonly (Effect | ResourceEffect)[];
+  readonly effects: readonly (ChangeEffect | ResourceEffect)[];
   /**
    * All effects on resources, including those on Palisade's own resources that `effects` reports through stack file
    * keys.
    */
   readonly resourceEffects: readonly ResourceEffect[];
   /** The rejections that fail the gate. Those that `protection.acceptedChanges` lets pass are in `accepted`. */
-  readonly rejected: readonly Effect[];
-  readonly accepted: readonly { readonly effect: Effect; readonly reason: string }[];
+  readonly rejected: readonly ChangeEffect[];
+  readonly accepted: readonly { readonly effect: ChangeEffect; readonly reason: string }[];
   /**
    * Whether both reports have all that a comparison needs, including their configuration. Otherwise there may be more
    * effects.
@@ -39,7 +45,7 @@ export interface Impact {
   /** The URNs of Palisade's resources that change although no stack file key does. The effect of that is unknown. */
   readonly unexplained: readonly string[];
   /** The rejections that a later revert of the change would meet. */
-  readonly irreversible: readonly Effect[];
+  readonly irreversible: readonly ChangeEffect[];
   /** The values that either report could not evaluate offline. Resources that depend on them may be missing. */
   readonly unknown: readonly string[];
   /** Whether the Palisade release changes while everything that nodes are created from stays the same. */
@@ -59,11 +65,11 @@ export interface Impact {
 }
 
 /** The fields of a current or baseline report that the impact assessment reads. */
-export interface ReportSide extends Side {
-  readonly configuration?: Configuration | undefined;
+export interface ComparedReport extends ReportedResources {
+  readonly configuration?: ConfigSnapshot | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly flows?: readonly string[] | undefined;
-  readonly mocked?: Mocked | undefined;
+  readonly mocked?: MockDigests | undefined;
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
   readonly notEvaluated?:
@@ -72,73 +78,82 @@ export interface ReportSide extends Side {
 }
 
 /** The resources, machine configurations and network flows that differ between two reports. */
-export interface Changes extends Pick<Comparison, "resources" | "machines"> {
+export interface ReportChanges extends Pick<ResourceComparison, "resources" | "machines"> {
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
 }
 
-const NODE_SECRETS = SECRET_KEYS.filter((key) => SECRETS[key].onChange.some(({ kind }) => kind === "nodes"));
+const NODE_SECRET_KEYS = SECRET_CONFIG_KEYS.filter((key) =>
+  SECRET_KEY_DECLARATIONS[key].onChange.some(({ kind }) => kind === "nodes"),
+);
 
 /** Assesses what deploying the report `now` would do to an environment that runs the report `before`. */
-export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
+export function assessChangeImpact(now: ComparedReport, before: ComparedReport, changes: ReportChanges): ChangeImpact {
   const comparison = { now, before, ...changes };
   const renamed = findRenamedProject(now, before);
-  const declared =
+  const keyEffects =
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
-  const changedMocks = listDiffering(now.mocked?.mocks, before.mocked?.mocks);
+  const changedMocks = listDifferingKeys(now.mocked?.mocks, before.mocked?.mocks);
   const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
   // An effect that seems to come from a changed mock alone is still shown, with a caveat, because the program may read
   // other files too.
-  const proviso = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
+  const mockCaveat = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
   const resourceEffects = (renamed.length > 0 ? [] : findResourceEffects(comparison)).map((effect) => ({
     ...effect,
-    text: effect.text + proviso,
+    text: effect.text + mockCaveat,
   }));
-  const kinds = new Set(declared?.map(({ kind }) => kind));
+  const kinds = new Set(keyEffects?.map(({ kind }) => kind));
   const effects = [
     ...renamed,
     ...compareEncryption(now, before),
-    ...(declared ?? []),
+    ...(keyEffects ?? []),
     ...compareReleases(now, before),
-    ...findRestarts(comparison),
+    ...findAddOnRestarts(comparison),
     ...changedMocks.map(
-      (name): Effect => ({ kind: "in-place", causes: [], text: `the mock of ${name} changes, which up ignores` }),
+      (name): ChangeEffect => ({ kind: "in-place", causes: [], text: `the mock of ${name} changes, which up ignores` }),
     ),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
-    ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
+    ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodeChanges(comparison, keyEffects ?? [])),
   ];
   const reasons = effects.flatMap((effect) =>
-    effect.kind === "rejected" ? [{ effect, reason: findReason(now, before, effect.key ?? "") }] : [],
+    effect.kind === "rejected" ? [{ effect, reason: findAcceptanceReason(now, before, effect.key ?? "") }] : [],
   );
   const { added, changed, removed, properties } = changes.resources;
-  const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
-  const isUnrelated =
+  const changedBeyondTags = changed.filter(
+    (urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true,
+  );
+  const areMocksUnaffected =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
-  const unknown = [...listUnknown(now, before, isUnrelated), ...listUncomparedChartFiles(now, before)];
+  const unknown = [...listUnknownReads(now, before, areMocksUnaffected), ...listUncomparedChartFiles(now, before)];
   // New default tags or secrets can affect any resource, because lifecycle and backup rules select by tags and a secret
   // can be any input.
-  const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
-  const touched = isInherited ? Object.keys(now.resources).filter((urn) => typeOf(urn).includes("/")) : [];
-  const isOwn = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
+  const mayAffectAnyResource =
+    now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
+  const touched = mayAffectAnyResource
+    ? Object.keys(now.resources).filter((urn) => getResourceTypeFromUrn(urn).includes("/"))
+    : [];
+  const affectsOnlyPalisadeResources = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
   // Without both configurations, a node secret may have been set again unnoticed, because only the configuration shows
   // that.
-  const hasHiddenSecret = declared === undefined && NODE_SECRETS.some((key) => now.configuration?.settings[key]);
-  const changesNoKey = declared?.every(({ causes }) => causes.length === 0) === true;
-  const neededParts = [declared && before.resources, before.properties, before.lifecycles, before.flows];
+  const hasHiddenSecret = keyEffects === undefined && NODE_SECRET_KEYS.some((key) => now.configuration?.settings[key]);
+  const changesNoKey = keyEffects?.every(({ causes }) => causes.length === 0) === true;
+  const neededParts = [keyEffects && before.resources, before.properties, before.lifecycles, before.flows];
   return {
     effects,
     resourceEffects,
-    irreversible: reasons.length > 0 || effects.length === 0 ? [] : findIrreversible(now, before, changes),
+    irreversible: reasons.length > 0 || effects.length === 0 ? [] : findRevertRejections(now, before, changes),
     unknown,
-    upgradeKeepsNodes: now.release !== before.release && !hasHiddenSecret && hasSameNodes(comparison),
-    keepsData: isOwn && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
-    unexplained: changesNoKey ? [...added, ...resized, ...removed].filter(isFromStackFile) : [],
+    upgradeKeepsNodes: now.release !== before.release && !hasHiddenSecret && areNodesUnchanged(comparison),
+    keepsData: affectsOnlyPalisadeResources && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
+    unexplained: changesNoKey ? [...added, ...changedBeyondTags, ...removed].filter(isFromStackFile) : [],
     rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
     isComplete: neededParts.every((part) => Object.keys(part ?? {}).length > 0),
-    ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
+    ...omitUndefined({ opened: changes.flows && findNewlyOpenedFlows(changes.flows.added, before.flows ?? []) }),
     cost: {
-      ...defined({ before: before.monthlyCost, after: estimateCost(now, before) }),
-      unpriced: [...added, ...resized].filter((urn) => now.notEvaluated?.costs?.includes(typeOf(urn))),
+      ...omitUndefined({ before: before.monthlyCost, after: estimateCost(now, before) }),
+      unpriced: [...added, ...changedBeyondTags].filter((urn) =>
+        now.notEvaluated?.costs?.includes(getResourceTypeFromUrn(urn)),
+      ),
     },
   };
 }
@@ -147,7 +162,11 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
  * Returns the rejections that a revert would meet, by comparing the reports in the other direction. New resources don't
  * count, because their protection can be turned off.
  */
-function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Changes): readonly Effect[] {
+function findRevertRejections(
+  now: ComparedReport,
+  before: ComparedReport,
+  { resources }: ReportChanges,
+): readonly ChangeEffect[] {
   const from = now.configuration && { ...now.configuration, permissions: [] };
   const to = before.configuration && { ...before.configuration, permissions: [] };
   const changed = Object.entries(before.resources).filter(
@@ -168,10 +187,10 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
 /** Returns an effect that asks for `bootstrap` if the change moves to another Palisade release. */
-function compareReleases({ release, configuration }: ReportSide, before: ReportSide): readonly Effect[] {
+function compareReleases({ release, configuration }: ComparedReport, before: ComparedReport): readonly ChangeEffect[] {
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
-  const text = `${step}: read its changelog, and have an administrator run ${spellCommand("bootstrap")} first`;
+  const text = `${step}: read its changelog, and have an administrator run ${formatCliCommand("bootstrap")} first`;
   return [{ kind: "bootstrap", causes: [], text }];
 }
 
@@ -179,42 +198,42 @@ function compareReleases({ release, configuration }: ReportSide, before: ReportS
  * Returns an effect that names the add-ons whose pods may restart because their Helm release or workload changes,
  * whether through a key, a pin or an upgrade of Palisade.
  */
-function findRestarts(comparison: Comparison): readonly Effect[] {
-  const nameAddOn = (urn: string): string => resourceName(urn).replace(/^add-ons-/, "");
+function findAddOnRestarts(comparison: ResourceComparison): readonly ChangeEffect[] {
+  const nameAddOn = (urn: string): string => getResourceNameFromUrn(urn).replace(/^add-ons-/, "");
   const runsOnNodes = (urn: string): boolean =>
-    typeOf(urn).endsWith(":DaemonSet") ||
+    getResourceTypeFromUrn(urn).endsWith(":DaemonSet") ||
     WORKLOAD_NAMES.some(({ addOn, kind }) => addOn === nameAddOn(urn) && kind === "DaemonSet");
   const addOns = comparison.resources.changed
-    .filter((urn) => isFromAddOns({ urn }) && WORKLOAD_TYPE.test(typeOf(urn)))
+    .filter((urn) => isFromAddOnsComponent({ urn }) && WORKLOAD_TYPE.test(getResourceTypeFromUrn(urn)))
     .filter((urn) => listChangedInputs(comparison, urn).length > 0)
     .map((urn) => `${nameAddOn(urn)}${runsOnNodes(urn) ? " (on each node)" : ""}`);
   return addOns.length === 0
     ? []
-    : [{ kind: "in-place", causes: [], text: `may restart the pods of ${listWords(addOns)}` }];
+    : [{ kind: "in-place", causes: [], text: `may restart the pods of ${joinWithAnd(addOns)}` }];
 }
 
 /** Returns what either side could not evaluate offline, without the mocked reads that the change can't affect. */
-function listUnknown(now: ReportSide, before: ReportSide, isUnrelated: boolean): readonly string[] {
+function listUnknownReads(now: ComparedReport, before: ComparedReport, areMocksUnaffected: boolean): readonly string[] {
   const reads = new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []));
-  const mocked = isUnrelated ? Object.keys(now.mocked?.mocks ?? {}).map((name) => `${name} (mocked)`) : [];
+  const mocked = areMocksUnaffected ? Object.keys(now.mocked?.mocks ?? {}).map((name) => `${name} (mocked)`) : [];
   return [...reads].filter((read) => !mocked.includes(read));
 }
 
 /** Names the charts whose files can't be compared, because their digest is partial or the baseline has none. */
-function listUncomparedChartFiles(now: ReportSide, before: ReportSide): readonly string[] {
+function listUncomparedChartFiles(now: ComparedReport, before: ComparedReport): readonly string[] {
   return Object.entries(now.charts ?? {})
     .filter(([urn, { isPartial }]) => isPartial || (urn in before.resources && !before.charts?.[urn]))
-    .map(([urn]) => `files of ${resourceName(urn)}`);
+    .map(([urn]) => `files of ${getResourceNameFromUrn(urn)}`);
 }
 
-function findProjectName({ resources }: ReportSide): string | undefined {
-  return ownerOf(Object.keys(resources)[0] ?? "")?.project;
+function findProjectName({ resources }: ComparedReport): string | undefined {
+  return parseStackAndProject(Object.keys(resources)[0] ?? "")?.project;
 }
 
 /**
  * Returns a rejection if the Pulumi project is renamed, because its name is in every URN and in the path of the state.
  */
-function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effect[] {
+function findRenamedProject(now: ComparedReport, before: ComparedReport): readonly ChangeEffect[] {
   const old = findProjectName(before);
   const current = findProjectName(now);
   if (old === undefined || current === undefined || old === current) return [];
@@ -228,9 +247,9 @@ function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effec
  * file. `encryptedkey` is the stack's data key, encrypted by `secretsprovider`.
  */
 function compareEncryption(
-  { encryption: now = {} }: ReportSide,
-  { encryption: before = {} }: ReportSide,
-): readonly Effect[] {
+  { encryption: now = {} }: ComparedReport,
+  { encryption: before = {} }: ComparedReport,
+): readonly ChangeEffect[] {
   const changed = Object.keys(before).filter((key) => before[key] !== now[key]);
   if (changed.length === 0) return [];
   if (changed.includes("encryptedkey") && now["encryptedkey"] === undefined) {
@@ -250,12 +269,14 @@ function compareEncryption(
  * Returns the reason with which `protection.acceptedChanges` accepts the rejection of `key`. An entry that the baseline
  * has too doesn't count, because it was written for an earlier change.
  */
-function findReason(now: ReportSide, before: ReportSide, key: string): string | undefined {
-  const read = ({ configuration }: ReportSide, name: string): unknown => {
+function findAcceptanceReason(now: ComparedReport, before: ComparedReport, key: string): string | undefined {
+  const read = ({ configuration }: ComparedReport, name: string): unknown => {
     const entries = configuration?.settings["protection.acceptedChanges"];
     return isObject(entries) && Object.hasOwn(entries, name) ? entries[name] : undefined;
   };
-  const name = [key, "*"].find((one) => read(now, one) !== undefined && read(now, one) !== read(before, one));
+  const name = [key, "*"].find(
+    (candidate) => read(now, candidate) !== undefined && read(now, candidate) !== read(before, candidate),
+  );
   return name === undefined ? undefined : String(read(now, name));
 }
 
@@ -263,18 +284,21 @@ function findReason(now: ReportSide, before: ReportSide, key: string): string | 
  * Returns an effect for the nodes that may be replaced although no stack file key explains it. A transform in the
  * program, or another Palisade release, can cause that.
  */
-function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
-  const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
-  const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
-  const kept = new Set(Object.keys(comparison.now.resources).map(resourceName));
+function findUnexplainedNodeChanges(
+  comparison: ResourceComparison,
+  keyEffects: readonly ChangeEffect[],
+): readonly ChangeEffect[] {
+  const explained = new Set(keyEffects.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
+  const names = listPossiblyDisruptedNodes(comparison).filter((name) => !explained.has(name));
+  const kept = new Set(Object.keys(comparison.now.resources).map(getResourceNameFromUrn));
   const steps = names.map(
-    (name): Step => ({ target: toStepTarget(name), name, action: kept.has(name) ? "replaced" : "removed" }),
+    (name): ResourceAction => ({ target: toStepTarget(name), name, action: kept.has(name) ? "replaced" : "removed" }),
   );
-  const text = `the program or Palisade changes, and may replace ${listWords(names)}`;
+  const text = `the program or Palisade changes, and may replace ${joinWithAnd(names)}`;
   return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text, steps }];
 }
 
-function toStepTarget(name: string): Step["target"] {
+function toStepTarget(name: string): ResourceAction["target"] {
   if (name.startsWith("workers-")) return "workers";
   return name.startsWith("bastion") ? "bastion" : "control-plane";
 }
@@ -283,7 +307,7 @@ function toStepTarget(name: string): Step["target"] {
  * Estimates the monthly cost in USD after the change. An existing Auto Scaling group ignores a new `size` and only
  * moves into its new bounds, so the report's cost is corrected for that.
  */
-function estimateCost(now: ReportSide, before: ReportSide): number | undefined {
+function estimateCost(now: ComparedReport, before: ComparedReport): number | undefined {
   const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));
   const correction = (now.configuration?.groups ?? []).reduce((sum, { name, min, size, max }) => {
     const kept = Math.min(max, Math.max(min, sizes.get(name) ?? size));

@@ -2,39 +2,46 @@
  * Renders the gate's report as JUnit XML. Each policy is a test case, and each group of the checklist is a test suite.
  */
 import builder from "junit-report-builder";
-import { resourceName } from "../../../model/state";
-import { describeAssumptions } from "../../../policy/assumptions";
+import { getResourceNameFromUrn } from "../../../model/state";
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
 import { CHECKLIST } from "../../../policy/checklist/checklist";
-import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import type { RuleResult } from "../../evaluate/verdict";
+import type { PolicySummary } from "../../evaluate/evaluation";
+import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
 import type { GateReport, ReportedFinding } from "./report";
 
-export function junitReport(report: GateReport): string {
+export function renderJunitReport(report: GateReport): string {
   const xml = builder.newBuilder().name(`Palisade: ${report.stack}`);
   for (const { id, title } of CHECKLIST) {
-    const rules = report.rules.filter((rule) => rule.id.startsWith(`${id}-`));
-    if (rules.length === 0) continue;
+    const policyResults = report.rules.filter((policyResult) => policyResult.id.startsWith(`${id}-`));
+    if (policyResults.length === 0) continue;
     const suite = xml.testSuite().name(title);
-    for (const rule of rules) {
-      const test = suite.testCase().className(`palisade.${id}`).name(`${rule.id} ${rule.policy}`);
-      const about = report.findings.filter(({ policy }) => policy === rule.policy);
-      switch (outcomeOf(rule)) {
+    for (const policyResult of policyResults) {
+      const test = suite.testCase().className(`palisade.${id}`).name(`${policyResult.id} ${policyResult.policy}`);
+      const policyFindings = report.findings.filter(({ policy }) => policy === policyResult.policy);
+      switch (toTestStatus(policyResult)) {
         case "failed":
-          test.failure(linesOf(about.filter(({ suppression }) => suppression === undefined)).join("\n"), rule.outcome);
+          test.failure(
+            formatFindingLines(policyFindings.filter(({ suppression }) => suppression === undefined)).join("\n"),
+            policyResult.outcome,
+          );
           break;
         case "skipped":
           test.skipped();
-          test.standardOutput(linesOf(about).join("\n") || WHY[rule.outcome] || explainAdvisoryLevel(rule));
+          test.standardOutput(
+            formatFindingLines(policyFindings).join("\n") ||
+              SKIP_REASONS[policyResult.outcome] ||
+              explainAdvisoryLevel(policyResult),
+          );
           break;
         default:
-          test.standardOutput([`${rule.checked} checked`, ...linesOf(about)].join("\n"));
+          test.standardOutput([`${policyResult.checked} checked`, ...formatFindingLines(policyFindings)].join("\n"));
       }
     }
   }
   const notices = [
     ["Warnings", "warnings", report.warnings],
-    ["Assumed", "assumed", describeAssumptions(report.assumptions)],
-    ["Not evaluated", "not-evaluated", describeNotEvaluated(report.notEvaluated)],
+    ["Assumed", "assumed", describeNetworkAssumptions(report.assumptions)],
+    ["Not evaluated", "not-evaluated", describeUnevaluatedItems(report.notEvaluated)],
   ] as const;
   for (const [title, name, texts] of notices) {
     const suite = texts.length === 0 ? undefined : xml.testSuite().name(title);
@@ -45,7 +52,7 @@ export function junitReport(report: GateReport): string {
 }
 
 /** The reason that is printed for a skipped policy without findings, by the policy's outcome. */
-const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
+const SKIP_REASONS: Partial<Readonly<Record<PolicySummary["outcome"], string>>> = {
   "not-applicable": "the stack has nothing that this policy applies to",
   assumed: "depends on a network that others manage",
   disabled: "disabled in this environment",
@@ -55,21 +62,21 @@ const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
  * Returns the test status of a policy. A policy that is lowered or assumed, or whose findings are suppressed, has not
  * passed, so it is skipped like one that applies to nothing.
  */
-function outcomeOf({ outcome, level, lowered, deferred }: RuleResult): "failed" | "skipped" | "passed" {
-  if (outcome === "suppressed" || outcome in WHY || lowered) return "skipped";
+function toTestStatus({ outcome, level, lowered, deferred }: PolicySummary): "failed" | "skipped" | "passed" {
+  if (outcome === "suppressed" || outcome in SKIP_REASONS || lowered) return "skipped";
   if (deferred !== undefined && level === "advisory") return "skipped";
   return level === "mandatory" && outcome !== "pass" ? "failed" : "passed";
 }
 
-function explainAdvisoryLevel({ deferred }: RuleResult): string {
+function explainAdvisoryLevel({ deferred }: PolicySummary): string {
   return deferred ? `enforced from requirements.version ${deferred}` : "lowered to advice in this environment";
 }
 
-function linesOf(findings: readonly ReportedFinding[]): readonly string[] {
+function formatFindingLines(findings: readonly ReportedFinding[]): readonly string[] {
   return findings.map(({ urn, outcome, message, suppression }) => {
     const verb = outcome === "fail" ? "" : "could not be decided: ";
     const duration = suppression?.expires === undefined ? "permanently" : `until ${suppression.expires}`;
-    const accepted = suppression === undefined ? "" : ` (suppressed ${duration} by ${suppression.owner})`;
-    return `${resourceName(urn)}: ${verb}${message}${accepted}`;
+    const suppressionNote = suppression === undefined ? "" : ` (suppressed ${duration} by ${suppression.owner})`;
+    return `${getResourceNameFromUrn(urn)}: ${verb}${message}${suppressionNote}`;
   });
 }

@@ -3,19 +3,19 @@
  * can tell a replacement from an update.
  */
 import { z } from "zod";
-import { readPath } from "../../../config/read/schema-walk";
-import { CONFIGURATION_TAG } from "../../../model/control-plane/cluster-target";
-import { defined } from "../../../model/defined";
-import { readProviderUrn, resourceName, typeOf } from "../../../model/state";
+import { getAtDottedPath } from "../../../config/read/schema-walk";
+import { CONFIGURATION_DIGEST_TAG } from "../../../model/control-plane/cluster-target";
+import { omitUndefined } from "../../../model/optional-properties";
+import { getResourceNameFromUrn, getResourceTypeFromUrn, readProviderUrn } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { StateResource } from "../../evaluate/state-view";
-import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
-import { listGrants } from "./grants";
-import { digest, propertyDigests } from "./resource-changes";
-import { EXPIRES_DATA, findReplacing, isStateless, isStore } from "./resource-types";
-import { readValues } from "./values";
+import type { UntypedStateResource } from "../../evaluate/state-view";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
+import { listKubernetesGrants } from "./grants";
+import { computeShortDigest, digestEachInput } from "./resource-changes";
+import { DATA_EXPIRY_TYPE_PATTERN, findReplacingInputs, isDataStore, isStatelessType } from "./resource-types";
+import { readReportableValues } from "./values";
 
-export const lifecycleSchema = z.object({
+export const resourceLifecycleSchema = z.object({
   /** The digests of nested inputs that can replace the resource, by a path such as "metadata.name". */
   nested: z.record(z.string(), z.string()).optional(),
   /** The input values that are safe to show, by path. `readReportableValues` selects them. */
@@ -50,41 +50,51 @@ export const lifecycleSchema = z.object({
   /** True if an input that could replace the resource is a secret, or is unknown in a preview. */
   hasHiddenInput: z.boolean().optional(),
 });
-export type Lifecycle = z.infer<typeof lifecycleSchema>;
+export type ResourceLifecycle = z.infer<typeof resourceLifecycleSchema>;
 
 /** The lifecycle data of a stack's resources, by URN. */
-export type Lifecycles = Readonly<Record<string, Lifecycle>>;
+export type ResourceLifecyclesByUrn = Readonly<Record<string, ResourceLifecycle>>;
 
-const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
+const renderedObjectSchema = z.object({
+  properties: z.record(z.string(), z.string()),
+  lifecycle: resourceLifecycleSchema,
+});
 /**
  * The schema of a chart's entry in a report. `files` is a digest of its local files. `objects` has its objects by
  * "TYPE::NAMESPACE/NAME", if the policies have rendered the chart.
  */
-export const chartSchema = z.object({
+export const chartDigestsSchema = z.object({
   files: z.string(),
   isPartial: z.boolean().optional(),
-  objects: z.record(z.string(), objectSchema).optional(),
+  objects: z.record(z.string(), renderedObjectSchema).optional(),
 });
-export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
+export type ChartDigestsByUrn = Readonly<Record<string, z.infer<typeof chartDigestsSchema>>>;
 
 /** The nested inputs that replace an EC2 instance. The tag holds the digest of a control plane node's configuration. */
-export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
+export const INSTANCE_REPLACING_INPUT_PATHS = [
+  `tags.${CONFIGURATION_DIGEST_TAG}`,
+  "rootBlockDevice.encrypted",
+  "rootBlockDevice.kmsKeyId",
+];
 
 /** Checks whether a resource is one of Palisade's own EC2 instances: a control plane node or a bastion. */
-export function isInstance(urn: string): boolean {
-  return isFromStackFile(urn) && typeOf(urn) === "aws:ec2/instance:Instance";
+export function isControlPlaneOrBastionInstance(urn: string): boolean {
+  return isFromStackFile(urn) && getResourceTypeFromUrn(urn) === "aws:ec2/instance:Instance";
 }
 
 /**
  * Checks whether a resource may hold data. By default, only a provider's resources do, whose types contain a "/",
  * because a component's data is in its children.
  */
-export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
-  return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !isStateless(typeOf(urn)));
+export function mayHoldData(urn: string, lifecycle?: ResourceLifecycle): boolean {
+  return (
+    lifecycle?.mayHoldData ??
+    (getResourceTypeFromUrn(urn).includes("/") && !isStatelessType(getResourceTypeFromUrn(urn)))
+  );
 }
 
 /** The resource options that the policies don't read. */
-interface Options {
+interface LifecycleOptions {
   readonly aliases?: readonly string[];
   readonly replaceOnChanges?: readonly string[];
   readonly replaceWith?: readonly string[];
@@ -97,10 +107,10 @@ interface Options {
  *
  * @param inClear The same resources of a recorded program, with the values of secrets.
  */
-export function collectLifecycles(
-  resources: readonly (StateResource & Options)[],
-  inClear: readonly StateResource[] = [],
-): Lifecycles {
+export function collectResourceLifecycles(
+  resources: readonly (UntypedStateResource & LifecycleOptions)[],
+  inClear: readonly UntypedStateResource[] = [],
+): ResourceLifecyclesByUrn {
   const clear = new Map(inClear.map((resource) => [resource.urn, resource]));
   const aliases = new Map<string | undefined, readonly string[]>();
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
@@ -108,9 +118,9 @@ export function collectLifecycles(
   return Object.fromEntries(
     resources.flatMap((resource) => {
       const { urn, type, inputs, parent, provider = "" } = resource;
-      const isTeams = !isFromStackFile(urn);
-      const replacing = isTeams && resource.custom ? Object.values(findReplacing(type)).flat() : [];
-      const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
+      const isTeamResource = !isFromStackFile(urn);
+      const replacing = isTeamResource && resource.custom ? Object.values(findReplacingInputs(type)).flat() : [];
+      const replacedOn = isTeamResource ? resource.replaceOnChanges : undefined;
       const paths = listNestedReplacingPaths(resource, replacing, replacedOn);
       const former = [
         ...(resource.aliases ?? []),
@@ -118,27 +128,29 @@ export function collectLifecycles(
       ];
       aliases.set(urn, former);
       const holdsData = mayResourceHoldData(resource, parents.has(urn));
-      const guards = isTeams || isStore(urn) ? readValues(inputs) : {};
-      const isRule = isTeams && EXPIRES_DATA.test(type);
-      const trigger = isTeams ? resource.replacementTrigger : undefined;
-      const lifecycle = defined({
+      const guards = isTeamResource || isDataStore(urn) ? readReportableValues(inputs) : {};
+      const isExpiryRule = isTeamResource && DATA_EXPIRY_TYPE_PATTERN.test(type);
+      const trigger = isTeamResource ? resource.replacementTrigger : undefined;
+      const lifecycle = omitUndefined({
         nested:
           paths.length === 0
             ? undefined
-            : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
+            : digestEachInput(Object.fromEntries(paths.map((path) => [path, getAtDottedPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
-        grants: isTeams ? listGrants(resource) : undefined,
-        scope: isRule ? digest(JSON.stringify(inputs).replace(PERIODS, ""), 8) : undefined,
+        grants: isTeamResource ? listKubernetesGrants(resource) : undefined,
+        scope: isExpiryRule
+          ? computeShortDigest(JSON.stringify(inputs).replace(EXPIRY_PERIOD_PATTERN, ""), 8)
+          : undefined,
         replacedOn,
-        secretInputs: isTeams ? digestSecretInputs(clear.get(urn)) : undefined,
+        secretInputs: isTeamResource ? digestSecretInputs(clear.get(urn)) : undefined,
         isImported: resource.importID ? true : undefined,
-        trigger: trigger === undefined || trigger === null ? undefined : digest(trigger, 8),
+        trigger: trigger === undefined || trigger === null ? undefined : computeShortDigest(trigger, 8),
         ignored: resource.ignoreChanges,
         aliases: former.length === 0 ? undefined : former,
         mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
-        provider: isTeams ? describeProvider(byUrn.get(readProviderUrn(provider)), resources) : undefined,
-        ...(isTeams && (holdsData || isRule || type.startsWith("kubernetes:"))
-          ? describeSources(resource, replacing)
+        provider: isTeamResource ? digestProviderSettings(byUrn.get(readProviderUrn(provider)), resources) : undefined,
+        ...(isTeamResource && (holdsData || isExpiryRule || type.startsWith("kubernetes:"))
+          ? findReplacingInputSources(resource, replacing)
           : {}),
       });
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
@@ -148,43 +160,48 @@ export function collectLifecycles(
 
 /** Returns the nested input paths whose digests a report stores, such as "metadata.name". */
 function listNestedReplacingPaths(
-  { urn, type }: StateResource,
+  { urn, type }: UntypedStateResource,
   replacing: readonly string[],
   replacedOn: readonly string[] | undefined,
 ): readonly string[] {
   const selector = !isFromStackFile(urn) && type.endsWith("/v1:Service") ? ["spec.selector"] : [];
-  const compared = isInstance(urn) ? INSTANCE_PATHS : [...replacing, ...selector, ...(replacedOn ?? [])];
+  const compared = isControlPlaneOrBastionInstance(urn)
+    ? INSTANCE_REPLACING_INPUT_PATHS
+    : [...replacing, ...selector, ...(replacedOn ?? [])];
   return compared.filter((path) => /^\w+(?:\.[\w:]+)+$/.test(path));
 }
 
 /** Checks whether a resource may hold data, by its inputs and children as well as its type. */
-function mayResourceHoldData({ type, inputs, custom }: StateResource, hasChildren: boolean): boolean {
+function mayResourceHoldData({ type, inputs, custom }: UntypedStateResource, hasChildren: boolean): boolean {
   // A component without children may hold data, because a provider expands it, as it does a Helm chart.
   if (custom !== true) return !hasChildren && !/^(?:palisade|pulumi):/.test(type);
   const isStatefulSetWithoutPvcs =
     type.endsWith(":StatefulSet") &&
-    readPath(inputs, "spec.template") !== undefined &&
-    !readPath(inputs, "spec.volumeClaimTemplates");
-  return !isStateless(type) && !isStatefulSetWithoutPvcs;
+    getAtDottedPath(inputs, "spec.template") !== undefined &&
+    !getAtDottedPath(inputs, "spec.volumeClaimTemplates");
+  return !isStatelessType(type) && !isStatefulSetWithoutPvcs;
 }
 
 /** Matches the periods and counts in the JSON of a rule that expires data. */
-const PERIODS = /(?<=(?:days|count|countNumber|versions|deleteAfter)\\?": ?)[1-9]\d*/gi;
-const TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
+const EXPIRY_PERIOD_PATTERN = /(?<=(?:days|count|countNumber|versions|deleteAfter)\\?": ?)[1-9]\d*/gi;
+const PROVIDER_TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
 
 /**
  * Returns digests of the region and the target (account or cluster) of a resource's provider. A resource without a
  * provider uses the default one, which `palisade up` starts in the cluster's region.
  */
-function describeProvider(
-  provider: StateResource | undefined,
-  resources: readonly StateResource[],
-): Lifecycle["provider"] {
+function digestProviderSettings(
+  provider: UntypedStateResource | undefined,
+  resources: readonly UntypedStateResource[],
+): ResourceLifecycle["provider"] {
   const home = resources.find(({ type }) => type === "pulumi:providers:aws");
   const isOther = provider !== undefined && provider !== home && !isFromStackFile(provider.urn);
   const inputs: Readonly<Record<string, unknown>> = isOther ? provider.inputs : {};
-  const target = [...TARGET_SETTINGS, "namespace", "kubeconfig"].map((name) => inputs[name]);
-  return { region: digest(inputs["region"] ?? home?.inputs["region"] ?? null, 8), target: digest(target, 8) };
+  const target = [...PROVIDER_TARGET_SETTINGS, "namespace", "kubeconfig"].map((name) => inputs[name]);
+  return {
+    region: computeShortDigest(inputs["region"] ?? home?.inputs["region"] ?? null, 8),
+    target: computeShortDigest(target, 8),
+  };
 }
 
 /**
@@ -194,29 +211,35 @@ function describeProvider(
  * The stack file's secrets are placeholders here. For an input that comes from a generated key, only the field names
  * count, because its values differ in each run.
  */
-function digestSecretInputs(resource: StateResource | undefined): Lifecycle["secretInputs"] {
+function digestSecretInputs(resource: UntypedStateResource | undefined): ResourceLifecycle["secretInputs"] {
   const { inputs = {}, propertyDependencies = {} } = resource ?? {};
   const secrets = Object.entries(inputs)
-    .filter(([, value]) => JSON.stringify(value).includes(SECRET_SIGNATURE))
+    .filter(([, value]) => JSON.stringify(value).includes(PULUMI_SECRET_SIGNATURE))
     .map(([name, value]) => {
-      const isGenerated = propertyDependencies[name]?.some((urn) => /^(?:random|tls):/.test(typeOf(urn)));
+      const isGenerated = propertyDependencies[name]?.some((urn) =>
+        /^(?:random|tls):/.test(getResourceTypeFromUrn(urn)),
+      );
       return [name, JSON.stringify(value, (_, part) => (isGenerated && typeof part === "string" ? "" : part))];
     });
-  return secrets.length === 0 ? undefined : propertyDigests(Object.fromEntries(secrets));
+  return secrets.length === 0 ? undefined : digestEachInput(Object.fromEntries(secrets));
 }
 
 /** Finds where a resource's replacing inputs come from, and whether any of them is secret or unknown. */
-function describeSources(
-  { inputs, propertyDependencies = {}, replaceWith = [] }: StateResource & Options,
+function findReplacingInputSources(
+  { inputs, propertyDependencies = {}, replaceWith = [] }: UntypedStateResource & LifecycleOptions,
   replacing: readonly string[],
-): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
+): Pick<ResourceLifecycle, "sources" | "hasHiddenInput"> {
   const paths = replacing.includes("*") ? Object.keys(inputs) : replacing;
   const sources = [
     ...new Set([...paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []), ...replaceWith]),
   ];
-  const text = JSON.stringify(paths.map((path) => readPath(inputs, path)));
-  const hasHiddenInput = text.includes(UNKNOWN) || text.includes(`"${SIGNATURE_KEY}":"${SECRET_SIGNATURE}"`);
-  return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });
+  const text = JSON.stringify(paths.map((path) => getAtDottedPath(inputs, path)));
+  const hasHiddenInput =
+    text.includes(UNKNOWN_VALUE_MARKER) || text.includes(`"${PULUMI_SIGNATURE_KEY}":"${PULUMI_SECRET_SIGNATURE}"`);
+  return omitUndefined({
+    sources: sources.length === 0 ? undefined : sources,
+    hasHiddenInput: hasHiddenInput || undefined,
+  });
 }
 
 /**
@@ -224,16 +247,16 @@ function describeSources(
  * parent's former type, and also its former name if the child's name begins with the parent's.
  */
 function inheritAlias(urn: string, parent: string, parentAlias: string): string {
-  const name = resourceName(urn);
-  const prefix = resourceName(parent);
-  const former = name.startsWith(prefix) ? resourceName(parentAlias) + name.slice(prefix.length) : name;
-  return `${parentAlias.split("::", 3).join("::")}$${typeOf(urn)}::${former}`;
+  const name = getResourceNameFromUrn(urn);
+  const prefix = getResourceNameFromUrn(parent);
+  const former = name.startsWith(prefix) ? getResourceNameFromUrn(parentAlias) + name.slice(prefix.length) : name;
+  return `${parentAlias.split("::", 3).join("::")}$${getResourceTypeFromUrn(urn)}::${former}`;
 }
 
 /** Moves a baseline's entries from the former URNs of resources to their current ones. */
-export function followAliases<Entry>(
+export function rekeyByCurrentUrns<Entry>(
   entries: Readonly<Record<string, Entry>>,
-  now: Lifecycles,
+  now: ResourceLifecyclesByUrn,
 ): Readonly<Record<string, Entry>> {
   const moved = new Map(
     Object.entries(now).flatMap(([urn, { aliases = [] }]) =>

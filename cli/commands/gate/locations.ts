@@ -4,9 +4,9 @@ import { join, posix, relative } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
 import { readFileText } from "../../../config/read/file-text";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { Source } from "../../evaluate/verdict";
-import { programFile } from "../../lib/project";
-import { locateInRepository } from "../../lib/repository";
+import type { FindingSourceLocation } from "../../evaluate/evaluation";
+import { resolveProgramPath } from "../../lib/project";
+import { getPathInRepository } from "../../lib/repository";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { ReportedFinding } from "./report";
 
@@ -14,13 +14,16 @@ import type { ReportedFinding } from "./report";
  * Returns a function that finds the file and line for a finding of the stack. The paths are relative to the
  * repository's root.
  */
-export function createLocator(stack: string, folder: string = PROJECT_FOLDER): (finding: ReportedFinding) => Source {
-  const project = locateInRepository(folder);
-  const main = relative(PROJECT_FOLDER, programFile()).replaceAll("\\", "/");
+export function createFindingLocator(
+  stack: string,
+  folder: string = PROJECT_FOLDER,
+): (finding: ReportedFinding) => FindingSourceLocation {
+  const project = getPathInRepository(folder);
+  const main = relative(PROJECT_FOLDER, resolveProgramPath()).replaceAll("\\", "/");
   const program = { file: /\.[cm]?[jt]s$/.test(main) ? main : posix.join(main, "index.ts"), line: 1 };
   const stackFile = `Pulumi.${stack}.yaml`;
   const keys = existsSync(join(folder, stackFile)) ? readKeyLines(join(folder, stackFile)) : undefined;
-  const locate = ({ message, remediation, source, urn }: ReportedFinding): Source => {
+  const locate = ({ message, remediation, source, urn }: ReportedFinding): FindingSourceLocation => {
     const [, file, line] = /^(policy\/[\w./-]+\.yaml):(\d+): /.exec(message) ?? [];
     if (file !== undefined) return { file, line: Number(line) };
     if (source !== undefined || keys === undefined) return source ?? program;

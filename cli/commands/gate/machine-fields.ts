@@ -5,17 +5,17 @@
  */
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../../config/read/schema-walk";
-import { splitDocuments } from "../../../policy/stack/yaml-documents";
-import type { State } from "../../evaluate/judge";
-import { digest } from "./resource-changes";
+import { splitYamlDocuments } from "../../../policy/stack/yaml-documents";
+import type { EvaluatedState } from "../../evaluate/evaluator";
+import { computeShortDigest } from "./resource-changes";
 
 /**
  * The digests of machine configuration fields, by the configuration's name ("control-plane-a") and then by a path such
  * as "machine.sysctls.kernel.kptr_restrict" or "NetworkRuleConfig etcd: ingress".
  */
-export type MachineFields = Readonly<Record<string, Readonly<Record<string, string>>>>;
+export type MachineConfigFieldDigests = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-export interface MachineDifference {
+export interface MachineConfigDifference {
   /** The names of the new machine configurations. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
@@ -26,14 +26,14 @@ export interface MachineDifference {
   readonly fields: readonly { readonly path: string; readonly nodes: readonly string[] }[];
 }
 
-const CONFIGS = "palisade:talos:MachineConfigs";
+const MACHINE_CONFIGS_TYPE = "palisade:talos:MachineConfigs";
 /**
  * The placeholder for the digest of a secret that was created only for this run. It counts as equal to every other
  * secret.
  */
-const THROW_AWAY = "secret";
+const THROW_AWAY_SECRET_DIGEST = "secret";
 /** Matches what the MachineConfigs component writes in place of a secret: its name or its keyed digest. */
-const REDACTED = /^(secret|certificate):/;
+const REDACTED_VALUE_PATTERN = /^(secret|certificate):/;
 
 /**
  * Returns the field digests of a stack's machine configurations. The result is empty for a stack that Palisade didn't
@@ -42,8 +42,11 @@ const REDACTED = /^(secret|certificate):/;
  * @param secrets With "kept", secrets are compared by their keyed digests, which stay the same as long as the stack
  * exists. With "throw-away", all secrets count as equal.
  */
-export function machineFields({ deployment }: State, secrets: "kept" | "throw-away"): MachineFields {
-  const outputs = deployment.resources.find(({ type }) => type === CONFIGS)?.outputs ?? {};
+export function digestMachineConfigFields(
+  { deployment }: EvaluatedState,
+  secrets: "kept" | "throw-away",
+): MachineConfigFieldDigests {
+  const outputs = deployment.resources.find(({ type }) => type === MACHINE_CONFIGS_TYPE)?.outputs ?? {};
   const texts = (secrets === "kept" ? outputs["redacted"] : undefined) ?? outputs["documents"];
   if (typeof texts !== "object" || texts === null) return {};
   const fields = new Map<string, Readonly<Record<string, string>>>();
@@ -51,14 +54,14 @@ export function machineFields({ deployment }: State, secrets: "kept" | "throw-aw
     Object.entries(texts).flatMap(([name, text]) => {
       if (typeof text !== "string") return [];
       // Each YAML document is digested only once, because nodes share most of their documents.
-      const parts = splitDocuments(text);
-      for (const part of parts) fields.set(part, fields.get(part) ?? fieldsOf(part, secrets));
+      const parts = splitYamlDocuments(text);
+      for (const part of parts) fields.set(part, fields.get(part) ?? digestDocumentFields(part, secrets));
       return [[name, Object.assign({}, ...parts.map((part) => fields.get(part)))]];
     }),
   );
 }
 
-function fieldsOf(text: string, secrets: "kept" | "throw-away"): Readonly<Record<string, string>> {
+function digestDocumentFields(text: string, secrets: "kept" | "throw-away"): Readonly<Record<string, string>> {
   const fields: Record<string, string> = {};
   for (const document of parseAllDocuments(text)) {
     const content: unknown = document.toJS();
@@ -73,31 +76,36 @@ function fieldsOf(text: string, secrets: "kept" | "throw-away"): Readonly<Record
   function collect(value: unknown, document: string, path: string): void {
     if (isObject(value) && Object.keys(value).length > 0) {
       for (const [key, child] of Object.entries(value)) collect(child, document, path === "" ? key : `${path}.${key}`);
-    } else fields[`${document}${path}`] = digestOf(value, secrets);
+    } else fields[`${document}${path}`] = digestFieldValue(value, secrets);
   }
 }
 
-function digestOf(value: unknown, secrets: "kept" | "throw-away"): string {
-  const secret = typeof value === "string" && REDACTED.test(value);
-  if (secret && secrets === "throw-away") return THROW_AWAY;
-  const own = digest(value, 16);
-  return secret ? `${THROW_AWAY} ${own}` : own;
+function digestFieldValue(value: unknown, secrets: "kept" | "throw-away"): string {
+  const secret = typeof value === "string" && REDACTED_VALUE_PATTERN.test(value);
+  if (secret && secrets === "throw-away") return THROW_AWAY_SECRET_DIGEST;
+  const own = computeShortDigest(value, 16);
+  return secret ? `${THROW_AWAY_SECRET_DIGEST} ${own}` : own;
 }
 
-export function machineDifference(now: MachineFields, before: MachineFields): MachineDifference {
+export function compareMachineConfigFields(
+  now: MachineConfigFieldDigests,
+  before: MachineConfigFieldDigests,
+): MachineConfigDifference {
   const changed = new Map<string, string[]>();
   for (const [node, fields] of Object.entries(now)) {
     const old = before[node];
     if (old === undefined) continue;
-    const paths = [...Object.keys(fields), ...Object.keys(old)].filter((path) => !isSame(fields[path], old[path]));
-    const currentDocuments = documentsOf(fields);
-    const formerDocuments = documentsOf(old);
-    const told = paths.map((path) => {
-      const document = documentOf(path);
+    const paths = [...Object.keys(fields), ...Object.keys(old)].filter(
+      (path) => !isSameDigest(fields[path], old[path]),
+    );
+    const currentDocuments = listDocumentNames(fields);
+    const formerDocuments = listDocumentNames(old);
+    const reportedPaths = paths.map((path) => {
+      const document = findDocumentName(path);
       if (currentDocuments.has(document) && formerDocuments.has(document)) return path;
       return `${currentDocuments.has(document) ? "new" : "gone"} ${document}`;
     });
-    for (const path of new Set(told)) changed.set(path, [...(changed.get(path) ?? []), node]);
+    for (const path of new Set(reportedPaths)) changed.set(path, [...(changed.get(path) ?? []), node]);
   }
   return {
     added: Object.keys(now).filter((node) => before[node] === undefined),
@@ -110,15 +118,18 @@ export function machineDifference(now: MachineFields, before: MachineFields): Ma
  * Returns the document that a field path belongs to, such as "NetworkRuleConfig etcd", or "" for the document without a
  * kind.
  */
-function documentOf(path: string): string {
+function findDocumentName(path: string): string {
   return /^([A-Z]\w*(?: \S+)?): /.exec(path)?.[1] ?? "";
 }
 
-function documentsOf(fields: Readonly<Record<string, string>>): ReadonlySet<string> {
-  return new Set(["", ...Object.keys(fields).map(documentOf)]);
+function listDocumentNames(fields: Readonly<Record<string, string>>): ReadonlySet<string> {
+  return new Set(["", ...Object.keys(fields).map(findDocumentName)]);
 }
 
-function isSame(one: string | undefined, other: string | undefined): boolean {
-  if (one === other) return true;
-  return [one, other].includes(THROW_AWAY) && [one, other].every((digest) => digest?.startsWith(THROW_AWAY));
+function isSameDigest(first: string | undefined, second: string | undefined): boolean {
+  if (first === second) return true;
+  return (
+    [first, second].includes(THROW_AWAY_SECRET_DIGEST) &&
+    [first, second].every((digest) => digest?.startsWith(THROW_AWAY_SECRET_DIGEST))
+  );
 }

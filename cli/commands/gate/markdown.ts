@@ -1,23 +1,27 @@
 /** Renders the gate's report as a Markdown comment for a pull request: the summary, followed by collapsed details. */
-import { grouped } from "../../../model/grouped";
-import { resourceName, typeOf } from "../../../model/state";
-import { describeAssumptions } from "../../../policy/assumptions";
-import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import { tallyOf, tallyText } from "../../evaluate/verdict";
-import { type Difference, resourceCounts } from "./baseline";
-import { listFirst, type Style } from "./effect-text";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
+import { countPolicyOutcomes, formatPolicyOutcomeCounts } from "../../evaluate/evaluation";
+import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
+import { formatTruncatedList, type TextFormatter } from "./effect-text";
 import type { GateReport } from "./report";
-import { describeFindings, type Section, summarize } from "./summary";
+import { describeFindings, type SummarySection, summarizeGateReport } from "./summary";
 
 /** The most lines that the summary shows of a section. The collapsed details continue it. */
 const MAX_SUMMARY_LINES = 10;
 /** The most lines that the collapsed details show of a section. Further lines are only counted. */
 const MAX_DETAIL_LINES = 40;
 
-const STYLE: Style = { code, text };
+const MARKDOWN_FORMATTER: TextFormatter = { code, text };
 
-export function markdownComment(report: GateReport, difference: Difference | undefined, passed: boolean): string {
-  const { remarks, sections, allClear } = summarize(report, difference, STYLE);
+export function renderPullRequestComment(
+  report: GateReport,
+  difference: BaselineDifference | undefined,
+  passed: boolean,
+): string {
+  const { remarks, sections, allClear } = summarizeGateReport(report, difference, MARKDOWN_FORMATTER);
   const overflow = sections.map(({ title, lines }) => ({
     title: `${title}, continued`,
     lines: lines.slice(MAX_SUMMARY_LINES),
@@ -25,16 +29,17 @@ export function markdownComment(report: GateReport, difference: Difference | und
   const details = [
     ...overflow,
     ...(difference === undefined ? [] : listDetails(report, difference)),
-    { title: "Assumed", lines: describeAssumptions(report.assumptions).map(text) },
-    { title: "Not evaluated", lines: describeNotEvaluated(report.notEvaluated).map(text) },
+    { title: "Assumed", lines: describeNetworkAssumptions(report.assumptions).map(text) },
+    { title: "Not evaluated", lines: describeUnevaluatedItems(report.notEvaluated).map(text) },
   ];
-  const resources = difference === undefined ? Object.keys(report.resources).length : resourceCounts(difference);
+  const resources =
+    difference === undefined ? Object.keys(report.resources).length : formatResourceChangeCounts(difference);
   return `${[
     renderHeading(report.stack, `${passed ? "passed" : "**failed**"}${remarks}`, report.commit),
     "",
     ...sections.flatMap((section) => renderSection(section, MAX_SUMMARY_LINES)),
     ...(allClear === "" ? [] : [allClear, ""]),
-    `<details><summary>${tallyText(tallyOf(report)).join(", ")}. Resources: ${resources}</summary>`,
+    `<details><summary>${formatPolicyOutcomeCounts(countPolicyOutcomes(report)).join(", ")}. Resources: ${resources}</summary>`,
     "",
     ...details.flatMap((section) => renderSection(section, MAX_DETAIL_LINES)),
     "</details>",
@@ -42,7 +47,7 @@ export function markdownComment(report: GateReport, difference: Difference | und
 }
 
 /** Renders the comment for a run in which the stack file, the program or the baseline could not be read. */
-export function renderFailure(stack: string, message: string, commit: string | undefined): string {
+export function renderEvaluationErrorComment(stack: string, message: string, commit: string | undefined): string {
   const block = message.split(/\r\n?|\n/).map((line) => `    ${line}`);
   return `${[renderHeading(stack, "**could not be evaluated**", commit), "", ...block].join("\n")}\n`;
 }
@@ -52,37 +57,38 @@ function renderHeading(stack: string, result: string, commit: string | undefined
   return `### Palisade: ${text(stack)} ${result}${commit === undefined ? "" : ` (${commit})`}`;
 }
 
-function renderSection({ title, lines }: Section, most: number): readonly string[] {
+function renderSection({ title, lines }: SummarySection, most: number): readonly string[] {
   if (lines.length === 0) return [];
   if (title === "Cost") return [`**${title}:** ${lines.join("; ")}`, ""];
   const rest = lines.length > most ? [`and ${lines.length - most} more`] : [];
   return [`**${title}**`, ...[...lines.slice(0, most), ...rest].map((line) => `- ${line}`), ""];
 }
 
-function listDetails(report: GateReport, difference: Difference): readonly Section[] {
+function listDetails(report: GateReport, difference: BaselineDifference): readonly SummarySection[] {
   const { known, fixed, resources, flows, machines, warnings } = difference;
   return [
-    { title: "Known findings", lines: describeFindings(known, STYLE) },
-    { title: "Known warnings", lines: report.warnings.filter((one) => !warnings.includes(one)).map(text) },
-    { title: "Fixed", lines: fixed.map(({ policy, urn }) => `${code(policy)} ${code(resourceName(urn))}`) },
-    { title: "Flows", lines: flows === undefined ? [] : flowNames(flows) },
-    { title: "Machine configurations", lines: machines === undefined ? [] : machineNames(machines) },
-    { title: "Resources", lines: changedLines(resources) },
+    { title: "Known findings", lines: describeFindings(known, MARKDOWN_FORMATTER) },
+    { title: "Known warnings", lines: report.warnings.filter((warning) => !warnings.includes(warning)).map(text) },
+    { title: "Fixed", lines: fixed.map(({ policy, urn }) => `${code(policy)} ${code(getResourceNameFromUrn(urn))}`) },
+    { title: "Flows", lines: flows === undefined ? [] : describeFlowChanges(flows) },
+    { title: "Machine configurations", lines: machines === undefined ? [] : describeMachineConfigChanges(machines) },
+    { title: "Resources", lines: describeResourceChanges(resources) },
   ];
 }
 
 /**
  * Lists the new and removed flows. If only a flow's outside addresses changed, one line shows the new and the old ones.
  */
-function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readonly string[] {
-  const former = grouped(removed, (flow) => wayOf(flow).way);
-  const current = grouped(added, (flow) => wayOf(flow).way);
-  const isMoved = (flow: string) => [former, current].every((flows) => flows.get(wayOf(flow).way)?.length === 1);
+function describeFlowChanges({ added, removed }: NonNullable<BaselineDifference["flows"]>): readonly string[] {
+  const former = groupByKey(removed, (flow) => splitFlowText(flow).way);
+  const current = groupByKey(added, (flow) => splitFlowText(flow).way);
+  const isMoved = (flow: string) =>
+    [former, current].every((flows) => flows.get(splitFlowText(flow).way)?.length === 1);
   return [
     ...added.map((flow) => {
       if (!isMoved(flow)) return `new ${code(flow)}`;
-      const { way, addresses } = wayOf(flow);
-      const formerAddresses = wayOf(former.get(way)?.[0] ?? "").addresses;
+      const { way, addresses } = splitFlowText(flow);
+      const formerAddresses = splitFlowText(former.get(way)?.[0] ?? "").addresses;
       return `${code(way)} for ${code(addresses)} instead of ${code(formerAddresses)}`;
     }),
     ...removed.filter((flow) => !isMoved(flow)).map((flow) => `gone ${code(flow)}`),
@@ -90,12 +96,16 @@ function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readon
 }
 
 /** Splits the text of a flow into its route and its addresses outside the VPC. */
-function wayOf(flow: string): { readonly way: string; readonly addresses: string } {
+function splitFlowText(flow: string): { readonly way: string; readonly addresses: string } {
   const [, way = flow, addresses = ""] = /^(.+) for (.+)$/.exec(flow) ?? [];
   return { way, addresses };
 }
 
-function machineNames({ added, removed, fields }: NonNullable<Difference["machines"]>): readonly string[] {
+function describeMachineConfigChanges({
+  added,
+  removed,
+  fields,
+}: NonNullable<BaselineDifference["machines"]>): readonly string[] {
   return [
     ...added.map((node) => `new ${code(node)}`),
     ...removed.map((node) => `gone ${code(node)}`),
@@ -103,11 +113,16 @@ function machineNames({ added, removed, fields }: NonNullable<Difference["machin
   ];
 }
 
-function changedLines({ added, changed, removed, properties }: Difference["resources"]): readonly string[] {
+function describeResourceChanges({
+  added,
+  changed,
+  removed,
+  properties,
+}: BaselineDifference["resources"]): readonly string[] {
   const lines = (sign: string, urns: readonly string[]) =>
     urns.map((urn) => {
-      const names = listFirst((properties[urn] ?? []).map(code));
-      return `${sign} ${code(resourceName(urn))} (${code(typeOf(urn))})${names === "" ? "" : `: ${names}`}`;
+      const names = formatTruncatedList((properties[urn] ?? []).map(code));
+      return `${sign} ${code(getResourceNameFromUrn(urn))} (${code(getResourceTypeFromUrn(urn))})${names === "" ? "" : `: ${names}`}`;
     });
   return [...lines("removed", removed), ...lines("changed", changed), ...lines("added", added)];
 }

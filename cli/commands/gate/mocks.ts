@@ -5,45 +5,48 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { NAMESPACE } from "../../../config/read/check";
+import { CONFIG_NAMESPACE } from "../../../config/read/check";
 import { readMockFile } from "../../../config/read/mock-file";
 import type { StackFile } from "../../../config/read/stack-file";
-import { visible } from "../../../config/read/visible-text";
-import { grouped } from "../../../model/grouped";
-import { digestFiles } from "../../evaluate/type-check";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { groupByKey } from "../../../model/grouping";
+import { computeFileDigests } from "../../evaluate/type-check";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { digest } from "./resource-changes";
+import { computeShortDigest } from "./resource-changes";
 
-export const mockedSchema = z.object({
+export const mockDigestsSchema = z.object({
   /** A digest of the program's source files, and of the stack file's keys that are not Palisade's. */
   program: z.string(),
   /** Short digests of the mocks, by the name of the read that they answer. */
   mocks: z.record(z.string(), z.string()),
 });
-export type Mocked = z.infer<typeof mockedSchema>;
+export type MockDigests = z.infer<typeof mockDigestsSchema>;
 
 /** Returns the digests of the program and its mocks, or undefined for an environment without mocks. */
-export function describeMocks({ environment, values }: StackFile): Mocked | undefined {
+export function digestProgramAndMocks({ environment, values }: StackFile): MockDigests | undefined {
   const mocks = readMockFile(PROJECT_FOLDER, environment);
   if (mocks.length === 0) return undefined;
-  const settings = Object.entries(values).filter(([key]) => !key.startsWith(`${NAMESPACE}:`));
+  const settings = Object.entries(values).filter(([key]) => !key.startsWith(`${CONFIG_NAMESPACE}:`));
   return {
-    program: digest([digestFiles(PROJECT_FOLDER, listSources(".")), settings.sort()], 16),
+    program: computeShortDigest([computeFileDigests(PROJECT_FOLDER, listSourceFiles(".")), settings.sort()], 16),
     mocks: Object.fromEntries(
-      [...grouped(mocks, ({ read }) => visible(read))].map(([name, same]) => [name, digest(same, 4)]),
+      [...groupByKey(mocks, ({ read }) => escapeControlCharacters(read))].map(([name, same]) => [
+        name,
+        computeShortDigest(same, 4),
+      ]),
     ),
   };
 }
 
 /** Lists the JavaScript and TypeScript files and the npm and pnpm lockfiles below a folder of the project. */
-function listSources(folder: string): readonly string[] {
+function listSourceFiles(folder: string): readonly string[] {
   // Skip another Pulumi project below this one, such as a baseline's checkout, because it is not part of the program.
   if (folder !== "." && existsSync(join(PROJECT_FOLDER, folder, "Pulumi.yaml"))) return [];
   return readdirSync(join(PROJECT_FOLDER, folder), { withFileTypes: true })
     .filter(({ name }) => !name.startsWith(".") && name !== "node_modules")
     .flatMap((entry) => {
       const path = join(folder, entry.name);
-      if (entry.isDirectory()) return listSources(path);
+      if (entry.isDirectory()) return listSourceFiles(path);
       return /\.[cm]?[jt]s$|^p[\w-]+-lock\./.test(entry.name) ? [path] : [];
     });
 }

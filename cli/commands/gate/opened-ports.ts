@@ -2,22 +2,22 @@
  * Finds the network connections that a change makes possible. Networks outside the VPC are compared by their addresses,
  * because their names can change.
  */
-import { grouped } from "../../../model/grouped";
-import { type Block, EVERY_ADDRESS, parseBlock } from "../../../policy/network/block";
-import { Addresses, type Kind } from "../../../policy/reachability/addresses";
+import { groupByKey } from "../../../model/grouping";
+import { ALL_IPV4_ADDRESSES, type CidrBlock, parseCidrBlock } from "../../../policy/network/cidr-block";
+import { type AddressClassIndex, AddressClassifier } from "../../../policy/reachability/addresses";
 
-interface Flow {
+interface ParsedFlow {
   readonly text: string;
   readonly from: string;
   readonly to: string;
   /** The flow's protocol, and the gateways and load balancers that it passes through. */
-  readonly way: string;
+  readonly route: string;
   readonly ports: readonly [first: number, last: number];
   /**
    * The CIDR blocks of the end outside the VPC. The narrowest block that contains an address decides whether it is
    * included.
    */
-  readonly blocks: readonly { readonly block: Block; readonly isExcluded: boolean }[];
+  readonly blocks: readonly { readonly block: CidrBlock; readonly isExcluded: boolean }[];
   /**
    * The ID of a prefix list, whose addresses are not known. It covers only itself, and may contain any public address.
    */
@@ -27,28 +27,28 @@ interface Flow {
 /** The baseline's flows, prepared for checking whether they cover an added flow. */
 interface BaselineFlows {
   /** The address ranges into which the CIDR blocks of the added and the baseline's flows divide all addresses. */
-  readonly addresses: Addresses;
+  readonly addresses: AddressClassifier;
   /** The names of the ends that are known to be inside the VPC. */
   readonly insideNames: ReadonlySet<string>;
   /** The baseline's flows, by the key that `toRouteKey` returns. */
-  readonly flowsByRoute: ReadonlyMap<string, readonly Flow[]>;
+  readonly flowsByRoute: ReadonlyMap<string, readonly ParsedFlow[]>;
   /** The baseline's flows for which it is known which end is outside the VPC. */
-  readonly outsideFlows: readonly Flow[];
+  readonly outsideFlows: readonly ParsedFlow[];
 }
 
 /**
  * Returns the added flows that open something new, with those through the internet gateway first. An added flow may
  * have been possible before: it may only have lost ports or addresses, or its outside end may have a new name.
  */
-export function findOpened(added: readonly string[], before: readonly string[]): readonly string[] {
+export function findNewlyOpenedFlows(added: readonly string[], before: readonly string[]): readonly string[] {
   const flows = added.map(parseFlow);
   const former = before.map(parseFlow);
   const all = [...flows, ...former];
   const insideNames = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
   const baseline: BaselineFlows = {
-    addresses: new Addresses(all.flatMap(({ blocks }) => blocks.map(({ block }) => block))),
+    addresses: new AddressClassifier(all.flatMap(({ blocks }) => blocks.map(({ block }) => block))),
     insideNames,
-    flowsByRoute: grouped(former, (flow) => toRouteKey(flow, insideNames)),
+    flowsByRoute: groupByKey(former, (flow) => toRouteKey(flow, insideNames)),
     outsideFlows: former.filter((flow) => findOutsideEnd(flow, insideNames) !== undefined),
   };
   const rankInternetFirst = (text: string): number => (text.includes("internet gateway") ? 0 : 1);
@@ -59,7 +59,7 @@ export function findOpened(added: readonly string[], before: readonly string[]):
 }
 
 /** Checks whether the baseline's flows on the same route already allow all ports and addresses of a flow. */
-function wasPossibleBefore(flow: Flow, baseline: BaselineFlows): boolean {
+function wasPossibleBefore(flow: ParsedFlow, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, flowsByRoute } = baseline;
   const sameRoute = flowsByRoute.get(toRouteKey(flow, insideNames)) ?? [];
   const wider = sameRoute.filter(({ ports }) => ports[0] <= flow.ports[0] && ports[1] >= flow.ports[1]);
@@ -67,7 +67,7 @@ function wasPossibleBefore(flow: Flow, baseline: BaselineFlows): boolean {
   if (flow.prefixList !== undefined) {
     return wider.some((old) => old.prefixList === flow.prefixList || includesEveryAddress(old));
   }
-  const coversRange = (old: Flow, range: Kind): boolean => {
+  const coversRange = (old: ParsedFlow, range: AddressClassIndex): boolean => {
     if (!includesRange(old, range, addresses)) return false;
     const hasSameEnds = old.from === flow.from && old.to === flow.to;
     return hasSameEnds || !belongedToOtherNetwork(old, range, baseline);
@@ -82,49 +82,55 @@ function wasPossibleBefore(flow: Flow, baseline: BaselineFlows): boolean {
  * Checks whether the baseline has an address range in a narrower block, under another name than the outside end of
  * `old`. This matters because the internet's "0.0.0.0/0" leaves out every network that has its own name.
  */
-function belongedToOtherNetwork(old: Flow, range: Kind, baseline: BaselineFlows): boolean {
+function belongedToOtherNetwork(old: ParsedFlow, range: AddressClassIndex, baseline: BaselineFlows): boolean {
   const { addresses, insideNames, outsideFlows } = baseline;
   if (findOutsideEnd(old, insideNames) === undefined) return false;
-  const nameOutsideEnd = (flow: Flow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
-  const findPrefixLength = (flow: Flow): number => findNarrowestBlock(flow, range, addresses)?.block.prefix ?? 0;
+  const nameOutsideEnd = (flow: ParsedFlow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
+  const findPrefixLength = (flow: ParsedFlow): number => findNarrowestBlock(flow, range, addresses)?.block.prefix ?? 0;
   return outsideFlows.some(
     (other) => nameOutsideEnd(other) !== nameOutsideEnd(old) && findPrefixLength(other) > findPrefixLength(old),
   );
 }
 
-function findNarrowestBlock({ blocks }: Flow, range: Kind, addresses: Addresses): Flow["blocks"][number] | undefined {
+function findNarrowestBlock(
+  { blocks }: ParsedFlow,
+  range: AddressClassIndex,
+  addresses: AddressClassifier,
+): ParsedFlow["blocks"][number] | undefined {
   const containing = blocks.filter(({ block }) => addresses.has(block, range));
   return containing.toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
 }
 
-function includesRange(flow: Flow, range: Kind, addresses: Addresses): boolean {
+function includesRange(flow: ParsedFlow, range: AddressClassIndex, addresses: AddressClassifier): boolean {
   return findNarrowestBlock(flow, range, addresses)?.isExcluded === false;
 }
 
-function includesEveryAddress({ blocks }: Flow): boolean {
-  return blocks.some(({ block }) => block.text === EVERY_ADDRESS.text) && blocks.every(({ isExcluded }) => !isExcluded);
+function includesEveryAddress({ blocks }: ParsedFlow): boolean {
+  return (
+    blocks.some(({ block }) => block.text === ALL_IPV4_ADDRESSES.text) && blocks.every(({ isExcluded }) => !isExcluded)
+  );
 }
 
 /** Returns a key for a flow's ends, protocol and gateways. It leaves out the outside end's name, which can change. */
-function toRouteKey(flow: Flow, insideNames: ReadonlySet<string>): string {
+function toRouteKey(flow: ParsedFlow, insideNames: ReadonlySet<string>): string {
   const outside = findOutsideEnd(flow, insideNames);
-  return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.way}`;
+  return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.route}`;
 }
 
 /** Returns which end of a flow is outside the VPC, or undefined if neither is or if that can't be determined. */
-function findOutsideEnd(flow: Flow, insideNames: ReadonlySet<string>): "from" | "to" | undefined {
+function findOutsideEnd(flow: ParsedFlow, insideNames: ReadonlySet<string>): "from" | "to" | undefined {
   if (!hasOutsideEnd(flow) || insideNames.has(flow.from) === insideNames.has(flow.to)) return undefined;
   return insideNames.has(flow.to) ? "from" : "to";
 }
 
-function hasOutsideEnd({ blocks, prefixList }: Flow): boolean {
+function hasOutsideEnd({ blocks, prefixList }: ParsedFlow): boolean {
   return blocks.length > 0 || prefixList !== undefined;
 }
 
 /** Parses a flow from the text that `formatFlow` writes. The reports of all releases store flows in this format. */
-function parseFlow(text: string): Flow {
-  const doubt = text.endsWith(", perhaps") ? ", perhaps" : "";
-  const certain = text.slice(0, text.length - doubt.length);
+function parseFlow(text: string): ParsedFlow {
+  const uncertainSuffix = text.endsWith(", perhaps") ? ", perhaps" : "";
+  const certain = text.slice(0, text.length - uncertainSuffix.length);
   const [, path = certain, listed = ""] = /^(.+) for (.+)$/.exec(certain) ?? [];
   const [, from = path, to = "", way = ""] = /^(.+?) to (.+?): (.+)$/.exec(path) ?? [];
   const [range = "", first = "0", last = first] = /(?<=^(?:tcp|udp)) (\d+)(?:-(\d+))?/.exec(way) ?? [];
@@ -133,10 +139,10 @@ function parseFlow(text: string): Flow {
     text,
     from,
     to,
-    way: way.replace(range, "") + doubt,
+    route: way.replace(range, "") + uncertainSuffix,
     ports: [Number(first), Number(last)],
     blocks: entries.flatMap((entry) => {
-      const block = parseBlock(entry.replace(/^not /, ""));
+      const block = parseCidrBlock(entry.replace(/^not /, ""));
       return block === undefined ? [] : { block, isExcluded: entry.startsWith("not ") };
     }),
     prefixList: entries.find((entry) => entry.startsWith("pl-")),

@@ -1,34 +1,40 @@
 /** Predicts from the digests in two gate reports whether a change replaces a resource. */
 
-import type { Setting, SettingChange } from "../../../config/schema/change";
-import { resourceName, typeOf } from "../../../model/state";
+import type { SettingChange, SettingValue } from "../../../config/schema/change-conditions";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { isReplacedBy } from "./guards";
-import { type Charts, INSTANCE_PATHS, isInstance, type Lifecycles, mayHoldData } from "./lifecycle";
-import type { MachineDifference } from "./machine-fields";
-import { listDiffering, propertyDigests, type ResourceDifference, type Resources } from "./resource-changes";
-import { findReplacing } from "./resource-types";
-import { HIDDEN, isWithin } from "./values";
+import {
+  type ChartDigestsByUrn,
+  INSTANCE_REPLACING_INPUT_PATHS,
+  isControlPlaneOrBastionInstance,
+  mayHoldData,
+  type ResourceLifecyclesByUrn,
+} from "./lifecycle";
+import type { MachineConfigDifference } from "./machine-fields";
+import { digestEachInput, listDifferingKeys, type ResourceDifference, type ResourceDigests } from "./resource-changes";
+import { findReplacingInputs } from "./resource-types";
+import { isReplacedByValueChange } from "./value-changes";
+import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
 
 /** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
-export interface Side extends Resources {
-  readonly lifecycles?: Lifecycles | undefined;
-  readonly charts?: Charts | undefined;
+export interface ReportedResources extends ResourceDigests {
+  readonly lifecycles?: ResourceLifecyclesByUrn | undefined;
+  readonly charts?: ChartDigestsByUrn | undefined;
   readonly release?: string | undefined;
   /** A digest of the ciphertexts of the stack file's secrets outside the `palisade` namespace. */
   readonly secrets?: string | undefined;
 }
 
 /** The current report, the baseline, and the resources and machine configurations that differ between them. */
-export interface Comparison {
-  readonly now: Side;
-  readonly before: Side;
+export interface ResourceComparison {
+  readonly now: ReportedResources;
+  readonly before: ReportedResources;
   readonly resources: ResourceDifference;
-  readonly machines?: MachineDifference | undefined;
+  readonly machines?: MachineConfigDifference | undefined;
 }
 
 /** The prediction of whether a change replaces a resource, with the inputs that cause it. */
-export interface Replacement {
+export interface ReplacementPrediction {
   /** How sure the replacement is. `possible` means that the change may replace the resource or delete data in place. */
   readonly is: "certain" | "possible" | "none";
   readonly inputs: readonly string[];
@@ -40,8 +46,8 @@ export interface Replacement {
  * Returns the names of a resource's changed inputs, without options and ignored inputs. If the baseline has no digests
  * of individual inputs, a changed resource yields the single name "inputs".
  */
-export function listChangedInputs({ now, before, resources }: Comparison, urn: string): readonly string[] {
-  const secrets = listDiffering(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
+export function listChangedInputs({ now, before, resources }: ResourceComparison, urn: string): readonly string[] {
+  const secrets = listDifferingKeys(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
   const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
     (input) => !input.startsWith("option "),
   );
@@ -49,21 +55,27 @@ export function listChangedInputs({ now, before, resources }: Comparison, urn: s
   return named.filter((input) => !isIgnored(now, urn, input));
 }
 
-function isIgnored(side: Side, urn: string, path: string): boolean {
-  return side.lifecycles?.[urn]?.ignored?.some((one) => isWithin(path, one)) === true;
+function isIgnored(side: ReportedResources, urn: string, path: string): boolean {
+  return side.lifecycles?.[urn]?.ignored?.some((ignoredPath) => isPathWithin(path, ignoredPath)) === true;
 }
 
 /** Checks whether either report hides the value at `path`, or a value that contains it. */
-function isHidden({ before, now }: Comparison, urn: string, path: string): boolean {
+function isHidden({ before, now }: ResourceComparison, urn: string, path: string): boolean {
   const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
-  return [before, now].some((side) => paths.some((one) => side.lifecycles?.[urn]?.guards?.[one] === HIDDEN));
+  return [before, now].some((side) =>
+    paths.some((outerPath) => side.lifecycles?.[urn]?.guards?.[outerPath] === HIDDEN_VALUE_PLACEHOLDER),
+  );
 }
 
 /**
  * Returns the value that a report stores for an input path, null if it is unset, or undefined if that is not known. A
  * report without `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is.
  */
-function readStoredValue({ lifecycles, properties, release }: Side, urn: string, path: string): Setting | undefined {
+function readStoredValue(
+  { lifecycles, properties, release }: ReportedResources,
+  urn: string,
+  path: string,
+): SettingValue | undefined {
   const value = lifecycles?.[urn]?.guards?.[path];
   // The permissions of an IAM policy are stored as lines, and compared as a list.
   if (typeof value === "string" && value.endsWith("\n")) return value.trim().split("\n");
@@ -73,14 +85,14 @@ function readStoredValue({ lifecycles, properties, release }: Side, urn: string,
 }
 
 /** Returns the old and new values of a resource's changed inputs, as far as the reports store them. */
-export function listChangedValues(comparison: Comparison, urn: string): readonly SettingChange[] {
+export function listChangedInputValues(comparison: ResourceComparison, urn: string): readonly SettingChange[] {
   const old = comparison.before.lifecycles?.[urn]?.guards ?? {};
   const current = comparison.now.lifecycles?.[urn]?.guards ?? {};
-  return listDiffering(old, current).flatMap((key) => {
+  return listDifferingKeys(old, current).flatMap((key) => {
     const before = readStoredValue(comparison.before, urn, key);
     const after = readStoredValue(comparison.now, urn, key);
     if (before === undefined || after === undefined || isHidden(comparison, urn, key)) return [];
-    return comparePath(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
+    return compareInputAtPath(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
   });
 }
 
@@ -88,7 +100,11 @@ export function listChangedValues(comparison: Comparison, urn: string): readonly
  * Compares the input at `path` between the two reports. Returns `unknown` for a nested path that is inside a secret, or
  * for which one report has no digest.
  */
-export function comparePath(comparison: Comparison, urn: string, path: string): "same" | "differs" | "unknown" {
+export function compareInputAtPath(
+  comparison: ResourceComparison,
+  urn: string,
+  path: string,
+): "same" | "differs" | "unknown" {
   const { now, before } = comparison;
   const [input = path] = path.split(".");
   if (!listChangedInputs(comparison, urn).includes(input) || isIgnored(now, urn, path)) return "same";
@@ -100,56 +116,64 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
   return old === current ? "same" : "differs";
 }
 
-const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
+const { unset: UNSET_DIGEST, on: TRUE_DIGEST } = digestEachInput({ unset: null, on: true });
 
 /** Matches the inputs that have no default, so that setting one for the first time is a real change. */
-const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
+const INPUTS_WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
 
 /**
  * Checks whether an input of an AWS resource that appears or disappears may be no change at all. An unset input may
  * have the provider's default, or keep the value that AWS has.
  */
-function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
-  if (!typeOf(urn).startsWith("aws:")) return false;
-  const readDigest = (side: Side): string | undefined =>
+function mayBeDefault({ before, now }: ResourceComparison, urn: string, path: string): boolean {
+  if (!getResourceTypeFromUrn(urn).startsWith("aws:")) return false;
+  const readDigest = (side: ReportedResources): string | undefined =>
     path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path];
-  const old = readDigest(before) ?? UNSET;
-  const current = readDigest(now) ?? UNSET;
-  return current === UNSET || (old === UNSET && current !== ON && !WITHOUT_DEFAULT.test(path));
+  const old = readDigest(before) ?? UNSET_DIGEST;
+  const current = readDigest(now) ?? UNSET_DIGEST;
+  return (
+    current === UNSET_DIGEST || (old === UNSET_DIGEST && current !== TRUE_DIGEST && !INPUTS_WITHOUT_DEFAULT.test(path))
+  );
 }
 
 /**
  * Checks whether a resource takes its region from the AWS provider. It does unless it sets its own region or belongs to
  * a global service.
  */
-function isRegional({ now }: Comparison, urn: string): boolean {
+function usesProviderRegion({ now }: ResourceComparison, urn: string): boolean {
   const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
-  return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
+  return (
+    !hasOwn &&
+    /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(getResourceTypeFromUrn(urn))
+  );
 }
 
 /** The inputs that replace a Helm release whose rendered objects are compared one by one. */
-const RENDERED = { always: ["name", "namespace"], sometimes: [] };
+const RENDERED_RELEASE_REPLACING_INPUTS = { always: ["name", "namespace"], sometimes: [] };
 
 /**
  * Predicts whether the change replaces a resource that both reports have.
  *
  * @param earlier The predictions for the resources that were registered before this one, by URN.
  */
-export function findReplacement(
-  comparison: Comparison,
+export function predictReplacement(
+  comparison: ResourceComparison,
   urn: string,
-  earlier: ReadonlyMap<string, Replacement>,
-): Replacement {
+  earlier: ReadonlyMap<string, ReplacementPrediction>,
+): ReplacementPrediction {
   const { now, before } = comparison;
   const current = now.lifecycles?.[urn];
   const changed = listChangedInputs(comparison, urn).filter((input) => input !== "tags");
   const isRendered = before.charts?.[urn]?.objects && now.charts?.[urn]?.objects;
-  const { always, sometimes } = isRendered || changed.length === 0 ? RENDERED : findReplacing(typeOf(urn));
-  const values = new Map(listChangedValues(comparison, urn).map((change) => [change.key, change]));
+  const { always, sometimes } =
+    isRendered || changed.length === 0
+      ? RENDERED_RELEASE_REPLACING_INPUTS
+      : findReplacingInputs(getResourceTypeFromUrn(urn));
+  const values = new Map(listChangedInputValues(comparison, urn).map((change) => [change.key, change]));
   const risky: readonly string[] = [...always, ...sometimes];
-  const decide = (path: string): boolean | undefined =>
+  const isReplacing = (path: string): boolean | undefined =>
     isReplacedByInput(comparison, urn, path, always.includes(path), values.get(path));
-  const compare = (path: string): string => comparePath(comparison, urn, path);
+  const compare = (path: string): string => compareInputAtPath(comparison, urn, path);
   // The engine matches a wildcard or an index in `replaceOnChanges` against the changed paths. For such a path, the
   // reports only show whether its top-level input changed.
   const forced = (current?.replacedOn ?? []).flatMap((path) =>
@@ -163,10 +187,12 @@ export function findReplacement(
       .filter((path) => isPlain(path) && compare(path) === "differs")
       .map((path) => `${path}, by replaceOnChanges`),
     ...(hasChangedTrigger(comparison, urn) ? ["replacementTrigger"] : []),
-    ...risky.filter(decide),
-    ...(hasChangedProvider(comparison, urn, "region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
+    ...risky.filter(isReplacing),
+    ...(hasChangedProvider(comparison, urn, "region") && usesProviderRegion(comparison, urn)
+      ? ["the provider's region"]
+      : []),
   ];
-  const isObject = typeOf(urn).startsWith("kubernetes:");
+  const isObject = getResourceTypeFromUrn(urn).startsWith("kubernetes:");
   if (certain.length > 0) {
     const isNamed = current?.guards?.["metadata.name"] !== undefined;
     const isDeletedFirst = isObject && isNamed && !certain.some((path) => path.startsWith("metadata.name"));
@@ -179,11 +205,13 @@ export function findReplacement(
   const mayUseChangedSecret =
     current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets;
   const possible = [
-    ...(risky.includes("*") || changed.includes("inputs") ? changed : risky.filter((path) => decide(path) !== false)),
+    ...(risky.includes("*") || changed.includes("inputs")
+      ? changed
+      : risky.filter((path) => isReplacing(path) !== false)),
     ...forced.filter((path) => compare(toComparablePath(path)) !== "same"),
     ...(hasChangedProvider(comparison, urn, "target") ? ["the provider"] : []),
     ...listNoLongerIgnoredInputs(comparison, urn).map((path) => `${path} (no longer ignored)`),
-    ...sources.map((source) => `an output of ${resourceName(source)}`),
+    ...sources.map((source) => `an output of ${getResourceNameFromUrn(source)}`),
     ...(mayUseChangedSecret ? ["a secret"] : []),
   ];
   return { is: possible.length > 0 ? "possible" : "none", inputs: possible };
@@ -196,29 +224,29 @@ export function findReplacement(
  * @param change The input's old and new value, if the reports store them.
  */
 function isReplacedByInput(
-  comparison: Comparison,
+  comparison: ResourceComparison,
   urn: string,
   path: string,
   alwaysReplaces: boolean,
   change: SettingChange | undefined,
 ): boolean | undefined {
   const current = comparison.now.lifecycles?.[urn];
-  const result = comparePath(comparison, urn, path);
+  const result = compareInputAtPath(comparison, urn, path);
   // Scaling a StatefulSet deletes PVCs only if it has a PVC retention policy.
-  const keepsPvcs = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
+  const keepsPvcs = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET_DIGEST;
   if (result === "same" || (path === "spec.replicas" && keepsPvcs)) return false;
-  if (!alwaysReplaces) return isReplacedBy(typeOf(urn), change, current?.guards);
+  if (!alwaysReplaces) return isReplacedByValueChange(getResourceTypeFromUrn(urn), change, current?.guards);
   const isCertain = result === "differs" && !mayBeDefault(comparison, urn, path) && !isHidden(comparison, urn, path);
   return isCertain ? true : undefined;
 }
 
-function hasChangedTrigger({ before, now }: Comparison, urn: string): boolean {
+function hasChangedTrigger({ before, now }: ResourceComparison, urn: string): boolean {
   const old = before.lifecycles?.[urn]?.trigger;
   const current = now.lifecycles?.[urn]?.trigger;
   return old !== undefined && current !== undefined && old !== current;
 }
 
-function hasChangedProvider({ before, now }: Comparison, urn: string, part: "region" | "target"): boolean {
+function hasChangedProvider({ before, now }: ResourceComparison, urn: string, part: "region" | "target"): boolean {
   const old = before.lifecycles?.[urn]?.provider;
   const current = now.lifecycles?.[urn]?.provider;
   return old !== undefined && current !== undefined && old[part] !== current[part];
@@ -228,17 +256,17 @@ function hasChangedProvider({ before, now }: Comparison, urn: string, part: "reg
  * Returns the inputs other than tags that the change removes from `ignoreChanges`. An ignored input may have any value
  * in AWS, which the deployment then overwrites.
  */
-function listNoLongerIgnoredInputs({ before, now }: Comparison, urn: string): readonly string[] {
+function listNoLongerIgnoredInputs({ before, now }: ResourceComparison, urn: string): readonly string[] {
   const ignored = before.lifecycles?.[urn]?.ignored ?? [];
   return ignored.filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
 }
 
 /** Checks whether a change of `source`, from which the resource `urn` takes an input, may replace that resource. */
 function mayBeReplacedWithSource(
-  comparison: Comparison,
+  comparison: ResourceComparison,
   urn: string,
   source: string,
-  earlier: ReadonlyMap<string, Replacement>,
+  earlier: ReadonlyMap<string, ReplacementPrediction>,
 ): boolean {
   const current = comparison.now.lifecycles?.[urn];
   const replacement = earlier.get(source);
@@ -247,48 +275,54 @@ function mayBeReplacedWithSource(
   // A Kubernetes object without data is replaced only with a source that is deleted before it is created again. Pulumi's
   // engine then first deletes every resource that the source's outputs could replace. To find those, it treats each
   // input that uses such an output as changed entirely.
-  if (typeOf(urn).startsWith("kubernetes:") && !mayHoldData(urn, current)) return replacement.isDeletedFirst === true;
+  if (getResourceTypeFromUrn(urn).startsWith("kubernetes:") && !mayHoldData(urn, current))
+    return replacement.isDeletedFirst === true;
   // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
   // as a changed input of the store.
-  if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
+  if (/(?:Subnet|Parameter)Group$/.test(getResourceTypeFromUrn(source))) return false;
   if (replacement.is !== "none") return true;
   return current?.hasHiddenInput === true && listChangedInputs(comparison, source).length > 0;
 }
 
-const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
+const WORKER_TEMPLATE_URN_PART = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
 /** Matches the inputs of an Auto Scaling group that stack file keys set. Those keys declare their own effects. */
-const GROUP_KEYS = /^(?:capacityRebalance|desiredCapacity|m(?:ax|in)Size|mixedInstancesPolicy|tags|targetGroupArns)$/;
+const GROUP_INPUTS_SET_BY_KEYS =
+  /^(?:capacityRebalance|desiredCapacity|m(?:ax|in)Size|mixedInstancesPolicy|tags|targetGroupArns)$/;
 /** The inputs that can change without disrupting an EC2 instance. Any other input may stop or replace it. */
-const KEEPS_INSTANCE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
+const NON_DISRUPTIVE_INSTANCE_INPUTS = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
 /**
  * Returns the names of the instances and Auto Scaling groups that are removed, or that change in a way that can disrupt
  * nodes.
  */
-export function listTouchedNodes(comparison: Comparison): readonly string[] {
+export function listPossiblyDisruptedNodes(comparison: ResourceComparison): readonly string[] {
   const { before, machines, now } = comparison;
   const configurations = new Set(machines?.fields.flatMap(({ nodes }) => nodes));
   const isTouched = (urn: string): boolean => {
     const changed = listChangedInputs(comparison, urn);
-    if (isInstance(urn)) {
-      const isStopped = changed.some((input) => input !== "rootBlockDevice" && !KEEPS_INSTANCE.includes(input));
-      return isStopped || INSTANCE_PATHS.some((path) => comparePath(comparison, urn, path) !== "same");
+    if (isControlPlaneOrBastionInstance(urn)) {
+      const isStopped = changed.some(
+        (input) => input !== "rootBlockDevice" && !NON_DISRUPTIVE_INSTANCE_INPUTS.includes(input),
+      );
+      return (
+        isStopped || INSTANCE_REPLACING_INPUT_PATHS.some((path) => compareInputAtPath(comparison, urn, path) !== "same")
+      );
     }
     const group = listChangedInputs(
       comparison,
       urn.replace("ec2/launchTemplate:LaunchTemplate", "autoscaling/group:Group"),
     );
-    if (group.some((input) => !GROUP_KEYS.test(input))) return true;
-    const configuration = resourceName(urn).replace(/^workers-(.+)-[^-]+$/, "worker-$1");
+    if (group.some((input) => !GROUP_INPUTS_SET_BY_KEYS.test(input))) return true;
+    const configuration = getResourceNameFromUrn(urn).replace(/^workers-(.+)-[^-]+$/, "worker-$1");
     return changed.some((input) => input !== "tags") || configurations.has(configuration);
   };
   return Object.keys(before.resources)
-    .filter((urn) => isInstance(urn) || urn.includes(WORKER_TEMPLATE))
+    .filter((urn) => isControlPlaneOrBastionInstance(urn) || urn.includes(WORKER_TEMPLATE_URN_PART))
     .filter((urn) => !(urn in now.resources) || isTouched(urn))
-    .map(resourceName);
+    .map(getResourceNameFromUrn);
 }
 
-const NODE_PARTS =
+const NODE_DEPENDENCY_TYPES =
   /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
 
 /**
@@ -296,13 +330,17 @@ const NODE_PARTS =
  * (`NODE_DEPENDENCY_TYPES`), because the nodes' own inputs don't show when one of those is replaced: offline, its ID
  * stays the same, and generated keys are random and so cannot be compared.
  */
-export function hasSameNodes(comparison: Comparison): boolean {
+export function areNodesUnchanged(comparison: ResourceComparison): boolean {
   const { before, machines, now } = comparison;
   const isKept = (urn: string): boolean =>
-    typeOf(urn).startsWith("aws:autoscaling/")
+    getResourceTypeFromUrn(urn).startsWith("aws:autoscaling/")
       ? listChangedInputs(comparison, urn).every((input) => input === "tags")
-      : findReplacement(comparison, urn, new Map()).is === "none";
-  const parts = Object.keys(before.resources).filter((urn) => isFromStackFile(urn) && NODE_PARTS.test(typeOf(urn)));
+      : predictReplacement(comparison, urn, new Map()).is === "none";
+  const parts = Object.keys(before.resources).filter(
+    (urn) => isFromStackFile(urn) && NODE_DEPENDENCY_TYPES.test(getResourceTypeFromUrn(urn)),
+  );
   if (machines?.fields.length !== 0 || before.lifecycles === undefined) return false;
-  return listTouchedNodes(comparison).length === 0 && parts.every((urn) => urn in now.resources && isKept(urn));
+  return (
+    listPossiblyDisruptedNodes(comparison).length === 0 && parts.every((urn) => urn in now.resources && isKept(urn))
+  );
 }

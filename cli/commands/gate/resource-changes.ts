@@ -3,11 +3,11 @@
  * the reviewer.
  */
 import { createHash } from "node:crypto";
-import { grouped } from "../../../model/grouped";
-import { resourceName, typeOf } from "../../../model/state";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
 
 /** The digests of resources' inputs, by URN and then by the input's name. */
-export type Properties = Readonly<Record<string, Readonly<Record<string, string>>>>;
+export type InputDigestsByUrn = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export interface ResourceDifference {
   readonly added: readonly string[];
@@ -24,10 +24,10 @@ export interface ResourceDifference {
  * The length of an input's digest in hexadecimal digits: enough to see a change, but too short to guess a value by
  * brute force.
  */
-const DIGITS = 4;
+const INPUT_DIGEST_HEX_DIGITS = 4;
 
 /** Returns the SHA-256 digest of a value's JSON, shortened to `digits` hexadecimal digits. */
-export function digest(value: unknown, digits: number): string {
+export function computeShortDigest(value: unknown, digits: number): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, digits);
 }
 
@@ -35,20 +35,24 @@ export function digest(value: unknown, digits: number): string {
  * Returns a short digest of each input. Callers must leave out inputs that differ in every run, or each comparison
  * reports them.
  */
-export function propertyDigests(inputs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, digest(value, DIGITS)]));
+export function digestEachInput(inputs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(inputs).map(([name, value]) => [name, computeShortDigest(value, INPUT_DIGEST_HEX_DIGITS)]),
+  );
 }
 
 /** The digests that a report has of its resources, by URN: of all inputs together, and of each input. */
-export interface Resources {
+export interface ResourceDigests {
   readonly resources: Readonly<Record<string, string>>;
-  readonly properties?: Properties | undefined;
+  readonly properties?: InputDigestsByUrn | undefined;
 }
 
-export function resourceDifference(now: Resources, before: Resources): ResourceDifference {
+export function compareResourceDigests(now: ResourceDigests, before: ResourceDigests): ResourceDifference {
   const urns = Object.keys(now.resources);
   const kept = urns.filter((urn) => before.resources[urn] !== undefined);
-  const properties = new Map(kept.map((urn) => [urn, listDiffering(now.properties?.[urn], before.properties?.[urn])]));
+  const properties = new Map(
+    kept.map((urn) => [urn, listDifferingKeys(now.properties?.[urn], before.properties?.[urn])]),
+  );
   const changed = kept.filter(
     (urn) => before.resources[urn] !== now.resources[urn] || (properties.get(urn) ?? []).length > 0,
   );
@@ -61,7 +65,7 @@ export function resourceDifference(now: Resources, before: Resources): ResourceD
 }
 
 /** Returns the keys whose values differ between two records, or no keys if either record is missing. */
-export function listDiffering(
+export function listDifferingKeys(
   now: Readonly<Record<string, unknown>> | undefined,
   before: Readonly<Record<string, unknown>> | undefined,
 ): readonly string[] {
@@ -73,18 +77,23 @@ export function listDiffering(
  * Summarizes changed resources in lines such as "retentionInDays of 3 LogGroup resources", "gone Trail trail" and "new
  * 5 Route resources". New resources come last, because the program's diff already shows them.
  */
-export function resourceChangeNames({ added, changed, removed, properties }: ResourceDifference): readonly string[] {
+export function summarizeResourceChanges({
+  added,
+  changed,
+  removed,
+  properties,
+}: ResourceDifference): readonly string[] {
   const named = (urns: readonly string[]) =>
     urns.length === 1
-      ? `${shortType(urns[0] ?? "")} ${resourceName(urns[0] ?? "")}`
-      : `${urns.length} ${shortType(urns[0] ?? "")} resources`;
-  const byType = (urns: readonly string[]) => [...grouped(urns, typeOf).values()].map(named);
+      ? `${toShortTypeName(urns[0] ?? "")} ${getResourceNameFromUrn(urns[0] ?? "")}`
+      : `${urns.length} ${toShortTypeName(urns[0] ?? "")} resources`;
+  const byType = (urns: readonly string[]) => [...groupByKey(urns, getResourceTypeFromUrn).values()].map(named);
   const edits = changed.flatMap((urn) => {
     const names = properties[urn] ?? [];
     return (names.length === 0 ? [""] : names).map((name) => ({ urn, name }));
   });
   return [
-    ...[...grouped(edits, ({ urn, name }) => `${name} ${typeOf(urn)}`).values()].map((same) => {
+    ...[...groupByKey(edits, ({ urn, name }) => `${name} ${getResourceTypeFromUrn(urn)}`).values()].map((same) => {
       const what = named(same.map(({ urn }) => urn));
       const name = same[0]?.name ?? "";
       return name === "" ? `changed ${what}` : `${name} of ${what}`;
@@ -95,6 +104,6 @@ export function resourceChangeNames({ added, changed, removed, properties }: Res
 }
 
 /** Returns the last part of a resource's type, such as "LogGroup" for "aws:cloudwatch/logGroup:LogGroup". */
-export function shortType(urn: string): string {
-  return typeOf(urn).split(":").at(-1) ?? "";
+export function toShortTypeName(urn: string): string {
+  return getResourceTypeFromUrn(urn).split(":").at(-1) ?? "";
 }

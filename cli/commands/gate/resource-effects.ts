@@ -3,24 +3,24 @@
  * the program or another Palisade release changes them.
  */
 
-import type { SettingChange } from "../../../config/schema/change";
-import type { Effect } from "../../../model/change/effect";
-import { defined } from "../../../model/defined";
-import { grouped } from "../../../model/grouped";
-import { resourceName, typeOf } from "../../../model/state";
-import { spellDocs } from "../../../policy/spelling";
+import type { SettingChange } from "../../../config/schema/change-conditions";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { groupByKey } from "../../../model/grouping";
+import { omitUndefined } from "../../../model/optional-properties";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import { formatDocsPath } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { APPLICATION_NAMESPACE, findOwningNamespace } from "./grants";
-import { applyGuards, findDeletionBlock } from "./guards";
+import { APPLICATION_NAMESPACE_TYPE, findOwningApplicationNamespace } from "./grants";
 import { mayHoldData } from "./lifecycle";
-import type { Comparison, Replacement, Side } from "./replacements";
-import { comparePath, findReplacement, listChangedInputs, listChangedValues } from "./replacements";
-import { shortType } from "./resource-changes";
-import { EXPIRES_DATA, isStore } from "./resource-types";
-import { HIDDEN, isWithin } from "./values";
+import type { ReplacementPrediction, ReportedResources, ResourceComparison } from "./replacements";
+import { compareInputAtPath, listChangedInputs, listChangedInputValues, predictReplacement } from "./replacements";
+import { toShortTypeName } from "./resource-changes";
+import { DATA_EXPIRY_TYPE_PATTERN, isDataStore } from "./resource-types";
+import { findDeletionProtectionInput, listValueChangeEffects } from "./value-changes";
+import { HIDDEN_VALUE_PLACEHOLDER, isPathWithin } from "./values";
 
 /** The effect of a change on one resource. */
-export interface ResourceEffect extends Effect {
+export interface ResourceEffect extends ChangeEffect {
   readonly urn: string;
   /** The resource's inputs that cause the effect. */
   readonly inputs: readonly string[];
@@ -31,9 +31,9 @@ export interface ResourceEffect extends Effect {
   readonly name?: string;
 }
 
-const NAMESPACE = "kubernetes:core/v1:Namespace";
-const DELETED: Readonly<Record<string, string>> = {
-  [NAMESPACE]: "deleted, with PVCs and Secrets",
+const NAMESPACE_TYPE = "kubernetes:core/v1:Namespace";
+const DELETION_TEXT_BY_TYPE: Readonly<Record<string, string>> = {
+  [NAMESPACE_TYPE]: "deleted, with PVCs and Secrets",
   "kubernetes:core/v1:PersistentVolumeClaim": "deleted; the volume stays only if its StorageClass retains it",
   "kubernetes:apps/v1:StatefulSet": "deleted; its PVCs stay unless its retention policy deletes them",
 };
@@ -42,11 +42,11 @@ const DELETED: Readonly<Record<string, string>> = {
  * Returns the effects of a change on resources. Each changed resource of a team gets at least one effect, unless the
  * ApplicationNamespace that created it gets the effect instead.
  */
-export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
+export function findResourceEffects(comparison: ResourceComparison): readonly ResourceEffect[] {
   const { now, before, resources } = comparison;
-  const replacements = new Map<string, Replacement>();
+  const replacements = new Map<string, ReplacementPrediction>();
   const namespaces = Object.keys({ ...before.resources, ...now.resources }).filter(
-    (urn) => typeOf(urn) === APPLICATION_NAMESPACE,
+    (urn) => getResourceTypeFromUrn(urn) === APPLICATION_NAMESPACE_TYPE,
   );
   // Resources are visited in the order of registration, so that those which a resource depends on come first.
   return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) =>
@@ -61,46 +61,51 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
  * @param replacements The replacement predictions so far, to which this function adds the resource's own.
  */
 function findEffectsOnResource(
-  comparison: Comparison,
+  comparison: ResourceComparison,
   urn: string,
   namespaces: readonly string[],
-  replacements: Map<string, Replacement>,
+  replacements: Map<string, ReplacementPrediction>,
 ): readonly ResourceEffect[] {
   const { now, before } = comparison;
   // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
   // protections are compared.
-  if (isFromStackFile(urn) && !isStore(urn) && urn in now.resources) return describeGuards(comparison, urn);
+  if (isFromStackFile(urn) && !isDataStore(urn) && urn in now.resources)
+    return describeValueAndProtectionChanges(comparison, urn);
   const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
   const isKept = urn in now.resources && urn in before.resources;
-  const values = isKept ? listChangedValues(comparison, urn) : [];
+  const values = isKept ? listChangedInputValues(comparison, urn) : [];
   if (isKept) {
-    const replacement = findReplacement(comparison, urn, replacements);
+    const replacement = predictReplacement(comparison, urn, replacements);
     replacements.set(urn, replacement);
     effects.push(...describeReplacement(comparison, urn, replacement));
-    effects.push(...describeGuards(comparison, urn, replacement));
+    effects.push(...describeValueAndProtectionChanges(comparison, urn, replacement));
   }
   // A component with children is skipped, because its changes are those of its children.
-  if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
-    effects.push(...describeRest(comparison, urn, effects));
+  if (
+    !isFromStackFile(urn) &&
+    (getResourceTypeFromUrn(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))
+  ) {
+    effects.push(...describeRemainingChange(comparison, urn, effects));
   }
   const grants = compareGrants(comparison, urn);
   if (grants !== undefined) {
-    const [first = create(urn, "access", nameChange(comparison, urn)), ...rest] = effects;
+    const [first = createEffect(urn, "access", classifyChange(comparison, urn)), ...rest] = effects;
     return [{ ...first, causes: [grants], inputs: [] }, ...rest];
   }
   // An ApplicationNamespace's access effect already says what its labels and network policies do, so they get no
   // effect of their own.
-  const owner = findOwningNamespace(urn, namespaces);
+  const owner = findOwningApplicationNamespace(urn, namespaces);
   const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
   if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
   const name =
-    typeOf(urn) === NAMESPACE && (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
+    getResourceTypeFromUrn(urn) === NAMESPACE_TYPE &&
+    (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
   return effects.map((effect) => {
-    const causes = values.filter(({ key }) => effect.inputs.some((input) => isWithin(key, input)));
+    const causes = values.filter(({ key }) => effect.inputs.some((input) => isPathWithin(key, input)));
     return {
       ...effect,
       ...(effect.causes.length === 0 && { causes }),
-      ...(name && name !== HIDDEN && { name: String(name) }),
+      ...(name && name !== HIDDEN_VALUE_PLACEHOLDER && { name: String(name) }),
     };
   });
 }
@@ -109,26 +114,31 @@ function findEffectsOnResource(
  * Returns the change of the access that a team's resource grants. Returns undefined if the grants are the same, or if
  * the baseline's release didn't record them.
  */
-function compareGrants({ before, now }: Comparison, urn: string): SettingChange | undefined {
-  const readGrants = (side: Side): readonly string[] | undefined =>
+function compareGrants({ before, now }: ResourceComparison, urn: string): SettingChange | undefined {
+  const readGrants = (side: ReportedResources): readonly string[] | undefined =>
     urn in side.resources ? side.lifecycles?.[urn]?.grants : [];
   const old = readGrants(before);
   const current = readGrants(now);
   if (old === undefined || current === undefined || isFromStackFile(urn)) return undefined;
-  const isSame = old.every((one) => current.includes(one)) && current.every((one) => old.includes(one));
+  const isSame = old.every((grant) => current.includes(grant)) && current.every((grant) => old.includes(grant));
   return isSame ? undefined : { key: "access", before: old, after: current };
 }
 
-function nameChange({ before, now }: Comparison, urn: string): "added" | "changed" | "removed" {
+function classifyChange({ before, now }: ResourceComparison, urn: string): "added" | "changed" | "removed" {
   if (!(urn in now.resources)) return "removed";
   return urn in before.resources ? "changed" : "added";
 }
 
-function create(urn: string, kind: Effect["kind"], text: string, more: Partial<ResourceEffect> = {}): ResourceEffect {
+function createEffect(
+  urn: string,
+  kind: ChangeEffect["kind"],
+  text: string,
+  more: Partial<ResourceEffect> = {},
+): ResourceEffect {
   return { urn, kind, text, causes: [], inputs: [], ...more };
 }
 
-function hasOption(side: Side, urn: string, option: string): boolean {
+function hasOption(side: ReportedResources, urn: string, option: string): boolean {
   return side.properties?.[urn]?.[`option ${option}`] !== undefined;
 }
 
@@ -136,59 +146,83 @@ function hasOption(side: Side, urn: string, option: string): boolean {
  * Checks whether a resource may hold data. Among Palisade's own resources, only the known data stores and namespaces
  * have data that it cannot create again.
  */
-function holdsData(side: Side, urn: string): boolean {
-  return isFromStackFile(urn) ? isStore(urn) || typeOf(urn) === NAMESPACE : mayHoldData(urn, side.lifecycles?.[urn]);
+function holdsData(side: ReportedResources, urn: string): boolean {
+  return isFromStackFile(urn)
+    ? isDataStore(urn) || getResourceTypeFromUrn(urn) === NAMESPACE_TYPE
+    : mayHoldData(urn, side.lifecycles?.[urn]);
 }
 
 /** Returns the option or input that makes the deletion of a resource fail, or undefined if there is none. */
-function findBlock(side: Side, urn: string, isProtected: boolean): string | undefined {
+function findDeletionBlocker(side: ReportedResources, urn: string, isProtected: boolean): string | undefined {
   if (isProtected) return "protect";
   if (hasOption(side, urn, "retainOnDelete") || isFromStackFile(urn)) return undefined;
-  return findDeletionBlock(side.lifecycles?.[urn]?.guards);
+  return findDeletionProtectionInput(side.lifecycles?.[urn]?.guards);
 }
 
-function reject(urn: string, verb: string, guard: string, inputs: readonly string[], hint = ""): ResourceEffect {
+function createRejection(
+  urn: string,
+  verb: string,
+  blocker: string,
+  inputs: readonly string[],
+  hint = "",
+): ResourceEffect {
   const fix = isFromStackFile(urn)
-    ? `first unprotect it in the state (${spellDocs("docs/guides/removal.md#remove-a-protected-resource")})`
-    : `${hint}to have it ${verb}, first turn ${guard} off, and deploy that`;
-  return create(urn, "rejected", `would be ${verb}, which ${guard} prevents`, { key: resourceName(urn), fix, inputs });
+    ? `first unprotect it in the state (${formatDocsPath("docs/guides/removal.md#remove-a-protected-resource")})`
+    : `${hint}to have it ${verb}, first turn ${blocker} off, and deploy that`;
+  return createEffect(urn, "rejected", `would be ${verb}, which ${blocker} prevents`, {
+    key: getResourceNameFromUrn(urn),
+    fix,
+    inputs,
+  });
 }
 
-const isInRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$");
+const isInHelmRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$");
 
-function describeRemoval({ before, resources }: Comparison, urn: string): readonly ResourceEffect[] {
+function describeRemoval({ before, resources }: ResourceComparison, urn: string): readonly ResourceEffect[] {
   const isRetained = hasOption(before, urn, "retainOnDelete");
-  const guard = findBlock(before, urn, hasOption(before, urn, "protect"));
-  const mayBeRenamed = !/helm\.sh\/v\d:\w+\$/.test(urn) && resources.added.some((one) => typeOf(one) === typeOf(urn));
+  const blocker = findDeletionBlocker(before, urn, hasOption(before, urn, "protect"));
+  const mayBeRenamed =
+    !/helm\.sh\/v\d:\w+\$/.test(urn) &&
+    resources.added.some((addedUrn) => getResourceTypeFromUrn(addedUrn) === getResourceTypeFromUrn(urn));
   const hint = mayBeRenamed ? "If it is renamed, add an alias" : "";
-  const rejections = guard === undefined ? [] : [reject(urn, "deleted", guard, [], hint && `${hint}; `)];
+  const rejections = blocker === undefined ? [] : [createRejection(urn, "deleted", blocker, [], hint && `${hint}; `)];
   if (!holdsData(before, urn)) return rejections;
-  if (isRetained) return [...rejections, create(urn, "protection", "no longer managed; the data stays")];
-  const text = DELETED[typeOf(urn)] ?? (isStore(urn) ? "deleted, with all data" : "deleted; may hold data");
-  return [...rejections, create(urn, "data", text + (hint && `. ${hint}`), { action: "deleted" })];
+  if (isRetained) return [...rejections, createEffect(urn, "protection", "no longer managed; the data stays")];
+  const text =
+    DELETION_TEXT_BY_TYPE[getResourceTypeFromUrn(urn)] ??
+    (isDataStore(urn) ? "deleted, with all data" : "deleted; may hold data");
+  return [...rejections, createEffect(urn, "data", text + (hint && `. ${hint}`), { action: "deleted" })];
 }
 
 /**
  * Checks whether the program sets a resource's name, and sets the same one in both reports. Without a fixed name,
  * Pulumi gives a replacement a new one.
  */
-function keepsName({ before, now }: Comparison, urn: string): boolean {
-  const naming = new RegExp(`^(?:name|identifier|${shortType(urn).replace(/\W/g, "")}(?:Name|Id|Identifier)?)$`, "i");
+function keepsName({ before, now }: ResourceComparison, urn: string): boolean {
+  const naming = new RegExp(
+    `^(?:name|identifier|${toShortTypeName(urn).replace(/\W/g, "")}(?:Name|Id|Identifier)?)$`,
+    "i",
+  );
   const names = Object.entries(now.properties?.[urn] ?? {}).filter(
     ([input]) => input !== "policy" && naming.test(input),
   );
   return names.length > 0 && names.every(([input, value]) => before.properties?.[urn]?.[input] === value);
 }
 
-function describeReplacement(comparison: Comparison, urn: string, replacement: Replacement): readonly ResourceEffect[] {
+function describeReplacement(
+  comparison: ResourceComparison,
+  urn: string,
+  replacement: ReplacementPrediction,
+): readonly ResourceEffect[] {
   const { now, before } = comparison;
   const { is, inputs } = replacement;
-  const hasData = (holdsData(before, urn) || holdsData(now, urn)) && !EXPIRES_DATA.test(typeOf(urn));
-  if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
-  if (is === "possible" && isInRelease(urn) && typeOf(urn).endsWith(":Secret")) return [];
+  const hasData =
+    (holdsData(before, urn) || holdsData(now, urn)) && !DATA_EXPIRY_TYPE_PATTERN.test(getResourceTypeFromUrn(urn));
+  if (is === "none" || (!hasData && !getResourceTypeFromUrn(urn).includes("/"))) return [];
+  if (is === "possible" && isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":Secret")) return [];
   // A Helm release's ConfigMap is updated in place, because only Pulumi's provider replaces a ConfigMap for new data.
-  if (isInRelease(urn) && typeOf(urn).endsWith(":ConfigMap")) return [];
-  if (is === "certain" && isInRelease(urn)) {
+  if (isInHelmRelease(urn) && getResourceTypeFromUrn(urn).endsWith(":ConfigMap")) return [];
+  if (is === "certain" && isInHelmRelease(urn)) {
     return [createWarning(urn, "Helm doesn't replace objects, so the upgrade may fail", inputs)];
   }
   const effects = describeDisruption(comparison, urn, replacement, hasData);
@@ -196,18 +230,18 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
 }
 
 function createWarning(urn: string, text: string, inputs: readonly string[]): ResourceEffect {
-  return create(urn, "capacity", text, { inputs, isWarning: true });
+  return createEffect(urn, "capacity", text, { inputs, isWarning: true });
 }
 
-function toReplacementVerb({ is }: Replacement): string {
+function toReplacementVerb({ is }: ReplacementPrediction): string {
   return is === "certain" ? "replaced" : "may be replaced";
 }
 
 /** Returns the effect of a replacement apart from lost data: a rejection, a warning that `up` may fail, or a notice. */
 function describeDisruption(
-  comparison: Comparison,
+  comparison: ResourceComparison,
   urn: string,
-  replacement: Replacement,
+  replacement: ReplacementPrediction,
   hasData: boolean,
 ): readonly ResourceEffect[] {
   const { now, before } = comparison;
@@ -215,132 +249,152 @@ function describeDisruption(
   // `protect` must be set in both reports, because the engine replaces a resource whose protection is removed in the
   // same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
-  const guard = findBlock(before, urn, isProtected);
+  const blocker = findDeletionBlocker(before, urn, isProtected);
   const verb = toReplacementVerb(replacement);
-  if (guard !== undefined && is === "certain") return [reject(urn, verb, guard, inputs)];
+  if (blocker !== undefined && is === "certain") return [createRejection(urn, verb, blocker, inputs)];
   if (isFromStackFile(urn)) return [];
-  if (guard !== undefined) {
-    return [createWarning(urn, `up fails if this needs a replacement, which ${guard} prevents`, inputs)];
+  if (blocker !== undefined) {
+    return [createWarning(urn, `up fails if this needs a replacement, which ${blocker} prevents`, inputs)];
   }
   const hasFixedName =
-    /^aws:(?!route53\/)/.test(typeOf(urn)) &&
+    /^aws:(?!route53\/)/.test(getResourceTypeFromUrn(urn)) &&
     keepsName(comparison, urn) &&
     !inputs.some((input) => input.endsWith("region"));
   if (hasFixedName && (is === "certain" || !hasData)) {
     const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
     return [createWarning(urn, text, inputs)];
   }
-  if (hasData || EXPIRES_DATA.test(typeOf(urn))) return [];
-  return [create(urn, classify(typeOf(urn)), verb + describeDeletionOrder(urn, replacement), { inputs })];
+  if (hasData || DATA_EXPIRY_TYPE_PATTERN.test(getResourceTypeFromUrn(urn))) return [];
+  return [
+    createEffect(urn, toEffectKind(getResourceTypeFromUrn(urn)), verb + describeDeletionOrder(urn, replacement), {
+      inputs,
+    }),
+  ];
 }
 
 /** Returns the words that say that a Kubernetes object is deleted before it is created again, or "" if it is not. */
-function describeDeletionOrder(urn: string, { isDeletedFirst, inputs }: Replacement): string {
+function describeDeletionOrder(urn: string, { isDeletedFirst, inputs }: ReplacementPrediction): string {
   if (isDeletedFirst) return ", and deleted first";
   const followsSource =
-    typeOf(urn).startsWith("kubernetes:") && inputs.every((input) => input.startsWith("an output of "));
+    getResourceTypeFromUrn(urn).startsWith("kubernetes:") && inputs.every((input) => input.startsWith("an output of "));
   return followsSource ? ", and deleted first with that" : "";
 }
 
 /** Returns what a certain or possible replacement does to the data of a resource. */
-function describeDataLoss(before: Side, urn: string, replacement: Replacement): ResourceEffect {
+function describeDataLoss(before: ReportedResources, urn: string, replacement: ReplacementPrediction): ResourceEffect {
   const { is, inputs, isDeletedFirst } = replacement;
-  if (is === "possible" || typeOf(urn).endsWith(":StatefulSet")) {
+  if (is === "possible" || getResourceTypeFromUrn(urn).endsWith(":StatefulSet")) {
     const order = isDeletedFirst ? " (deleted first)" : "";
-    const text = isStore(urn)
+    const text = isDataStore(urn)
       ? `${toReplacementVerb(replacement)}${order}, and may lose data`
       : "may hold data, and may be replaced";
-    return create(urn, "data", text, { inputs, action: "unknown" });
+    return createEffect(urn, "data", text, { inputs, action: "unknown" });
   }
-  const loss = isStore(urn) ? "replaced, without the data" : "replaced; may hold data";
+  const loss = isDataStore(urn) ? "replaced, without the data" : "replaced; may hold data";
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const text = isRetained ? "replaced by an empty one; the old one stays, no longer managed" : loss;
-  return create(urn, "data", text, { inputs, action: "replaced" });
+  return createEffect(urn, "data", text, { inputs, action: "replaced" });
 }
 
 /** Returns the effects of a resource's changed values, and of its removed `protect` and `retainOnDelete` options. */
-function describeGuards(comparison: Comparison, urn: string, replacement?: Replacement): readonly ResourceEffect[] {
+function describeValueAndProtectionChanges(
+  comparison: ResourceComparison,
+  urn: string,
+  replacement?: ReplacementPrediction,
+): readonly ResourceEffect[] {
   const { now, before } = comparison;
   // Palisade's certificates are exempt, because a rotation unprotects them and they can be issued again from their
   // keys.
-  const isRenewable = isFromStackFile(urn) && typeOf(urn).endsWith(":SelfSignedCert");
+  const isRenewable = isFromStackFile(urn) && getResourceTypeFromUrn(urn).endsWith(":SelfSignedCert");
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option) && !isRenewable)
     .map(
-      (key): Effect => ({ kind: "protection", causes: [{ key, before: true, after: false }], text: "less protected" }),
+      (key): ChangeEffect => ({
+        kind: "protection",
+        causes: [{ key, before: true, after: false }],
+        text: "less protected",
+      }),
     );
-  const effects = listChangedValues(comparison, urn)
-    .flatMap((change) => applyGuards(typeOf(urn), change, now.lifecycles?.[urn]?.guards))
+  const effects = listChangedInputValues(comparison, urn)
+    .flatMap((change) => listValueChangeEffects(getResourceTypeFromUrn(urn), change, now.lifecycles?.[urn]?.guards))
     // Effects of a new size or version don't apply to a replaced resource, because its replacement can have any size
     // and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
-  return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
+  return [...groupByKey([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
     const first = same[0];
     const causes = same.flatMap((effect) => effect.causes);
     const action = first.kind === "data" ? ("expires sooner" as const) : undefined;
-    const key = first.kind === "rejected" ? resourceName(urn) : undefined;
-    return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...defined({ action, key }) };
+    const key = first.kind === "rejected" ? getResourceNameFromUrn(urn) : undefined;
+    return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...omitUndefined({ action, key }) };
   });
 }
 
 /** Matches the resource types that serve requests, or that route requests to those that do. */
-const SERVES =
+const REQUEST_SERVING_TYPES =
   /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
-const CONTROLS_ACCESS =
+const ACCESS_CONTROL_TYPES =
   /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
 
-const CARRIES_DATA =
+const DATA_FLOW_TYPES =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
-const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
+const NODE_DISRUPTING_TYPES =
+  /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
 
-function classify(type: string): Effect["kind"] {
-  if (CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type)) return "access";
-  return SERVES.test(type) ? "capacity" : "in-place";
+function toEffectKind(type: string): ChangeEffect["kind"] {
+  if (ACCESS_CONTROL_TYPES.test(type) || DATA_FLOW_TYPES.test(type)) return "access";
+  return REQUEST_SERVING_TYPES.test(type) ? "capacity" : "in-place";
 }
 
 /**
  * Returns the effect of whatever `found` doesn't yet cover of the change to a team's resource. The resource's type
  * decides which section of the pull request comment shows it.
  */
-function describeRest(
-  comparison: Comparison,
+function describeRemainingChange(
+  comparison: ResourceComparison,
   urn: string,
   found: readonly ResourceEffect[],
 ): readonly ResourceEffect[] {
   const { before, now, resources } = comparison;
-  const type = typeOf(urn);
+  const type = getResourceTypeFromUrn(urn);
   const old = before.lifecycles?.[urn];
   const current = now.lifecycles?.[urn];
-  const verb = nameChange(comparison, urn);
+  const verb = classifyChange(comparison, urn);
   const named = found.flatMap((effect) => effect.inputs);
   const changed = verb === "changed" ? listChangedInputs(comparison, urn) : [];
   const inputs = changed.filter((input) => !named.includes(input));
-  const say = (kind: Effect["kind"], text: string, more = {}) => [create(urn, kind, text, { inputs, ...more })];
+  const toEffects = (kind: ChangeEffect["kind"], text: string, more = {}) => [
+    createEffect(urn, kind, text, { inputs, ...more }),
+  ];
   if (verb === "changed" ? changed.length === 0 : found.length > 0) return [];
   const others = { added: resources.removed, removed: resources.added, changed: [] }[verb];
-  if (others.some((other) => typeOf(other) === type && resourceName(other) === resourceName(urn))) {
+  if (
+    others.some(
+      (other) =>
+        getResourceTypeFromUrn(other) === type && getResourceNameFromUrn(other) === getResourceNameFromUrn(urn),
+    )
+  ) {
     const text = "moved without an alias: up deletes the old one, or fails because it exists";
-    return verb === "added" ? [] : say("capacity", text, { isWarning: true });
+    return verb === "added" ? [] : toEffects("capacity", text, { isWarning: true });
   }
-  if (changed.join() === "tags") return say("in-place", verb);
-  if (verb !== "removed" && MOVES_NODES.test(type)) return say("nodes", "may terminate or drain nodes");
+  if (changed.join() === "tags") return toEffects("in-place", verb);
+  if (verb !== "removed" && NODE_DISRUPTING_TYPES.test(type)) return toEffects("nodes", "may terminate or drain nodes");
   // An expiry rule doesn't count if the same change creates its data store, because there is nothing to delete yet.
   const mayCoverExistingData = current?.sources?.some((source) => source in before.resources) !== false;
-  if (verb !== "removed" && EXPIRES_DATA.test(type) && mayCoverExistingData) {
+  if (verb !== "removed" && DATA_EXPIRY_TYPE_PATTERN.test(type) && mayCoverExistingData) {
     const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";
-    if (isVersioned && !changed.includes("bucket")) return say("in-place", verb);
-    const rises = listChangedValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));
+    if (isVersioned && !changed.includes("bucket")) return toEffects("in-place", verb);
+    const rises = listChangedInputValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));
     const keepsMore = old?.scope === current?.scope && rises.length > 0 && rises.every(Boolean);
     return keepsMore
-      ? say("in-place", "keeps more data")
-      : say("data", "may expire existing data", { action: "unknown" });
+      ? toEffects("in-place", "keeps more data")
+      : toEffects("data", "may expire existing data", { action: "unknown" });
   }
   if (found.length > 0 && inputs.length === 0) return [];
-  if (classify(type) === "access" || inputs.includes("policy")) return say("access", verb);
-  if (verb === "removed") return say(classify(type), verb);
-  if (verb === "added") return say("in-place", current?.isImported ? "imported" : verb);
-  if (type.endsWith(":Service") && comparePath(comparison, urn, "spec.selector") === "differs") {
-    return say("capacity", "may interrupt requests", { inputs: ["spec.selector"] });
+  if (toEffectKind(type) === "access" || inputs.includes("policy")) return toEffects("access", verb);
+  if (verb === "removed") return toEffects(toEffectKind(type), verb);
+  if (verb === "added") return toEffects("in-place", current?.isImported ? "imported" : verb);
+  if (type.endsWith(":Service") && compareInputAtPath(comparison, urn, "spec.selector") === "differs") {
+    return toEffects("capacity", "may interrupt requests", { inputs: ["spec.selector"] });
   }
-  return inputs.every((input) => named.some((path) => isWithin(path, input))) ? [] : say("in-place", verb);
+  return inputs.every((input) => named.some((path) => isPathWithin(path, input))) ? [] : toEffects("in-place", verb);
 }

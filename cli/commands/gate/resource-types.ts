@@ -1,21 +1,21 @@
 /** Classifies resource types for the gate: which inputs replace a resource, and which types hold data. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { typeOf } from "../../../model/state";
+import { getResourceTypeFromUrn } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { ROOT } from "../../lib/root";
-import { isWithin } from "./values";
+import { PALISADE_ROOT } from "../../lib/root";
+import { isPathWithin } from "./values";
 
 /**
  * The path of the generated table of inputs that replace a resource. It has one entry for each module, in the format
  * "aws:sqs Queue=name,other? ...;aws:ssm ...". A "?" marks an input whose change may replace the resource, and "*"
  * stands for every input.
  */
-export const TABLE_FILE = join(ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
+export const REPLACING_INPUTS_TABLE_FILE = join(PALISADE_ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
 let table: readonly string[] | undefined;
 
 /** Shortens a type token to its module and name, such as "rds:Instance" or "apps:StatefulSet". */
-export function shortenType(type: string): string {
+export function toModuleAndTypeName(type: string): string {
   return type.replace(/^(?:aws|kubernetes):([^/]+)\/[^:]+/, "$1");
 }
 
@@ -23,7 +23,7 @@ export function shortenType(type: string): string {
  * The inputs that put a data store at risk, by type. They can delete data in place, or they replace the store only for
  * values that the table's generator doesn't try.
  */
-const AT_RISK: Readonly<Record<string, string>> = {
+const DATA_RISK_INPUTS_BY_TYPE: Readonly<Record<string, string>> = {
   "apps:StatefulSet": "spec.ordinals spec.persistentVolumeClaimRetentionPolicy spec.replicas",
   "core:PersistentVolume": "spec.claimRef spec.persistentVolumeReclaimPolicy",
   "core:Secret": "data stringData",
@@ -50,7 +50,7 @@ const AT_RISK: Readonly<Record<string, string>> = {
   "ssm:Parameter": "tier",
   "timestreamwrite:Table": "schema",
 };
-const OTHER_STORES = [
+const OTHER_DATA_STORE_TYPES = [
   "backup:Vault",
   "cloudwatch:LogGroup",
   "cognito:UserPool",
@@ -70,23 +70,23 @@ const OTHER_STORES = [
   "timestreamwrite:Database",
 ];
 /** The resource types that are known to store data, in the form "module:Name". */
-export const STORES = [...Object.keys(AT_RISK), ...OTHER_STORES];
+export const DATA_STORE_TYPES = [...Object.keys(DATA_RISK_INPUTS_BY_TYPE), ...OTHER_DATA_STORE_TYPES];
 
 /**
  * Returns the inputs of a resource type whose change always replaces the resource, and those whose change may replace
  * it or delete data.
  */
-export function findReplacing(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
-  table ??= readFileSync(TABLE_FILE, "utf8").split(/;|\r?\n/);
+export function findReplacingInputs(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
+  table ??= readFileSync(REPLACING_INPUTS_TABLE_FILE, "utf8").split(/;|\r?\n/);
   const modulePrefix = `${type.split("/")[0]} `;
   const namePrefix = `${type.split(":").at(-1)}=`;
   const rows = table.find((line) => line.startsWith(modulePrefix))?.split(" ");
   const listed = rows?.find((row) => row.startsWith(namePrefix))?.slice(namePrefix.length);
   const isObject = /^kubernetes:(?!helm\.sh|yaml|kustomize[/:])/.test(type);
   const entries = (isObject ? `metadata.name,metadata.namespace,${listed ?? ""}` : (listed ?? "*?")).split(",");
-  const atRisk = AT_RISK[shortenType(type)]?.split(" ") ?? [];
+  const atRisk = DATA_RISK_INPUTS_BY_TYPE[toModuleAndTypeName(type)]?.split(" ") ?? [];
   return {
-    always: entries.filter((entry) => /\w$/.test(entry) && !atRisk.some((path) => isWithin(path, entry))),
+    always: entries.filter((entry) => /\w$/.test(entry) && !atRisk.some((path) => isPathWithin(path, entry))),
     sometimes: [
       ...new Set([...entries.flatMap((entry) => (entry.endsWith("?") ? entry.slice(0, -1) : [])), ...atRisk]),
     ],
@@ -97,17 +97,20 @@ export function findReplacing(type: string): Readonly<Record<"always" | "sometim
  * Matches the types that count as data stores only for a team. Palisade's own resources of these types hold nothing
  * that it cannot create again.
  */
-const TEAM_ONLY = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
+const TEAM_ONLY_STORE_TYPES = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
 
-export function isStore(urn: string): boolean {
-  return STORES.includes(shortenType(typeOf(urn))) && !(TEAM_ONLY.test(typeOf(urn)) && isFromStackFile(urn));
+export function isDataStore(urn: string): boolean {
+  return (
+    DATA_STORE_TYPES.includes(toModuleAndTypeName(getResourceTypeFromUrn(urn))) &&
+    !(TEAM_ONLY_STORE_TYPES.test(getResourceTypeFromUrn(urn)) && isFromStackFile(urn))
+  );
 }
 
 /**
  * The patterns of types whose removal gets no warning about data. The statement that no data is deleted doesn't depend
  * on this list.
  */
-const STATELESS = [
+const STATELESS_TYPE_PATTERNS = [
   /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,
   /^(?:cloudfront:(?!Key)|cloudwatch:(?!EventArchive|Log(?:Group|Stream))|ec2:(?!Ami|.*Instance)|route53:(?!Zone$))/,
   /^\w+:\w*(?:(?:Parameter|Subnet)Group|Policy|Alias|Grant|Subscription|MountTarget)$|^s3:Bucket(?!$|V2|Object)/,
@@ -115,9 +118,10 @@ const STATELESS = [
   /^(?!apiextensions|snapshot)[\w.]+\.k8s\.io:|^monitoring\.coreos\.com:\w+(?:Monitor|Rule|Config)$/,
 ];
 
-export function isStateless(type: string): boolean {
-  return STATELESS.some((pattern) => pattern.test(shortenType(type)));
+export function isStatelessType(type: string): boolean {
+  return STATELESS_TYPE_PATTERNS.some((pattern) => pattern.test(toModuleAndTypeName(type)));
 }
 
 /** Matches the resource types that set how long another resource keeps its data. */
-export const EXPIRES_DATA = /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;
+export const DATA_EXPIRY_TYPE_PATTERN =
+  /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;

@@ -1,11 +1,11 @@
 /** Converts the gate's report to SARIF 2.1.0, for code scanning on GitHub and elsewhere. */
 import type { Log, ReportingDescriptor, Result } from "sarif";
-import { resourceName } from "../../../model/state";
-import { describeAssumptions } from "../../../policy/assumptions";
-import { RULES } from "../../../policy/catalogue";
-import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import type { Source } from "../../evaluate/verdict";
-import { createLocator } from "./locations";
+import { getResourceNameFromUrn } from "../../../model/state";
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
+import { POLICIES } from "../../../policy/catalogue";
+import type { FindingSourceLocation } from "../../evaluate/evaluation";
+import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { createFindingLocator } from "./locations";
 import type { GateReport, ReportedFinding } from "./report";
 
 /**
@@ -19,16 +19,20 @@ const SEVERITIES = {
   low: { score: "2.0", level: "note" },
 } as const;
 
-export function sarifLog(report: GateReport, version: string): Log {
-  const locate = createLocator(report.stack);
-  const used = [...new Set([...RULES.map(({ name }) => name), ...report.rules.map(({ policy }) => policy)])];
+export function buildSarifLog(report: GateReport, version: string): Log {
+  const locate = createFindingLocator(report.stack);
+  const policyNames = [...new Set([...POLICIES.map(({ name }) => name), ...report.rules.map(({ policy }) => policy)])];
   return {
     $schema: "https://json.schemastore.org/sarif-2.1.0.json",
     version: "2.1.0",
     runs: [
       {
         tool: {
-          driver: { name: "Palisade", semanticVersion: version, rules: used.map((name) => descriptor(name, report)) },
+          driver: {
+            name: "Palisade",
+            semanticVersion: version,
+            rules: policyNames.map((name) => toReportingDescriptor(name, report)),
+          },
         },
         automationDetails: { id: `palisade/${report.stack}/` },
         // Warnings and assumptions are notifications rather than results, because GitHub would open an alert for each
@@ -38,8 +42,8 @@ export function sarifLog(report: GateReport, version: string): Log {
             executionSuccessful: true,
             toolExecutionNotifications: [
               ...report.warnings,
-              ...describeAssumptions(report.assumptions).map((sentence) => `Assumed: ${sentence}.`),
-              ...describeNotEvaluated(report.notEvaluated).map((sentence) => `Not evaluated: ${sentence}.`),
+              ...describeNetworkAssumptions(report.assumptions).map((sentence) => `Assumed: ${sentence}.`),
+              ...describeUnevaluatedItems(report.notEvaluated).map((sentence) => `Not evaluated: ${sentence}.`),
             ].map((text) => ({ level: "warning", message: { text } })),
           },
         ],
@@ -48,41 +52,41 @@ export function sarifLog(report: GateReport, version: string): Log {
         // would open alerts for them.
         results: report.findings
           .filter(({ suppression }) => suppression === undefined)
-          .map((finding) => result(finding, used.indexOf(finding.policy), locate(finding))),
+          .map((finding) => toSarifResult(finding, policyNames.indexOf(finding.policy), locate(finding))),
       },
     ],
   };
 }
 
-function descriptor(name: string, report: GateReport): ReportingDescriptor {
-  const rule = RULES.find((candidate) => candidate.name === name);
-  const found = report.rules.find(({ policy }) => policy === name);
-  const told = report.findings.find(({ policy }) => policy === name);
-  const severity = rule?.severity ?? told?.severity ?? "high";
-  const statement = rule?.statement ?? found?.statement ?? name;
-  const help = rule?.remediation ?? told?.remediation ?? statement;
+function toReportingDescriptor(name: string, report: GateReport): ReportingDescriptor {
+  const definition = POLICIES.find((candidate) => candidate.name === name);
+  const policyResult = report.rules.find(({ policy }) => policy === name);
+  const firstFinding = report.findings.find(({ policy }) => policy === name);
+  const severity = definition?.severity ?? firstFinding?.severity ?? "high";
+  const statement = definition?.statement ?? policyResult?.statement ?? name;
+  const help = definition?.remediation ?? firstFinding?.remediation ?? statement;
   return {
     id: name,
     name,
     shortDescription: { text: statement },
-    fullDescription: { text: `${rule?.id ?? found?.id ?? ""}: ${statement}.` },
+    fullDescription: { text: `${definition?.id ?? policyResult?.id ?? ""}: ${statement}.` },
     help: { text: help },
     defaultConfiguration: { level: SEVERITIES[severity].level },
     properties: {
-      tags: [rule?.id ?? found?.id ?? "", ...(rule?.references ?? [])],
+      tags: [definition?.id ?? policyResult?.id ?? "", ...(definition?.references ?? [])],
       "security-severity": SEVERITIES[severity].score,
     },
   };
 }
 
-function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Source): Result {
+function toSarifResult(finding: ReportedFinding, ruleIndex: number, { file, line }: FindingSourceLocation): Result {
   const prefix = finding.outcome === "fail" ? "" : "could not be decided: ";
   return {
     ruleId: finding.policy,
     ruleIndex,
     level: finding.level === "advisory" ? "note" : SEVERITIES[finding.severity].level,
     message: {
-      text: `${resourceName(finding.urn)}: ${prefix}${finding.message}. ${finding.remediation}`,
+      text: `${getResourceNameFromUrn(finding.urn)}: ${prefix}${finding.message}. ${finding.remediation}`,
     },
     locations: [
       {

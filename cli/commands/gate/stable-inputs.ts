@@ -6,46 +6,47 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isObject } from "../../../config/read/schema-walk";
-import { PROJECT_FOLDER, ROOT } from "../../lib/root";
-import { SECRET_SIGNATURE, SIGNATURE_KEY } from "../../offline/deployment";
-import { withoutPublicKeys } from "../../offline/new-in-each-run";
+import { PALISADE_ROOT, PROJECT_FOLDER } from "../../lib/root";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../offline/deployment";
+import { maskCertificatesAndPublicKeys } from "../../offline/key-placeholders";
 
 type Inputs = Readonly<Record<string, unknown>>;
 
 /** The path by which kubeconfigs name Palisade's start file. It depends on where npm installed the package. */
-const START_FILE = relative(PROJECT_FOLDER, join(ROOT, "cli", "start.mjs")).replaceAll("\\", "/");
+const START_FILE = relative(PROJECT_FOLDER, join(PALISADE_ROOT, "cli", "start.mjs")).replaceAll("\\", "/");
 /**
  * The folder of downloaded charts. Their contents aren't read, because they are named by their digest and may be
  * missing in an offline preview.
  */
-const DOWNLOADS = ".palisade/charts/";
+const DOWNLOADED_CHARTS_FOLDER = ".palisade/charts/";
 
 /**
  * Returns the inputs with sorted keys, placeholders for secrets and temporary keys, and content digests for the paths
  * of assets.
  */
-export function stabilizeInputs(inputs: Inputs): Inputs {
+export function normalizeInputsForDigest(inputs: Inputs): Inputs {
   return Object.fromEntries(
     Object.keys(inputs)
       .sort()
-      .map((key) => [key, stabilize(inputs[key])]),
+      .map((key) => [key, normalizeValue(inputs[key])]),
   );
 }
 
-function stabilize(value: unknown): unknown {
-  if (typeof value === "string") return stabilizeText(value);
-  if (Array.isArray(value)) return value.map(stabilize);
+function normalizeValue(value: unknown): unknown {
+  if (typeof value === "string") return normalizeText(value);
+  if (Array.isArray(value)) return value.map(normalizeValue);
   if (!isObject(value)) return value;
-  const { [SIGNATURE_KEY]: signature, path, hash } = value;
-  if (signature === SECRET_SIGNATURE) return "[secret]";
-  if (signature === undefined || typeof path !== "string" || path.includes(DOWNLOADS)) return stabilizeInputs(value);
+  const { [PULUMI_SIGNATURE_KEY]: signature, path, hash } = value;
+  if (signature === PULUMI_SECRET_SIGNATURE) return "[secret]";
+  if (signature === undefined || typeof path !== "string" || path.includes(DOWNLOADED_CHARTS_FOLDER))
+    return normalizeInputsForDigest(value);
   // An exported state already has the engine's hash of an asset, so the file is read only without one.
-  return hash ?? digestPath(resolve(PROJECT_FOLDER, path)) ?? stabilizeText(path);
+  return hash ?? digestPath(resolve(PROJECT_FOLDER, path)) ?? normalizeText(path);
 }
 
-function stabilizeText(text: string): string {
+function normalizeText(text: string): string {
   return (
-    withoutPublicKeys(text)
+    maskCertificatesAndPublicKeys(text)
       // Mask the keys in the token issuer's JSON Web Key Set.
       .replace(/"(kid|n)":"[\w-]{43,}"/g, '"$1":"[KEY]"')
       .replaceAll(START_FILE, "cli/start.mjs")
@@ -58,9 +59,9 @@ function stabilizeText(text: string): string {
  * of a build that hasn't run.
  */
 function digestPath(path: string): string | undefined {
-  const found = statSync(path, { throwIfNoEntry: false });
-  if (found?.isFile()) return createHash("sha256").update(readFileSync(path)).digest("hex");
-  if (!found?.isDirectory()) return undefined;
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile()) return createHash("sha256").update(readFileSync(path)).digest("hex");
+  if (!stats?.isDirectory()) return undefined;
   const hash = createHash("sha256");
   for (const entry of readdirSync(path, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
     // Symbolic links aren't followed, because one may lead back to a parent folder.

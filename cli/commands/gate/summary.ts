@@ -3,47 +3,52 @@
  * terminal show the same summary.
  */
 
-import type { SettingChange } from "../../../config/schema/change";
+import type { SettingChange } from "../../../config/schema/change-conditions";
 import type { EffectKind } from "../../../config/schema/effects";
-import { listWords } from "../../../model/change/effect";
-import { grouped } from "../../../model/grouped";
-import { resourceName } from "../../../model/state";
+import { joinWithAnd } from "../../../model/change/effect";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn } from "../../../model/state";
 import { REQUIREMENTS_VERSIONS } from "../../../policy/requirements";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { describeReads } from "../../evaluate/not-evaluated";
-import { failing } from "../../evaluate/verdict";
-import { alikeFindings, count, worstFirst } from "../../lib/render/findings";
-import { type Difference, loweredText } from "./baseline";
-import { describeEffects, listFirst, nameResources, type Style } from "./effect-text";
-import type { Impact } from "./impact";
+import { listBlockingFindings } from "../../evaluate/evaluation";
+import { describeValuesNotReadOffline } from "../../evaluate/not-evaluated";
+import { formatCountWithNoun, groupIdenticalFindings, sortFindingsBySeverity } from "../../lib/render/findings";
+import { type BaselineDifference, describeLoweredPolicy } from "./baseline";
+import { describeEffects, formatResourceNamesByType, formatTruncatedList, type TextFormatter } from "./effect-text";
+import type { ChangeImpact } from "./impact";
 import type { GateReport, ReportedFinding } from "./report";
 
-export interface Section {
+export interface SummarySection {
   readonly title: string;
   readonly lines: readonly string[];
 }
 
-export interface Summary {
+export interface GateSummary {
   /** The text that follows a headline such as "prod passed". It begins with a space or a comma, or is empty. */
   readonly remarks: string;
-  readonly sections: readonly Section[];
+  readonly sections: readonly SummarySection[];
   /** A sentence about what the change is known not to do, such as "No node is replaced." It may be empty. */
   readonly allClear: string;
 }
 
-export function summarize(report: GateReport, difference: Difference | undefined, style: Style): Summary {
+export function summarizeGateReport(
+  report: GateReport,
+  difference: BaselineDifference | undefined,
+  style: TextFormatter,
+): GateSummary {
   const { assumed } = report.counts;
-  const proviso = assumed === 0 ? "" : ` (${count(assumed, "policy", "policies")} assumed of the network, not checked)`;
+  const assumedNote =
+    assumed === 0 ? "" : ` (${formatCountWithNoun(assumed, "policy", "policies")} assumed of the network, not checked)`;
   const describeUnknown = (values: readonly string[] = []): readonly string[] =>
-    values.length === 0 ? [] : describeReads({ ...report.notEvaluated, values }).map(style.text);
+    values.length === 0 ? [] : describeValuesNotReadOffline({ ...report.notEvaluated, values }).map(style.text);
   if (difference === undefined) {
-    const deferred = report.findings.filter((one) => one.deferred !== undefined && one.suppression === undefined);
+    const deferred = report.findings.filter((entry) => entry.deferred !== undefined && entry.suppression === undefined);
     const sections = [
-      { title: "Findings", lines: describeFindings(failing(report), style) },
+      { title: "Findings", lines: describeFindings(listBlockingFindings(report), style) },
       { title: "Warnings", lines: [...describeFindings(deferred, style), ...report.warnings.map(style.text)] },
       { title: "Not evaluated", lines: describeUnknown(report.notEvaluated.values) },
     ];
-    const remarks = `${proviso}, not compared with a baseline: nodes, data, access and ports are unknown`;
+    const remarks = `${assumedNote}, not compared with a baseline: nodes, data, access and ports are unknown`;
     return { remarks, sections: sections.filter(({ lines }) => lines.length > 0), allClear: "" };
   }
   const { fresh, worsened, repeated, advice, impact, warnings } = difference;
@@ -58,51 +63,52 @@ export function summarize(report: GateReport, difference: Difference | undefined
   };
   // The sections on nodes, ports, cost and other changes are left out until the change can be deployed, because they
   // mean little before.
-  const isPossible = impact.rejected.length === 0;
-  const sections: readonly Section[] = [
+  const isDeployable = impact.rejected.length === 0;
+  const sections: readonly SummarySection[] = [
     { title: "Cannot be deployed", lines: describeRejections(impact, style) },
     {
       title: "Findings",
-      lines: describeFindings([...fresh, ...worsened.filter((one) => !repeated.includes(one))], style),
+      lines: describeFindings([...fresh, ...worsened.filter((entry) => !repeated.includes(entry))], style),
     },
     {
       title: "Suppressed or lowered",
-      lines: [...describeConcessions(difference, style), ...advisePin(report, difference, style)],
+      lines: [...describeSuppressedAndLowered(difference, style), ...advisePin(report, difference, style)],
     },
     { title: "Warnings", lines: warned },
     { title: "Cannot be undone", lines: describeEffects(impact.irreversible, style) },
     { title: "Data", lines: select("data") },
     { title: "Access and protections", lines: select("access", "protection") },
-    ...(isPossible
+    ...(isDeployable
       ? [
           { title: "Nodes and capacity", lines: select("nodes", "capacity") },
           { title: "Ports opened", lines: impact.opened?.map(style.code) ?? [] },
           { title: "Cost", lines: describeCost(impact, style) },
-          { title: "Other changes", lines: describeOthers(difference, style) },
+          { title: "Other changes", lines: describeOtherChanges(difference, style) },
         ]
       : []),
     { title: "Not evaluated", lines: describeUnknown(impact.unknown) },
   ];
   return {
-    remarks: `${proviso}${listRemarks(difference)}`,
+    remarks: `${assumedNote}${listRemarks(difference)}`,
     sections: sections.filter(({ lines }) => lines.length > 0),
     allClear: describeAllClear(difference),
   };
 }
 
-function listRemarks({ accepted, lowered, known, impact }: Difference): string {
+function listRemarks({ accepted, lowered, known, impact }: BaselineDifference): string {
   const suppressions = new Set(accepted.map(({ suppression }) => JSON.stringify(suppression))).size;
   const counts: readonly (readonly [number, string, string?])[] = [
     [impact.rejected.length, "change that cannot be deployed", "changes that cannot be deployed"],
     [suppressions + impact.accepted.length, "new suppression"],
     [lowered.filter(({ to }) => to !== "without a subject").length, "lowered policy", "lowered policies"],
-    [alikeFindings(known).length, "known finding"],
+    [groupIdenticalFindings(known).length, "known finding"],
   ];
-  const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [count(number, ...words)]));
+  const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [formatCountWithNoun(number, ...words)]));
   const subjects = impact.upgradeKeepsNodes ? "data and access" : "nodes, data and access";
   const unknown = `, compared only in part (with an earlier release, or a state): ${subjects} are unknown`;
-  const risk = impact.rejected.length === 0 && impact.effects.some((one) => "isWarning" in one) ? "; up may fail" : "";
-  return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${risk}${impact.isComplete ? "" : unknown}`;
+  const risk =
+    impact.rejected.length === 0 && impact.effects.some((effect) => "isWarning" in effect) ? "; up may fail" : "";
+  return `${parts.length === 0 ? "" : ` with ${joinWithAnd(parts)}`}${risk}${impact.isComplete ? "" : unknown}`;
 }
 
 /**
@@ -110,13 +116,13 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
  * interfaces that a managed service creates. A label, a prefix list or another security group can open those, so
  * nothing is known about ports once a team's resource changes.
  */
-function mayOpenPorts({ resources: { added, changed, removed }, impact }: Difference): boolean {
+function mayOpenPorts({ resources: { added, changed, removed }, impact }: BaselineDifference): boolean {
   if (impact.resourceEffects.some(({ urn }) => !isFromStackFile(urn))) return true;
   return [...added, ...changed, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
 }
 
 /** Returns the sentence about what the change is known not to do, or "" if nothing can be ruled out. */
-function describeAllClear(difference: Difference): string {
+function describeAllClear(difference: BaselineDifference): string {
   const { effects, isComplete, keepsData, opened, unexplained, unknown, upgradeKeepsNodes } = difference.impact;
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
@@ -132,7 +138,7 @@ function describeAllClear(difference: Difference): string {
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }
 
-function describeRejections({ rejected }: Impact, style: Style): readonly string[] {
+function describeRejections({ rejected }: ChangeImpact, style: TextFormatter): readonly string[] {
   if (rejected.length === 0) return [];
   const names = [...new Set(rejected.map(({ key }) => key))];
   const keys = (names.length > 3 ? ["*"] : names).map((key) => `${JSON.stringify(key)}: REASON`);
@@ -144,15 +150,18 @@ function describeRejections({ rejected }: Impact, style: Style): readonly string
 }
 
 /** Describes findings with one line for each mistake, however many resources have it. */
-export function describeFindings(findings: readonly ReportedFinding[], { code, text }: Style): readonly string[] {
-  return alikeFindings(worstFirst(findings)).map(({ first, findings: group, what, names }) => {
+export function describeFindings(
+  findings: readonly ReportedFinding[],
+  { code, text }: TextFormatter,
+): readonly string[] {
+  return groupIdenticalFindings(sortFindingsBySeverity(findings)).map(({ first, findings: group, what, names }) => {
     const { id, policy, outcome, remediation, suppression, deferred } = first;
     const verb = outcome === "fail" ? "" : "could not be decided: ";
-    const places = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
-    const where = places.length === 0 ? "" : ` (${listFirst(places, 4)})`;
+    const locations = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
+    const where = locations.length === 0 ? "" : ` (${formatTruncatedList(locations, 4)})`;
     const pin = deferred === undefined ? "" : ` Below requirements.version ${deferred}, only a new finding fails.`;
     const advice = suppression === undefined ? ` ${remediation}${pin}` : "";
-    return `${id} ${code(policy)} ${listFirst(names.map(code))}: ${text(`${verb}${what}${where}.${advice}`)}`;
+    return `${id} ${code(policy)} ${formatTruncatedList(names.map(code))}: ${text(`${verb}${what}${where}.${advice}`)}`;
   });
 }
 
@@ -160,9 +169,12 @@ export function describeFindings(findings: readonly ReportedFinding[], { code, t
  * Describes what the change lets pass: new suppressions, accepted rejections, lowered policies and the findings that
  * those hide.
  */
-function describeConcessions({ accepted, lowered, hidden, impact }: Difference, style: Style): readonly string[] {
+function describeSuppressedAndLowered(
+  { accepted, lowered, hidden, impact }: BaselineDifference,
+  style: TextFormatter,
+): readonly string[] {
   const { code, text } = style;
-  const entries = grouped(accepted, ({ suppression }) => {
+  const entries = groupByKey(accepted, ({ suppression }) => {
     const until = suppression?.expires === undefined ? "permanently" : `until ${suppression.expires}`;
     return text(`Suppressed ${until} by ${suppression?.owner}: ${suppression?.reason}`);
   });
@@ -171,8 +183,8 @@ function describeConcessions({ accepted, lowered, hidden, impact }: Difference, 
     ...impact.accepted.flatMap(({ effect: { fix: _, ...effect }, reason }) =>
       describeEffects([effect], style).map((line) => `${line}. Accepted: ${text(reason)}`),
     ),
-    ...[...grouped(lowered, loweredText)].map(
-      ([what, same]) => `${listFirst(same.map(({ policy }) => code(policy)))} ${what}`,
+    ...[...groupByKey(lowered, describeLoweredPolicy)].map(
+      ([what, same]) => `${formatTruncatedList(same.map(({ policy }) => code(policy)))} ${what}`,
     ),
     ...describeFindings(hidden, style).map((line) => `No longer reported: ${line}`),
   ];
@@ -182,10 +194,14 @@ function describeConcessions({ accepted, lowered, hidden, impact }: Difference, 
  * Returns the advice to raise the requirements pin, if that would restore lowered policies. A missing or lowered pin is
  * their usual cause, and one line in the stack file undoes it.
  */
-function advisePin({ rules, requirements }: GateReport, { lowered }: Difference, { code }: Style): readonly string[] {
+function advisePin(
+  { rules, requirements }: GateReport,
+  { lowered }: BaselineDifference,
+  { code }: TextFormatter,
+): readonly string[] {
   const deferred = rules
-    .filter(({ policy }) => lowered.some((one) => one.policy === policy))
-    .map((rule) => rule.deferred);
+    .filter(({ policy }) => lowered.some((loweredPolicy) => loweredPolicy.policy === policy))
+    .map((policyResult) => policyResult.deferred);
   const needed = REQUIREMENTS_VERSIONS.findLast((version) => deferred.includes(version));
   if (needed === undefined) return [];
   const line = code(`palisade:requirements: { version: "${needed}" }`);
@@ -194,7 +210,7 @@ function advisePin({ rules, requirements }: GateReport, { lowered }: Difference,
   ];
 }
 
-function describeCost({ cost: { before, after, unpriced } }: Impact, style: Style): readonly string[] {
+function describeCost({ cost: { before, after, unpriced } }: ChangeImpact, style: TextFormatter): readonly string[] {
   const format = (amount: number): string => amount.toLocaleString("en-US");
   const parts: string[] = [];
   if (after !== undefined && before !== undefined && after !== before) {
@@ -202,13 +218,13 @@ function describeCost({ cost: { before, after, unpriced } }: Impact, style: Styl
     parts.push(`${sign}${format(after - before)} USD a month (${format(before)} → ${format(after)})`);
   }
   if (unpriced.length > 0) {
-    const names = [...new Set(unpriced.map(resourceName))];
-    parts.push(`no price for ${listFirst(names.map(style.code))}`);
+    const names = [...new Set(unpriced.map(getResourceNameFromUrn))];
+    parts.push(`no price for ${formatTruncatedList(names.map(style.code))}`);
   }
   return parts.length === 0 ? [] : [parts.join("; ")];
 }
 
-function describeOthers({ impact }: Difference, style: Style): readonly string[] {
+function describeOtherChanges({ impact }: BaselineDifference, style: TextFormatter): readonly string[] {
   const bootstrap = impact.effects.filter(({ kind }) => kind === "bootstrap");
   const inPlace = impact.effects.filter(
     ({ kind, causes }) => kind === "in-place" && causes[0]?.key !== "protection.acceptedChanges",
@@ -223,9 +239,9 @@ function describeOthers({ impact }: Difference, style: Style): readonly string[]
       inPlace.filter(({ text }) => text !== ""),
       style,
     ),
-    ...(plain.length === 0 ? [] : [`In place: ${listFirst(plain)}`]),
+    ...(plain.length === 0 ? [] : [`In place: ${formatTruncatedList(plain)}`]),
     ...(impact.unexplained.length === 0
       ? []
-      : [`The program or Palisade changes ${nameResources(impact.unexplained, style)}`]),
+      : [`The program or Palisade changes ${formatResourceNamesByType(impact.unexplained, style)}`]),
   ];
 }

@@ -1,34 +1,36 @@
 /** Renders the gate's report as text for a terminal. */
 
-import { visible } from "../../../config/read/visible-text";
-import { resourceName } from "../../../model/state";
-import type { Verdict } from "../../evaluate/verdict";
-import { count } from "../../lib/render/findings";
-import { renderVerdict, verdictLine } from "../../lib/render/verdict";
-import { heading, paint, WIDTH, wrapped } from "../../lib/terminal";
-import { type Difference, resourceCounts } from "./baseline";
-import type { Style } from "./effect-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { getResourceNameFromUrn } from "../../../model/state";
+import type { StackEvaluation } from "../../evaluate/evaluation";
+import { formatEvaluationSummary, renderPolicyEvaluation } from "../../lib/render/evaluation";
+import { formatCountWithNoun } from "../../lib/render/findings";
+import { formatHeading, OUTPUT_COLUMNS, terminalColors, wrapText } from "../../lib/terminal";
+import { type BaselineDifference, formatResourceChangeCounts } from "./baseline";
+import type { TextFormatter } from "./effect-text";
 import type { GateReport } from "./report";
-import { resourceChangeNames } from "./resource-changes";
-import { type Summary, summarize } from "./summary";
+import { summarizeResourceChanges } from "./resource-changes";
+import { type GateSummary, summarizeGateReport } from "./summary";
 
-const STYLE: Style = { code: visible, text: visible };
+const TERMINAL_FORMATTER: TextFormatter = { code: escapeControlCharacters, text: escapeControlCharacters };
 
-export function gateText(
+export function renderGateText(
   report: GateReport,
-  verdict: Verdict,
-  difference: Difference | undefined,
+  evaluation: StackEvaluation,
+  difference: BaselineDifference | undefined,
   disposable: boolean,
 ): string {
   const known =
-    verdict.passed && difference?.known.length ? ` with ${count(difference.known.length, "known finding")}` : "";
+    evaluation.passed && difference?.known.length
+      ? ` with ${formatCountWithNoun(difference.known.length, "known finding")}`
+      : "";
   const rejected = difference?.impact.rejected.length ? " (the change cannot be deployed)" : "";
   return `${[
-    heading(`Policies: ${report.stack} (${report.from}), ${Object.keys(report.resources).length} resources`),
-    renderVerdict(verdict, "with-findings"),
-    ...(difference === undefined ? [] : ["", differenceText(report, difference)]),
+    formatHeading(`Policies: ${report.stack} (${report.from}), ${Object.keys(report.resources).length} resources`),
+    renderPolicyEvaluation(evaluation, "with-findings"),
+    ...(difference === undefined ? [] : ["", renderBaselineDifference(report, difference)]),
     "",
-    verdictLine(`${report.stack}${known}${rejected}`, verdict, disposable),
+    formatEvaluationSummary(`${report.stack}${known}${rejected}`, evaluation, disposable),
   ].join("\n")}\n`;
 }
 
@@ -36,42 +38,44 @@ export function gateText(
  * Renders the summary of a change for `preview --against`: the pull request comment without its collapsed details.
  * `against` is the name of the baseline.
  */
-export function renderChange(
+export function renderChangeSummary(
   report: GateReport,
-  difference: Difference | undefined,
+  difference: BaselineDifference | undefined,
   passed: boolean,
   against: string,
 ): string {
-  const summary = summarize(report, difference, STYLE);
-  const [first = "", ...rest] = wrapped(
-    `${passed ? "PASSED" : "FAILED"} ${report.stack} against ${visible(against)}${summary.remarks}`,
-    WIDTH,
+  const summary = summarizeGateReport(report, difference, TERMINAL_FORMATTER);
+  const [first = "", ...rest] = wrapText(
+    `${passed ? "PASSED" : "FAILED"} ${report.stack} against ${escapeControlCharacters(against)}${summary.remarks}`,
+    OUTPUT_COLUMNS,
   );
-  const headline = first.replace(/^\w+/, (word) => paint.bold((passed ? paint.green : paint.red)(word)));
+  const headline = first.replace(/^\w+/, (word) =>
+    terminalColors.bold((passed ? terminalColors.green : terminalColors.red)(word)),
+  );
   return `${[headline, ...rest, ...renderSummary(summary)].join("\n")}\n`;
 }
 
-function renderSummary({ sections, allClear }: Summary): readonly string[] {
+function renderSummary({ sections, allClear }: GateSummary): readonly string[] {
   return [
     ...sections.flatMap(({ title, lines }) => [
-      heading(title),
-      ...lines.map((line) => `- ${wrapped(line, WIDTH - 2).join("\n  ")}`),
+      formatHeading(title),
+      ...lines.map((line) => `- ${wrapText(line, OUTPUT_COLUMNS - 2).join("\n  ")}`),
     ]),
-    ...(allClear === "" ? [] : ["", ...wrapped(allClear, WIDTH)]),
+    ...(allClear === "" ? [] : ["", ...wrapText(allClear, OUTPUT_COLUMNS)]),
   ];
 }
 
-function differenceText(report: GateReport, difference: Difference): string {
+function renderBaselineDifference(report: GateReport, difference: BaselineDifference): string {
   const { fresh, worsened, known, fixed, flows, machines } = difference;
-  const summary = summarize(report, difference, STYLE);
+  const summary = summarizeGateReport(report, difference, TERMINAL_FORMATTER);
   return [
-    heading(wrapped(`Since the baseline${summary.remarks}`, WIDTH).join("\n")),
+    formatHeading(wrapText(`Since the baseline${summary.remarks}`, OUTPUT_COLUMNS).join("\n")),
     ...renderSummary(summary),
     "",
     `findings: ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed`,
-    ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${resourceName(urn)}`),
-    `resources: ${resourceCounts(difference)}`,
-    ...resourceChangeNames(difference.resources).map((name) => `  ${name}`),
+    ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${getResourceNameFromUrn(urn)}`),
+    `resources: ${formatResourceChangeCounts(difference)}`,
+    ...summarizeResourceChanges(difference.resources).map((name) => `  ${name}`),
     ...(flows === undefined ? [] : [`reachability: ${flows.added.length} flows new, ${flows.removed.length} gone`]),
     ...(flows?.added ?? []).map((flow) => `  new    ${flow}`),
     ...(flows?.removed ?? []).map((flow) => `  gone   ${flow}`),

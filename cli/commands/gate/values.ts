@@ -3,25 +3,25 @@
  * because it may be a secret.
  */
 import { isObject } from "../../../config/read/schema-walk";
-import { SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
+import { PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../offline/deployment";
 
 /** The values of a resource's inputs that a report stores, by a path such as "spec.replicas". */
-export type Values = Readonly<Record<string, number | boolean | string>>;
+export type InputValuesByPath = Readonly<Record<string, number | boolean | string>>;
 
 /** The placeholder for a secret, an asset, or a value that is unknown offline. */
-export const HIDDEN = "(hidden)";
+export const HIDDEN_VALUE_PLACEHOLDER = "(hidden)";
 /** Matches the paths of string inputs that are safe to show, such as names, versions and instance types. */
-const SHOWN_TEXT =
+const SHOWN_STRING_PATHS =
   /^(?:(?:metadata\.)?name|engine|family|tier|type|version|policyArn|cidr\w+(?:\.\d+)?|runtime|scheduleExpression|(?:[\w.]+\.)?(?:status|schedule)|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|limits\.\d+\.\w+\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
 /**
  * Matches the names of inputs that are left out entirely, because even a number in them may be a secret that nobody has
  * marked.
  */
-const FREE_FORM =
+const FREE_FORM_INPUT_NAMES =
   /^(?:(?:string|binary)?data|args|command|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;
-const DEPTH = 8;
+const MAX_INPUT_DEPTH = 8;
 
-function parsePolicy(name: string, value: unknown): unknown {
+function parseIamPolicyInput(name: string, value: unknown): unknown {
   try {
     return /policy(?:Document)?$/i.test(name) && typeof value === "string" ? JSON.parse(value) : value;
   } catch {
@@ -54,30 +54,33 @@ function listStatementPermissions(statement: Readonly<Record<string, unknown>>):
 /** Flattens an element of an IAM statement, such as `Principal`, into its values. A secret element is hidden. */
 function flattenElement(value: unknown): readonly unknown[] {
   if (!isObject(value)) return [value ?? []].flat();
-  return SIGNATURE_KEY in value ? [HIDDEN] : Object.values(value).flatMap(flattenElement);
+  return PULUMI_SIGNATURE_KEY in value ? [HIDDEN_VALUE_PLACEHOLDER] : Object.values(value).flatMap(flattenElement);
 }
 
 /**
  * Returns the input values that are safe to store in a report: numbers, booleans, well-known strings and IAM
  * permissions.
  */
-export function readValues(inputs: object, above: readonly string[] = []): Values {
-  const entries = Object.entries(inputs).flatMap(([name, given]): readonly (readonly [string, Values[string]])[] => {
-    // Cognito's deletion protection is the word "ACTIVE", which is stored as true like that of other services.
-    const isCognitoProtection = name === "deletionProtection" && given === "ACTIVE";
-    const value = isCognitoProtection ? true : parsePolicy(name, given);
-    const path = [...above, name].join(".");
-    if (FREE_FORM.test(name) || above.length === DEPTH) return [];
-    if (value === UNKNOWN || (isObject(value) && SIGNATURE_KEY in value)) return [[path, HIDDEN]];
-    if (isObject(value) && "Statement" in value) return [[path, listPermissions(value["Statement"])]];
-    if (typeof value === "object") return Object.entries(readValues(value ?? {}, [...above, name]));
-    if (typeof value === "string") return SHOWN_TEXT.test(path) ? [[path, value]] : [];
-    return typeof value === "number" || typeof value === "boolean" ? [[path, value]] : [];
-  });
+export function readReportableValues(inputs: object, above: readonly string[] = []): InputValuesByPath {
+  const entries = Object.entries(inputs).flatMap(
+    ([name, rawValue]): readonly (readonly [string, InputValuesByPath[string]])[] => {
+      // Cognito's deletion protection is the word "ACTIVE", which is stored as true like that of other services.
+      const isCognitoProtection = name === "deletionProtection" && rawValue === "ACTIVE";
+      const value = isCognitoProtection ? true : parseIamPolicyInput(name, rawValue);
+      const path = [...above, name].join(".");
+      if (FREE_FORM_INPUT_NAMES.test(name) || above.length === MAX_INPUT_DEPTH) return [];
+      if (value === UNKNOWN_VALUE_MARKER || (isObject(value) && PULUMI_SIGNATURE_KEY in value))
+        return [[path, HIDDEN_VALUE_PLACEHOLDER]];
+      if (isObject(value) && "Statement" in value) return [[path, listPermissions(value["Statement"])]];
+      if (typeof value === "object") return Object.entries(readReportableValues(value ?? {}, [...above, name]));
+      if (typeof value === "string") return SHOWN_STRING_PATHS.test(path) ? [[path, value]] : [];
+      return typeof value === "number" || typeof value === "boolean" ? [[path, value]] : [];
+    },
+  );
   return Object.fromEntries(entries);
 }
 
 /** Checks whether an input path equals `outer` or lies below it. "*" contains every path. */
-export function isWithin(path: string, outer: string): boolean {
+export function isPathWithin(path: string, outer: string): boolean {
   return outer === "*" || `${path}.`.startsWith(`${outer}.`);
 }

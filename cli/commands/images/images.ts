@@ -4,20 +4,23 @@
 import type { ImageReference } from "../../../model/images";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { formatJson, heading, print } from "../../lib/terminal";
+import { formatHeading, formatJson, printLines } from "../../lib/terminal";
 
-export function listImages(selection: EnvironmentSelection & { readonly json: boolean }): number {
+export function printImageList(selection: EnvironmentSelection & { readonly json: boolean }): number {
   const { plan } = loadEnvironment(selection);
   if (selection.json) {
     process.stdout.write(formatJson(plan.images));
     return ExitCode.passed;
   }
-  print(
+  printLines(
     `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${plan.network.mode}`,
   );
   for (const [kind, title] of KINDS) {
     const references = plan.images.filter((image) => image.kind === kind);
-    print(heading(`${title} (${references.length})`), references.flatMap(describeImage).join("\n") || "none");
+    printLines(
+      formatHeading(`${title} (${references.length})`),
+      references.flatMap(describeImage).join("\n") || "none",
+    );
   }
   return ExitCode.passed;
 }

@@ -1,25 +1,25 @@
 /** Declares the arguments, options and help of the `isolate`, `revoke`, `rebuild` and `restore-namespace` commands. */
 import { type Command, Option } from "commander";
-import { spellCommand, spellDocs, spellPipedCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
-import { withSource } from "../backups/commands";
-import type { IsolateOptions, RevokeOptions } from "./incidents";
-import type { RebuildOptions } from "./rebuild";
+import { formatCliCommand, formatDocsPath, formatPipedCliCommand } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import { addBackupSelectionOptions } from "../backups/commands";
+import type { IsolateCommandOptions, RevokeOptions } from "./incidents";
+import type { RebuildCommandOptions } from "./rebuild";
 import type { RestoreNamespaceOptions } from "./restore-namespace";
 
 const YES = ["--yes", "do not ask"] as const;
 
 function createFileOption(): Option {
   return new Option("--file <file>", "use this etcd snapshot, db file or snapshot.db.age")
-    .argParser(nonEmpty)
+    .argParser(parseNonEmptyValue)
     .conflicts(["backup", "before", "from", "region", "secondAccount", "signer"]);
 }
 
 /** Returns the end of an incident command's help: its runbook, its examples and its exit codes. */
-export function help(runbook: string, examples: string): string {
+export function renderIncidentHelp(runbook: string, examples: string): string {
   return `
 Shows what it will do, and asks once. After an interruption, run it again.
-Runbook: ${spellDocs(`docs/runbooks/${runbook}.md`)}
+Runbook: ${formatDocsPath(`docs/runbooks/${runbook}.md`)}
 
 Examples:${examples}
 
@@ -29,28 +29,28 @@ Exit codes:
   2  nothing was changed`;
 }
 
-export function incidentCommands(program: Command): void {
+export function addIncidentCommands(program: Command): void {
   program
     .command("isolate")
     .description("isolate a suspect node, and keep its disks as evidence")
-    .argument(...ENVIRONMENT)
-    .argument("<node>", "instance ID, IP address, node name, or a control plane node's letter", nonEmpty)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .argument("<node>", "instance ID, IP address, node name, or a control plane node's letter", parseNonEmptyValue)
     .option("--lose-quorum", "even if etcd loses its quorum without this node")
     .option("--end", "terminate the isolated node, so that it can be replaced")
     .option("--discard-disk", "with --end: even if its disk can never be read")
     .option(...YES)
-    .option(...CONFIG)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
-      help(
+      renderIncidentHelp(
         "compromised-node",
         `
-  ${spellCommand("isolate prod i-0123456789abcdef0")}
-  ${spellCommand("isolate prod b --end")}`,
+  ${formatCliCommand("isolate prod i-0123456789abcdef0")}
+  ${formatCliCommand("isolate prod b --end")}`,
       ),
     )
-    .action(async (environment: string, node: string, options: IsolateOptions) => {
-      process.exitCode = await (require("./incidents") as typeof import("./incidents")).isolate(
+    .action(async (environment: string, node: string, options: IsolateCommandOptions) => {
+      process.exitCode = await (require("./incidents") as typeof import("./incidents")).runIsolateCommand(
         environment,
         node,
         options,
@@ -60,80 +60,86 @@ export function incidentCommands(program: Command): void {
   program
     .command("revoke")
     .description("revoke all client certificates and bootstrap tokens")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option("--print-authority", "only print the CA and tokens for the stack file")
     .option(...YES)
-    .option(...CONFIG)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
-      help(
+      renderIncidentHelp(
         "leaked-talosconfig",
         `
-  ${spellCommand("revoke prod")}
-  ${spellPipedCommand("revoke prod --print-authority")} |
+  ${formatCliCommand("revoke prod")}
+  ${formatPipedCliCommand("revoke prod --print-authority")} |
     pulumi config set -s prod --secret palisade:talosAuthority`,
       ),
     )
     .action(async (environment: string, options: RevokeOptions) => {
-      process.exitCode = await (require("./incidents") as typeof import("./incidents")).revoke(environment, options);
+      process.exitCode = await (require("./incidents") as typeof import("./incidents")).runRevokeCommand(
+        environment,
+        options,
+      );
     });
 
-  withSource(program.command("rebuild"))
+  addBackupSelectionOptions(program.command("rebuild"))
     .description("restore etcd from a surviving member or from a backup")
-    .option("--from <environment>", "use the backups of this other stack", nonEmpty)
-    .option("--profile <name>", "AWS profile that may read those backups", nonEmpty)
+    .option("--from <environment>", "use the backups of this other stack", parseNonEmptyValue)
+    .option("--profile <name>", "AWS profile that may read those backups", parseNonEmptyValue)
     .addOption(createFileOption())
     .option("--replace-running", "even if etcd is healthy: back it up, then replace it")
     .option("--discard-unsaved", "also wipe nodes whose data cannot be backed up")
     .option(...YES)
     .addHelpText(
       "after",
-      help(
+      renderIncidentHelp(
         "lost-quorum",
         `
-  ${spellCommand("rebuild prod --identity ../snapshots.txt")}
-  ${spellCommand("rebuild prod --identity ../snapshots.txt --backup survivor")}
-  ${spellCommand("rebuild prod --identity ../snapshots.txt --file ../etcd.db")}
-  ${spellCommand("rebuild prod2 --identity ../snapshots.txt --replace-running")} \\
+  ${formatCliCommand("rebuild prod --identity ../snapshots.txt")}
+  ${formatCliCommand("rebuild prod --identity ../snapshots.txt --backup survivor")}
+  ${formatCliCommand("rebuild prod --identity ../snapshots.txt --file ../etcd.db")}
+  ${formatCliCommand("rebuild prod2 --identity ../snapshots.txt --replace-running")} \\
     --from prod --region eu-west-1 --profile prod`,
       ),
     )
-    .action(async (environment: string, options: RebuildOptions) => {
-      process.exitCode = await (require("./rebuild") as typeof import("./rebuild")).rebuild(environment, options);
+    .action(async (environment: string, options: RebuildCommandOptions) => {
+      process.exitCode = await (require("./rebuild") as typeof import("./rebuild")).runRebuildCommand(
+        environment,
+        options,
+      );
     });
 
-  withSource(program.command("restore-namespace"), false)
+  addBackupSelectionOptions(program.command("restore-namespace"), false)
     .description("restore a namespace with its volumes, or write it as YAML")
-    .argument("<namespace>", "the namespace, which need not exist", nonEmpty)
+    .argument("<namespace>", "the namespace, which need not exist", parseNonEmptyValue)
     .addOption(createFileOption())
     .option("--without-volumes", "restore no PVC that had data, but all workloads")
     .addOption(
       new Option("-o, --output <file>", "change no cluster, and write YAML to this new file")
-        .argParser(nonEmpty)
+        .argParser(parseNonEmptyValue)
         .conflicts("withoutVolumes"),
     )
     .option("--with-rbac", "with --output: include objects that grant permissions")
     .option(
       "--with-secrets <file>",
       "with --output: include Secrets, using the old cluster's secrets bundle or control plane configuration; - for standard input",
-      nonEmpty,
+      parseNonEmptyValue,
     )
-    .option("--profile <name>", "AWS profile that may read the backups", nonEmpty)
+    .option("--profile <name>", "AWS profile that may read the backups", parseNonEmptyValue)
     .option(...YES)
     .addHelpText(
       "after",
-      help(
+      renderIncidentHelp(
         "lost-quorum",
         `
-  ${spellCommand("restore-namespace prod shop --identity ../snapshots.txt")}
+  ${formatCliCommand("restore-namespace prod shop --identity ../snapshots.txt")}
 
-For another cluster (${spellDocs("docs/runbooks/new-cluster.md")}):
-  ${spellCommand("restore-namespace prod shop --identity ../id.txt -o shop.yaml")}
-  ${spellCommand("restore-namespace prod2 shop --file ../etcd.db -o shop.yaml")}`,
+For another cluster (${formatDocsPath("docs/runbooks/new-cluster.md")}):
+  ${formatCliCommand("restore-namespace prod shop --identity ../id.txt -o shop.yaml")}
+  ${formatCliCommand("restore-namespace prod2 shop --file ../etcd.db -o shop.yaml")}`,
       ),
     )
     .action(async (environment: string, namespace: string, options: RestoreNamespaceOptions) => {
-      const { restoreNamespace } = require("./restore-namespace") as typeof import("./restore-namespace");
-      process.exitCode = await restoreNamespace(environment, namespace, options);
+      const { runRestoreNamespaceCommand } = require("./restore-namespace") as typeof import("./restore-namespace");
+      process.exitCode = await runRestoreNamespaceCommand(environment, namespace, options);
     });
 }

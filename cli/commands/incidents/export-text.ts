@@ -3,23 +3,23 @@
  * the output or to hide a line.
  */
 import { Document, Scalar, visit } from "yaml";
-import { visible } from "../../../config/read/visible-text";
-import { grouped } from "../../../model/grouped";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { groupByKey } from "../../../model/grouping";
 import type { NamespaceExport } from "../../../operations/incidents/export-namespace";
-import type { Portable } from "../../../operations/incidents/export-rules";
-import type { SavedClaim } from "../../../operations/volumes/claims";
-import { spellCommand } from "../../../policy/spelling";
+import type { ExportedObject } from "../../../operations/incidents/export-rules";
+import type { SavedPvc } from "../../../operations/volumes/pvcs";
+import { formatCliCommand } from "../../../policy/spelling";
 
 /** How many omitted objects the summary names for each reason. The YAML file names all of them. */
-const SHOWN_NAMES = 8;
+const MAX_NAMES_IN_SUMMARY = 8;
 /**
  * Matches strings that must be quoted, because kubectl reads more forms of numbers than YAML defines, such as 0O1, and
  * drops the spaces of a blank block.
  */
-const AMBIGUOUS = /^(?:[-+._]*\d|\s|<<$)/;
+const AMBIGUOUS_STRING = /^(?:[-+._]*\d|\s|<<$)/;
 
 /** Renders an exported namespace as YAML documents, after comments that list the omitted objects and the volumes. */
-export function renderExport(result: NamespaceExport): string {
+export function renderNamespaceYaml(result: NamespaceExport): string {
   const head = [
     `The namespace ${result.namespace}, from another cluster. Read every object before you apply it.`,
     ...describeOmitted(result, (names) => names),
@@ -29,15 +29,17 @@ export function renderExport(result: NamespaceExport): string {
 }
 
 /** Returns the paragraphs that summarize an exported namespace. Those below a heading begin with two spaces. */
-export function summarizeExport(result: NamespaceExport): readonly string[] {
+export function summarizeNamespaceExport(result: NamespaceExport): readonly string[] {
   const { namespace, objects } = result;
-  const kinds = [...grouped(objects, ({ manifest }) => manifest.kind)].map(([kind, all]) => `${all.length} ${kind}`);
+  const kinds = [...groupByKey(objects, ({ manifest }) => manifest.kind)].map(([kind, all]) => `${all.length} ${kind}`);
   const notes = objects.flatMap(({ manifest: { kind, metadata }, notes }) =>
     notes.map((note) => `  ${kind}/${metadata.name}: ${note}`),
   );
   const shorten = (names: readonly string[]): readonly string[] => {
-    const more = names.length - SHOWN_NAMES;
-    return [names.slice(0, SHOWN_NAMES).join(", ") + (more > 0 ? `, and ${more} more that the file lists` : "")];
+    const more = names.length - MAX_NAMES_IN_SUMMARY;
+    return [
+      names.slice(0, MAX_NAMES_IN_SUMMARY).join(", ") + (more > 0 ? `, and ${more} more that the file lists` : ""),
+    ];
   };
   return [
     `Exported from ${namespace}: ${kinds.join(", ") || "nothing"}.`,
@@ -52,30 +54,30 @@ function describeOmitted(
   { omitted }: NamespaceExport,
   formatNames: (names: readonly string[]) => readonly string[],
 ): readonly string[] {
-  return [...grouped(omitted, ({ reason }) => reason)].flatMap(([reason, all]) => [
+  return [...groupByKey(omitted, ({ reason }) => reason)].flatMap(([reason, all]) => [
     "",
     `Left out (${all.length}). ${reason}:`,
     ...formatNames(all.map(({ name }) => name)).map((line) => `  ${line}`),
   ]);
 }
 
-function describeVolumes({ claims }: NamespaceExport): readonly string[] {
-  const describe = ({ manifest: { metadata, spec }, volumeId, fsType = "ext4" }: SavedClaim): string =>
+function describeVolumes({ claims: pvcs }: NamespaceExport): readonly string[] {
+  const describe = ({ manifest: { metadata, spec }, volumeId, fsType = "ext4" }: SavedPvc): string =>
     volumeId === undefined
       ? `  PVC ${metadata.name}: had no EBS volume; copy any data yourself`
       : `  PVC ${metadata.name}: ${volumeId}, StorageClass ${spec.storageClassName}, ${spec.volumeMode === "Block" ? "block device" : fsType}`;
-  const heading = `Volumes. ${spellCommand("failover")} restores them, and must run before you apply the file:`;
-  return claims.length === 0 ? [] : ["", heading, ...claims.map(describe)];
+  const heading = `Volumes. ${formatCliCommand("failover")} restores them, and must run before you apply the file:`;
+  return pvcs.length === 0 ? [] : ["", heading, ...pvcs.map(describe)];
 }
 
-function renderObject({ manifest, notes }: Portable): string {
+function renderObject({ manifest, notes }: ExportedObject): string {
   // The output is compatible with YAML 1.1, which kubectl reads: there "no" is a boolean, "<<" merges, and U+2028 ends
   // a line.
   const document = new Document(manifest, { compat: "yaml-1.1", aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_, node) {
       const { value } = node;
-      if (typeof value === "string" && (AMBIGUOUS.test(value) || escapeHidden(value) !== value))
+      if (typeof value === "string" && (AMBIGUOUS_STRING.test(value) || escapeHidden(value) !== value))
         node.type = Scalar.QUOTE_DOUBLE;
     },
   });
@@ -89,12 +91,12 @@ function renderObject({ manifest, notes }: Portable): string {
  */
 function escapeHidden(text: string): string {
   return text.replaceAll(/[^\n -~]/gu, (character) =>
-    visible(character) === character && !/[\ufffe\uffff]/.test(character)
+    escapeControlCharacters(character) === character && !/[\ufffe\uffff]/.test(character)
       ? character
       : `\\U${character.codePointAt(0)?.toString(16).padStart(8, "0")}`,
   );
 }
 
 function renderComments(lines: readonly string[]): string {
-  return lines.map((line) => `${escapeHidden(visible(`# ${line}`)).trimEnd()}\n`).join("");
+  return lines.map((line) => `${escapeHidden(escapeControlCharacters(`# ${line}`)).trimEnd()}\n`).join("");
 }

@@ -4,25 +4,28 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StackConfig } from "../../../config/schema/schema";
-import type { Procedure, ProcedureStep } from "../../../operations/incidents/procedure";
+import type { IncidentProcedure, ProcedureStep } from "../../../operations/incidents/procedure";
 import { ExpectedError } from "../../lib/exit";
-import { Backend } from "../bootstrap/backend";
+import { S3StateBackend } from "../bootstrap/backend";
 
 /** How long to wait for the lock's status. An incident must not wait for a state bucket that may be lost. */
-const PATIENCE_MILLISECONDS = 3_000;
+const LOCK_TIMEOUT_MILLISECONDS = 3_000;
 
 /**
  * Returns the procedure with a warning added if Pulumi has locked the stack. An exclusive procedure throws instead, and
  * checks the lock again before each step.
  */
-export async function respectLock(config: StackConfig, procedure: Procedure): Promise<Procedure> {
+export async function addPulumiLockChecks(
+  config: StackConfig,
+  procedure: IncidentProcedure,
+): Promise<IncidentProcedure> {
   const isLocked = (): Promise<boolean | undefined> =>
     Promise.race([
-      new Backend(config).isLocked().catch(() => undefined),
-      sleep(PATIENCE_MILLISECONDS, undefined, { ref: false }),
+      new S3StateBackend(config).isLocked().catch(() => undefined),
+      sleep(LOCK_TIMEOUT_MILLISECONDS, undefined, { ref: false }),
     ]);
   const problem = `Pulumi has locked ${config.environment}, and a running up could undo this command; stop it first, or run pulumi cancel if it has died`;
-  const warn = (text: string): Procedure => ({
+  const warn = (text: string): IncidentProcedure => ({
     ...procedure,
     situation: [...procedure.situation, `WARNING: ${text}.`],
   });
@@ -33,9 +36,9 @@ export async function respectLock(config: StackConfig, procedure: Procedure): Pr
   const steps = procedure.steps.map(
     (step): ProcedureStep => ({
       ...step,
-      run: async (miss) => {
+      run: async (reportProblem) => {
         if (await isLocked()) throw new ExpectedError(problem);
-        return await step.run(miss);
+        return await step.run(reportProblem);
       },
     }),
   );

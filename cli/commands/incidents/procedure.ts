@@ -2,23 +2,23 @@
 
 import { randomBytes } from "node:crypto";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
-import { visible } from "../../../config/read/visible-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { StackConfig } from "../../../config/schema/schema";
-import { INCIDENTS, incidentsBucket } from "../../../model/arns";
-import { nameOf } from "../../../operations/aws-call";
+import { getIncidentsBucketName, INCIDENTS_S3_PREFIX } from "../../../model/arns";
+import { getErrorName } from "../../../operations/aws-call";
 import { createClient } from "../../../operations/aws-client";
 import { identifyCaller } from "../../../operations/aws-identity";
-import type { Deployed } from "../../../operations/deployed";
-import type { Procedure } from "../../../operations/incidents/procedure";
-import { type Log, lineOf } from "../../../operations/log";
-import { messageOf } from "../../../operations/step-error";
-import { loadForOperation } from "../../lib/environment";
+import type { IncidentProcedure } from "../../../operations/incidents/procedure";
+import { formatLogLine, type OperationLogger } from "../../../operations/log";
+import type { RunningEnvironment } from "../../../operations/running-environment";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { type ConfigOption, selectionOf } from "../../lib/options";
-import { confirm } from "../../lib/prompt";
-import { tell, withProgress } from "../../lib/terminal";
-import { withDeployed } from "../access/deployed";
-import { respectLock } from "./lock";
+import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { confirmByEnvironmentName } from "../../lib/prompt";
+import { printNotice, withProgress } from "../../lib/terminal";
+import { withDeployedEnvironment } from "../access/deployed";
+import { addPulumiLockChecks } from "./lock";
 
 export interface IncidentOptions extends ConfigOption {
   readonly yes?: true;
@@ -30,46 +30,48 @@ const INDENT = "      ";
  * Opens the deployed environment, plans a procedure with `prepare`, and runs it after the user has confirmed. Returns
  * the exit code. `prepare` must not change anything.
  */
-export async function runProcedure(
+export async function runIncidentProcedure(
   command: string,
   environment: string,
   options: IncidentOptions,
-  prepare: (deployed: Deployed) => Promise<Procedure>,
+  prepare: (deployed: RunningEnvironment) => Promise<IncidentProcedure>,
 ): Promise<number> {
-  const loaded = loadForOperation(selectionOf(environment, options));
+  const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const { id, region } = loaded.config.account;
-  tell(`Looking at ${environment} (account ${id}, ${region})`);
-  return await withDeployed(loaded, withoutRepeats(), async (deployed) => {
-    const procedure = await withProgress(prepare(deployed).then((planned) => respectLock(loaded.config, planned)));
-    return await confirmAndRun(command, loaded.config, procedure, options);
+  printNotice(`Looking at ${environment} (account ${id}, ${region})`);
+  return await withDeployedEnvironment(loaded, createDeduplicatingLog(), async (deployed) => {
+    const procedure = await withProgress(
+      prepare(deployed).then((planned) => addPulumiLockChecks(loaded.config, planned)),
+    );
+    return await confirmAndRunProcedure(command, loaded.config, procedure, options);
   });
 }
 
 /** Shows a procedure, asks once for confirmation, and runs its steps. Returns the exit code. */
-export async function confirmAndRun(
+export async function confirmAndRunProcedure(
   command: string,
   config: StackConfig,
-  procedure: Procedure,
+  procedure: IncidentProcedure,
   options: Pick<IncidentOptions, "yes">,
 ): Promise<number> {
   if (procedure.steps.length === 0) {
-    for (const paragraph of [...procedure.situation, "Nothing was changed."]) tell(paragraph);
+    for (const paragraph of [...procedure.situation, "Nothing was changed."]) printNotice(paragraph);
     return ExitCode.passed;
   }
-  for (const paragraph of ["", ...procedure.situation, "", "This will:"]) tell(paragraph);
-  for (const [index, { text }] of procedure.steps.entries()) tell(text, `  ${index + 1}. `);
-  tell("");
-  if (!options.yes) await confirm(config.environment);
-  return await take(procedure, await IncidentRecord.begin(config, command, procedure));
+  for (const paragraph of ["", ...procedure.situation, "", "This will:"]) printNotice(paragraph);
+  for (const [index, { text }] of procedure.steps.entries()) printNotice(text, `  ${index + 1}. `);
+  printNotice("");
+  if (!options.yes) await confirmByEnvironmentName(config.environment);
+  return await runSteps(procedure, await IncidentRecord.begin(config, command, procedure));
 }
 
 /** Returns a log that prints indented lines to the terminal. It skips "begins" entries and consecutive repeats. */
-export function withoutRepeats(): Log {
+export function createDeduplicatingLog(): OperationLogger {
   let last = "";
   return (entry) => {
-    if (entry.what === "begins" || lineOf(entry) === last) return;
-    last = lineOf(entry);
-    tell(entry.step === "look" || entry.step === "connect" ? entry.what : last, INDENT);
+    if (entry.what === "begins" || formatLogLine(entry) === last) return;
+    last = formatLogLine(entry);
+    printNotice(entry.step === "look" || entry.step === "connect" ? entry.what : last, INDENT);
   };
 }
 
@@ -77,33 +79,33 @@ export function withoutRepeats(): Log {
  * Runs a procedure's steps in order, and records each step. Returns the exit code. A step that throws stops the
  * procedure, unless the step is independent.
  */
-async function take({ steps, afterwards }: Procedure, record: IncidentRecord): Promise<number> {
-  let isWhole = true;
+async function runSteps({ steps, afterwards }: IncidentProcedure, record: IncidentRecord): Promise<number> {
+  let hasNoFailures = true;
   let isStopped = false;
   for (const [index, { text, run, isIndependent, hasOwnOutput }] of steps.entries()) {
     const problems: string[] = [];
-    tell(text, `[${index + 1}/${steps.length}] `);
+    printNotice(text, `[${index + 1}/${steps.length}] `);
     const work = run((problem) => problems.push(problem));
     await (hasOwnOutput ? work : withProgress(work)).catch((error: unknown) => {
-      problems.push(messageOf(error));
+      problems.push(formatErrorMessage(error));
       isStopped = !isIndependent;
     });
-    for (const problem of problems) tell(`FAILED: ${problem}`, INDENT);
-    isWhole &&= problems.length === 0;
+    for (const problem of problems) printNotice(`FAILED: ${problem}`, INDENT);
+    hasNoFailures &&= problems.length === 0;
     await record.add(text, problems);
     if (isStopped) break;
   }
-  tell("");
+  printNotice("");
   await record.end();
-  if (isStopped) tell("Not finished. When the problem is solved, run the same command again.");
+  if (isStopped) printNotice("Not finished. When the problem is solved, run the same command again.");
   else {
-    tell(isWhole ? "Done." : "Done, except for what FAILED above.");
+    printNotice(hasNoFailures ? "Done." : "Done, except for what FAILED above.");
     for (const line of afterwards) {
-      if (line.startsWith(" ")) process.stderr.write(`${visible(line)}\n`);
-      else tell(line);
+      if (line.startsWith(" ")) process.stderr.write(`${escapeControlCharacters(line)}\n`);
+      else printNotice(line);
     }
   }
-  return isWhole ? ExitCode.passed : ExitCode.failed;
+  return hasNoFailures ? ExitCode.passed : ExitCode.failed;
 }
 
 /**
@@ -112,20 +114,24 @@ async function take({ steps, afterwards }: Procedure, record: IncidentRecord): P
  */
 export class IncidentRecord {
   readonly #s3: S3Client;
-  readonly #place: { readonly Bucket: string; readonly Key: string };
+  readonly #location: { readonly Bucket: string; readonly Key: string };
   readonly #head: object;
-  readonly #taken: object[] = [];
+  readonly #finishedSteps: object[] = [];
   #failure: string | undefined;
 
   private constructor(config: StackConfig, command: string, head: object) {
     const begun = new Date().toISOString();
     const name = `${begun.replaceAll(/[-:]|\.\d+/g, "")}-${command}-${randomBytes(2).toString("hex")}.json`;
     this.#s3 = createClient(S3Client, config.account);
-    this.#place = { Bucket: incidentsBucket(config), Key: `${INCIDENTS}${name}` };
+    this.#location = { Bucket: getIncidentsBucketName(config), Key: `${INCIDENTS_S3_PREFIX}${name}` };
     this.#head = { version: 1, environment: config.environment, command, begun, ...head };
   }
 
-  static async begin(config: StackConfig, command: string, { situation, steps }: Procedure): Promise<IncidentRecord> {
+  static async begin(
+    config: StackConfig,
+    command: string,
+    { situation, steps }: IncidentProcedure,
+  ): Promise<IncidentRecord> {
     const caller = (await identifyCaller(config.account).catch(() => undefined))?.arn ?? "unknown";
     const record = new IncidentRecord(config, command, { caller, situation, planned: steps.map(({ text }) => text) });
     await record.#write();
@@ -133,15 +139,15 @@ export class IncidentRecord {
   }
 
   async add(step: string, problems: readonly string[]): Promise<void> {
-    this.#taken.push({ step, ended: new Date().toISOString(), problems });
+    this.#finishedSteps.push({ step, ended: new Date().toISOString(), problems });
     // After a failed write, the next attempt is at the end, because an unresponsive bucket must not delay every step.
     if (this.#failure === undefined) await this.#write();
   }
 
   async end(): Promise<void> {
     if (this.#failure !== undefined) await this.#write();
-    const { Bucket, Key } = this.#place;
-    tell(
+    const { Bucket, Key } = this.#location;
+    printNotice(
       this.#failure === undefined
         ? `Recorded in ${Bucket} as ${Key}`
         : `Could not record this in ${Bucket} (${this.#failure}); keep this output.`,
@@ -149,7 +155,9 @@ export class IncidentRecord {
   }
 
   async #write(): Promise<void> {
-    const Body = JSON.stringify({ ...this.#head, taken: this.#taken }, null, 2);
-    this.#failure = await this.#s3.send(new PutObjectCommand({ ...this.#place, Body })).then(() => undefined, nameOf);
+    const Body = JSON.stringify({ ...this.#head, taken: this.#finishedSteps }, null, 2);
+    this.#failure = await this.#s3
+      .send(new PutObjectCommand({ ...this.#location, Body }))
+      .then(() => undefined, getErrorName);
   }
 }

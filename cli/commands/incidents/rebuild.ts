@@ -1,71 +1,84 @@
 /** The `rebuild` command restores etcd from a surviving member, from a backup or from a local snapshot file. */
 
-import { visible } from "../../../config/read/visible-text";
-import { defined } from "../../../model/defined";
-import { AwsLookups } from "../../../operations/access/aws-lookups";
-import type { Choice } from "../../../operations/backup/source";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { omitUndefined } from "../../../model/optional-properties";
+import { ClusterAccessLookups } from "../../../operations/access/aws-lookups";
+import type { BackupSelection } from "../../../operations/backup/source";
 import { planRebuild } from "../../../operations/incidents/rebuild";
-import { adaptToRebuild, createRebuildEffects } from "../../../operations/incidents/rebuild-effects";
+import { adaptDeployedForRebuild, createRebuildOperations } from "../../../operations/incidents/rebuild-operations";
 import {
-  checkBackup,
-  describeBackup,
-  FILE_PREFIX,
-  openFile,
-  verifyBackup,
+  checkBackupWithoutDownload,
+  downloadAndVerifyBackup,
+  FILE_SNAPSHOT_ID_PREFIX,
+  openSnapshotFile,
+  toRestorableSnapshot,
 } from "../../../operations/incidents/rebuild-snapshot";
 import {
-  type LoadBackup,
+  type BackupLoader,
   type RebuildOptions as RebuildChoices,
-  type Snapshot,
-  SURVIVOR,
+  type RestorableSnapshot,
+  SURVIVOR_BACKUP_OPTION,
 } from "../../../operations/incidents/rebuild-source";
 import { listSecretboxKeys } from "../../../pki/bundle";
-import { loadForOperation } from "../../lib/environment";
+import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { firstSound, type SourceOptions } from "../backups/source";
-import { type IncidentOptions, runProcedure } from "./procedure";
-import { findSavedFile, readSnapshotFile, saveSnapshotFile } from "./snapshot-files";
+import { type BackupSelectionOptions, readNewestValidBackup } from "../backups/source";
+import { type IncidentOptions, runIncidentProcedure } from "./procedure";
+import { findSavedSnapshotFile, readSnapshotFile, saveSnapshotFile } from "./snapshot-files";
 
-export type RebuildOptions = IncidentOptions & SourceOptions & RebuildChoices & { readonly file?: string };
+export type RebuildCommandOptions = IncidentOptions &
+  BackupSelectionOptions &
+  RebuildChoices & { readonly file?: string };
 
 /** Plans the rebuild of etcd, and runs it after the user has confirmed. Returns the exit code. */
-export function rebuild(environment: string, options: RebuildOptions): Promise<number> {
+export function runRebuildCommand(environment: string, options: RebuildCommandOptions): Promise<number> {
   const selectsEarlierBackup =
     (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined;
-  if (options.backup === SURVIVOR && selectsEarlierBackup) {
+  if (options.backup === SURVIVOR_BACKUP_OPTION && selectsEarlierBackup) {
     throw new ExpectedError(
-      `--backup ${SURVIVOR}: restores no earlier backup; omit --before, --from, --region and --second-account`,
+      `--backup ${SURVIVOR_BACKUP_OPTION}: restores no earlier backup; omit --before, --from, --region and --second-account`,
     );
   }
-  return runProcedure("rebuild", environment, options, async (opened) => {
-    const deployed = adaptToRebuild(opened);
+  return runIncidentProcedure("rebuild", environment, options, async (opened) => {
+    const deployed = adaptDeployedForRebuild(opened);
     const { config } = deployed;
-    const owner = options.from === undefined ? config : loadForOperation({ environment: options.from }).config;
-    const loadFile = async (file: string): Promise<Snapshot> => {
-      const bundle = await new AwsLookups(config).bundle();
+    const owner = options.from === undefined ? config : loadEnvironmentLeniently({ environment: options.from }).config;
+    const loadFile = async (file: string): Promise<RestorableSnapshot> => {
+      const bundle = await new ClusterAccessLookups(config).bundle();
       return await readSnapshotFile(file, options.identity, (content) =>
-        openFile(config, bundle.certs.k8s.crt, visible(file), content, listSecretboxKeys(bundle)),
+        openSnapshotFile(
+          config,
+          bundle.certs.k8s.crt,
+          escapeControlCharacters(file),
+          content,
+          listSecretboxKeys(bundle),
+        ),
       );
     };
-    const findBackup = async (check: typeof verifyBackup, choice: Choice = {}): Promise<Snapshot> => {
+    const findBackup = async (
+      check: typeof downloadAndVerifyBackup,
+      choice: BackupSelection = {},
+    ): Promise<RestorableSnapshot> => {
       const { clusterKey } = await deployed.session();
-      return describeBackup(
-        await firstSound(owner, { ...options, ...choice }, (one) => check(config, clusterKey, one)),
+      return toRestorableSnapshot(
+        await readNewestValidBackup(owner, { ...options, ...choice }, (source) => check(config, clusterKey, source)),
       );
     };
-    const loadBackup: LoadBackup = (backup, since) => findBackup(verifyBackup, defined({ backup, since }));
-    const describeNewest = (): Promise<Snapshot> => findBackup(checkBackup);
-    const given = options.file === undefined ? undefined : await loadFile(options.file);
-    const load: LoadBackup = async (id, since) => {
-      if (!id?.startsWith(FILE_PREFIX)) return await loadBackup(id, since);
-      if (id === given?.id) return given;
+    const loadBackup: BackupLoader = (backup, since) =>
+      findBackup(downloadAndVerifyBackup, omitUndefined({ backup, since }));
+    const describeNewest = (): Promise<RestorableSnapshot> => findBackup(checkBackupWithoutDownload);
+    const snapshotFromFile = options.file === undefined ? undefined : await loadFile(options.file);
+    const load: BackupLoader = async (id, since) => {
+      if (!id?.startsWith(FILE_SNAPSHOT_ID_PREFIX)) return await loadBackup(id, since);
+      if (id === snapshotFromFile?.id) return snapshotFromFile;
       const newer = since && (await loadBackup(id, since).catch(() => undefined));
-      return newer ?? (await loadFile(findSavedFile(id) ?? rejectMissing(id)));
+      return newer ?? (await loadFile(findSavedSnapshotFile(id) ?? rejectMissing(id)));
     };
-    const keep = (copy: Snapshot): Promise<string> => saveSnapshotFile(config.environment, options.identity, copy);
-    return await planRebuild(createRebuildEffects(deployed, { load, describeNewest, keep }, options.from), {
+    const keep = (copy: RestorableSnapshot): Promise<string> =>
+      saveSnapshotFile(config.environment, options.identity, copy);
+    return await planRebuild(createRebuildOperations(deployed, { load, describeNewest, keep }, options.from), {
       ...options,
-      ...defined({ backup: given?.id }),
+      ...omitUndefined({ backup: snapshotFromFile?.id }),
     });
   });
 }

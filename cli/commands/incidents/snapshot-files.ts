@@ -7,39 +7,39 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { StackConfig } from "../../../config/schema/schema";
 import { DamagedError } from "../../../operations/backup/snapshot-check";
-import type { Source } from "../../../operations/backup/source";
+import type { AuthenticatedBackup } from "../../../operations/backup/source";
 import { EtcdDatabase } from "../../../operations/etcd/database";
-import { describeBackup } from "../../../operations/incidents/rebuild-snapshot";
-import type { Snapshot } from "../../../operations/incidents/rebuild-source";
-import { AgeError, decrypterFor, isAgeFile, loadAge } from "../../../pki/age";
-import { type Bytes, decryptedStream, encryptedStream } from "../../../pki/age-stream";
-import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import { codeOf } from "../../lib/system";
-import { firstSound, type SourceOptions } from "../backups/source";
-import { readIdentities } from "../secrets/bundle-file";
-import { streamToNewFile } from "../secrets/private-file";
-import { refusal } from "../secrets/private-input";
+import { toRestorableSnapshot } from "../../../operations/incidents/rebuild-snapshot";
+import type { RestorableSnapshot } from "../../../operations/incidents/rebuild-source";
+import { AgeError, createAgeDecrypter, isAgeFile, loadAgeLibrary } from "../../../pki/age";
+import { type ByteStream, decryptAgeStream, encryptAgeStream } from "../../../pki/age-stream";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { getSystemErrorCode } from "../../lib/system";
+import { type BackupSelectionOptions, readNewestValidBackup } from "../backups/source";
+import { readAgeIdentities } from "../secrets/bundle-file";
+import { streamToNewPrivateFile } from "../secrets/private-file";
+import { createInputFileError } from "../secrets/private-input";
 
 const FOLDER = join(PROJECT_FOLDER, ".palisade", "rebuild");
 
 /** The options that select an etcd snapshot: a backup, or a local file. */
-export interface DatabaseOptions extends Omit<SourceOptions, "identity"> {
+export interface EtcdSnapshotOptions extends Omit<BackupSelectionOptions, "identity"> {
   readonly identity?: string;
   readonly file?: string;
 }
 
 /** Calls `read` with the etcd database of `--file`, or else of the newest valid backup that the options select. */
-export async function readDatabase<T>(
+export async function readEtcdDatabase<T>(
   loadConfig: () => StackConfig,
-  options: DatabaseOptions,
-  read: (database: EtcdDatabase, source?: Source) => Promise<T>,
+  options: EtcdSnapshotOptions,
+  read: (database: EtcdDatabase, source?: AuthenticatedBackup) => Promise<T>,
 ): Promise<T> {
-  const open = async (content: Bytes, source?: Source): Promise<T> =>
+  const open = async (content: ByteStream, source?: AuthenticatedBackup): Promise<T> =>
     await read(await EtcdDatabase.open(content), source);
   if (options.file !== undefined) return await readSnapshotFile(options.file, options.identity, open);
   let result: T | undefined;
-  await firstSound(loadConfig(), { identity: "", ...options }, async (source) => {
-    result = await open(describeBackup(source).read(), source);
+  await readNewestValidBackup(loadConfig(), { identity: "", ...options }, async (source) => {
+    result = await open(toRestorableSnapshot(source).read(), source);
   });
   return result as T;
 }
@@ -48,36 +48,38 @@ export async function readDatabase<T>(
 export async function readSnapshotFile<T>(
   file: string,
   identity: string | undefined,
-  open: (content: Bytes) => Promise<T>,
+  open: (content: ByteStream) => Promise<T>,
 ): Promise<T> {
-  const path = callersPath(file);
+  const path = resolveFromUserFolder(file);
   const head = await buffer(createReadStream(path, { end: 63 })).catch((error: unknown) => {
-    throw refusal(
+    throw createInputFileError(
       file,
-      `cannot be read (${codeOf(error)})`,
+      `cannot be read (${getSystemErrorCode(error)})`,
       "name an etcd snapshot, a member's db file or a backup's snapshot.db.age",
     );
   });
   try {
-    const decrypter = identity === undefined ? undefined : decrypterFor((await readIdentities(identity)).identities);
+    const decrypter =
+      identity === undefined ? undefined : createAgeDecrypter((await readAgeIdentities(identity)).identities);
     if (!isAgeFile(head)) return await open(createReadStream(path));
-    if (decrypter === undefined) throw refusal(file, "is encrypted", "name its age identity with --identity");
-    return await open(decryptedStream(createReadStream(path), decrypter));
+    if (decrypter === undefined)
+      throw createInputFileError(file, "is encrypted", "name its age identity with --identity");
+    return await open(decryptAgeStream(createReadStream(path), decrypter));
   } catch (error) {
     if (error instanceof AgeError)
-      throw refusal(error.about === "file" ? file : (identity ?? file), error.message, error.fix);
+      throw createInputFileError(error.about === "file" ? file : (identity ?? file), error.message, error.fix);
     throw error instanceof DamagedError
-      ? refusal(file, `cannot be restored: ${error.message}`, "use another copy")
+      ? createInputFileError(file, `cannot be restored: ${error.message}`, "use another copy")
       : error;
   }
 }
 
 /** Returns the path of the snapshot with this ID that `rebuild` saved on this machine, or undefined. */
-export function findSavedFile(id: string): string | undefined {
+export function findSavedSnapshotFile(id: string): string | undefined {
   if (!existsSync(FOLDER)) return undefined;
   const name = readdirSync(FOLDER)
     .toSorted()
-    .findLast((one) => one.endsWith(`-${id}.db.age`));
+    .findLast((file) => file.endsWith(`-${id}.db.age`));
   return name && join(FOLDER, name);
 }
 
@@ -85,16 +87,20 @@ export function findSavedFile(id: string): string | undefined {
  * Saves an etcd snapshot in `.palisade/rebuild`, and returns its path. The file is encrypted to the user's own age
  * identity, which is available even in an environment without backups.
  */
-export async function saveSnapshotFile(environment: string, identity: string, snapshot: Snapshot): Promise<string> {
-  const [key] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec((await readIdentities(identity)).identities) ?? [];
-  const recipient = await loadAge()
+export async function saveSnapshotFile(
+  environment: string,
+  identity: string,
+  snapshot: RestorableSnapshot,
+): Promise<string> {
+  const [key] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec((await readAgeIdentities(identity)).identities) ?? [];
+  const recipient = await loadAgeLibrary()
     .identityToRecipient(key ?? "")
     .catch(() => {
-      throw refusal(identity, "is not an age identity", "use a file that age-keygen wrote");
+      throw createInputFileError(identity, "is not an age identity", "use a file that age-keygen wrote");
     });
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
   const path = join(FOLDER, `${environment}-${time}-${snapshot.id}.db.age`);
   mkdirSync(FOLDER, { recursive: true });
-  await streamToNewFile(path, encryptedStream(snapshot.read(), [recipient]));
+  await streamToNewPrivateFile(path, encryptAgeStream(snapshot.read(), [recipient]));
   return path;
 }

@@ -5,34 +5,34 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readProjectFile } from "../../../config/read/project-file";
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { parseStackFile, readStackFile } from "../../../config/read/stack-file";
-import { requireCaller } from "../../../operations/aws-identity";
-import { spellCommand } from "../../../policy/spelling";
-import { checkedEnvironment } from "../../lib/environment";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { formatCliCommand } from "../../../policy/spelling";
+import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
-import { readSection } from "../../lib/stack-sections";
-import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
-import { canAsk } from "./answers";
+import { readRawStackFileSection } from "../../lib/stack-sections";
+import { OUTPUT_COLUMNS, withProgress, wrapText } from "../../lib/terminal";
+import { canPromptUser } from "./answers";
 import type { InitOptions } from "./options";
-import { pinVpc } from "./vpc";
+import { addExistingVpcSettings } from "./vpc";
 
 /**
  * Writes an existing VPC's settings into the environment's stack file, and returns the exit code. It changes only
  * `palisade:network`, and zones that are marked as unverified. The file is replaced in one step.
  */
-export async function addVpc(options: InitOptions, folder: string): Promise<number> {
+export async function addVpcToStackFile(options: InitOptions, folder: string): Promise<number> {
   const { environment } = options;
   const name = `Pulumi.${environment}.yaml`;
   const stackFile = readStackFile(folder, environment);
-  const { id, region } = readSection(stackFile, "account");
+  const { id, region } = readRawStackFileSection(stackFile, "account");
   // A stack file without an account ID or region is invalid, so validating it throws an error with the file's own
   // problems.
   const account =
     typeof id === "string" && typeof region === "string"
       ? { id, region }
-      : checkedEnvironment(stackFile).config.account;
+      : validateAndPlanEnvironment(stackFile).config.account;
   const conflicts = [
     ["--account", options.account === account.id ? undefined : options.account],
     ["--region", options.region === account.region ? undefined : options.region],
@@ -42,28 +42,29 @@ export async function addVpc(options: InitOptions, folder: string): Promise<numb
   ].filter(([, value]) => value !== undefined);
   if (conflicts.length > 0) {
     const messages = conflicts.map(
-      ([option, value]) => `${option}: does not change ${name}, which exists, got ${render(value)}; leave it out`,
+      ([option, value]) =>
+        `${option}: does not change ${name}, which exists, got ${formatRedactedValue(value)}; leave it out`,
     );
     throw new ExpectedError(messages.join("\n"));
   }
-  await withProgress(requireCaller(account));
+  await withProgress(requireCallerInAccount(account));
   const file = join(folder, name);
   const before = readFileSync(file, "utf8");
   const project = readProjectFile(folder);
-  const draft = { environment, text: before, project, account, mayAsk: canAsk(options) };
-  const { text, notes } = await pinVpc(draft, options);
-  const { config } = checkedEnvironment(parseStackFile(name, environment, text, project));
+  const draft = { environment, text: before, project, account, mayAsk: canPromptUser(options) };
+  const { text, notes } = await addExistingVpcSettings(draft, options);
+  const { config } = validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
   if (readFileSync(file, "utf8") !== before) {
     throw new ExpectedError(`${name}: was edited during the lookup, and was left as it is; run the command again`);
   }
   if (text !== before) writeOutputFile("stack file", file, text);
-  const isMoved = readSection(stackFile, "network")["vpcId"] !== options.vpc;
+  const isMoved = readRawStackFileSection(stackFile, "network")["vpcId"] !== options.vpc;
   const lines = [
     `${text === before ? "Unchanged" : "Changed"}: ${name}. ${environment}: ${config.account.zones.join(", ")}, VPC ${config.network.vpcCidr}.`,
     ...notes,
     ...(isMoved ? ["A cluster that is deployed already cannot move to another VPC."] : []),
-  ].flatMap((note) => wrapped(note, WIDTH));
-  const next = ["preview", "bootstrap"].map((command) => `Next: ${spellCommand(command, environment)}`);
+  ].flatMap((note) => wrapText(note, OUTPUT_COLUMNS));
+  const next = ["preview", "bootstrap"].map((command) => `Next: ${formatCliCommand(command, environment)}`);
   process.stdout.write(`${[...lines, "", ...next].join("\n")}\n`);
   return ExitCode.passed;
 }

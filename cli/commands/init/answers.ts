@@ -3,16 +3,16 @@
  * prompting.
  */
 
-import { visible } from "../../../config/read/visible-text";
-import { checkRegion } from "../../../config/schema/regions";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { validateRegionName } from "../../../config/schema/regions";
 import { createClient } from "../../../operations/aws-client";
-import { type Caller, identifyCaller, requireCaller } from "../../../operations/aws-identity";
+import { type CallerIdentity, identifyCaller, requireCallerInAccount } from "../../../operations/aws-identity";
 import { ExpectedError } from "../../lib/exit";
-import { ask } from "../../lib/prompt";
+import { promptUser } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
 
 /** The options of `init` that answer its questions in advance, or that control how it gets the answers. */
-export interface Questions {
+export interface InitPromptOptions {
   readonly account?: string;
   readonly region?: string;
   readonly alarmEmail?: string;
@@ -24,7 +24,7 @@ export interface Questions {
 }
 
 /** The account, region and alarm address that `init` has collected, and whether it can call AWS. */
-export interface Answers {
+export interface InitAnswers {
   readonly account: string;
   readonly region: string;
   readonly alarmEmail: string | undefined;
@@ -37,7 +37,7 @@ export interface Answers {
   readonly problems: readonly string[];
 }
 
-export function canAsk({ yes }: Questions): boolean {
+export function canPromptUser({ yes }: InitPromptOptions): boolean {
   return !yes && process.stdin.isTTY === true;
 }
 
@@ -45,31 +45,32 @@ export function canAsk({ yes }: Questions): boolean {
  * Completes and validates the answers that the options give. Throws `ExpectedError` if the account or region is
  * invalid, or is missing and can't be prompted for.
  */
-export async function gatherAnswers(given: Questions): Promise<Answers> {
-  const mayAsk = canAsk(given);
+export async function collectInitAnswers(given: InitPromptOptions): Promise<InitAnswers> {
+  const mayAsk = canPromptUser(given);
   let { account, region, alarmEmail } = given;
   if (given.lookUp) region ??= await readProfileRegion();
-  if (mayAsk) region ??= await ask("Region (such as eu-west-1): ");
-  validate(account, region);
+  if (mayAsk) region ??= await promptUser("Region (such as eu-west-1): ");
+  validateAccountAndRegion(account, region);
   const problems: string[] = [];
-  let caller: Caller | undefined;
+  let caller: CallerIdentity | undefined;
   if (given.lookUp && region !== undefined) {
-    const request = account === undefined ? identifyCaller({ region }) : requireCaller({ id: account, region });
+    const request =
+      account === undefined ? identifyCaller({ region }) : requireCallerInAccount({ id: account, region });
     caller = await withProgress(request).catch(({ message }: Error) => {
       problems.push(message);
       return undefined;
     });
   }
   account ??= caller?.account;
-  if (mayAsk) account ??= await ask("AWS account (12 digits): ");
+  if (mayAsk) account ??= await promptUser("AWS account (12 digits): ");
   if (account === undefined || region === undefined) {
     const missing = [...(account === undefined ? ["--account"] : []), ...(region === undefined ? ["--region"] : [])];
     const why = given.yes ? "--yes asks no questions" : "there is no terminal for questions";
     const fix = `add ${missing.join(" and ")}, as in --account 123456789012 --region eu-west-1`;
     throw new ExpectedError([...problems, `init: ${why}; ${fix}`].join("\n"));
   }
-  validate(account, region);
-  if (mayAsk && given.production) alarmEmail ??= await ask("Email address for alarms: ");
+  validateAccountAndRegion(account, region);
+  if (mayAsk && given.production) alarmEmail ??= await promptUser("Email address for alarms: ");
   return { account, region, alarmEmail, isSignedIn: caller !== undefined, problems };
 }
 
@@ -80,13 +81,13 @@ function readProfileRegion(): Promise<string | undefined> {
     .catch(() => process.env["AWS_DEFAULT_REGION"]);
 }
 
-function validate(account: string | undefined, region: string | undefined): void {
-  const fault = region === undefined ? undefined : checkRegion(region);
+function validateAccountAndRegion(account: string | undefined, region: string | undefined): void {
+  const fault = region === undefined ? undefined : validateRegionName(region);
   const problems = [
     account !== undefined &&
       !/^\d{12}$/.test(account) &&
       `--account: must be 12 digits, got ${JSON.stringify(account)}; aws sts get-caller-identity prints yours`,
-    fault !== undefined && `--region: ${fault.wrong}, got ${visible(region ?? "")}; ${fault.fix}`,
+    fault !== undefined && `--region: ${fault.wrong}, got ${escapeControlCharacters(region ?? "")}; ${fault.fix}`,
   ].filter((problem) => problem !== false);
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }

@@ -1,17 +1,17 @@
 /** Declares the arguments, options and help text of the `init` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { collected } from "../../lib/options";
-import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import type { StandbyOptions } from "./standby";
+import { collectRepeatedOption } from "../../lib/options";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import type { InitStandbyOptions } from "./standby";
 
-interface Options extends Partial<StandbyOptions> {
+interface InitCommandOptions extends Partial<InitStandbyOptions> {
   readonly offline?: true;
   readonly workflows?: true;
 }
 
-export function initCommands(program: Command): void {
+export function addInitCommand(program: Command): void {
   program
     .command("init")
     .description("create a project, or add an environment to it")
@@ -22,15 +22,15 @@ export function initCommands(program: Command): void {
     .option("--alarm-email <address>", "who gets alarms")
     .option("--backup-region <region>", "where backups are copied to")
     .option("--vpc <id>", "use this existing VPC, and pin its subnets")
-    .option("--subnets <tier=id,id>", "a tier's subnets, one in each zone; repeat for each tier", collected)
-    .option("--endpoint-cidr <range>", "where the company's interface endpoints are; repeatable", collected)
+    .option("--subnets <tier=id,id>", "a tier's subnets, one in each zone; repeat for each tier", collectRepeatedOption)
+    .option("--endpoint-cidr <range>", "where the company's interface endpoints are; repeatable", collectRepeatedOption)
     .option("--hosted-zone <id>", "your Route 53 zone that the VPC resolves; needed in a shared VPC")
     .option("--dns-zone <name>", "its name, or a name below it")
     .option("--standby-of <environment>", "derive the environment from this one, to take over after a disaster")
     .option(
       "--set <key=value>",
       "with --standby-of: a setting that differs, or null to remove it; repeatable",
-      collected,
+      collectRepeatedOption,
     )
     .option("--new-identities", "with --standby-of: create new age identities for its backups")
     .option("--offline", "do not call AWS")
@@ -52,35 +52,35 @@ With --standby-of, the account is the primary's, and the region its first backup
 region, unless you name others. Nothing in the primary's region is called.
 
 Examples:
-  ${spellCommand("init dev --region eu-west-1")}
-  ${spellCommand("init prod --region eu-west-1 --alarm-email ops@example.com")}
-  ${spellCommand("init dev --account 123456789012 --region eu-west-1 --offline")}
-  ${spellCommand("init prod --vpc vpc-0a1b2c3d --subnets worker=subnet-1a,... ...")}
-  ${spellCommand("init prod2 --standby-of prod --region eu-west-1")}
-  ${spellCommand("init --workflows")}
+  ${formatCliCommand("init dev --region eu-west-1")}
+  ${formatCliCommand("init prod --region eu-west-1 --alarm-email ops@example.com")}
+  ${formatCliCommand("init dev --account 123456789012 --region eu-west-1 --offline")}
+  ${formatCliCommand("init prod --vpc vpc-0a1b2c3d --subnets worker=subnet-1a,... ...")}
+  ${formatCliCommand("init prod2 --standby-of prod --region eu-west-1")}
+  ${formatCliCommand("init --workflows")}
 
 Files: Pulumi.<environment>.yaml and policy/config/<environment>.json. For the
 first environment also Pulumi.yaml, index.ts, policy/, .gitignore, package.json,
 .npmrc and .github/workflows/palisade-{gate,deploy,drift}.yml`,
     )
-    .action(async (environment: string | undefined, options: Options) => {
+    .action(async (environment: string | undefined, options: InitCommandOptions) => {
       if ((environment === undefined) !== (options.workflows === true)) {
         throw new ExpectedError("init: needs either an environment, such as dev, or --workflows");
       }
       const answers = { ...options, yes: options.yes === true, lookUp: options.offline !== true };
       const { standbyOf } = options;
       if (environment !== undefined && standbyOf !== undefined) {
-        const { initStandby } = require("./standby") as typeof import("./standby");
-        process.exitCode = await initStandby({ ...answers, environment, standbyOf }, PROJECT_FOLDER);
+        const { runInitStandbyCommand } = require("./standby") as typeof import("./standby");
+        process.exitCode = await runInitStandbyCommand({ ...answers, environment, standbyOf }, PROJECT_FOLDER);
         return;
       }
       if ((standbyOf ?? options.set ?? options.newIdentities) !== undefined) {
         throw new ExpectedError("init: --set and --new-identities need --standby-of, and that needs an environment");
       }
-      const { addWorkflows, init } = require("./init") as typeof import("./init");
+      const { addMissingWorkflows, runInitCommand } = require("./init") as typeof import("./init");
       process.exitCode =
         environment === undefined
-          ? addWorkflows(PROJECT_FOLDER)
-          : await init({ ...answers, environment }, callersPath("."));
+          ? addMissingWorkflows(PROJECT_FOLDER)
+          : await runInitCommand({ ...answers, environment }, resolveFromUserFolder("."));
     });
 }

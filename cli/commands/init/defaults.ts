@@ -2,34 +2,34 @@
  * The default values that `init` writes into a stack file before they are looked up in the account, each with its
  * source.
  */
-import { AMAZON_LINUX_OWNER } from "../../../config/schema/contracts";
-import { arnPartition } from "../../../config/schema/regions";
+import { AMAZON_LINUX_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import { getArnPartition } from "../../../config/schema/regions";
 
 /** The name of the bastion's default AMI: Amazon Linux 2023 of 14 September 2026, as public projects pin it. */
-export const BASTION_IMAGE = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
+export const DEFAULT_BASTION_AMI_NAME = "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64";
 /**
  * The name pattern of the Amazon Linux 2023 AMIs for the bastion. It excludes the minimal images, which lack the SSM
  * agent.
  */
-export const BASTION_IMAGES = "al2023-ami-2023.*-kernel-*-x86_64";
+export const BASTION_AMI_NAME_PATTERN = "al2023-ami-2023.*-kernel-*-x86_64";
 
 /**
  * Returns the ID of the account that publishes Amazon Linux for a region. The ID for GovCloud is the one that
  * awslabs/amazon-eks-ami builds from in us-gov-west-1.
  */
-export function chooseBastionOwner(region: string): string {
-  return arnPartition(region) === "aws" ? AMAZON_LINUX_OWNER : "045324592363";
+export function chooseBastionAmiOwner(region: string): string {
+  return getArnPartition(region) === "aws" ? AMAZON_LINUX_OWNER_ACCOUNT_ID : "045324592363";
 }
 
 /** The placeholder for the alarm address. Its domain can never receive mail (RFC 2606). */
-export const NO_EMAIL = "alarms@example.invalid";
+export const PLACEHOLDER_ALARM_EMAIL = "alarms@example.invalid";
 
 const GENERAL_PURPOSE = ["m7i.large", "m6i.large", "m5.large"];
 
 /**
  * The instance types that `init` may choose for each purpose, in order of preference. All are x86-64 and have 2 vCPUs.
  */
-export const INSTANCE_TYPES = {
+export const INSTANCE_TYPE_CANDIDATES = {
   bastion: ["t3.micro", "t3a.micro", ...GENERAL_PURPOSE],
   trial: ["t3.medium", "t3a.medium", ...GENERAL_PURPOSE],
   production: GENERAL_PURPOSE,
@@ -39,15 +39,15 @@ export const INSTANCE_TYPES = {
  * The instance families that each region lacks, according to the responses of DescribeInstanceTypeOfferings that moto
  * 5.2.5 has recorded.
  */
-const NOT_OFFERED: Readonly<Record<string, RegExp>> = {
+const MISSING_FAMILIES_BY_REGION: Readonly<Record<string, RegExp>> = {
   "ca-west-1": /^m7i/,
   "me-central-1": /^t3/,
   "me-south-1": /^m7i/,
 };
 
 /** Returns the first candidate instance type for a purpose that the region isn't known to lack. */
-export function chooseInstanceType(use: keyof typeof INSTANCE_TYPES, region: string): string {
-  return INSTANCE_TYPES[use].find((type) => NOT_OFFERED[region]?.test(type) !== true) ?? "";
+export function chooseInstanceType(use: keyof typeof INSTANCE_TYPE_CANDIDATES, region: string): string {
+  return INSTANCE_TYPE_CANDIDATES[use].find((type) => MISSING_FAMILIES_BY_REGION[region]?.test(type) !== true) ?? "";
 }
 
 /**
@@ -55,7 +55,7 @@ export function chooseInstanceType(use: keyof typeof INSTANCE_TYPES, region: str
  * result differs from `avoided`, except in GovCloud, which has only two regions.
  */
 export function chooseBackupRegion(home: string, avoided?: string): string {
-  if (arnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";
+  if (getArnPartition(home) !== "aws") return home === "us-gov-west-1" ? "us-gov-east-1" : "us-gov-west-1";
   return listNearbyRegions(home).find((region) => region !== home && region !== avoided) ?? "";
 }
 

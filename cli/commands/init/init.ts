@@ -6,52 +6,58 @@
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { ConfigError, formatProblem } from "../../../config/error";
-import { environmentProblems } from "../../../config/read/check";
+import { validateEnvironmentName } from "../../../config/read/check";
 import { readFileText } from "../../../config/read/file-text";
 import { readProjectFile } from "../../../config/read/project-file";
-import { readPath } from "../../../config/read/schema-walk";
-import { environmentsIn, parseStackFile } from "../../../config/read/stack-file";
-import { overlaps, parseCidr } from "../../../config/schema/cidr";
-import { warnOfUnknownNames } from "../../../model/unknown-names";
-import { newIdentity } from "../../../pki/age";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { isProduction } from "../../../policy/stack/environment";
-import { findManifest } from "../../evaluate/program-mode";
-import { checkedEnvironment } from "../../lib/environment";
+import { getAtDottedPath } from "../../../config/read/schema-walk";
+import { listEnvironmentsInFolder, parseStackFile } from "../../../config/read/stack-file";
+import { parseCidr, parsedCidrsOverlap } from "../../../config/schema/cidr";
+import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
+import { generateAgeIdentity } from "../../../pki/age";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { isInProductionStack } from "../../../policy/stack/environment";
+import { findNearestPackageJson } from "../../evaluate/program-mode";
+import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { countVcpus } from "../../lib/instances";
+import { countPlannedVcpus } from "../../lib/instances";
 import { locateNpmrc } from "../../lib/npmrc";
-import { ROOT } from "../../lib/root";
-import { codeOf, PRIVATE_FILE } from "../../lib/system";
-import { print, WIDTH, withProgress, wrapped } from "../../lib/terminal";
-import { canAsk, gatherAnswers } from "./answers";
-import { findMarks, pinValues } from "./marks";
+import { PALISADE_ROOT } from "../../lib/root";
+import { getSystemErrorCode, PRIVATE_FILE_MODE } from "../../lib/system";
+import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";
+import { canPromptUser, collectInitAnswers } from "./answers";
 import type { InitOptions } from "./options";
-import { hoistSdks } from "./pnpm";
-import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
-import { describeWorkflows, listMissingWorkflows } from "./workflows";
+import { configurePnpmHoisting } from "./pnpm";
+import {
+  AGE_IDENTITIES_FOLDER,
+  type FileContentsByPath,
+  renderEnvironmentFiles,
+  renderPackageJson,
+  renderProjectFiles,
+} from "./template";
+import { findUnverifiedValues, replaceUnverifiedValues } from "./unverified-values";
+import { describeWorkflowSetup, renderMissingWorkflows } from "./workflows";
 
 /**
  * Runs the `init` command in the user's `folder`, and returns its exit code. It throws `ExpectedError` or `ConfigError`
  * before it writes anything.
  */
-export async function init(options: InitOptions, folder: string): Promise<number> {
+export async function runInitCommand(options: InitOptions, folder: string): Promise<number> {
   const { environment } = options;
-  const wrongName = environmentProblems(environment);
+  const wrongName = validateEnvironmentName(environment);
   if (wrongName.length > 0) throw new ConfigError("init", wrongName);
-  requireVpcOptions(options);
+  validateVpcOptions(options);
   const name = `Pulumi.${environment}.yaml`;
   if (options.vpc !== undefined && existsSync(join(folder, name))) {
-    const { addVpc } = require("./add-vpc") as typeof import("./add-vpc");
-    return await addVpc(options, folder);
+    const { addVpcToStackFile } = require("./add-vpc") as typeof import("./add-vpc");
+    return await addVpcToStackFile(options, folder);
   }
   if (isProject(folder) && existsSync(join(folder, name))) {
     throw new ExpectedError(
-      `init: ${name} exists already, so nothing was written; edit it and run ${spellCommand(`preview ${environment}`)}, or name another environment`,
+      `init: ${name} exists already, so nothing was written; edit it and run ${formatCliCommand(`preview ${environment}`)}, or name another environment`,
     );
   }
-  const production = options.production === true || isProduction(`::${environment}`);
-  const answers = await gatherAnswers({ ...options, production });
+  const production = options.production === true || isInProductionStack(`::${environment}`);
+  const answers = await collectInitAnswers({ ...options, production });
   const problems = [...answers.problems];
   if (options.vpc !== undefined && !answers.isSignedIn) {
     throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
@@ -60,43 +66,49 @@ export async function init(options: InitOptions, folder: string): Promise<number
   const lookups = answers.isSignedIn ? (require("./lookups") as typeof import("./lookups")) : undefined;
   const listTakenRanges = async (): Promise<readonly string[]> => {
     const inAccount = await lookups
-      ?.listVpcRanges(answers.region)
+      ?.listVpcCidrsInRegion(answers.region)
       .catch(({ message }: Error) => void problems.push(message));
-    return [...listProjectRanges(folder), ...(inAccount ?? [])];
+    return [...listCidrsInStackFiles(folder), ...(inAccount ?? [])];
   };
-  const vpcCidr = chooseVpcRange(production, options.vpc === undefined ? await listTakenRanges() : []);
-  const [snapshots, secrets] = await Promise.all([newIdentity(), newIdentity()]);
-  const facts = { ...options, ...answers, production, vpcCidr, identities: { snapshots, secrets } };
-  const files = { ...(isProject(folder) ? {} : newProject(folder)), ...environmentFiles(facts) };
+  const vpcCidr = chooseUnusedVpcCidr(production, options.vpc === undefined ? await listTakenRanges() : []);
+  const [snapshots, secrets] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
+  const templateValues = { ...options, ...answers, production, vpcCidr, identities: { snapshots, secrets } };
+  const files = {
+    ...(isProject(folder) ? {} : buildNewProjectFiles(folder)),
+    ...renderEnvironmentFiles(templateValues),
+  };
   let text = `# yaml-language-server: $schema=${locateSchema(folder)}\n${files[name]}`;
   const project = readProjectFile(folder);
-  const check = () => checkedEnvironment(parseStackFile(name, environment, text, project));
+  const check = () => validateAndPlanEnvironment(parseStackFile(name, environment, text, project));
   const vpcNotes: string[] = [];
   if (options.vpc !== undefined) {
-    const { pinVpc } = require("./vpc") as typeof import("./vpc");
+    const { addExistingVpcSettings } = require("./vpc") as typeof import("./vpc");
     const account = { id: answers.account, region: answers.region };
-    const pinned = await pinVpc({ environment, text, project, account, mayAsk: canAsk(options) }, options);
+    const pinned = await addExistingVpcSettings(
+      { environment, text, project, account, mayAsk: canPromptUser(options) },
+      options,
+    );
     text = pinned.text;
     vpcNotes.push(...pinned.notes);
   }
   if (lookups !== undefined) {
-    const resolved = await withProgress(lookups.resolveMarks(text, check().config));
-    text = pinValues(text, resolved.values);
+    const resolved = await withProgress(lookups.resolveUnverifiedValues(text, check().config));
+    text = replaceUnverifiedValues(text, resolved.values);
     problems.push(...resolved.problems);
   }
   const { plan, config } = check();
-  write(folder, { ...files, [name]: text });
-  const hoisted = hoistSdks(folder);
+  writeNewFiles(folder, { ...files, [name]: text });
+  const hoisted = configurePnpmHoisting(folder);
   const notes = [
     ...(hoisted === undefined ? [] : [hoisted]),
-    `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countVcpus(plan)} vCPUs; a new account may have only 5.`,
-    ...warnOfUnknownNames(config).map((problem) => `Warning: ${formatProblem(problem)}`),
+    `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countPlannedVcpus(plan)} vCPUs; a new account may have only 5.`,
+    ...warnOfUnknownRegionsAndTypes(config).map((problem) => `Warning: ${formatProblem(problem)}`),
     ...vpcNotes,
     ...config.account.backupRegions.map((region) => `Backups are copied to ${region} (account.backupRegions).`),
-    ...describeMarks(text, problems),
-    ...describeWorkflows(folder, Object.keys(files)),
+    ...describeUnverifiedValues(text, problems),
+    ...describeWorkflowSetup(folder, Object.keys(files)),
   ];
-  process.stdout.write(`${nextSteps(environment, Object.keys(files), notes, hoisted !== undefined)}\n`);
+  process.stdout.write(`${renderSummary(environment, Object.keys(files), notes, hoisted !== undefined)}\n`);
   return ExitCode.passed;
 }
 
@@ -105,8 +117,8 @@ export async function init(options: InitOptions, folder: string): Promise<number
  *
  * @param problems The reasons why values could not be looked up.
  */
-export function describeMarks(text: string, problems: readonly string[]): readonly string[] {
-  const marks = findMarks(text).map(({ key }) => key);
+export function describeUnverifiedValues(text: string, problems: readonly string[]): readonly string[] {
+  const marks = findUnverifiedValues(text).map(({ key }) => key);
   return [
     marks.length === 0
       ? "Zones, instance types and AMIs were looked up in the account, and pinned."
@@ -129,7 +141,7 @@ function locateSchema(folder: string): string {
  * Throws `ExpectedError` if `--vpc` is combined with `--offline`, or if an option that needs `--vpc` is given without
  * it.
  */
-export function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {
+export function validateVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {
   if (vpc !== undefined && lookUp !== true) {
     throw new ExpectedError("--vpc: looks the VPC up in AWS; leave out --offline, or write network.subnets yourself");
   }
@@ -139,19 +151,19 @@ export function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZo
 }
 
 /** Runs `init --workflows`, which adds the missing GitHub workflows to an existing project. Returns the exit code. */
-export function addWorkflows(folder: string): number {
+export function addMissingWorkflows(folder: string): number {
   if (!existsSync(join(folder, "Pulumi.yaml"))) {
     throw new ExpectedError(
-      `--workflows: there is no Pulumi.yaml here; run ${spellCommand("init <environment>")} first`,
+      `--workflows: there is no Pulumi.yaml here; run ${formatCliCommand("init <environment>")} first`,
     );
   }
-  const files = listMissingWorkflows(folder);
-  write(folder, files);
+  const files = renderMissingWorkflows(folder);
+  writeNewFiles(folder, files);
   const names = Object.keys(files);
-  print(
+  printLines(
     names.length === 0 ? "All workflows exist. To get the current version of one, delete it first." : "Written:",
     ...names.map((name) => `  ${name}`),
-    ...describeWorkflows(folder, names).flatMap((note) => wrapped(note, WIDTH)),
+    ...describeWorkflowSetup(folder, names).flatMap((note) => wrapText(note, OUTPUT_COLUMNS)),
   );
   return ExitCode.passed;
 }
@@ -160,8 +172,8 @@ export function addWorkflows(folder: string): number {
  * Returns the CIDR blocks within 10.0.0.0/8 that the project's stack files mention: those of their VPCs, and of the
  * networks that the VPCs are connected to.
  */
-export function listProjectRanges(folder: string): readonly string[] {
-  return environmentsIn(folder).flatMap((environment) => {
+export function listCidrsInStackFiles(folder: string): readonly string[] {
+  return listEnvironmentsInFolder(folder).flatMap((environment) => {
     const read = readFileText(join(folder, `Pulumi.${environment}.yaml`));
     return "text" in read ? (read.text.match(/\b10(?:\.\d+){3}\/[1-3]\d/g) ?? []) : [];
   });
@@ -171,12 +183,12 @@ export function listProjectRanges(folder: string): readonly string[] {
  * Returns the first /16 from 10.20.0.0 (10.40.0.0 for production) that overlaps none of the `taken` ranges, because
  * overlapping VPCs can never be connected. The search ends before 10.96.0.0, where the default service network begins.
  */
-export function chooseVpcRange(production: boolean, taken: readonly string[]): string {
+export function chooseUnusedVpcCidr(production: boolean, taken: readonly string[]): string {
   const blocks = taken.flatMap((range) => parseCidr(range) ?? []);
-  for (let second = production ? 40 : 20; second < 96; second++) {
-    const range = `10.${second}.0.0/16`;
+  for (let secondOctet = production ? 40 : 20; secondOctet < 96; secondOctet++) {
+    const range = `10.${secondOctet}.0.0/16`;
     const block = parseCidr(range);
-    if (block !== undefined && !blocks.some((other) => overlaps(block, other))) return range;
+    if (block !== undefined && !blocks.some((other) => parsedCidrsOverlap(block, other))) return range;
   }
   throw new ExpectedError(
     "init: every /16 up to 10.95.0.0 is in use; run init --offline in an empty folder, and set network.vpcCidr yourself",
@@ -199,21 +211,23 @@ function isProject(folder: string): boolean {
  * Returns the files of a new project. An existing package.json, .gitignore or .npmrc is left out, because `npm install`
  * creates package.json, and the team may have edited these files.
  */
-function newProject(folder: string): Files {
-  const suppressions = readFileSync(join(ROOT, "policy", "suppressions.yaml"), "utf8").replace(
+function buildNewProjectFiles(folder: string): FileContentsByPath {
+  const suppressions = readFileSync(join(PALISADE_ROOT, "policy", "suppressions.yaml"), "utf8").replace(
     /docs\/\S+\.md/,
-    spellDocs,
+    formatDocsPath,
   );
-  const isModule = readPath(findManifest(folder)?.json, "type") === "module";
-  const { ".gitignore": ignored = "", ".npmrc": npmrc = "", ...files } = projectFiles(suppressions, isModule);
+  const isModule = getAtDottedPath(findNearestPackageJson(folder)?.json, "type") === "module";
+  const { ".gitignore": ignored = "", ".npmrc": npmrc = "", ...files } = renderProjectFiles(suppressions, isModule);
   return {
-    ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
+    ...(existsSync(join(folder, "package.json"))
+      ? {}
+      : { "package.json": renderPackageJson(findInstallSource(folder)) }),
     ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
     // .npmrc is also left out in an npm workspace, where npm ignores it. There, and if the team has its own .npmrc,
     // `preview` asks for the setting.
     ...(existsSync(join(folder, ".npmrc")) || dirname(locateNpmrc(folder)) !== folder ? {} : { ".npmrc": npmrc }),
     ...files,
-    ...listMissingWorkflows(folder),
+    ...renderMissingWorkflows(folder),
   };
 }
 
@@ -221,8 +235,8 @@ function newProject(folder: string): Files {
  * Returns Palisade's version or address for the dependency in package.json, from npm's record of where it got the
  * package.
  */
-function installedFrom(folder: string): string {
-  const modules = resolve(ROOT, "..", "..");
+function findInstallSource(folder: string): string {
+  const modules = resolve(PALISADE_ROOT, "..", "..");
   const record = join(modules, ".package-lock.json");
   const { packages } = (existsSync(record) ? JSON.parse(readFileSync(record, "utf8")) : { packages: {} }) as {
     readonly packages: Readonly<Record<string, { readonly version?: string; readonly resolved?: string }>>;
@@ -242,18 +256,20 @@ function installedFrom(folder: string): string {
  * Writes new files into a folder, either all or none. If some exist already, it throws one error that lists them, and
  * overwrites nothing. If a file can't be written, it removes those that it has written.
  */
-export function write(folder: string, files: Files): void {
+export function writeNewFiles(folder: string, files: FileContentsByPath): void {
   const names = Object.keys(files);
-  const there = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);
-  if (there.length > 0) {
-    const subject = there.length === 1 ? "this file exists" : "these files exist";
-    const pronoun = there.length === 1 ? "it" : "them";
+  const existingNames = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);
+  if (existingNames.length > 0) {
+    const subject = existingNames.length === 1 ? "this file exists" : "these files exist";
+    const pronoun = existingNames.length === 1 ? "it" : "them";
     const lines = [
       `init: ${subject} already, so nothing was written; move or delete ${pronoun}:`,
-      ...there.map((name) => `  ${name}`),
+      ...existingNames.map((name) => `  ${name}`),
     ];
-    if (there.some((name) => name.startsWith(IDENTITIES))) {
-      lines.push(`Move the files in ${IDENTITIES} instead of deleting them: only they can decrypt existing backups.`);
+    if (existingNames.some((name) => name.startsWith(AGE_IDENTITIES_FOLDER))) {
+      lines.push(
+        `Move the files in ${AGE_IDENTITIES_FOLDER} instead of deleting them: only they can decrypt existing backups.`,
+      );
     }
     throw new ExpectedError(lines.join("\n"));
   }
@@ -262,18 +278,21 @@ export function write(folder: string, files: Files): void {
     for (const [name, text] of Object.entries(files)) {
       const file = join(folder, name);
       mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, text, { flag: "wx", ...(name.startsWith(IDENTITIES) ? { mode: PRIVATE_FILE } : {}) });
+      writeFileSync(file, text, {
+        flag: "wx",
+        ...(name.startsWith(AGE_IDENTITIES_FOLDER) ? { mode: PRIVATE_FILE_MODE } : {}),
+      });
       written.push(file);
     }
   } catch (error) {
     for (const file of written) rmSync(file, { force: true });
     throw new ExpectedError(
-      `init: cannot write to the folder (${codeOf(error)}), so no file was created; get permission, or use another folder`,
+      `init: cannot write to the folder (${getSystemErrorCode(error)}), so no file was created; get permission, or use another folder`,
     );
   }
 }
 
-function nextSteps(
+function renderSummary(
   environment: string,
   names: readonly string[],
   notes: readonly string[],
@@ -283,14 +302,14 @@ function nextSteps(
     "Written:",
     ...names.map((name) => `  ${name}`),
     "",
-    ...notes.flatMap((note) => wrapped(note, WIDTH)),
+    ...notes.flatMap((note) => wrapText(note, OUTPUT_COLUMNS)),
     "",
-    `Only the files in ${IDENTITIES}${environment} can decrypt backups. Git ignores them:`,
+    `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt backups. Git ignores them:`,
     "move them to a safe place, such as your password manager.",
     "",
     ...(names.includes("package.json") ? ["Next: npm install"] : []),
     ...(needsPnpm ? ["Next: pnpm install"] : []),
-    `Next: ${spellCommand("preview", environment)} (works without AWS credentials)`,
-    `Next: ${spellCommand("bootstrap", environment)} (as an administrator of the account)`,
+    `Next: ${formatCliCommand("preview", environment)} (works without AWS credentials)`,
+    `Next: ${formatCliCommand("bootstrap", environment)} (as an administrator of the account)`,
   ].join("\n");
 }

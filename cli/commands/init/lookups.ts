@@ -4,19 +4,25 @@
  */
 import { type Image as Ami, EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
 import { GuardDuty } from "@aws-sdk/client-guardduty";
-import { zonesOf } from "../../../config/schema/regions";
-import type { Image, StackConfig } from "../../../config/schema/schema";
-import { listCompleteZones } from "../../../model/network/vpc-layout";
-import { describeMissingImage, findImage, listOfferings } from "../../lib/aws/catalog";
-import { collect, connect } from "../../lib/aws/client";
+import { listRegionZones } from "../../../config/schema/regions";
+import type { AmiSelector, StackConfig } from "../../../config/schema/schema";
+import { listZonesWithRequiredTiers } from "../../../model/network/vpc-layout";
+import { describeMissingAmi, findNewestAmi, listInstanceTypesByZone } from "../../lib/aws/catalog";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
-import { BASTION_IMAGE, BASTION_IMAGES, chooseBastionOwner, INSTANCE_TYPES, NO_EMAIL } from "./defaults";
-import { findMarks, type Marked, type Value } from "./marks";
+import {
+  BASTION_AMI_NAME_PATTERN,
+  chooseBastionAmiOwner,
+  DEFAULT_BASTION_AMI_NAME,
+  INSTANCE_TYPE_CANDIDATES,
+  PLACEHOLDER_ALARM_EMAIL,
+} from "./defaults";
+import { findUnverifiedValues, type StringOrList, type UnverifiedValue } from "./unverified-values";
 
 /** The result of looking up a stack file's unverified values. */
-export interface Resolution {
+export interface ResolvedStackValues {
   /** The verified values, by stack file key. */
-  readonly values: ReadonlyMap<string, Value>;
+  readonly values: ReadonlyMap<string, StringOrList>;
   /** The reasons why the remaining values stay unverified. */
   readonly problems: readonly string[];
 }
@@ -25,33 +31,39 @@ export interface Resolution {
  * Looks up each value that is marked as unverified in `text`. A value that works in the account is kept, because the
  * user may have chosen it. The caller must have checked that the credentials belong to the stack file's account.
  */
-export async function resolveMarks(text: string, config: StackConfig, alarmEmail?: string): Promise<Resolution> {
-  const marks = findMarks(text);
-  const ec2 = connect(EC2, config.account);
-  let placement: Promise<ReadonlyMap<string, Value>> | undefined;
+export async function resolveUnverifiedValues(
+  text: string,
+  config: StackConfig,
+  alarmEmail?: string,
+): Promise<ResolvedStackValues> {
+  const marks = findUnverifiedValues(text);
+  const ec2 = createAccountSetupClient(EC2, config.account);
+  let placement: Promise<ReadonlyMap<string, StringOrList>> | undefined;
   let bastion: Promise<Ami> | undefined;
-  const resolve = async ({ key, value }: Marked): Promise<Value | undefined> => {
-    if (key === ZONES || key.endsWith(".instanceType")) {
-      placement ??= placeInstances(ec2, config, marks);
+  const resolve = async ({ key, value }: UnverifiedValue): Promise<StringOrList | undefined> => {
+    if (key === ZONES_KEY || key.endsWith(".instanceType")) {
+      placement ??= chooseZonesAndInstanceTypes(ec2, config, marks);
       return (await placement).get(key);
     }
     if (key === "account.id") return value;
     const pool = /^workers\[(\d+)\]\.image\.name$/.exec(key)?.[1];
     const image = key === "talos.image.name" ? config.talos.image : config.workers[Number(pool)]?.image;
     if (image !== undefined) return (await resolveImage(ec2, config, key, image)).Name;
-    if ((key === BASTION_OWNER || key === BASTION_NAME) && config.access.bastion !== undefined) {
+    if ((key === BASTION_OWNER_KEY || key === BASTION_NAME_KEY) && config.access.bastion !== undefined) {
       const searches = listBastionSearches(config.access.bastion.image, config.account.region, marks);
-      bastion ??= resolveImage(ec2, config, BASTION_NAME, ...searches);
-      return (await bastion)[key === BASTION_OWNER ? "OwnerId" : "Name"];
+      bastion ??= resolveImage(ec2, config, BASTION_NAME_KEY, ...searches);
+      return (await bastion)[key === BASTION_OWNER_KEY ? "OwnerId" : "Name"];
     }
     if (key === "logs.threatDetection") return await resolveDetector(config);
     if (key !== "logs.alarmEmails") return undefined;
     if (alarmEmail !== undefined) return [alarmEmail];
-    if (!value.includes(NO_EMAIL)) return value;
-    throw new ExpectedError(`${key}: nobody gets mail for ${NO_EMAIL}; write your address there, or use --alarm-email`);
+    if (!value.includes(PLACEHOLDER_ALARM_EMAIL)) return value;
+    throw new ExpectedError(
+      `${key}: nobody gets mail for ${PLACEHOLDER_ALARM_EMAIL}; write your address there, or use --alarm-email`,
+    );
   };
   const results = await Promise.allSettled(marks.map(resolve));
-  const values = new Map<string, Value>();
+  const values = new Map<string, StringOrList>();
   const problems = new Set<string>();
   for (const [index, result] of results.entries()) {
     const key = marks[index]?.key ?? "";
@@ -67,39 +79,40 @@ export async function resolveMarks(text: string, config: StackConfig, alarmEmail
   return { values, problems: [...problems] };
 }
 
-const ZONES = "account.zones";
-const BASTION_OWNER = "access.bastion.image.owner";
-const BASTION_NAME = "access.bastion.image.name";
+const ZONES_KEY = "account.zones";
+const BASTION_OWNER_KEY = "access.bastion.image.owner";
+const BASTION_NAME_KEY = "access.bastion.image.name";
 
 /**
  * Chooses the zones and the instance types together, because not every zone offers every type. Returns them by stack
  * file key.
  */
-async function placeInstances(
+async function chooseZonesAndInstanceTypes(
   ec2: EC2,
   { account, controlPlane, workers, access, network }: StackConfig,
-  marks: readonly Marked[],
-): Promise<ReadonlyMap<string, Value>> {
+  marks: readonly UnverifiedValue[],
+): Promise<ReadonlyMap<string, StringOrList>> {
   const isMarked = (key: string) => marks.some((mark) => mark.key === key);
   const needs = [
     { key: "controlPlane.instanceType", type: controlPlane.instanceType },
     ...workers.map(({ instanceType }, index) => ({ key: `workers[${index}].instanceType`, type: instanceType })),
     ...(access.bastion ? [{ key: "access.bastion.instanceType", type: access.bastion.instanceType }] : []),
   ].map(({ key, type }) => ({ key, types: [type, ...(isMarked(key) ? listAlternatives(type) : [])] }));
-  const offered = await listOfferings(
+  const offered = await listInstanceTypesByZone(
     ec2,
     needs.flatMap(({ types }) => types),
   );
   const wanted = account.zones.length;
-  const others = network.subnets === undefined ? zonesOf(account.region) : listCompleteZones(network.subnets);
-  let zones = [...new Set([...account.zones, ...(isMarked(ZONES) ? others : [])])];
+  const others =
+    network.subnets === undefined ? listRegionZones(account.region) : listZonesWithRequiredTiers(network.subnets);
+  let zones = [...new Set([...account.zones, ...(isMarked(ZONES_KEY) ? others : [])])];
   zones = zones.filter((zone) => offered.has(zone));
   if (zones.length < wanted) {
     throw new ExpectedError(
-      `${ZONES}: needs ${wanted}, but the account can use only [${zones.join(", ")}]; name those, or use another region`,
+      `${ZONES_KEY}: needs ${wanted}, but the account can use only [${zones.join(", ")}]; name those, or use another region`,
     );
   }
-  const values = new Map<string, Value>();
+  const values = new Map<string, StringOrList>();
   for (const { key, types } of needs) {
     const findZones = (type: string) => zones.filter((zone) => offered.get(zone)?.includes(type));
     const type = types.find((candidate) => findZones(candidate).length >= wanted);
@@ -111,7 +124,7 @@ async function placeInstances(
     values.set(key, type);
     zones = findZones(type);
   }
-  return values.set(ZONES, zones.slice(0, wanted).sort());
+  return values.set(ZONES_KEY, zones.slice(0, wanted).sort());
 }
 
 /**
@@ -119,7 +132,7 @@ async function placeInstances(
  * has no alternatives, because a smaller type must not replace it.
  */
 function listAlternatives(type: string): readonly string[] {
-  const { production, trial, bastion } = INSTANCE_TYPES;
+  const { production, trial, bastion } = INSTANCE_TYPE_CANDIDATES;
   return [production, trial, bastion].find((types) => types.includes(type)) ?? [];
 }
 
@@ -128,23 +141,29 @@ function listAlternatives(type: string): readonly string[] {
  * fallback is needed because another account publishes Amazon Linux in each opt-in region. It comes second because the
  * alias also includes verified partners.
  */
-function listBastionSearches(image: Image, region: string, marks: readonly Marked[]): readonly [Image, Image?] {
+function listBastionSearches(
+  image: AmiSelector,
+  region: string,
+  marks: readonly UnverifiedValue[],
+): readonly [AmiSelector, AmiSelector?] {
   if ("id" in image) return [image];
   const isDefault = (key: string, value: string) => marks.some((mark) => mark.key === key && mark.value === value);
-  const first = { ...image, name: isDefault(BASTION_NAME, BASTION_IMAGE) ? BASTION_IMAGES : image.name };
-  return isDefault(BASTION_OWNER, chooseBastionOwner(region)) ? [first, { ...first, owner: "amazon" }] : [first];
+  const first = {
+    ...image,
+    name: isDefault(BASTION_NAME_KEY, DEFAULT_BASTION_AMI_NAME) ? BASTION_AMI_NAME_PATTERN : image.name,
+  };
+  return isDefault(BASTION_OWNER_KEY, chooseBastionAmiOwner(region)) ? [first, { ...first, owner: "amazon" }] : [first];
 }
 
 async function resolveImage(
   ec2: EC2,
   { account }: StackConfig,
   key: string,
-  image: Image,
-  fallback?: Image,
+  image: AmiSelector,
+  fallback?: AmiSelector,
 ): Promise<Ami> {
-  const found = (await findImage(ec2, image)) ?? (fallback && (await findImage(ec2, fallback)));
-  if (found === undefined)
-    throw new ExpectedError(`${key}: ${describeMissingImage(fallback ?? image, account.region)}`);
+  const found = (await findNewestAmi(ec2, image)) ?? (fallback && (await findNewestAmi(ec2, fallback)));
+  if (found === undefined) throw new ExpectedError(`${key}: ${describeMissingAmi(fallback ?? image, account.region)}`);
   return found;
 }
 
@@ -153,7 +172,7 @@ async function resolveImage(
  * environment's, and "own" otherwise.
  */
 async function resolveDetector({ account, environment }: StackConfig): Promise<string> {
-  const guardDuty = connect(GuardDuty, account);
+  const guardDuty = createAccountSetupClient(GuardDuty, account);
   const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
   if (DetectorId === undefined) return "own";
   // A detector that an earlier `pulumi up` has created must stay "own", because "existing" would delete it.
@@ -162,8 +181,10 @@ async function resolveDetector({ account, environment }: StackConfig): Promise<s
 }
 
 /** Returns the IPv4 CIDR blocks of all VPCs in the region. */
-export function listVpcRanges(region: string): Promise<readonly string[]> {
-  return collect(paginateDescribeVpcs({ client: connect(EC2, { region }) }, {}), ({ Vpcs = [] }) =>
-    Vpcs.flatMap((vpc) => vpc.CidrBlockAssociationSet ?? []).flatMap(({ CidrBlock }) => CidrBlock ?? []),
+export function listVpcCidrsInRegion(region: string): Promise<readonly string[]> {
+  return collectPageItems(
+    paginateDescribeVpcs({ client: createAccountSetupClient(EC2, { region }) }, {}),
+    ({ Vpcs = [] }) =>
+      Vpcs.flatMap((vpc) => vpc.CidrBlockAssociationSet ?? []).flatMap(({ CidrBlock }) => CidrBlock ?? []),
   );
 }

@@ -2,10 +2,10 @@
  * Holds the settings of a standby while `init --standby-of` derives them. They start as a copy of the primary's
  * settings.
  */
-import { NAMESPACE } from "../../../config/read/namespace";
-import { isObject, partOf } from "../../../config/read/schema-walk";
+import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
+import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
-import type { SettingPath, Settings } from "./standby-text";
+import type { SettingPath, StackFileSettings } from "./standby-text";
 
 /** The standby's name and location, and the options of `init` that affect its settings. */
 export interface StandbyTarget {
@@ -25,10 +25,10 @@ export interface StandbyTarget {
  * The editable settings of a standby, and the notes and questions that arise while they are derived. Methods take keys
  * as the configuration reference writes them, such as `workers[0].image`. A key without a namespace is in Palisade's.
  */
-export class StandbyDraft {
+export class StandbySettingsDraft {
   readonly primary: StackConfig;
   readonly target: StandbyTarget;
-  readonly settings: Settings;
+  readonly settings: StackFileSettings;
   /** The keys to mark as unverified, so that `bootstrap` looks up their values. */
   readonly marks: string[] = [];
   /** Notes for the user about what differs from the primary, and what to do about it. */
@@ -36,7 +36,7 @@ export class StandbyDraft {
   /** The lines of an error that asks for values which only the user knows. */
   readonly questions: string[] = [];
 
-  constructor(primary: StackConfig, settings: Settings, target: StandbyTarget) {
+  constructor(primary: StackConfig, settings: StackFileSettings, target: StandbyTarget) {
     this.primary = primary;
     this.target = target;
     this.settings = structuredClone(settings);
@@ -58,17 +58,17 @@ export class StandbyDraft {
   }
 
   get(key: string): unknown {
-    return parseKey(key).reduce<unknown>(partOf, this.settings);
+    return parseSettingPath(key).reduce<unknown>(getOwnProperty, this.settings);
   }
 
   /**
    * Sets the value of a key, and creates the missing maps and lists above it. The value `undefined` removes the key.
    */
   set(key: string, value: unknown): void {
-    const path = parseKey(key);
+    const path = parseSettingPath(key);
     let parent: Record<string | number, unknown> = this.settings;
     for (const [index, step] of path.slice(0, -1).entries()) {
-      const child = partOf(parent, step);
+      const child = getOwnProperty(parent, step);
       if (!isObject(child) && !Array.isArray(child)) {
         if (value === undefined) return;
         parent[step] = typeof path[index + 1] === "number" ? [] : {};
@@ -99,9 +99,9 @@ export class StandbyDraft {
 
   /** Returns whether a `--set` option gives the key, one of its parents or one of its children. */
   isGiven(key: string): boolean {
-    const path = parseKey(key);
+    const path = parseSettingPath(key);
     return [...this.target.given.keys()].some((given) =>
-      parseKey(given).every((step, index) => (path[index] ?? step) === step),
+      parseSettingPath(given).every((step, index) => (path[index] ?? step) === step),
     );
   }
 
@@ -112,13 +112,13 @@ export class StandbyDraft {
 }
 
 /** Splits a key such as `workers[0].image` into its path, and adds Palisade's namespace if the key has none. */
-export function parseKey(key: string): SettingPath {
+export function parseSettingPath(key: string): SettingPath {
   const [first = "", ...below] = key.match(/\[\d+\]|[^.[\]]+/g) ?? [];
   const steps = below.map((step) => (step.startsWith("[") ? Number(step.slice(1, -1)) : step));
-  return [first.includes(":") ? first : `${NAMESPACE}:${first}`, ...steps];
+  return [first.includes(":") ? first : `${CONFIG_NAMESPACE}:${first}`, ...steps];
 }
 
 /** Replaces each occurrence of `name` in the text that is not part of a longer word or number. */
-export function replaceName(text: string, name: string, replacement: string): string {
+export function replaceWholeWord(text: string, name: string, replacement: string): string {
   return text.replace(new RegExp(`(?<![a-z0-9])${name.replaceAll(".", "\\.")}(?![a-z0-9])`, "g"), replacement);
 }

@@ -2,15 +2,15 @@
  * Derives the network settings of a standby. A setting of the primary that the standby can't use is removed if that
  * only closes a network path. Otherwise the user has to give a new value.
  */
-import { destinations, isBehindTransitGateway } from "../../../config/rules/destinations";
-import { usesTransitGateway } from "../../../config/rules/egress";
+import { isBehindTransitGateway, listCollectorAndMirrorCidrs } from "../../../config/rules/collector-and-mirrors";
+import { hasTransitGatewayDestination } from "../../../config/rules/egress";
 import { listGateways } from "../../../config/schema/gateways";
-import { zonesOf } from "../../../config/schema/regions";
-import { spellCommand } from "../../../policy/spelling";
-import { INSTANCE_TYPES } from "./defaults";
-import { replaceName, type StandbyDraft } from "./standby-draft";
+import { listRegionZones } from "../../../config/schema/regions";
+import { formatCliCommand } from "../../../policy/spelling";
+import { INSTANCE_TYPE_CANDIDATES } from "./defaults";
+import { replaceWholeWord, type StandbySettingsDraft } from "./standby-draft";
 
-export function deriveNetwork(draft: StandbyDraft): void {
+export function deriveStandbyNetwork(draft: StandbySettingsDraft): void {
   const hasVpc = draft.target.hasVpc || draft.target.given.has("network.vpcId");
   deriveZones(draft, hasVpc);
   deriveVpc(draft, hasVpc);
@@ -21,13 +21,14 @@ export function deriveNetwork(draft: StandbyDraft): void {
   derivePeering(draft, hasVpc);
 }
 
-function deriveZones(draft: StandbyDraft, hasVpc: boolean): void {
+function deriveZones(draft: StandbySettingsDraft, hasVpc: boolean): void {
   const { account, controlPlane, workers, access } = draft.primary;
   if (!draft.isElsewhere && !hasVpc) return;
-  if (draft.isInOtherRegion) draft.set("account.zones", zonesOf(draft.target.region).slice(0, account.zones.length));
+  if (draft.isInOtherRegion)
+    draft.set("account.zones", listRegionZones(draft.target.region).slice(0, account.zones.length));
   // Keys that name zones are removed, because `bootstrap` may choose other zones. Both default to `account.zones`.
   draft.remove("controlPlane.placement", "network.databaseZones");
-  const candidates: readonly string[] = Object.values(INSTANCE_TYPES).flat();
+  const candidates: readonly string[] = Object.values(INSTANCE_TYPE_CANDIDATES).flat();
   const types = [
     ["controlPlane", controlPlane.instanceType],
     ["access.bastion", access.bastion?.instanceType],
@@ -37,7 +38,7 @@ function deriveZones(draft: StandbyDraft, hasVpc: boolean): void {
   draft.marks.push("account.zones", ...replaceable.map(([key]) => `${key}.instanceType`));
 }
 
-function deriveVpc(draft: StandbyDraft, hasVpc: boolean): void {
+function deriveVpc(draft: StandbySettingsDraft, hasVpc: boolean): void {
   const { primary, target } = draft;
   const { vpcId, dnsZone = "" } = primary.network;
   draft.remove(
@@ -51,7 +52,7 @@ function deriveVpc(draft: StandbyDraft, hasVpc: boolean): void {
   }
   // The standby needs its own `dnsZone`, because two clusters must not share the name api.<dnsZone>. If the primary's
   // zone doesn't contain its environment's name, the standby uses the default, which contains the standby's name.
-  const renamed = replaceName(dnsZone, primary.environment, target.environment);
+  const renamed = replaceWholeWord(dnsZone, primary.environment, target.environment);
   draft.set("network.dnsZone", renamed === dnsZone ? undefined : renamed);
   if (hasVpc) {
     draft.remove("network.nat");
@@ -62,12 +63,12 @@ function deriveVpc(draft: StandbyDraft, hasVpc: boolean): void {
     draft.set("network.vpcCidr", target.chooseVpcRange());
   } else {
     draft.questions.push(
-      `network.vpcId: ${primary.environment} runs in an existing VPC, so the standby needs subnets of its own in ${target.region}; add --vpc and --subnets, as ${spellCommand("init --help")} explains`,
+      `network.vpcId: ${primary.environment} runs in an existing VPC, so the standby needs subnets of its own in ${target.region}; add --vpc and --subnets, as ${formatCliCommand("init --help")} explains`,
     );
   }
 }
 
-function deriveClientVpn(draft: StandbyDraft, hasVpc: boolean): void {
+function deriveClientVpn(draft: StandbySettingsDraft, hasVpc: boolean): void {
   if (draft.primary.access.clientVpn === undefined || (!draft.isElsewhere && !hasVpc)) return;
   if (draft.isGiven("access.clientVpn")) return;
   draft.remove("access.clientVpn");
@@ -77,15 +78,15 @@ function deriveClientVpn(draft: StandbyDraft, hasVpc: boolean): void {
   draft.notes.push(`access.clientVpn is left out, and users connect through the bastion: ${reason}`);
 }
 
-function deriveTransitGateway(draft: StandbyDraft): void {
+function deriveTransitGateway(draft: StandbySettingsDraft): void {
   const { primary } = draft;
   const key = "access.transitGatewayId";
   if (!draft.isElsewhere || primary.access.transitGatewayId === undefined || draft.isGiven(key)) return;
   const isNeeded =
     primary.network.nat === "transit-gateway" ||
     primary.applications.cidrs.length > 0 ||
-    usesTransitGateway(primary) ||
-    destinations(primary).some(({ block }) => isBehindTransitGateway(primary, block));
+    hasTransitGatewayDestination(primary) ||
+    listCollectorAndMirrorCidrs(primary).some(({ block }) => isBehindTransitGateway(primary, block));
   if (isNeeded) {
     draft.require(key, `the cluster depends on networks behind it, and needs one in ${draft.target.region}`, "tgw-ID");
     return;
@@ -96,7 +97,7 @@ function deriveTransitGateway(draft: StandbyDraft): void {
   );
 }
 
-function deriveGateways(draft: StandbyDraft): void {
+function deriveGateways(draft: StandbySettingsDraft): void {
   const { applications } = draft.primary;
   // The prefix list can't simply be removed, because without its allowlist the gateway would be open to everybody.
   if (draft.isElsewhere && applications.allowList?.prefixListId !== undefined) {
@@ -107,8 +108,8 @@ function deriveGateways(draft: StandbyDraft): void {
   if (!draft.isInOtherAccount || listGateways(applications).length === 0) return;
   for (const gateway of ["applications", "applications.secondGateway"]) {
     const names = draft.get(`${gateway}.additionalNames`);
-    const places = Array.isArray(names) ? names.map((_, index) => `${gateway}.additionalNames[${index}]`) : [];
-    for (const key of [gateway, ...places].map((place) => `${place}.hostedZoneId`)) {
+    const nameKeys = Array.isArray(names) ? names.map((_, index) => `${gateway}.additionalNames[${index}]`) : [];
+    for (const key of [gateway, ...nameKeys].map((parentKey) => `${parentKey}.hostedZoneId`)) {
       if (draft.get(key) !== undefined) draft.require(key, `must be a zone of account ${draft.target.account}`, "ID");
     }
   }
@@ -118,7 +119,7 @@ function deriveGateways(draft: StandbyDraft): void {
  * Removes the primary's peering connections, because each belongs to one VPC, and the standby's VPC doesn't exist yet.
  * This step must run last, because removing a destination changes the indexes of the others.
  */
-function derivePeering(draft: StandbyDraft, hasVpc: boolean): void {
+function derivePeering(draft: StandbySettingsDraft, hasVpc: boolean): void {
   const all = draft.primary.network.destinations ?? [];
   for (const [index, { name, peeringConnectionId }] of [...all.entries()].reverse()) {
     if (peeringConnectionId === undefined || draft.isGiven("network.destinations")) continue;

@@ -2,22 +2,23 @@
  * Derives the settings of a standby from those of its primary. Settings that no step here changes stay the same as the
  * primary's.
  */
+
+import { formatPathBelowKey } from "../../../config/read/redacted-text";
 import { isObject } from "../../../config/read/schema-walk";
-import { renderBelow } from "../../../config/read/secret-text";
-import { isClusterSecret } from "../../../config/read/standby-secrets";
-import { physicalName } from "../../../model/names";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { isProduction } from "../../../policy/stack/environment";
-import { describeMissingCopies } from "../../lib/standby-copies";
+import { isClusterSpecificSecret } from "../../../config/read/standby-secrets";
+import { getPhysicalName } from "../../../model/names";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { isInProductionStack } from "../../../policy/stack/environment";
+import { describeMissingBackupCopies } from "../../lib/standby-copies";
 import { chooseBackupRegion } from "./defaults";
-import { replaceName, type StandbyDraft } from "./standby-draft";
-import { deriveBastion, deriveNodeImages, deriveRegistries } from "./standby-images";
-import { deriveNetwork } from "./standby-network";
+import { replaceWholeWord, type StandbySettingsDraft } from "./standby-draft";
+import { deriveStandbyBastion, deriveStandbyNodeAmis, deriveStandbyRegistries } from "./standby-images";
+import { deriveStandbyNetwork } from "./standby-network";
 
 /**
  * The keys that a standby doesn't copy, because they describe the primary's own state, encryption keys or incidents.
  */
-const NOT_COPIED = [
+const UNCOPIED_KEYS = [
   "aws:region",
   "account.stateBucket",
   "account.unavailableZone",
@@ -31,23 +32,23 @@ const NOT_COPIED = [
  * Turns the draft's copy of the primary's settings into the standby's. Returns the commands with which the user sets
  * the secret values, because secrets can't be copied.
  */
-export function deriveSettings(draft: StandbyDraft): readonly string[] {
+export function deriveStandbySettings(draft: StandbySettingsDraft): readonly string[] {
   const { primary, target } = draft;
   const commands = removeSecrets(draft);
-  draft.remove(...NOT_COPIED);
-  deriveRegistries(draft);
+  draft.remove(...UNCOPIED_KEYS);
+  deriveStandbyRegistries(draft);
   deriveAccount(draft);
   deriveBackups(draft);
-  deriveNetwork(draft);
-  deriveNodeImages(draft);
-  deriveBastion(draft);
+  deriveStandbyNetwork(draft);
+  deriveStandbyNodeAmis(draft);
+  deriveStandbyBastion(draft);
   // An account has only one GuardDuty detector in each region. A standby in the primary's account and region shares the
   // primary's, and for any other standby the detector is looked up.
   if (draft.isElsewhere) draft.marks.push("logs.threatDetection");
   else if (primary.logs.threatDetection === "own") draft.set("logs.threatDetection", "existing");
   draft.set("standby", { of: primary.environment, region: primary.account.region, stage: "waiting" });
   for (const [key, value] of target.given) draft.set(key, value);
-  if (isProduction(`::${primary.environment}`) && !isProduction(`::${target.environment}`)) {
+  if (isInProductionStack(`::${primary.environment}`) && !isInProductionStack(`::${target.environment}`)) {
     draft.notes.push(
       `Warning: the policies recognize production by its name, so they are less strict with ${target.environment} than with ${primary.environment}. Prefer a name such as prod2.`,
     );
@@ -59,14 +60,14 @@ export function deriveSettings(draft: StandbyDraft): readonly string[] {
  * Removes the encrypted values from the settings. Returns a command that sets each of them again, except for the
  * cluster's own secrets.
  */
-function removeSecrets({ settings, target }: StandbyDraft): readonly string[] {
+function removeSecrets({ settings, target }: StandbySettingsDraft): readonly string[] {
   const commands: string[] = [];
   const strip = (value: unknown, key: string, path: readonly PropertyKey[]): unknown => {
     if (Array.isArray(value)) return value.map((item, index) => strip(item, key, [...path, index]) ?? "");
     if (!isObject(value)) return value;
     if (Object.keys(value).join() === "secure") {
-      const name = path.length === 0 ? renderBelow(key, []) : `--path '${renderBelow(key, path)}'`;
-      commands.push(`${spellCommand("shell", target.environment)} -- pulumi config set --secret ${name}`);
+      const name = path.length === 0 ? formatPathBelowKey(key, []) : `--path '${formatPathBelowKey(key, path)}'`;
+      commands.push(`${formatCliCommand("shell", target.environment)} -- pulumi config set --secret ${name}`);
       return undefined;
     }
     const all = Object.entries(value).map(([name, child]) => [name, strip(child, key, [...path, name])] as const);
@@ -74,18 +75,18 @@ function removeSecrets({ settings, target }: StandbyDraft): readonly string[] {
     return kept.length === 0 && all.length > 0 ? undefined : Object.fromEntries(kept);
   };
   for (const [key, value] of Object.entries(settings)) {
-    settings[key] = isClusterSecret(key) ? undefined : strip(value, key, []);
+    settings[key] = isClusterSpecificSecret(key) ? undefined : strip(value, key, []);
     if (settings[key] === undefined) delete settings[key];
   }
   return commands;
 }
 
-function deriveAccount(draft: StandbyDraft): void {
+function deriveAccount(draft: StandbySettingsDraft): void {
   const { primary, target } = draft;
-  const oldPrefix = physicalName(primary, "");
-  const newPrefix = physicalName(target, "");
+  const oldPrefix = getPhysicalName(primary, "");
+  const newPrefix = getPhysicalName(target, "");
   const move = (text: string): string =>
-    replaceName(replaceName(text, primary.account.region, target.region), primary.account.id, target.account);
+    replaceWholeWord(replaceWholeWord(text, primary.account.region, target.region), primary.account.id, target.account);
   // Deploy roles that aren't named after the primary are left out. `bootstrap` writes a deploy role's policies for one
   // environment, so two environments can't share the role.
   const roles = primary.account.deployRoleArns ?? [];
@@ -101,7 +102,7 @@ function deriveAccount(draft: StandbyDraft): void {
   }
 }
 
-function deriveBackups(draft: StandbyDraft): void {
+function deriveBackups(draft: StandbySettingsDraft): void {
   const { primary, target } = draft;
   const { region, backupRegions } = primary.account;
   // The primary's region is avoided as the standby's backup region, because a standby is deployed while that region is
@@ -119,11 +120,11 @@ function deriveBackups(draft: StandbyDraft): void {
   if (draft.isInOtherRegion && regions.includes(region)) {
     draft.notes.push(`Warning: up fails while ${region} is down, because it creates a bucket and keys there.`);
   }
-  const missing = describeMissingCopies(primary, target.region);
+  const missing = describeMissingBackupCopies(primary, target.region);
   if (missing !== undefined) draft.notes.push(`Warning: ${missing}`);
   if (primary.backups?.secondAccount !== undefined) {
     draft.notes.push(
-      `backups.secondAccount is left out, because its bucket is for one environment (${spellDocs("docs/guides/backups.md#a-second-account")}).`,
+      `backups.secondAccount is left out, because its bucket is for one environment (${formatDocsPath("docs/guides/backups.md#a-second-account")}).`,
     );
   }
 }

@@ -1,13 +1,13 @@
 /** Writes a standby's settings into a copy of its primary's stack file, so that comments and order are kept. */
 import { type Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument, visit, type YAMLMap } from "yaml";
-import { qualifyKey } from "../../../config/read/project-file";
-import { isObject, partOf } from "../../../config/read/schema-walk";
+import { qualifyConfigKey } from "../../../config/read/project-file";
+import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import { normalizeLineEnds } from "../../../config/read/stack-yaml";
-import { isSameValue } from "../upgrade/stack-edits";
-import { MARK } from "./marks";
+import { isSameJsonValue } from "../upgrade/stack-edits";
+import { UNVERIFIED_MARK } from "./unverified-values";
 
 /** The values below `config` in a stack file, by their key with its namespace, such as "palisade:network". */
-export type Settings = Record<string, unknown>;
+export type StackFileSettings = Record<string, unknown>;
 /** The path of a setting: a key with its namespace, followed by the map keys and list indexes inside its value. */
 export type SettingPath = readonly [key: string, ...below: (string | number)[]];
 
@@ -15,12 +15,12 @@ export type SettingPath = readonly [key: string, ...below: (string | number)[]];
  * The options of the YAML library. They add compatibility with YAML 1.1, which the Pulumi CLI reads, and in which more
  * words need quotes.
  */
-const PARSING = { compat: "yaml-1.1" } as const;
+const YAML_OPTIONS = { compat: "yaml-1.1" } as const;
 /** Matches the comments and empty lines at the start of a file. */
-const HEADER = /^(?:#.*\n|\n)*/;
+const HEADER_PATTERN = /^(?:#.*\n|\n)*/;
 
 /** An editable copy of the primary's stack file, which becomes the standby's stack file. */
-export class StandbyText {
+export class StandbyStackFileEditor {
   readonly #header: string;
   readonly #newline: string;
   readonly #document: Document;
@@ -35,9 +35,9 @@ export class StandbyText {
   constructor(primary: string, project: string) {
     const text = normalizeLineEnds(primary);
     this.#newline = primary.includes("\r\n") ? "\r\n" : "\n";
-    this.#header = HEADER.exec(text)?.[0] ?? "";
+    this.#header = HEADER_PATTERN.exec(text)?.[0] ?? "";
     this.#project = project;
-    const document: Document = parseDocument(text.slice(this.#header.length), PARSING);
+    const document: Document = parseDocument(text.slice(this.#header.length), YAML_OPTIONS);
     // Each YAML alias is replaced by a copy of its value, so that editing one value doesn't change another that shares
     // its anchor.
     visit(document, { Alias: (_, alias) => document.createNode(alias.resolve(document)?.toJS(document)) });
@@ -47,16 +47,16 @@ export class StandbyText {
   }
 
   /** Returns the file's own settings, without those of Pulumi.yaml. */
-  readSettings(): Settings {
-    const entries = Object.entries(this.#config.toJS(this.#document) as Settings);
-    return Object.fromEntries(entries.map(([key, value]) => [qualifyKey(key, this.#project), value]));
+  readSettings(): StackFileSettings {
+    const entries = Object.entries(this.#config.toJS(this.#document) as StackFileSettings);
+    return Object.fromEntries(entries.map(([key, value]) => [qualifyConfigKey(key, this.#project), value]));
   }
 
   /**
    * Edits the values that differ between `before` and `after`, and leaves the rest of the file unchanged. `before` may
    * include values that the file inherits from Pulumi.yaml.
    */
-  update(before: Settings, after: Settings): void {
+  update(before: StackFileSettings, after: StackFileSettings): void {
     this.#updateMap(this.#config, before, after);
   }
 
@@ -73,7 +73,7 @@ export class StandbyText {
     // line.
     for (const parent of nodes) if (isMap(parent) || isSeq(parent)) parent.flow = false;
     if (isSeq(node)) node.flow = true;
-    node.comment = MARK.slice(1);
+    node.comment = UNVERIFIED_MARK.slice(1);
   }
 
   /**
@@ -93,14 +93,14 @@ export class StandbyText {
 
   #findPair(map: YAMLMap, name: string): YAMLMap["items"][number] | undefined {
     const isTop = map === this.#config;
-    return map.items.find(({ key }) => (isTop ? qualifyKey(String(key), this.#project) : String(key)) === name);
+    return map.items.find(({ key }) => (isTop ? qualifyConfigKey(String(key), this.#project) : String(key)) === name);
   }
 
-  #updateMap(map: YAMLMap, before: unknown, after: Readonly<Settings>): void {
+  #updateMap(map: YAMLMap, before: unknown, after: Readonly<StackFileSettings>): void {
     for (const name of new Set([...Object.keys(isObject(before) ? before : {}), ...Object.keys(after)])) {
-      const old = partOf(before, name);
-      const value = partOf(after, name);
-      if (isSameValue(old, value)) continue;
+      const old = getOwnProperty(before, name);
+      const value = getOwnProperty(after, name);
+      if (isSameJsonValue(old, value)) continue;
       const pair = this.#findPair(map, name);
       if (value === undefined) {
         // The comment above a removed first key is removed separately, because the YAML library attaches that comment
@@ -113,13 +113,13 @@ export class StandbyText {
   }
 
   #updateNode(node: unknown, before: unknown, after: unknown): unknown {
-    if (isSameValue(before, after)) return node;
+    if (isSameJsonValue(before, after)) return node;
     if (isMap(node) && isObject(after)) this.#updateMap(node, before, after);
     else if (isSeq(node) && Array.isArray(after)) {
       const old: readonly unknown[] = Array.isArray(before) ? before : [];
       const hasSameLength = old.length === after.length;
-      node.items = after.map((value, place) => {
-        const index = hasSameLength ? place : old.findIndex((oldValue) => isSameValue(oldValue, value));
+      node.items = after.map((value, position) => {
+        const index = hasSameLength ? position : old.findIndex((oldValue) => isSameJsonValue(oldValue, value));
         return index in node.items ? this.#updateNode(node.items[index], old[index], value) : this.#createNode(value);
       });
     } else if (isScalar(node) && typeof node.value === "string" && typeof after === "string") node.value = after;

@@ -6,39 +6,45 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { ConfigError, formatProblem } from "../../../config/error";
-import { environmentProblems } from "../../../config/read/check";
-import { readText } from "../../../config/read/json-text";
-import { NAMESPACE } from "../../../config/read/namespace";
-import { PROJECT_FILE, readProjectFile } from "../../../config/read/project-file";
-import { render } from "../../../config/read/secret-text";
+import { validateEnvironmentName } from "../../../config/read/check";
+import { parseConfigValue } from "../../../config/read/json-text";
+import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
+import { PROJECT_FILE_NAME, readProjectFile } from "../../../config/read/project-file";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { parseStackFile, readStackFile, type StackFile } from "../../../config/read/stack-file";
-import { arnPartition } from "../../../config/schema/regions";
+import { getArnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
-import { warnOfUnknownNames } from "../../../model/unknown-names";
-import { newIdentity } from "../../../pki/age";
-import { attempt } from "../../../pki/attempt";
-import { LEVELS_FOLDER } from "../../../policy/levels";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { isProduction } from "../../../policy/stack/environment";
-import { checkedEnvironment } from "../../lib/environment";
+import { warnOfUnknownRegionsAndTypes } from "../../../model/unknown-names";
+import { generateAgeIdentity } from "../../../pki/age";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { ENFORCEMENT_LEVELS_FOLDER } from "../../../policy/levels";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { isInProductionStack } from "../../../policy/stack/environment";
+import { validateAndPlanEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { inputText } from "../../lib/input-text";
-import { countVcpus } from "../../lib/instances";
-import { print, WIDTH, withProgress, wrapped } from "../../lib/terminal";
-import { isSameValue } from "../upgrade/stack-edits";
-import { canAsk, gatherAnswers } from "./answers";
-import { chooseVpcRange, describeMarks, listProjectRanges, requireVpcOptions, write } from "./init";
-import { pinValues } from "./marks";
+import { readFileOrStandardInput } from "../../lib/input-text";
+import { countPlannedVcpus } from "../../lib/instances";
+import { OUTPUT_COLUMNS, printLines, withProgress, wrapText } from "../../lib/terminal";
+import { isSameJsonValue } from "../upgrade/stack-edits";
+import { canPromptUser, collectInitAnswers } from "./answers";
+import {
+  chooseUnusedVpcCidr,
+  describeUnverifiedValues,
+  listCidrsInStackFiles,
+  validateVpcOptions,
+  writeNewFiles,
+} from "./init";
 import type { InitOptions } from "./options";
-import { parseKey, StandbyDraft } from "./standby-draft";
-import { deriveSettings } from "./standby-settings";
-import { type Settings, StandbyText } from "./standby-text";
-import { type Files, IDENTITIES, listIdentityFiles } from "./template";
+import { parseSettingPath, StandbySettingsDraft } from "./standby-draft";
+import { deriveStandbySettings } from "./standby-settings";
+import { type StackFileSettings, StandbyStackFileEditor } from "./standby-text";
+import { AGE_IDENTITIES_FOLDER, type FileContentsByPath, renderAgeIdentityFiles } from "./template";
+import { replaceUnverifiedValues } from "./unverified-values";
 
 /** Matches a `--set` option such as `workers[0].size=3`, and captures its key and its value. */
 const SET_OPTION_PATTERN = /^((?:[\w-]+:)?[a-z][\w-]*(?:\.[a-z][\w-]*|\[\d{1,3}\])*)=(.+)$/is;
 
-export interface StandbyOptions extends InitOptions {
+export interface InitStandbyOptions extends InitOptions {
   readonly standbyOf: string;
   /** The `--set` options, each as KEY=VALUE. The value `null` removes the key. */
   readonly set?: readonly string[];
@@ -49,31 +55,34 @@ export interface StandbyOptions extends InitOptions {
  * Runs `init --standby-of` in the project's `folder`, and returns the exit code. It throws `ExpectedError` or
  * `ConfigError` before it writes anything.
  */
-export async function initStandby(options: StandbyOptions, folder: string): Promise<number> {
+export async function runInitStandbyCommand(options: InitStandbyOptions, folder: string): Promise<number> {
   const { environment, standbyOf } = options;
   const name = `Pulumi.${environment}.yaml`;
   const given = checkOptions(options, folder);
   const project = readProjectFile(folder);
   const source = `Pulumi.${standbyOf}.yaml`;
   // For an unknown primary, `readStackFile` is called only for its error, which lists the project's environments.
-  if (environmentProblems(standbyOf).length > 0 || !existsSync(join(folder, source))) readStackFile(folder, standbyOf);
-  const primaryText = inputText(join(folder, source), "get permission to read it");
+  if (validateEnvironmentName(standbyOf).length > 0 || !existsSync(join(folder, source)))
+    readStackFile(folder, standbyOf);
+  const primaryText = readFileOrStandardInput(join(folder, source), "get permission to read it");
   const primaryFile = parseStackFile(source, standbyOf, primaryText, project);
-  const primary = checkedEnvironment(primaryFile, folder).config;
+  const primary = validateAndPlanEnvironment(primaryFile, folder).config;
 
   const wanted = { account: options.account ?? primary.account.id, region: chooseRegion(options, primary) };
-  const { account, region, isSignedIn, ...answers } = await gatherAnswers({ ...options, ...wanted });
+  const { account, region, isSignedIn, ...answers } = await collectInitAnswers({ ...options, ...wanted });
   const problems = [...answers.problems];
   if (options.vpc !== undefined && !isSignedIn) {
     throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
   }
   // The lookups are loaded only when they are needed, because the EC2 client is slow to load.
   const lookups = isSignedIn ? (require("./lookups") as typeof import("./lookups")) : undefined;
-  const inAccount = await lookups?.listVpcRanges(region).catch(({ message }: Error) => void problems.push(message));
+  const inAccount = await lookups
+    ?.listVpcCidrsInRegion(region)
+    .catch(({ message }: Error) => void problems.push(message));
 
-  const file = new StandbyText(primaryText, project.name);
-  const before = { ...file.readSettings(), ...readOwnSettings(primaryFile) };
-  const draft = new StandbyDraft(primary, before, {
+  const file = new StandbyStackFileEditor(primaryText, project.name);
+  const before = { ...file.readSettings(), ...readPalisadeSettings(primaryFile) };
+  const draft = new StandbySettingsDraft(primary, before, {
     environment,
     account,
     region,
@@ -81,14 +90,14 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
     hasVpc: options.vpc !== undefined,
     backupRegion: options.backupRegion,
     chooseVpcRange: () =>
-      chooseVpcRange(isProduction(`::${standbyOf}`), [
+      chooseUnusedVpcCidr(isInProductionStack(`::${standbyOf}`), [
         primary.network.vpcCidr,
-        ...listProjectRanges(folder),
+        ...listCidrsInStackFiles(folder),
         ...(inAccount ?? []),
       ]),
   });
   const identities = options.newIdentities === true ? await replaceIdentities(draft) : {};
-  const secretCommands = deriveSettings(draft);
+  const secretCommands = deriveStandbySettings(draft);
   if (draft.questions.length > 0) {
     const lines = draft.questions.map((question) => `  ${question}`);
     throw new ExpectedError(
@@ -96,7 +105,7 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
     );
   }
   file.update(before, draft.settings);
-  for (const key of draft.marks) if (!draft.isGiven(key)) file.mark(parseKey(key));
+  for (const key of draft.marks) if (!draft.isGiven(key)) file.mark(parseSettingPath(key));
   let text = file.toString(
     `${environment}: a standby of ${standbyOf}. It began as a copy of ${source}, with its comments.`,
   );
@@ -105,7 +114,7 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
 
   const check = () => {
     try {
-      return checkedEnvironment(read(), folder);
+      return validateAndPlanEnvironment(read(), folder);
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       throw new ExpectedError(
@@ -114,40 +123,45 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
     }
   };
   if (options.vpc !== undefined) {
-    const { pinVpc } = require("./vpc") as typeof import("./vpc");
-    const mayAsk = canAsk(options);
-    const pinned = await pinVpc({ environment, text, project, account: { id: account, region }, mayAsk }, options);
+    const { addExistingVpcSettings } = require("./vpc") as typeof import("./vpc");
+    const mayAsk = canPromptUser(options);
+    const pinned = await addExistingVpcSettings(
+      { environment, text, project, account: { id: account, region }, mayAsk },
+      options,
+    );
     text = pinned.text;
     draft.notes.push(...pinned.notes);
   }
   if (lookups !== undefined) {
-    const resolved = await withProgress(lookups.resolveMarks(text, check().config));
-    text = pinValues(text, resolved.values);
+    const resolved = await withProgress(lookups.resolveUnverifiedValues(text, check().config));
+    text = replaceUnverifiedValues(text, resolved.values);
     problems.push(...resolved.problems);
   }
   const { plan, config } = check();
-  const files = { [name]: text, ...copyLevels(folder, standbyOf, environment), ...identities };
-  write(folder, files);
+  const files = { [name]: text, ...copyEnforcementLevels(folder, standbyOf, environment), ...identities };
+  writeNewFiles(folder, files);
 
   const notes = [
-    `${environment}: a standby of ${standbyOf} in account ${account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countVcpus(plan)} vCPUs in ${region}.`,
+    `${environment}: a standby of ${standbyOf} in account ${account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countPlannedVcpus(plan)} vCPUs in ${region}.`,
     `The suppressions of ${standbyOf} apply to it too.`,
     ...describeIdentities(options, config),
     ...draft.notes,
-    ...warnOfUnknownNames(config).map((problem) => `Warning: ${formatProblem(problem)}`),
-    ...describeMarks(text, problems),
+    ...warnOfUnknownRegionsAndTypes(config).map((problem) => `Warning: ${formatProblem(problem)}`),
+    ...describeUnverifiedValues(text, problems),
   ];
-  print(
+  printLines(
     "Written:",
     ...Object.keys(files).map((path) => `  ${path}`),
     "",
-    ...notes.flatMap((note) => wrapped(note, WIDTH - 2).map((line, index) => `${index === 0 ? "-" : " "} ${line}`)),
+    ...notes.flatMap((note) =>
+      wrapText(note, OUTPUT_COLUMNS - 2).map((line, index) => `${index === 0 ? "-" : " "} ${line}`),
+    ),
     ...(secretCommands.length === 0 ? [] : ["", "Secrets can't be copied. Set them after bootstrap:"]),
     ...secretCommands.map((command) => `  ${command}`),
     "",
-    `Next: ${spellCommand("preview", environment)} (names what a failover would lack)`,
-    `Next: ${spellCommand("bootstrap", environment)} (as an administrator of the account)`,
-    `Guide: ${spellDocs("docs/guides/standby.md")}`,
+    `Next: ${formatCliCommand("preview", environment)} (names what a failover would lack)`,
+    `Next: ${formatCliCommand("bootstrap", environment)} (as an administrator of the account)`,
+    `Guide: ${formatDocsPath("docs/guides/standby.md")}`,
   );
   return ExitCode.passed;
 }
@@ -156,15 +170,15 @@ export async function initStandby(options: StandbyOptions, folder: string): Prom
  * Validates the command's options, and returns the values of `--set` by key. The problems of options that are specific
  * to a standby are thrown together, in one error.
  */
-function checkOptions(options: StandbyOptions, folder: string): ReadonlyMap<string, unknown> {
+function checkOptions(options: InitStandbyOptions, folder: string): ReadonlyMap<string, unknown> {
   const { environment, standbyOf, production, alarmEmail } = options;
-  const wrongName = environmentProblems(environment);
+  const wrongName = validateEnvironmentName(environment);
   if (wrongName.length > 0) throw new ConfigError("init", wrongName);
-  requireVpcOptions(options);
+  validateVpcOptions(options);
   const name = `Pulumi.${environment}.yaml`;
   const problems = [
-    !existsSync(join(folder, PROJECT_FILE)) &&
-      `--standby-of: there is no ${PROJECT_FILE} here; run the command in the project of ${render(standbyOf)}`,
+    !existsSync(join(folder, PROJECT_FILE_NAME)) &&
+      `--standby-of: there is no ${PROJECT_FILE_NAME} here; run the command in the project of ${formatRedactedValue(standbyOf)}`,
     existsSync(join(folder, name)) && `init: ${name} exists already; name another environment, or delete the file`,
     production !== undefined && "--production: a standby has the size of its primary; leave it out",
     alarmEmail !== undefined &&
@@ -173,26 +187,29 @@ function checkOptions(options: StandbyOptions, folder: string): ReadonlyMap<stri
   const given = new Map<string, unknown>();
   for (const option of options.set ?? []) {
     const [, key, text = ""] = SET_OPTION_PATTERN.exec(option) ?? [];
-    const value: unknown = attempt(() => parse(text, { logLevel: "error" }));
-    if (key !== undefined && value !== undefined) given.set(key.replace(`${NAMESPACE}:`, ""), value ?? undefined);
+    const value: unknown = tryOrUndefined(() => parse(text, { logLevel: "error" }));
+    if (key !== undefined && value !== undefined)
+      given.set(key.replace(`${CONFIG_NAMESPACE}:`, ""), value ?? undefined);
     else
-      problems.push(`--set: must be a key and a YAML value, got ${render(option)}; write network.vpcCidr=10.50.0.0/16`);
+      problems.push(
+        `--set: must be a key and a YAML value, got ${formatRedactedValue(option)}; write network.vpcCidr=10.50.0.0/16`,
+      );
   }
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was written."].join("\n"));
   return given;
 }
 
 /** Returns the standby's region: `--region`, or else the primary's first backup region. */
-function chooseRegion({ region }: StandbyOptions, { account, environment }: StackConfig): string {
+function chooseRegion({ region }: InitStandbyOptions, { account, environment }: StackConfig): string {
   const chosen = region ?? account.backupRegions[0];
   if (chosen === undefined) {
     throw new ExpectedError(
       `--region: is needed, because ${environment} has no account.backupRegions; add one there and deploy it, or use --region ${account.region} for a new cluster in the same region`,
     );
   }
-  if (arnPartition(chosen) === arnPartition(account.region)) return chosen;
+  if (getArnPartition(chosen) === getArnPartition(account.region)) return chosen;
   throw new ExpectedError(
-    `--region: is not in the AWS partition of ${account.region}, got ${render(chosen)}; AWS copies no backups between partitions`,
+    `--region: is not in the AWS partition of ${account.region}, got ${formatRedactedValue(chosen)}; AWS copies no backups between partitions`,
   );
 }
 
@@ -200,10 +217,11 @@ function chooseRegion({ region }: StandbyOptions, { account, environment }: Stac
  * Returns the parsed `palisade:` sections of a stack file that aren't secret, including the values that Pulumi.yaml
  * sets.
  */
-function readOwnSettings({ values, secretKeys }: StackFile): Settings {
+function readPalisadeSettings({ values, secretKeys }: StackFile): StackFileSettings {
   return Object.fromEntries(
     Object.entries(values).flatMap(([key, text]) => {
-      const read = key.startsWith(`${NAMESPACE}:`) && !secretKeys.includes(key) ? readText(text) : undefined;
+      const read =
+        key.startsWith(`${CONFIG_NAMESPACE}:`) && !secretKeys.includes(key) ? parseConfigValue(text) : undefined;
       return read !== undefined && "value" in read ? [[key, read.value]] : [];
     }),
   );
@@ -213,35 +231,35 @@ function readOwnSettings({ values, secretKeys }: StackFile): Settings {
  * Throws `ExpectedError` if values inherited from Pulumi.yaml keep the standby's settings from being as `wanted`. A
  * stack file can override a value of Pulumi.yaml, but can't remove it.
  */
-function rejectInherited(stackFile: StackFile, wanted: Settings): void {
-  const sections = Object.entries(readOwnSettings(stackFile)).filter(
-    ([key, value]) => !isSameValue(value, wanted[key]),
+function rejectInherited(stackFile: StackFile, wanted: StackFileSettings): void {
+  const sections = Object.entries(readPalisadeSettings(stackFile)).filter(
+    ([key, value]) => !isSameJsonValue(value, wanted[key]),
   );
   const paths = (stackFile.inherited ?? []).filter((path) => sections.some(([key]) => path.startsWith(key)));
   if (paths.length === 0) return;
   throw new ExpectedError(
-    `init: ${PROJECT_FILE} sets ${paths.join(", ")} for every stack, but the standby must differ there, so nothing was written; move that into the stack files`,
+    `init: ${PROJECT_FILE_NAME} sets ${paths.join(", ")} for every stack, but the standby must differ there, so nothing was written; move that into the stack files`,
   );
 }
 
 /**
  * Creates new age identities for the standby's backups, sets their recipients in the draft, and returns their files.
  */
-async function replaceIdentities(draft: StandbyDraft): Promise<Files> {
-  const [snapshots, secrets] = await Promise.all([newIdentity(), newIdentity()]);
+async function replaceIdentities(draft: StandbySettingsDraft): Promise<FileContentsByPath> {
+  const [snapshots, secrets] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
   draft.set("backups.recipients", [snapshots.recipient]);
   draft.set("backups.secretsRecipients", [secrets.recipient]);
-  return listIdentityFiles(draft.target.environment, { snapshots, secrets });
+  return renderAgeIdentityFiles(draft.target.environment, { snapshots, secrets });
 }
 
 function describeIdentities(
-  { environment, standbyOf, newIdentities }: StandbyOptions,
+  { environment, standbyOf, newIdentities }: InitStandbyOptions,
   { backups }: StackConfig,
 ): readonly string[] {
   if (backups === undefined) return [];
   return [
     newIdentities === true
-      ? `Only the files in ${IDENTITIES}${environment} can decrypt its backups. Git ignores them: move them to a safe place.`
+      ? `Only the files in ${AGE_IDENTITIES_FOLDER}${environment} can decrypt its backups. Git ignores them: move them to a safe place.`
       : `The age identities of ${standbyOf} decrypt its backups. After a compromise, use --new-identities.`,
   ];
 }
@@ -250,7 +268,9 @@ function describeIdentities(
  * Returns a copy of the primary's file of enforcement levels for the standby, because Pulumi takes one such file for
  * each stack.
  */
-function copyLevels(folder: string, primary: string, standby: string): Files {
-  const file = join(folder, LEVELS_FOLDER, `${primary}.json`);
-  return existsSync(file) ? { [`${LEVELS_FOLDER}/${standby}.json`]: inputText(file, "get permission to read it") } : {};
+function copyEnforcementLevels(folder: string, primary: string, standby: string): FileContentsByPath {
+  const file = join(folder, ENFORCEMENT_LEVELS_FOLDER, `${primary}.json`);
+  return existsSync(file)
+    ? { [`${ENFORCEMENT_LEVELS_FOLDER}/${standby}.json`]: readFileOrStandardInput(file, "get permission to read it") }
+    : {};
 }

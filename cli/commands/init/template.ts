@@ -1,16 +1,22 @@
 /** The templates of the files that the `init` command creates in a team's project. */
-import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
-import { arnPartition, zonesOf } from "../../../config/schema/regions";
-import { NEWEST_PIN } from "../../../config/schema/requirements";
-import { CLUSTER_RANGE_KEYS, chooseClusterRange } from "../../../model/network/vpc-layout";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { NPMRC } from "../../lib/npmrc";
-import { BASTION_IMAGE, chooseBackupRegion, chooseBastionOwner, chooseInstanceType, NO_EMAIL } from "./defaults";
-import { formatValue, MARK } from "./marks";
+import { NEW_ACCOUNT_LAMBDA_MEMORY_MIB } from "../../../config/schema/backups-schema";
+import { OFFICIAL_TALOS_SCHEMATIC_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import { getArnPartition, listRegionZones } from "../../../config/schema/regions";
+import { NEWEST_REQUIREMENTS_PIN } from "../../../config/schema/requirements";
+import { choosePodOrServiceCidr, POD_AND_SERVICE_CIDR_KEYS } from "../../../model/network/vpc-layout";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { NPMRC_FILE_CONTENT } from "../../lib/npmrc";
+import {
+  chooseBackupRegion,
+  chooseBastionAmiOwner,
+  chooseInstanceType,
+  DEFAULT_BASTION_AMI_NAME,
+  PLACEHOLDER_ALARM_EMAIL,
+} from "./defaults";
+import { formatYamlValue, UNVERIFIED_MARK } from "./unverified-values";
 
 /** The values that are filled into the templates of a new environment. */
-export interface TeamFacts {
+export interface EnvironmentTemplateValues {
   readonly environment: string;
   readonly account: string;
   readonly region: string;
@@ -24,18 +30,18 @@ export interface TeamFacts {
   readonly identities: Readonly<Record<"snapshots" | "secrets", { readonly file: string; readonly recipient: string }>>;
 }
 
-export const IDENTITIES = "identities/";
+export const AGE_IDENTITIES_FOLDER = "identities/";
 
 /** The contents of files, by their path in the project. */
-export type Files = Readonly<Record<string, string>>;
+export type FileContentsByPath = Readonly<Record<string, string>>;
 
 /** Returns the files that all environments of a project share. `init` creates them with the first environment. */
-export function projectFiles(suppressions: string, isModule = false): Files {
+export function renderProjectFiles(suppressions: string, isModule = false): FileContentsByPath {
   return {
     "Pulumi.yaml": PULUMI_YAML,
     "index.ts": isModule ? PROGRAM.replace("export =", "export default") : PROGRAM,
     ".gitignore": "node_modules/\n.palisade/\n",
-    ".npmrc": NPMRC,
+    ".npmrc": NPMRC_FILE_CONTENT,
     "policy/PulumiPolicy.yaml": POLICY_YAML,
     "policy/package.json": POLICY_PACKAGE,
     "policy/index.js": POLICY_PACK,
@@ -48,13 +54,16 @@ export function projectFiles(suppressions: string, isModule = false): Files {
  *
  * @param source The version or address from which Palisade was installed.
  */
-export function packageFile(source: string): string {
+export function renderPackageJson(source: string): string {
   return `${JSON.stringify({ private: true, dependencies: { palisade: source } }, null, 2)}\n`;
 }
 
 /** Returns the files with an environment's age identities, and a .gitignore that keeps them out of Git. */
-export function listIdentityFiles(environment: string, { snapshots, secrets }: TeamFacts["identities"]): Files {
-  const folder = `${IDENTITIES}${environment}`;
+export function renderAgeIdentityFiles(
+  environment: string,
+  { snapshots, secrets }: EnvironmentTemplateValues["identities"],
+): FileContentsByPath {
+  const folder = `${AGE_IDENTITIES_FOLDER}${environment}`;
   return {
     [`${folder}/.gitignore`]: "*\n",
     [`${folder}/snapshots.txt`]: snapshots.file,
@@ -63,12 +72,12 @@ export function listIdentityFiles(environment: string, { snapshots, secrets }: T
 }
 
 /** Returns the files of one environment: its age identities, its stack file and its enforcement levels. */
-export function environmentFiles(facts: TeamFacts): Files {
-  const levels = { "outgoing-traffic-must-be-listed": facts.production ? "mandatory" : "advisory" };
+export function renderEnvironmentFiles(values: EnvironmentTemplateValues): FileContentsByPath {
+  const levels = { "outgoing-traffic-must-be-listed": values.production ? "mandatory" : "advisory" };
   return {
-    ...listIdentityFiles(facts.environment, facts.identities),
-    [`Pulumi.${facts.environment}.yaml`]: stackFile(facts),
-    [`policy/config/${facts.environment}.json`]: `${JSON.stringify(levels, null, 2)}\n`,
+    ...renderAgeIdentityFiles(values.environment, values.identities),
+    [`Pulumi.${values.environment}.yaml`]: renderStackFile(values),
+    [`policy/config/${values.environment}.json`]: `${JSON.stringify(levels, null, 2)}\n`,
   };
 }
 
@@ -105,60 +114,62 @@ const POLICY_PACK = `require("palisade/policy").startPolicyPack(__dirname);
  * Returns the text of a new stack file. The name of the Talos AMI has the form that hack/cloud-image-uploader in the
  * Talos repository gives it.
  */
-function stackFile(facts: TeamFacts): string {
-  const { environment, account, region, production, vpcCidr, identities } = facts;
-  const backupRegion = facts.backupRegion ?? (production ? chooseBackupRegion(region) : undefined);
+function renderStackFile(values: EnvironmentTemplateValues): string {
+  const { environment, account, region, production, vpcCidr, identities } = values;
+  const backupRegion = values.backupRegion ?? (production ? chooseBackupRegion(region) : undefined);
   const replicas =
     backupRegion === undefined
       ? ""
       : `
     # Backups are copied there. Check that your data may be stored in that region.
-    backupRegions: ${formatValue([backupRegion])}`;
-  const { summary, zones, network, sections } = production ? describeProduction(facts) : describeTrial(facts);
-  const ranges = CLUSTER_RANGE_KEYS.map((key) => `\n    ${key}: ${chooseClusterRange(key, [vpcCidr])}`).join("");
-  const policies = `arn:${arnPartition(region)}:iam::${account}:policy/palisade-${environment}`;
+    backupRegions: ${formatYamlValue([backupRegion])}`;
+  const { summary, zones, network, sections } = production ? buildProductionVariant(values) : buildTrialVariant(values);
+  const ranges = POD_AND_SERVICE_CIDR_KEYS.map((key) => `\n    ${key}: ${choosePodOrServiceCidr(key, [vpcCidr])}`).join(
+    "",
+  );
+  const policies = `arn:${getArnPartition(region)}:iam::${account}:policy/palisade-${environment}`;
   // The official Talos AMIs exist only in the commercial partition, because AMIs can't be shared between partitions.
-  const hasOfficialImage = arnPartition(region) === "aws";
+  const hasOfficialImage = getArnPartition(region) === "aws";
   const ownImage = `
-    # Before bootstrap, create an AMI of the official schematic: ${spellCommand("ami", environment, "--pin")}
-    schematic: ${TALOS_IMAGE_SCHEMATIC}`;
+    # Before bootstrap, create an AMI of the official schematic: ${formatCliCommand("ami", environment, "--pin")}
+    schematic: ${OFFICIAL_TALOS_SCHEMATIC_ID}`;
   return `# ${environment}: ${summary}
-# ${spellDocs("docs/reference/configuration.md")} explains every key.
+# ${formatDocsPath("docs/reference/configuration.md")} explains every key.
 config:
   palisade:account:
-    id: "${account}" ${MARK}
+    id: "${account}" ${UNVERIFIED_MARK}
     region: ${region}
-    zones: ${formatValue(zonesOf(region).slice(0, zones))} ${MARK}${replicas}
+    zones: ${formatYamlValue(listRegionZones(region).slice(0, zones))} ${UNVERIFIED_MARK}${replicas}
     # Limits for the IAM roles that the stack creates. bootstrap creates the policies.
     permissionsBoundaryArn: ${policies}-boundary
     podBoundaryArn: ${policies}-pod-boundary
   palisade:requirements:
     # Requirements of later releases only warn until you raise this.
-    version: "${NEWEST_PIN}"
+    version: "${NEWEST_REQUIREMENTS_PIN}"
   palisade:network:
     # Changing vpcCidr, podCidr or serviceCidr later means rebuilding the cluster. Pods can't reach
     # a network of yours that overlaps one of them. Each node takes a /24 of podCidr.
-    vpcCidr: ${vpcCidr}${facts.vpc === undefined ? ranges + network : ""}
+    vpcCidr: ${vpcCidr}${values.vpc === undefined ? ranges + network : ""}
   palisade:access:
     # Users reach the cluster through AWS Session Manager; no port is open to the internet.
     bastion:
-      instanceType: ${chooseInstanceType("bastion", region)} ${MARK}
+      instanceType: ${chooseInstanceType("bastion", region)} ${UNVERIFIED_MARK}
       image:
-        owner: "${chooseBastionOwner(region)}" ${MARK}
-        name: ${BASTION_IMAGE} ${MARK}
+        owner: "${chooseBastionAmiOwner(region)}" ${UNVERIFIED_MARK}
+        name: ${DEFAULT_BASTION_AMI_NAME} ${UNVERIFIED_MARK}
   palisade:talos:
     version: v1.14.1${hasOfficialImage ? "" : ownImage}
     image:
-      owner: "${hasOfficialImage ? TALOS_IMAGE_OWNER : account}"
-      name: talos-v1.14.1-${region}-amd64 ${MARK}
+      owner: "${hasOfficialImage ? TALOS_AMI_OWNER_ACCOUNT_ID : account}"
+      name: talos-v1.14.1-${region}-amd64 ${UNVERIFIED_MARK}
   palisade:kubernetes:
     version: "1.36.2"${sections}
   palisade:backups:
-    # init wrote their identities to ${IDENTITIES}${environment}.
+    # init wrote their identities to ${AGE_IDENTITIES_FOLDER}${environment}.
     recipients: [${identities.snapshots.recipient}]
     secretsRecipients: [${identities.secrets.recipient}]
-    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
-    memoryMiB: ${NEW_ACCOUNT_MEMORY_MIB}
+    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_LAMBDA_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
+    memoryMiB: ${NEW_ACCOUNT_LAMBDA_MEMORY_MIB}
   palisade:tags:
     # Change these to yours.
     owner: platform
@@ -168,7 +179,7 @@ config:
 }
 
 /** The parts of the stack file that differ between the trial template and the production template. */
-interface Variant {
+interface TemplateVariant {
   readonly summary: string;
   readonly zones: number;
   readonly network: string;
@@ -179,8 +190,8 @@ interface Variant {
  * Returns the template parts for the smallest useful cluster: one control plane node and one worker in one zone, with 4
  * GB of memory each.
  */
-function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
-  const instanceType = `${chooseInstanceType("trial", region)} ${MARK}`;
+function buildTrialVariant({ region, alarmEmail }: EnvironmentTemplateValues): TemplateVariant {
+  const instanceType = `${chooseInstanceType("trial", region)} ${UNVERIFIED_MARK}`;
   return {
     summary: "a small cluster to try things out. Nothing in it is protected from deletion.",
     zones: 1,
@@ -201,7 +212,7 @@ function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
       max: 3
       volume: { sizeGiB: 30, iops: 3000, throughputMiBps: 125 }
   palisade:logs:
-    retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatValue([alarmEmail])}`}
+    retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatYamlValue([alarmEmail])}`}
   palisade:protection:
     # Allows one control plane node and one zone. For a permanent cluster use init --production.
     disposable: true
@@ -209,8 +220,8 @@ function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
   };
 }
 
-function describeProduction({ region, alarmEmail }: TeamFacts): Variant {
-  const instanceType = `${chooseInstanceType("production", region)} ${MARK}`;
+function buildProductionVariant({ region, alarmEmail }: EnvironmentTemplateValues): TemplateVariant {
+  const instanceType = `${chooseInstanceType("production", region)} ${UNVERIFIED_MARK}`;
   return {
     summary: "a cluster that survives the loss of a zone, and is protected from deletion.",
     zones: 3,
@@ -234,9 +245,9 @@ function describeProduction({ region, alarmEmail }: TeamFacts): Variant {
   palisade:logs:
     retentionDays: 400
     # Each address has to confirm a message from AWS.
-    alarmEmails: ${alarmEmail === undefined ? `[${NO_EMAIL}] ${MARK}` : formatValue([alarmEmail])}
+    alarmEmails: ${alarmEmail === undefined ? `[${PLACEHOLDER_ALARM_EMAIL}] ${UNVERIFIED_MARK}` : formatYamlValue([alarmEmail])}
     # "own" creates the region's GuardDuty detector, "existing" uses the one that is there.
-    threatDetection: own ${MARK}
+    threatDetection: own ${UNVERIFIED_MARK}
   palisade:protection:
     deletionProtection: true`,
   };

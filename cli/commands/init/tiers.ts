@@ -3,38 +3,44 @@
  * assignment.
  */
 import type { Subnet } from "@aws-sdk/client-ec2";
-import { render } from "../../../config/read/secret-text";
-import { visible } from "../../../config/read/visible-text";
-import { type ExistingSubnet, REQUIRED_TIERS, TIER_NAMES, TIERS, type Tier } from "../../../config/schema/vpc-schema";
-import { tagOf } from "../../../operations/aws-call";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import {
+  EXISTING_VPC_TIER_NAMES,
+  EXISTING_VPC_TIER_SPECS,
+  type ExistingSubnet,
+  type ExistingVpcTier,
+  REQUIRED_SUBNET_TIERS,
+} from "../../../config/schema/vpc-schema";
+import { getEc2Tag } from "../../../operations/aws-call";
 import type { DescribedVpc } from "../../../operations/network/describe-vpc";
-import { listPublicSigns } from "../../../operations/network/vpc-problems";
-import { spellCommand } from "../../../policy/spelling";
+import { listReasonsSubnetIsPublic } from "../../../operations/network/vpc-problems";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { ask } from "../../lib/prompt";
-import { NARROW, wrapped } from "../../lib/terminal";
-import { TIER_TAG } from "./tier-tag";
+import { promptUser } from "../../lib/prompt";
+import { MIN_OUTPUT_COLUMNS, wrapText } from "../../lib/terminal";
+import { SUBNET_TIER_TAG_KEY } from "./tier-tag";
 
-export type TierIds = ReadonlyMap<Tier, readonly string[]>;
+export type SubnetIdsByTier = ReadonlyMap<ExistingVpcTier, readonly string[]>;
 
 /** The subnets of an existing VPC that the environment uses, each with its tier. */
-export interface Assignment {
+export interface SubnetTierAssignment {
   readonly subnets: readonly ExistingSubnet[];
   /** The tiers whose subnets were found by their tags. */
-  readonly tagged: readonly Tier[];
+  readonly tagged: readonly ExistingVpcTier[];
 }
 
 /** Parses the values of `--subnets` into subnet IDs by tier. Throws one `ExpectedError` with all their problems. */
-export function parseTierOptions(options: readonly string[]): TierIds {
-  const tiers = new Map<Tier, readonly string[]>();
+export function parseSubnetsOptions(options: readonly string[]): SubnetIdsByTier {
+  const tiers = new Map<ExistingVpcTier, readonly string[]>();
   const problems: string[] = [];
   for (const option of options) {
     const [, name, list = ""] = /^([^=]*)=(.*)$/s.exec(option) ?? [];
-    const tier = TIER_NAMES.find((tierName) => tierName === name);
+    const tier = EXISTING_VPC_TIER_NAMES.find((tierName) => tierName === name);
     const ids = splitList(list);
     if (tier === undefined || ids.length === 0 || !ids.every((id) => /^subnet-[0-9a-f]+$/.test(id))) {
       problems.push(
-        `--subnets: must be a tier and subnet IDs, got ${render(option)}; write worker=subnet-0a1b2c3d,subnet-4e5f6a7b with one of the tiers ${TIER_NAMES.join(", ")}`,
+        `--subnets: must be a tier and subnet IDs, got ${formatRedactedValue(option)}; write worker=subnet-0a1b2c3d,subnet-4e5f6a7b with one of the tiers ${EXISTING_VPC_TIER_NAMES.join(", ")}`,
       );
     } else tiers.set(tier, [...new Set([...(tiers.get(tier) ?? []), ...ids])]);
   }
@@ -50,32 +56,34 @@ function splitList(text: string): readonly string[] {
  * Assigns subnets to each tier: from `given` first, then from the subnets' tags, and then by prompting. If a required
  * tier is missing or a subnet is unusable, it throws `ExpectedError` with a list of the VPC's subnets.
  */
-export async function assignTiers(
+export async function assignSubnetsToTiers(
   described: DescribedVpc,
-  given: TierIds,
+  given: SubnetIdsByTier,
   { environment, mayAsk }: { readonly environment: string; readonly mayAsk: boolean },
-): Promise<Assignment> {
+): Promise<SubnetTierAssignment> {
   // Subnets that Palisade has created for an environment are excluded, because they also have the tier tag.
-  const free = described.subnets.filter((subnet) => tagOf(subnet, "palisade:environment") === undefined);
+  const free = described.subnets.filter((subnet) => getEc2Tag(subnet, "palisade:environment") === undefined);
   const tiers = new Map(given);
-  const tagged: Tier[] = [];
+  const tagged: ExistingVpcTier[] = [];
   const problems: string[] = [];
-  for (const tier of TIER_NAMES.filter((name) => !given.has(name))) {
-    const found = free.filter((subnet) => splitList(tagOf(subnet, TIER_TAG) ?? "").includes(tier));
+  for (const tier of EXISTING_VPC_TIER_NAMES.filter((name) => !given.has(name))) {
+    const found = free.filter((subnet) => splitList(getEc2Tag(subnet, SUBNET_TIER_TAG_KEY) ?? "").includes(tier));
     if (found.length === 0) continue;
     if (hasOneInEachZone(found)) {
       tiers.set(tier, found.map(toId));
       tagged.push(tier);
-    } else if (REQUIRED_TIERS.includes(tier) && !mayAsk) {
-      problems.push(`Several subnets in one zone have the tag ${TIER_TAG}=${tier}.`);
+    } else if (REQUIRED_SUBNET_TIERS.includes(tier) && !mayAsk) {
+      problems.push(`Several subnets in one zone have the tag ${SUBNET_TIER_TAG_KEY}=${tier}.`);
     }
   }
-  const listMissing = (): readonly Tier[] => REQUIRED_TIERS.filter((tier) => !tiers.has(tier));
+  const listMissing = (): readonly ExistingVpcTier[] => REQUIRED_SUBNET_TIERS.filter((tier) => !tiers.has(tier));
   if (mayAsk && listMissing().length > 0 && described.subnets.length > 0) {
-    process.stderr.write(`${listSubnets(described).join("\n")}\n\nName one subnet in each zone, by number or ID.\n`);
+    process.stderr.write(
+      `${renderSubnetTable(described).join("\n")}\n\nName one subnet in each zone, by number or ID.\n`,
+    );
     for (const tier of listMissing()) tiers.set(tier, await askForSubnetIds(described, tier));
   }
-  const subnets = TIER_NAMES.flatMap((tier) =>
+  const subnets = EXISTING_VPC_TIER_NAMES.flatMap((tier) =>
     (tiers.get(tier) ?? [])
       .flatMap((id): ExistingSubnet | [] => {
         const { AvailabilityZone: zone = "", CidrBlock: cidr } =
@@ -90,9 +98,9 @@ export async function assignTiers(
   const advice = listMissing().length === 0 ? [] : adviseOptions(free, listMissing(), environment);
   throw new ExpectedError(
     [
-      ...problems.flatMap((problem) => wrapped(problem, NARROW)),
+      ...problems.flatMap((problem) => wrapText(problem, MIN_OUTPUT_COLUMNS)),
       ...(problems.length > 0 ? [""] : []),
-      ...listSubnets(described),
+      ...renderSubnetTable(described),
       "",
       ...advice,
       "Nothing was written.",
@@ -101,8 +109,8 @@ export async function assignTiers(
 }
 
 /** Prompts for a tier's subnets, and returns their IDs. The user may answer with IDs or with row numbers. */
-async function askForSubnetIds(described: DescribedVpc, tier: Tier): Promise<readonly string[]> {
-  const words = splitList(await ask(`${tier} (${TIERS[tier].purpose}): `));
+async function askForSubnetIds(described: DescribedVpc, tier: ExistingVpcTier): Promise<readonly string[]> {
+  const words = splitList(await promptUser(`${tier} (${EXISTING_VPC_TIER_SPECS[tier].purpose}): `));
   if (words.length === 0) throw new ExpectedError(`init: got no ${tier} subnets, so nothing was written`);
   const rows = sortSubnets(described);
   const ids = words.map((word) => {
@@ -120,9 +128,9 @@ function hasOneInEachZone(subnets: readonly Subnet[]): boolean {
   return new Set(subnets.map(({ AvailabilityZone }) => AvailabilityZone)).size === subnets.length;
 }
 
-function describeUnusable({ vpc, subnets, otherSubnets }: DescribedVpc, tier: Tier, id: string): string {
+function describeUnusable({ vpc, subnets, otherSubnets }: DescribedVpc, tier: ExistingVpcTier, id: string): string {
   const describe = (reason: string): string =>
-    `--subnets ${tier}: ${reason}, got ${render(id)}; use a subnet of ${vpc.VpcId}`;
+    `--subnets ${tier}: ${reason}, got ${formatRedactedValue(id)}; use a subnet of ${vpc.VpcId}`;
   if (subnets.some((subnet) => toId(subnet) === id)) return describe("has no IPv4 range");
   const other = otherSubnets.find((subnet) => toId(subnet) === id);
   if (other === undefined) return describe("does not exist or is not shared with this account");
@@ -137,14 +145,14 @@ function sortSubnets({ subnets }: DescribedVpc): readonly Subnet[] {
  * Returns the lines of a numbered table of the VPC's subnets. The table includes zone IDs, because the zones may have
  * other names in the account of the VPC's owner.
  */
-function listSubnets(described: DescribedVpc): readonly string[] {
+function renderSubnetTable(described: DescribedVpc): readonly string[] {
   const rows = sortSubnets(described).map((subnet, index) => [
     `${index + 1}`,
     toId(subnet),
     `${subnet.AvailabilityZone?.replace(/^\D+\d+-?/, "")} ${subnet.AvailabilityZoneId ?? ""}`,
     subnet.CidrBlock ?? "IPv6 only",
-    listPublicSigns(described, subnet).length > 0 ? "public" : "private",
-    visible(tagOf(subnet, "Name") ?? ""),
+    listReasonsSubnetIsPublic(described, subnet).length > 0 ? "public" : "private",
+    escapeControlCharacters(getEc2Tag(subnet, "Name") ?? ""),
   ]);
   const table = [["#", "ID", "Zone", "Range", "Kind", "Name"], ...rows];
   const measure = (column: number): number => Math.max(...table.map((row) => row[column]?.length ?? 0));
@@ -163,22 +171,26 @@ function listSubnets(described: DescribedVpc): readonly string[] {
  * Returns advice on the `--subnets` options for the missing tiers. It suggests the subnets whose Name tag contains a
  * tier's name.
  */
-function adviseOptions(subnets: readonly Subnet[], missing: readonly Tier[], environment: string): readonly string[] {
+function adviseOptions(
+  subnets: readonly Subnet[],
+  missing: readonly ExistingVpcTier[],
+  environment: string,
+): readonly string[] {
   const options = missing.map((tier) => {
     const word = new RegExp(`(?:^|[^a-z])${tier.replace("-", ".?").replace(/s$/, "")}s?(?:$|[^a-z])`, "i");
-    const named = subnets.filter((subnet) => word.test(tagOf(subnet, "Name") ?? ""));
+    const named = subnets.filter((subnet) => word.test(getEc2Tag(subnet, "Name") ?? ""));
     return { tier, ids: named.length > 0 && hasOneInEachZone(named) ? named.map(toId).join(",") : undefined };
   });
   const guessed = options.some(({ ids }) => ids !== undefined) ? " The IDs below come from the names: check them." : "";
   return [
-    ...wrapped(
+    ...wrapText(
       `init: can't tell which subnets are for ${missing.join(", ")}. Run it again with these options, and one subnet for each zone.${guessed}`,
-      NARROW,
+      MIN_OUTPUT_COLUMNS,
     ),
     ...options.map(({ tier, ids = "<id>,<id>,<id>" }) => `  --subnets ${tier}=${ids}`),
-    ...wrapped(
-      `Or tag them ${TIER_TAG}=<tier>, unless another account owns them. If subnets are missing, run ${spellCommand("init", environment, "--offline")}, and send the output of ${spellCommand("vpc-request", environment)} to the VPC's owner.`,
-      NARROW,
+    ...wrapText(
+      `Or tag them ${SUBNET_TIER_TAG_KEY}=<tier>, unless another account owns them. If subnets are missing, run ${formatCliCommand("init", environment, "--offline")}, and send the output of ${formatCliCommand("vpc-request", environment)} to the VPC's owner.`,
+      MIN_OUTPUT_COLUMNS,
     ),
   ];
 }

@@ -2,15 +2,15 @@
 import type { VpcEndpoint } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../../config/error";
 import type { StackConfig } from "../../../config/schema/schema";
-import type { Tier } from "../../../config/schema/vpc-schema";
+import type { ExistingVpcTier } from "../../../config/schema/vpc-schema";
 import { mergeCidrs } from "../../../model/network/cidr";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { ANY_CIDR } from "../../../model/network/network";
-import { type DescribedVpc, findRouteTable } from "../../../operations/network/describe-vpc";
-import { isShared, listRoutes } from "../../../operations/network/vpc-problems";
+import { type DescribedVpc, findSubnetRouteTable } from "../../../operations/network/describe-vpc";
+import { isVpcOwnedByOtherAccount, listActiveSubnetRoutes } from "../../../operations/network/vpc-problems";
 
 /** The egress settings that fit an existing VPC, with notes for the user and the problems that prevent egress. */
-export interface Egress {
+export interface VpcEgressSettings {
   /** The keys to set in `palisade:network`. */
   readonly keys: Partial<Pick<StackConfig["network"], "mode" | "endpoints" | "endpointCidrs">>;
   readonly notes: readonly string[];
@@ -18,28 +18,28 @@ export interface Egress {
 }
 
 /** Chooses `network.mode`, `network.endpoints` and `network.endpointCidrs` from the VPC's routes and endpoints. */
-export function chooseEgress(config: StackConfig, described: DescribedVpc): Egress {
+export function chooseEgressSettings(config: StackConfig, described: DescribedVpc): VpcEgressSettings {
   const { account, environment, network, registryMirrors } = config;
-  const listIds = (...tiers: readonly Tier[]): readonly string[] =>
+  const listIds = (...tiers: readonly ExistingVpcTier[]): readonly string[] =>
     (network.subnets ?? []).flatMap(({ tier, zone, id }) =>
       tiers.includes(tier) && account.zones.includes(zone) ? [id] : [],
     );
   const lacksDefaultRoute = (id: string): boolean =>
-    findRouteTable(described, id) !== undefined &&
-    !listRoutes(described, id).some(({ DestinationCidrBlock }) => DestinationCidrBlock === ANY_CIDR);
+    findSubnetRouteTable(described, id) !== undefined &&
+    !listActiveSubnetRoutes(described, id).some(({ DestinationCidrBlock }) => DestinationCidrBlock === ANY_CIDR);
 
-  const closedNodes = listIds("control-plane", "worker").filter(lacksDefaultRoute);
-  const isIsolated = network.mode === "isolated" || (closedNodes.length > 0 && registryMirrors.length > 0);
+  const nodeSubnetsWithoutEgress = listIds("control-plane", "worker").filter(lacksDefaultRoute);
+  const isIsolated = network.mode === "isolated" || (nodeSubnetsWithoutEgress.length > 0 && registryMirrors.length > 0);
   const mode = isIsolated ? "isolated" : "public-egress";
   const problems: Problem[] = [];
-  if (closedNodes.length > 0 && !isIsolated) {
+  if (nodeSubnetsWithoutEgress.length > 0 && !isIsolated) {
     problems.push({
       path: "--vpc",
-      message: `has no default route in ${closedNodes.join(", ")}, so nodes could not pull images`,
+      message: `has no default route in ${nodeSubnetsWithoutEgress.join(", ")}, so nodes could not pull images`,
       fix: `have the VPC's owner add one. For an isolated cluster, run init ${environment} --offline, add registryMirrors to the stack file, and run this command again`,
     });
   }
-  const choose = (keys: Egress["keys"], note: string): Egress => ({
+  const choose = (keys: VpcEgressSettings["keys"], note: string): VpcEgressSettings => ({
     keys: { ...(isIsolated && { mode }), ...keys },
     notes: [...(isIsolated ? ["network.mode is isolated: nodes pull from registryMirrors."] : []), note],
     problems,
@@ -54,15 +54,15 @@ export function chooseEgress(config: StackConfig, described: DescribedVpc): Egre
   const interfaces = listEndpointServices({ ...config, network: { ...network, mode, endpoints: "all" } }).map(
     ({ service }) => ({ service, endpoint: select(service).find(({ PrivateDnsEnabled }) => PrivateDnsEnabled) }),
   );
-  const functions = listIds("management", "provisioning");
+  const lambdaSubnetIds = listIds("management", "provisioning");
   const reachesS3 = (id: string): boolean =>
     !lacksDefaultRoute(id) ||
     select("s3").some(({ RouteTableIds }) =>
-      RouteTableIds?.includes(findRouteTable(described, id)?.RouteTableId ?? ""),
+      RouteTableIds?.includes(findSubnetRouteTable(described, id)?.RouteTableId ?? ""),
     );
   const missing = [
     ...interfaces.flatMap(({ service, endpoint }) => (endpoint === undefined ? [service] : [])),
-    ...(functions.every(reachesS3) ? [] : ["s3"]),
+    ...(lambdaSubnetIds.every(reachesS3) ? [] : ["s3"]),
   ];
   if (missing.length === 0) {
     const ids = interfaces.flatMap(({ endpoint }) => endpoint?.SubnetIds ?? []);
@@ -77,12 +77,12 @@ export function chooseEgress(config: StackConfig, described: DescribedVpc): Egre
       "network.endpoints is all: the VPC has every endpoint that the cluster needs.",
     );
   }
-  const closedFunctions = functions.filter(lacksDefaultRoute);
-  const central = "If the endpoints are in a central VPC, give their ranges with --endpoint-cidr";
-  if (closedFunctions.length === 0 && !isIsolated) {
+  const lambdaSubnetsWithoutEgress = lambdaSubnetIds.filter(lacksDefaultRoute);
+  const centralVpcAdvice = "If the endpoints are in a central VPC, give their ranges with --endpoint-cidr";
+  if (lambdaSubnetsWithoutEgress.length === 0 && !isIsolated) {
     return choose({ endpoints: "s3" }, "network.endpoints is s3: calls to AWS take the default route.");
   }
-  if (described.endpoints === undefined || isShared(described, account.id)) {
+  if (described.endpoints === undefined || isVpcOwnedByOtherAccount(described, account.id)) {
     return choose(
       { endpoints: "all" },
       "network.endpoints is all, because there is no other way to AWS. This account can't see the VPC's endpoints: ask its owner whether they are in the endpoints subnets, and otherwise set network.endpointCidrs.",
@@ -90,8 +90,8 @@ export function chooseEgress(config: StackConfig, described: DescribedVpc): Egre
   }
   problems.push({
     path: "--vpc",
-    message: `has no endpoint for ${missing.join(", ")}${isIsolated ? "" : `, and no default route in ${closedFunctions.join(", ")}`}, so the cluster could not call AWS`,
-    fix: `have the VPC's owner add ${isIsolated ? "them" : "one or the other"}. ${central}`,
+    message: `has no endpoint for ${missing.join(", ")}${isIsolated ? "" : `, and no default route in ${lambdaSubnetsWithoutEgress.join(", ")}`}, so the cluster could not call AWS`,
+    fix: `have the VPC's owner add ${isIsolated ? "them" : "one or the other"}. ${centralVpcAdvice}`,
   });
   return { keys: {}, notes: [], problems };
 }

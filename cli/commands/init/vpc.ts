@@ -5,30 +5,38 @@
 import { EC2 } from "@aws-sdk/client-ec2";
 import { Document, isCollection, type Node } from "yaml";
 import { ConfigError, formatProblem, type Problem } from "../../../config/error";
-import type { Project } from "../../../config/read/project-file";
+import type { PulumiProject } from "../../../config/read/project-file";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { isObject } from "../../../config/read/schema-walk";
-import { render } from "../../../config/read/secret-text";
 import { parseStackFile } from "../../../config/read/stack-file";
 import { parseCidr } from "../../../config/schema/cidr";
-import { type ExistingSubnet, TIER_NAMES, vpcIdSchema } from "../../../config/schema/vpc-schema";
-import { defined } from "../../../model/defined";
+import { EXISTING_VPC_TIER_NAMES, type ExistingSubnet, vpcIdSchema } from "../../../config/schema/vpc-schema";
 import { cidrContains, isPrivateCidr } from "../../../model/network/cidr";
-import { CLUSTER_RANGE_KEYS, chooseClusterRange, listCompleteZones } from "../../../model/network/vpc-layout";
-import { findInterfaceProblems } from "../../../operations/network/check-vpc";
-import { type DescribedVpc, describeVpc, listVpcBlocks } from "../../../operations/network/describe-vpc";
-import { findVpcProblems, listRoutes, type VpcSettings } from "../../../operations/network/vpc-problems";
-import { connect } from "../../lib/aws/client";
-import { checkedEnvironment, type LoadedEnvironment } from "../../lib/environment";
+import {
+  choosePodOrServiceCidr,
+  listZonesWithRequiredTiers,
+  POD_AND_SERVICE_CIDR_KEYS,
+} from "../../../model/network/vpc-layout";
+import { omitUndefined } from "../../../model/optional-properties";
+import { findForeignInterfaceProblems } from "../../../operations/network/check-vpc";
+import { type DescribedVpc, describeVpc, listVpcCidrBlocks } from "../../../operations/network/describe-vpc";
+import {
+  type ExistingVpcSettings,
+  findVpcProblems,
+  listActiveSubnetRoutes,
+} from "../../../operations/network/vpc-problems";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { listNamedRanges, readSection } from "../../lib/stack-sections";
+import { listCidrsInStackFile, readRawStackFileSection } from "../../lib/stack-sections";
 import { withProgress } from "../../lib/terminal";
-import { setEntry } from "../upgrade/stack-edits";
-import { findMarks } from "./marks";
-import { TIER_TAG } from "./tier-tag";
-import { assignTiers, parseTierOptions, type TierIds } from "./tiers";
-import { chooseEgress } from "./vpc-egress";
+import { setStackFileEntry } from "../upgrade/stack-edits";
+import { SUBNET_TIER_TAG_KEY } from "./tier-tag";
+import { assignSubnetsToTiers, parseSubnetsOptions, type SubnetIdsByTier } from "./tiers";
+import { findUnverifiedValues } from "./unverified-values";
+import { chooseEgressSettings } from "./vpc-egress";
 
-export interface VpcOptions {
+export interface InitVpcOptions {
   readonly vpc?: string;
   readonly subnets?: readonly string[];
   readonly endpointCidr?: readonly string[];
@@ -37,10 +45,10 @@ export interface VpcOptions {
 }
 
 /** The text of a stack file that `init --vpc` edits, with what is needed to parse it and to look up the VPC. */
-export interface StackDraft {
+export interface StackFileDraft {
   readonly environment: string;
   readonly text: string;
-  readonly project: Project;
+  readonly project: PulumiProject;
   /** The environment's account and region. The caller must have checked that the credentials belong to this account. */
   readonly account: { readonly id: string; readonly region: string };
   readonly mayAsk: boolean;
@@ -50,63 +58,70 @@ export interface StackDraft {
  * Looks up the VPC, and returns the stack file's text with the VPC's ID, subnets and ranges, plus notes for the user.
  * Throws `ExpectedError` or `ConfigError` with all the problems that can be found at once.
  */
-export async function pinVpc(
-  draft: StackDraft,
-  options: VpcOptions,
+export async function addExistingVpcSettings(
+  draft: StackFileDraft,
+  options: InitVpcOptions,
 ): Promise<{ readonly text: string; readonly notes: readonly string[] }> {
   const { environment, account, project } = draft;
   const { vpc: vpcId = "" } = options;
   if (!vpcIdSchema.safeParse(vpcId).success) {
-    throw new ExpectedError(`--vpc: must be a VPC ID, got ${render(vpcId)}; aws ec2 describe-vpcs lists yours`);
+    throw new ExpectedError(
+      `--vpc: must be a VPC ID, got ${formatRedactedValue(vpcId)}; aws ec2 describe-vpcs lists yours`,
+    );
   }
   const parse = (text: string) => parseStackFile(`Pulumi.${environment}.yaml`, environment, text, project);
   const stackFile = parse(draft.text);
-  const before = readSection(stackFile, "network");
+  const before = readRawStackFileSection(stackFile, "network");
   // If the stack file already has this VPC and its subnets, the cluster may be deployed, so its pod and service ranges
   // and its egress settings are left unchanged.
   const isPinned = before["vpcId"] === vpcId && before["subnets"] !== undefined;
   const given = new Map([
     ...(isPinned ? readTiers(before["subnets"]) : []),
-    ...parseTierOptions(options.subnets ?? []),
+    ...parseSubnetsOptions(options.subnets ?? []),
   ]);
 
-  const ec2 = connect(EC2, account);
+  const ec2 = createAccountSetupClient(EC2, account);
   const described = await withProgress(describeVpc(ec2, vpcId, [...given.values()].flat()));
   if (described === undefined) {
     throw new ExpectedError(
-      `--vpc: is not a VPC of account ${account.id} in ${account.region}, got ${render(vpcId)}; check the ID and the region, or have its owner share the subnets through RAM`,
+      `--vpc: is not a VPC of account ${account.id} in ${account.region}, got ${formatRedactedValue(vpcId)}; check the ID and the region, or have its owner share the subnets through RAM`,
     );
   }
-  const { subnets, tagged } = await assignTiers(described, given, draft);
-  const blocks = listVpcBlocks(described);
-  const taken = [...blocks, ...listNamedRanges(stackFile), ...(options.endpointCidr ?? []).filter(isCidr)];
-  const ranges = CLUSTER_RANGE_KEYS.filter((key) => !isPinned && before[key] === undefined).map((key) => [
+  const { subnets, tagged } = await assignSubnetsToTiers(described, given, draft);
+  const blocks = listVpcCidrBlocks(described);
+  const taken = [...blocks, ...listCidrsInStackFile(stackFile), ...(options.endpointCidr ?? []).filter(isCidr)];
+  const ranges = POD_AND_SERVICE_CIDR_KEYS.filter((key) => !isPinned && before[key] === undefined).map((key) => [
     key,
-    chooseClusterRange(key, taken, listRoutedRanges(described, subnets)),
+    choosePodOrServiceCidr(key, taken, listRoutedRanges(described, subnets)),
   ]);
   const keys = {
     vpcId,
-    vpcCidr: chooseBlock(blocks, subnets),
+    vpcCidr: chooseVpcCidrBlock(blocks, subnets),
     subnets,
     ...Object.fromEntries(ranges),
-    ...defined({ endpointCidrs: options.endpointCidr, dnsZone: options.dnsZone, hostedZoneId: options.hostedZone }),
+    ...omitUndefined({
+      endpointCidrs: options.endpointCidr,
+      dnsZone: options.dnsZone,
+      hostedZoneId: options.hostedZone,
+    }),
   };
   let text = setKeys(chooseZones(draft, subnets), "network", keys, project);
 
   const problems: Problem[] = [];
   const load = (): LoadedEnvironment | undefined => {
     try {
-      return checkedEnvironment(parse(text));
+      return validateAndPlanEnvironment(parse(text));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       problems.push(...error.problems);
       return undefined;
     }
   };
-  const notes = tagged.length === 0 ? [] : [`From the tag ${TIER_TAG}: the subnets for ${tagged.join(", ")}.`];
+  const notes =
+    tagged.length === 0 ? [] : [`From the tag ${SUBNET_TIER_TAG_KEY}: the subnets for ${tagged.join(", ")}.`];
   let loaded = load();
   if (loaded !== undefined && !isPinned) {
-    const egress = chooseEgress(loaded.config, described);
+    const egress = chooseEgressSettings(loaded.config, described);
     text = setKeys(text, "network", egress.keys, project);
     problems.push(...egress.problems);
     notes.push(...egress.notes);
@@ -121,14 +136,16 @@ export async function pinVpc(
     });
   }
   if (loaded !== undefined) {
-    const found = await withProgress(findInterfaceProblems(ec2, loaded.config, loaded.plan));
+    const found = await withProgress(findForeignInterfaceProblems(ec2, loaded.config, loaded.plan));
     problems.push(...found.problems);
-    notes.push(...found.warnings.map((warning) => `Warning: ${formatProblem(nameOptions(warning, subnets))}.`));
+    notes.push(
+      ...found.warnings.map((warning) => `Warning: ${formatProblem(replaceKeysWithOptions(warning, subnets))}.`),
+    );
   }
   if (problems.length === 0) return { text, notes };
   throw new ConfigError(
     `init: nothing was written, because ${environment} in ${vpcId}`,
-    problems.map((problem) => nameOptions(problem, subnets)),
+    problems.map((problem) => replaceKeysWithOptions(problem, subnets)),
   );
 }
 
@@ -137,10 +154,10 @@ function isCidr(value: unknown): value is string {
 }
 
 /** Returns the subnet IDs of each tier from an unvalidated value of `network.subnets`. */
-function readTiers(subnets: unknown): TierIds {
+function readTiers(subnets: unknown): SubnetIdsByTier {
   const entries = Array.isArray(subnets) ? subnets.filter(isObject) : [];
   return new Map(
-    TIER_NAMES.flatMap((tier) => {
+    EXISTING_VPC_TIER_NAMES.flatMap((tier) => {
       const ids = entries.filter((entry) => entry["tier"] === tier).map((entry) => String(entry["id"]));
       return ids.length === 0 ? [] : [[tier, ids] as const];
     }),
@@ -151,23 +168,26 @@ function readTiers(subnets: unknown): TierIds {
  * Returns the network settings that can be compared with the VPC even though the stack file is invalid. Pod and service
  * ranges that aren't CIDR blocks are left out.
  */
-function readSettings(account: StackDraft["account"], network: Readonly<Record<string, unknown>>): VpcSettings {
-  const invalid = CLUSTER_RANGE_KEYS.filter((key) => !isCidr(network[key])).map((key) => [key, undefined]);
-  return { account, network: { ...network, ...Object.fromEntries(invalid) } as VpcSettings["network"] };
+function readSettings(
+  account: StackFileDraft["account"],
+  network: Readonly<Record<string, unknown>>,
+): ExistingVpcSettings {
+  const invalid = POD_AND_SERVICE_CIDR_KEYS.filter((key) => !isCidr(network[key])).map((key) => [key, undefined]);
+  return { account, network: { ...network, ...Object.fromEntries(invalid) } as ExistingVpcSettings["network"] };
 }
 
 /**
  * Returns the VPC's CIDR block that contains most of the subnets. The stack file's validation reports subnets outside
  * it.
  */
-function chooseBlock(blocks: readonly string[], subnets: readonly ExistingSubnet[]): string | undefined {
+function chooseVpcCidrBlock(blocks: readonly string[], subnets: readonly ExistingSubnet[]): string | undefined {
   const count = (block: string): number => subnets.filter(({ cidr }) => cidrContains(block, cidr)).length;
   return blocks.toSorted((a, b) => count(b) - count(a))[0];
 }
 
 /** Returns the company's private networks to which the subnets have routes. */
 function listRoutedRanges(described: DescribedVpc, subnets: readonly ExistingSubnet[]): readonly string[] {
-  const routes = subnets.flatMap(({ id }) => listRoutes(described, id));
+  const routes = subnets.flatMap(({ id }) => listActiveSubnetRoutes(described, id));
   return routes.flatMap(({ DestinationCidrBlock }) => DestinationCidrBlock ?? []).filter(isPrivateCidr);
 }
 
@@ -175,23 +195,23 @@ function listRoutedRanges(described: DescribedVpc, subnets: readonly ExistingSub
  * Returns the stack file's text with zones that have subnets of every required tier, if `account.zones` is still marked
  * as unverified. If too few zones qualify, others are added, and the stack file's validation reports what they lack.
  */
-function chooseZones({ text, project }: StackDraft, subnets: readonly ExistingSubnet[]): string {
-  const marked = findMarks(text).find(({ key }) => key === "account.zones")?.value;
+function chooseZones({ text, project }: StackFileDraft, subnets: readonly ExistingSubnet[]): string {
+  const marked = findUnverifiedValues(text).find(({ key }) => key === "account.zones")?.value;
   if (marked === undefined || typeof marked === "string") return text;
-  const complete = listCompleteZones(subnets);
+  const complete = listZonesWithRequiredTiers(subnets);
   const preferred = [...marked.filter((zone) => complete.includes(zone)), ...complete];
   const zones = [...new Set([...preferred, ...subnets.map(({ zone }) => zone), ...marked])].slice(0, marked.length);
   return setKeys(text, "account", { zones: zones.sort() }, project);
 }
 
 /** Returns the stack file's text with `keys` set in one of its sections. */
-function setKeys(text: string, section: string, keys: object, project: Project): string {
+function setKeys(text: string, section: string, keys: object, project: PulumiProject): string {
   return Object.entries(keys).reduce((result, [key, value]: [string, unknown]) => {
     const node = new Document().createNode(value);
     // Each subnet is written on its own line, and any other list on a single line.
     const lines: readonly unknown[] = key === "subnets" && isCollection(node) ? node.items : [node];
     for (const line of lines) if (isCollection(line)) line.flow = true;
-    const edited = setEntry(result, [section, key], node as Node, project.name);
+    const edited = setStackFileEntry(result, [section, key], node as Node, project.name);
     if (edited !== undefined) return edited;
     throw new ExpectedError(
       `init: palisade:${section} is not a map in the stack file, so nothing was written; write it there as one`,
@@ -199,7 +219,7 @@ function setKeys(text: string, section: string, keys: object, project: Project):
   }, text);
 }
 
-const OPTIONS: Readonly<Record<string, string>> = {
+const OPTIONS_BY_KEY: Readonly<Record<string, string>> = {
   vpcId: "--vpc",
   subnets: "--subnets",
   endpointCidrs: "--endpoint-cidr",
@@ -211,7 +231,7 @@ const OPTIONS: Readonly<Record<string, string>> = {
  * Rewrites a problem so that it names the command-line option or the subnet instead of a stack file key, because the
  * user has not seen the generated keys.
  */
-function nameOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Problem {
+function replaceKeysWithOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Problem {
   const rename = (text: string, name: (subnet: ExistingSubnet) => string): string =>
     text.replace(/palisade:network\.subnets\[(\d+)\](?:\.\w+)?/g, (path, index: string) => {
       const subnet = subnets[Number(index)];
@@ -224,7 +244,7 @@ function nameOptions(problem: Problem, subnets: readonly ExistingSubnet[]): Prob
   return {
     ...rest,
     ...(showsValue && { got }),
-    path: OPTIONS[key] ?? path,
+    path: OPTIONS_BY_KEY[key] ?? path,
     message: rename(problem.message, ({ id }) => id),
   };
 }

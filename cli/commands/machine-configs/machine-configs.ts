@@ -3,16 +3,16 @@
  * bundle, without calling AWS.
  */
 
-import { visible } from "../../../config/read/visible-text";
-import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { allMachines } from "../../../model/machine/plan";
-import { encodeUserData, renderCanonical, USER_DATA_LIMIT } from "../../../model/user-data";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { listAllMachinePlans } from "../../../model/machine/plan";
+import { encodeUserData, renderCanonicalDocuments, USER_DATA_LIMIT_BYTES } from "../../../model/user-data";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { type ConfigOption, selectionOf } from "../../lib/options";
+import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
 import { writePrivateFolder } from "../../lib/private-folder";
-import { waitingSignals } from "../../lib/run-command";
-import { heading, paint, print, table } from "../../lib/terminal";
+import { handlePendingSignals } from "../../lib/run-command";
+import { formatHeading, printLines, renderTerminalTable, terminalColors } from "../../lib/terminal";
 import { readBundleFile } from "../secrets/bundle-file";
 
 export interface MachineConfigsOptions extends ConfigOption {
@@ -28,17 +28,17 @@ export interface MachineConfigsOptions extends ConfigOption {
  * Writes the machine configuration of each control plane node and worker pool to a folder, and returns the exit code.
  * Writes all files or none, because writing starts only when all configurations are rendered.
  */
-export async function machineConfigs(environment: string, options: MachineConfigsOptions): Promise<number> {
-  const { plan } = loadEnvironment(selectionOf(environment, options));
+export async function writeMachineConfigFiles(environment: string, options: MachineConfigsOptions): Promise<number> {
+  const { plan } = loadEnvironment(toEnvironmentSelection(environment, options));
   const { bundle, warnings } = await readBundleFile(options.secrets, options.identity, new Date());
   const { cluster } = plan.machines;
-  const configs = allMachines(plan.machines).map((node) => ({
+  const configs = listAllMachinePlans(plan.machines).map((node) => ({
     node,
     text: renderMachineConfig(cluster, node, bundle),
   }));
   const measureUserData = (node: (typeof configs)[number]["node"]): string => {
     if (node.role !== "worker") return "never user data";
-    const canonical = renderCanonical(machineDocuments(cluster, node, bundle));
+    const canonical = renderCanonicalDocuments(buildMachineConfigDocuments(cluster, node, bundle));
     const userData = encodeUserData(canonical, `workers (${node.pool})`);
     return String(Buffer.from(userData, "base64").length);
   };
@@ -48,16 +48,17 @@ export async function machineConfigs(environment: string, options: MachineConfig
     String(Buffer.byteLength(text)),
     measureUserData(node),
   ]);
-  await waitingSignals();
+  await handlePendingSignals();
   writePrivateFolder(options.out, Object.fromEntries(configs.map(({ node, text }) => [`${node.name}.yaml`, text])));
   const unfilled = (cluster.logins ?? []).map(
     ({ password }) => `replace ${password} in each file: this command cannot read Pulumi secrets`,
   );
-  for (const warning of [...warnings, ...unfilled]) process.stderr.write(`${paint.yellow("warning:")} ${warning}\n`);
-  print(
+  for (const warning of [...warnings, ...unfilled])
+    process.stderr.write(`${terminalColors.yellow("warning:")} ${warning}\n`);
+  printLines(
     `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${cluster.endpoint}`,
-    heading(`Machine configurations (${configs.length})`),
-    table(
+    formatHeading(`Machine configurations (${configs.length})`),
+    renderTerminalTable(
       [
         { title: "FILE", width: 32 },
         { title: "ADDRESS", width: 16 },
@@ -67,8 +68,8 @@ export async function machineConfigs(environment: string, options: MachineConfig
       rows,
     ),
     "",
-    `They are in ${visible(options.out)}. They contain keys of the cluster, so only you can read them.`,
-    `The limit for user data is ${USER_DATA_LIMIT} bytes.`,
+    `They are in ${escapeControlCharacters(options.out)}. They contain keys of the cluster, so only you can read them.`,
+    `The limit for user data is ${USER_DATA_LIMIT_BYTES} bytes.`,
     "Apply each to its node over a network that you trust, with the fingerprint from",
     "the node's console:",
     "  talosctl apply-config --insecure --cert-fingerprint <sha256> \\",

@@ -6,18 +6,18 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { RULES } from "../../../policy/catalogue";
-import { problemsIn } from "../../../policy/levels";
-import { spellCommand } from "../../../policy/spelling";
-import { suppressionsIn } from "../../../policy/suppressions";
+import { POLICIES } from "../../../policy/catalogue";
+import { findLevelsFileProblems } from "../../../policy/levels";
+import { formatCliCommand } from "../../../policy/spelling";
+import { readProjectSuppressions } from "../../../policy/suppressions";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { PROJECT_FOLDER, ROOT } from "../../lib/root";
+import { PALISADE_ROOT, PROJECT_FOLDER } from "../../lib/root";
 
-const PACK = join(ROOT, "policy");
-const PROJECT = join(PACK, "tsconfig.json");
-const COMPILED = join(PACK, "dist");
+const PACK_FOLDER = join(PALISADE_ROOT, "policy");
+const PACK_TSCONFIG = join(PACK_FOLDER, "tsconfig.json");
+const COMPILED_PACK_FOLDER = join(PACK_FOLDER, "dist");
 /** The name of the file in the compiled pack that holds the digest of the sources that it was compiled from. */
-const STAMP = "sources.sha256";
+const DIGEST_FILE_NAME = "sources.sha256";
 
 interface PackOptions {
   readonly silent?: boolean;
@@ -30,17 +30,17 @@ interface PackOptions {
  * Throws ExpectedError if a file of the pack is missing, or if its suppressions or enforcement levels are invalid.
  */
 export function preparePolicyPack({ silent = false, allowsExpired = false }: PackOptions = {}): number {
-  if (existsSync(PROJECT)) return compilePolicyPack({ silent });
+  if (existsSync(PACK_TSCONFIG)) return compilePolicyPack({ silent });
   const folder = join(PROJECT_FOLDER, "policy");
   const missing = ["PulumiPolicy.yaml", "package.json", "index.js"].filter((name) => !existsSync(join(folder, name)));
   if (missing.length > 0) {
     throw new ExpectedError(
-      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`${spellCommand("init")}\` creates them in a new project, from which you can copy them`,
+      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`${formatCliCommand("init")}\` creates them in a new project, from which you can copy them`,
     );
   }
-  const suppressions = suppressionsIn(PROJECT_FOLDER, RULES, new Date(), allowsExpired ? [] : undefined);
+  const suppressions = readProjectSuppressions(PROJECT_FOLDER, POLICIES, new Date(), allowsExpired ? [] : undefined);
   const problems = [
-    ...problemsIn(join(folder, "config"), RULES),
+    ...findLevelsFileProblems(join(folder, "config"), POLICIES),
     ...suppressions.problems.map(({ line, message }) => `policy/suppressions.yaml:${line}: ${message}`),
   ];
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
@@ -54,20 +54,20 @@ export function preparePolicyPack({ silent = false, allowsExpired = false }: Pac
  * still there.
  */
 export function compilePolicyPack({ silent = false }: { readonly silent?: boolean } = {}): number {
-  const sources = sourcesDigest();
-  const stamp = join(COMPILED, STAMP);
+  const sources = digestPackSources();
+  const stamp = join(COMPILED_PACK_FOLDER, DIGEST_FILE_NAME);
   if (!existsSync(stamp) || readFileSync(stamp, "utf8") !== sources) compile(sources);
   if (!silent) process.stdout.write("policy/dist is compiled: pulumi preview --policy-pack policy\n");
   return ExitCode.passed;
 }
 
-function sourcesDigest(): string {
+function digestPackSources(): string {
   const hash = createHash("sha256");
-  const files = readdirSync(PACK, { recursive: true, encoding: "utf8" })
+  const files = readdirSync(PACK_FOLDER, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts") && !file.startsWith("dist"))
     .map((file) => join("policy", file));
   for (const file of [...files, "policy/tsconfig.json", "tsconfig.json", "package-lock.json"].sort()) {
-    hash.update(`${file}\0`).update(readFileSync(join(ROOT, file)));
+    hash.update(`${file}\0`).update(readFileSync(join(PALISADE_ROOT, file)));
   }
   return hash.digest("hex");
 }
@@ -77,22 +77,22 @@ function sourcesDigest(): string {
  * old one.
  */
 function compile(sources: string): void {
-  const beside = join(ROOT, ".palisade", `policy-${process.pid}`);
-  const fresh = join(beside, "fresh");
-  const former = join(beside, "former");
-  mkdirSync(beside, { recursive: true });
+  const workFolder = join(PALISADE_ROOT, ".palisade", `policy-${process.pid}`);
+  const fresh = join(workFolder, "fresh");
+  const former = join(workFolder, "former");
+  mkdirSync(workFolder, { recursive: true });
   try {
-    const tsc = join(ROOT, "node_modules", "typescript", "bin", "tsc");
-    const { status, signal } = spawnSync(process.execPath, [tsc, "-p", PROJECT, "--outDir", fresh], {
-      cwd: ROOT,
+    const tsc = join(PALISADE_ROOT, "node_modules", "typescript", "bin", "tsc");
+    const { status, signal } = spawnSync(process.execPath, [tsc, "-p", PACK_TSCONFIG, "--outDir", fresh], {
+      cwd: PALISADE_ROOT,
       stdio: "inherit",
     });
     if (signal !== null) throw new ExpectedError(`policy: the compiler was stopped by ${signal}; run it again`);
     if (status !== 0) throw new ExpectedError("policy: does not compile; correct what tsc reports and run it again");
-    writeFileSync(join(fresh, STAMP), sources);
-    if (existsSync(COMPILED)) renameSync(COMPILED, former);
-    renameSync(fresh, COMPILED);
+    writeFileSync(join(fresh, DIGEST_FILE_NAME), sources);
+    if (existsSync(COMPILED_PACK_FOLDER)) renameSync(COMPILED_PACK_FOLDER, former);
+    renameSync(fresh, COMPILED_PACK_FOLDER);
   } finally {
-    rmSync(beside, { recursive: true, force: true });
+    rmSync(workFolder, { recursive: true, force: true });
   }
 }

@@ -6,24 +6,24 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { render } from "../../../config/read/secret-text";
-import { spellCommand } from "../../../policy/spelling";
-import { acceptedFindings } from "../../evaluate/policy-settings";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
+import { formatCliCommand } from "../../../policy/spelling";
+import { loadSuppressions } from "../../evaluate/policy-settings";
 import type { EnvironmentSelection } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import type { StackSource } from "../../lib/options";
 import { runGit } from "../../lib/repository";
-import { PROJECT_FOLDER, ROOT } from "../../lib/root";
+import { PALISADE_ROOT, PROJECT_FOLDER } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { codeOf } from "../../lib/system";
-import { progress, progressDone, tell } from "../../lib/terminal";
-import { type Baseline, readBaseline } from "../gate/baseline";
-import { evaluateSubject, subjectOf } from "../gate/gate";
-import { renderChange } from "../gate/text";
-import { findChangedLockfile, linkPackages } from "./base-packages";
+import { getSystemErrorCode } from "../../lib/system";
+import { clearProgressLine, printNotice, showProgressLine } from "../../lib/terminal";
+import { type BaselineReport, parseBaselineReport } from "../gate/baseline";
+import { evaluateStackForGate, loadStackToEvaluate } from "../gate/gate";
+import { renderChangeSummary } from "../gate/text";
+import { findChangedLockfile, linkInstalledPackages } from "./base-packages";
 
 /** The supported lockfiles, each with the command that installs packages from it. */
-const INSTALLS = [
+const INSTALL_COMMANDS = [
   ["package-lock.json", "npm", "ci", "--no-audit", "--no-fund"],
   ["pnpm-lock.yaml", "pnpm", "install", "--frozen-lockfile"],
 ] as const;
@@ -31,31 +31,34 @@ const INSTALLS = [
 /**
  * Compares the working tree with the Git commit `ref` as the gate would, prints the summary and returns the exit code.
  */
-export async function previewChange(source: StackSource & EnvironmentSelection, ref: string): Promise<number> {
+export async function previewChangesSinceCommit(
+  source: StackSource & EnvironmentSelection,
+  ref: string,
+): Promise<number> {
   try {
     const commit = await resolveCommit(ref);
-    const subject = await subjectOf(source, undefined, {});
-    progress(`evaluating ${commit.slice(0, 7)} ...`);
+    const target = await loadStackToEvaluate(source, undefined, {});
+    showProgressLine(`evaluating ${commit.slice(0, 7)} ...`);
     const baseline = await evaluateCommit(commit, source.environment, ref);
-    const { report, difference, passed } = evaluateSubject(subject, acceptedFindings(), baseline);
-    progressDone();
-    if (baseline === undefined) tell(`${ref} has no Pulumi.${source.environment}.yaml, so all findings count.`);
-    process.stdout.write(renderChange(report, difference, passed, ref));
+    const { report, difference, passed } = evaluateStackForGate(target, loadSuppressions(), baseline);
+    clearProgressLine();
+    if (baseline === undefined) printNotice(`${ref} has no Pulumi.${source.environment}.yaml, so all findings count.`);
+    process.stdout.write(renderChangeSummary(report, difference, passed, ref));
     return passed ? ExitCode.passed : ExitCode.failed;
   } finally {
-    progressDone();
+    clearProgressLine();
   }
 }
 
 async function resolveCommit(ref: string): Promise<string> {
   await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]).catch((error: unknown) => {
     const problem =
-      codeOf(error) === "ENOENT" ? "git is not on PATH; install it" : "the project is in no Git repository";
-    throw new ExpectedError(`--against: ${problem}, or use ${spellCommand("gate --baseline")}`);
+      getSystemErrorCode(error) === "ENOENT" ? "git is not on PATH; install it" : "the project is in no Git repository";
+    throw new ExpectedError(`--against: ${problem}, or use ${formatCliCommand("gate --baseline")}`);
   });
   return await runGit(PROJECT_FOLDER, ["rev-parse", "--verify", "--end-of-options", `${ref}^{commit}`]).catch(() => {
     throw new ExpectedError(
-      `--against: is no commit, got ${render(ref)}; name a branch, a tag or a commit, or run git fetch`,
+      `--against: is no commit, got ${formatRedactedValue(ref)}; name a branch, a tag or a commit, or run git fetch`,
     );
   });
 }
@@ -64,53 +67,56 @@ async function resolveCommit(ref: string): Promise<string> {
  * Checks out a commit into a temporary folder, runs the gate there and returns its report. Returns undefined if the
  * commit has no stack file for the environment.
  */
-async function evaluateCommit(commit: string, environment: string, ref: string): Promise<Baseline | undefined> {
+async function evaluateCommit(commit: string, environment: string, ref: string): Promise<BaselineReport | undefined> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-base-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.once("exit", remove);
-  const top = await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]);
+  const repositoryRoot = await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]);
   const tree = join(folder, "tree");
-  const locate = (path: string): string => join(tree, relative(top, path));
+  const locate = (path: string): string => join(tree, relative(repositoryRoot, path));
   // A separate Git index leaves the user's repository untouched, even after Ctrl-C.
   const index = { GIT_INDEX_FILE: join(folder, "index") };
-  await runGit(top, ["read-tree", commit], index);
-  await runGit(top, ["checkout-index", "--all", `--prefix=${tree}/`], index);
+  await runGit(repositoryRoot, ["read-tree", commit], index);
+  await runGit(repositoryRoot, ["checkout-index", "--all", `--prefix=${tree}/`], index);
   const project = realpathSync(PROJECT_FOLDER);
   if (!existsSync(join(locate(project), `Pulumi.${environment}.yaml`))) return undefined;
-  const folders = listFolders(project, top);
+  const folders = listFoldersUpToRoot(project, repositoryRoot);
   const changed = folders.find((candidate) => findChangedLockfile(candidate, locate(candidate)) !== undefined);
   if (changed === undefined) {
-    for (const packageFolder of folders) linkPackages(join(packageFolder, "node_modules"), top, tree);
+    for (const packageFolder of folders)
+      linkInstalledPackages(join(packageFolder, "node_modules"), repositoryRoot, tree);
   } else {
     await installEarlierPackages(changed, locate(changed), ref);
   }
   const out = join(folder, "baseline.json");
   const start = findEarlierStartFile(project, folders, locate);
-  const { errors } = await run(
+  const { errors } = await runChildProcess(
     process.execPath,
     [start, "gate", environment, "--format", "json", "--out", out],
     locate(project),
   );
   if (!existsSync(out)) throw createComparisonError(ref, `${environment} cannot be evaluated`, errors);
-  const baseline = readBaseline(readFileSync(out, "utf8"), environment);
+  const baseline = parseBaselineReport(readFileSync(out, "utf8"), environment);
   if ("wrong" in baseline) throw createComparisonError(ref, `the report ${baseline.wrong}`, errors);
   return baseline;
 }
 
 function createComparisonError(ref: string, problem: string, output: string): ExpectedError {
-  return new ExpectedError(`--against: ${problem} at ${render(ref)}, so nothing was compared:\n${output.trim()}`);
+  return new ExpectedError(
+    `--against: ${problem} at ${formatRedactedValue(ref)}, so nothing was compared:\n${output.trim()}`,
+  );
 }
 
 /** Installs packages with npm or pnpm in `earlierFolder`, the earlier commit's copy of `folder`. */
 async function installEarlierPackages(folder: string, earlierFolder: string, ref: string): Promise<void> {
-  const [lockfile, program, ...args] = INSTALLS.find(([name]) => existsSync(join(earlierFolder, name))) ?? [];
+  const [lockfile, program, ...args] = INSTALL_COMMANDS.find(([name]) => existsSync(join(earlierFolder, name))) ?? [];
   if (program === undefined) {
     const problem = `${findChangedLockfile(folder, earlierFolder)} differs, and neither npm nor pnpm has a lockfile`;
-    const fix = `Install its packages in a worktree, and use ${spellCommand("gate --baseline")}.`;
+    const fix = `Install its packages in a worktree, and use ${formatCliCommand("gate --baseline")}.`;
     throw createComparisonError(ref, problem, fix);
   }
-  tell(`${ref} has another ${lockfile}: installing its packages ...`);
-  const install = await run(program, args, earlierFolder);
+  printNotice(`${ref} has another ${lockfile}: installing its packages ...`);
+  const install = await runChildProcess(program, args, earlierFolder);
   if (install.code !== 0) throw createComparisonError(ref, `${program} ${args[0]} fails`, install.errors);
 }
 
@@ -121,22 +127,28 @@ async function installEarlierPackages(folder: string, earlierFolder: string, ref
  */
 function findEarlierStartFile(project: string, folders: readonly string[], locate: (path: string) => string): string {
   const installed = folders.map((folder) => join(locate(folder), "node_modules/palisade/dist/cli"));
-  const isPalisadeCheckout = realpathSync(ROOT) === project;
+  const isPalisadeCheckout = realpathSync(PALISADE_ROOT) === project;
   const cliFolders = isPalisadeCheckout ? [join(locate(project), "cli"), ...installed] : installed;
-  return cliFolders.map((folder) => join(folder, "start.mjs")).find(existsSync) ?? join(ROOT, "cli", "start.mjs");
+  return (
+    cliFolders.map((folder) => join(folder, "start.mjs")).find(existsSync) ?? join(PALISADE_ROOT, "cli", "start.mjs")
+  );
 }
 
 /**
  * Lists the folders from the project up to the repository's root, where npm may have put the lockfile and the packages.
  */
-function listFolders(folder: string, top: string): readonly string[] {
-  return relative(top, folder) === "" || folder === dirname(folder)
+function listFoldersUpToRoot(folder: string, repositoryRoot: string): readonly string[] {
+  return relative(repositoryRoot, folder) === "" || folder === dirname(folder)
     ? [folder]
-    : [folder, ...listFolders(dirname(folder), top)];
+    : [folder, ...listFoldersUpToRoot(dirname(folder), repositoryRoot)];
 }
 
 /** Runs a child process to its end, and returns its exit code and standard error. */
-function run(program: string, args: readonly string[], cwd: string): Promise<{ code: number | null; errors: string }> {
+function runChildProcess(
+  program: string,
+  args: readonly string[],
+  cwd: string,
+): Promise<{ code: number | null; errors: string }> {
   // Turn off type checking, because the type errors of the earlier commit don't matter.
   const env = { ...process.env, PULUMI_NODEJS_TRANSPILE_ONLY: "true" };
   const child = spawn(program, args, { cwd, env, stdio: ["ignore", "ignore", "pipe"] });

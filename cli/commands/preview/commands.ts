@@ -1,22 +1,22 @@
 /** Defines the arguments, options and help of the `preview` command. */
 import { type Command, Option } from "commander";
-import { spellCommand } from "../../../policy/spelling";
+import { formatCliCommand } from "../../../policy/spelling";
 import type { EnvironmentSelection } from "../../lib/environment";
 import {
-  CONFIG,
+  CONFIG_FILE_OPTION,
   type ConfigOption,
-  nonEmpty,
-  OPTIONAL_ENVIRONMENT,
-  preparedKeys,
-  selectionOf,
+  OPTIONAL_ENVIRONMENT_ARGUMENT,
+  parseNonEmptyValue,
+  prepareThrowAwayKeys,
+  toEnvironmentSelection,
 } from "../../lib/options";
 
 /** A function that runs the preview on Pulumi's own engine, and resolves with the exit code. */
-export type EnginePreview = (
+export type EnginePreviewRunner = (
   selection: EnvironmentSelection & { readonly json: boolean; readonly download: boolean },
 ) => Promise<number>;
 
-interface Options extends ConfigOption {
+interface PreviewOptions extends ConfigOption {
   readonly json?: true;
   readonly full?: true;
   readonly against?: string;
@@ -24,29 +24,29 @@ interface Options extends ConfigOption {
   readonly download?: true;
 }
 
-export function previewCommand(program: Command, engine?: EnginePreview): void {
+export function addPreviewCommand(program: Command, engine?: EnginePreviewRunner): void {
   const command = program
     .command("preview")
     .description("show resources, exposure, cost and policy results")
-    .argument(...OPTIONAL_ENVIRONMENT)
-    .option(...CONFIG)
+    .argument(...OPTIONAL_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
     .option("--full", "print resources, network, ports, hardening and every policy")
     .option("--json", "print preview.json instead of text")
     .addOption(
       new Option("--against <git-ref>", "show what changes since this commit, as the gate's comment does")
-        .argParser(nonEmpty)
+        .argParser(parseNonEmptyValue)
         .conflicts(["full", "json", "engine"]),
     )
     .addHelpText(
       "after",
       `
 Examples:
-  ${spellCommand("preview")}
-  ${spellCommand("preview prod")}
-  ${spellCommand("preview prod --full")}
-  ${spellCommand("preview prod --json")}
-  ${spellCommand("preview prod --against origin/main")}
-  ${spellCommand("preview staging --config /path/to/changed.yaml")}
+  ${formatCliCommand("preview")}
+  ${formatCliCommand("preview prod")}
+  ${formatCliCommand("preview prod --full")}
+  ${formatCliCommand("preview prod --json")}
+  ${formatCliCommand("preview prod --against origin/main")}
+  ${formatCliCommand("preview staging --config /path/to/changed.yaml")}
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
 machine/*.yaml, with temporary secrets created for this run
@@ -56,26 +56,29 @@ Exit codes:
   1  a mandatory policy failed or is undecided
   2  could not be evaluated (invalid configuration, wrong usage)`,
     )
-    .action(async (environment: string, options: Options) => {
+    .action(async (environment: string, options: PreviewOptions) => {
       const json = options.json === true;
-      const selection = { ...selectionOf(environment, options), json };
+      const selection = { ...toEnvironmentSelection(environment, options), json };
       if (engine !== undefined && options.engine === "pulumi") {
         process.exitCode = await engine({ ...selection, download: options.download === true });
         return;
       }
-      const keys = preparedKeys();
+      const keys = prepareThrowAwayKeys();
       if (options.against !== undefined) {
-        const { previewChange } = require("./against") as typeof import("./against");
-        process.exitCode = await previewChange({ ...selectionOf(environment, options), keys }, options.against);
+        const { previewChangesSinceCommit } = require("./against") as typeof import("./against");
+        process.exitCode = await previewChangesSinceCommit(
+          { ...toEnvironmentSelection(environment, options), keys },
+          options.against,
+        );
         return;
       }
-      const { preview } = require("./preview") as typeof import("./preview");
-      process.exitCode = await preview({ ...selection, full: options.full === true, keys });
+      const { runPreviewCommand } = require("./preview") as typeof import("./preview");
+      process.exitCode = await runPreviewCommand({ ...selection, full: options.full === true, keys });
     });
-  if (engine !== undefined) addEngine(command);
+  if (engine !== undefined) addEngineOptions(command);
 }
 
-function addEngine(command: Command): void {
+function addEngineOptions(command: Command): void {
   command
     .addOption(
       new Option("--engine <engine>", "what runs the program: the offline recorder or Pulumi's engine")
@@ -92,6 +95,6 @@ there is none, it is built from its pinned Go module, or with --download it is
 Pulumi's own release.
 
 Example:
-  ${spellCommand("preview staging --engine pulumi")}`,
+  ${formatCliCommand("preview staging --engine pulumi")}`,
     );
 }

@@ -2,37 +2,37 @@
  * Warns of what would be missing after a failover to a standby. The warnings name keys and resources, and never quote
  * an input, which may be a secret.
  */
-import { readText } from "../../../config/read/json-text";
-import { NAMESPACE } from "../../../config/read/namespace";
-import { renderBelow } from "../../../config/read/secret-text";
+import { parseConfigValue } from "../../../config/read/json-text";
+import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
+import { formatPathBelowKey } from "../../../config/read/redacted-text";
 import type { StackFile } from "../../../config/read/stack-file";
-import { listMissingSecrets, readPrimaryFile } from "../../../config/read/standby-secrets";
-import { visible } from "../../../config/read/visible-text";
-import { type EcrSource, listEcrSources } from "../../../config/schema/ecr";
+import { listMissingSecrets, readPrimaryStackFile } from "../../../config/read/standby-secrets";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { type EcrImageSource, listEcrImageSources } from "../../../config/schema/ecr";
 import type { StackConfig } from "../../../config/schema/schema";
-import { hasMutations } from "../../../model/kubernetes/admission";
-import { planRedirections } from "../../../model/standby";
-import { attempt } from "../../../pki/attempt";
+import { supportsMutatingAdmissionPolicies } from "../../../model/kubernetes/admission";
+import { planStandbyRedirections } from "../../../model/standby";
+import { tryOrUndefined } from "../../../pki/attempt";
 import {
-  HELM_RELEASE,
+  collectKubernetesObjects,
+  findPodSpec,
+  HELM_RELEASE_TYPE,
   type KubernetesObject,
-  kubernetesObjects,
-  podOf,
 } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
-import { at, isSet } from "../../../policy/stack/value";
-import { type State, stackOf } from "../../evaluate/judge";
-import { inputsView } from "../../evaluate/state-view";
-import type { Verdict } from "../../evaluate/verdict";
-import { STANDBY_PREFIX } from "../../evaluate/warnings";
-import { checkedEnvironment, type LoadedEnvironment } from "../../lib/environment";
+import { getAtPath, isNonEmptyValue } from "../../../policy/stack/value";
+import type { StackEvaluation } from "../../evaluate/evaluation";
+import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { toResourceInputsView } from "../../evaluate/state-view";
+import { STANDBY_WARNING_PREFIX } from "../../evaluate/warnings";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../lib/environment";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { describeMissingCopies } from "../../lib/standby-copies";
-import { isStore, shortenType } from "../gate/resource-types";
+import { describeMissingBackupCopies } from "../../lib/standby-copies";
+import { isDataStore, toModuleAndTypeName } from "../gate/resource-types";
 
 /** What the checks read about a standby environment and its primary. */
-interface Standby {
+interface StandbyContext {
   readonly config: StackConfig;
   readonly stackFile: StackFile;
   /** The primary environment. Undefined if its stack file is missing or invalid. */
@@ -44,19 +44,19 @@ interface Standby {
   /** The Kubernetes objects that the team's program adds, including those of rendered charts. */
   readonly objects: readonly KubernetesObject[];
   /** The ECR images that the team's pods use. */
-  readonly images: readonly EcrSource[];
+  readonly images: readonly EcrImageSource[];
   /** The ECR sources that `applications.images` allows, including the primary's until the failover. */
-  readonly sources: readonly EcrSource[];
+  readonly sources: readonly EcrImageSource[];
   /** The image prefixes that the standby's admission policy redirects. */
   readonly redirected: readonly string[];
 }
 
-type Check = (standby: Standby) => readonly string[];
+type StandbyCheck = (standby: StandbyContext) => readonly string[];
 
 /** The checks for dependencies on the primary's region, which still apply after a failover. */
-const DEPENDENCIES: readonly Check[] = [checkImageRegions, checkRegionNames];
+const REGION_DEPENDENCY_CHECKS: readonly StandbyCheck[] = [checkImageRegions, checkRegionNames];
 /** The checks that apply only until the failover. */
-const PREPARATIONS: readonly Check[] = [
+const FAILOVER_READINESS_CHECKS: readonly StandbyCheck[] = [
   checkPrimary,
   checkReplicatedImages,
   checkGlobalNames,
@@ -65,27 +65,33 @@ const PREPARATIONS: readonly Check[] = [
   checkGeneratedNames,
   checkJobs,
   checkClusterComponents,
-  describeUnseen,
+  describeUnchecked,
 ];
 
 /**
  * Adds the standby warnings to an evaluation result. Returns the result unchanged if the environment is not a standby.
  */
-export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: LoadedEnvironment, state: State): Verdict {
-  if (config.standby === undefined) return verdict;
+export function addStandbyWarnings(
+  evaluation: StackEvaluation,
+  { config, stackFile }: LoadedEnvironment,
+  state: EvaluatedState,
+): StackEvaluation {
+  if (config.standby === undefined) return evaluation;
   const { region, stage } = config.standby;
-  const primaryFile = readPrimaryFile(stackFile, PROJECT_FOLDER);
-  const primary = primaryFile && attempt(() => checkedEnvironment(primaryFile));
-  const objects = kubernetesObjects(stackOf(state)).objects.filter(({ resource }) => !isFromStackFile(resource.urn));
+  const primaryFile = readPrimaryStackFile(stackFile, PROJECT_FOLDER);
+  const primary = primaryFile && tryOrUndefined(() => validateAndPlanEnvironment(primaryFile));
+  const objects = collectKubernetesObjects(getStackViewOfState(state)).objects.filter(
+    ({ resource }) => !isFromStackFile(resource.urn),
+  );
   // Until the failover, the primary's image sources count too, because manifests in Git and in backups name them and
   // the standby may not allow them.
-  const ofPrimary = stage === "active" ? [] : (primary?.config.applications.images ?? []);
+  const primarySources = stage === "active" ? [] : (primary?.config.applications.images ?? []);
   const references = objects
-    .flatMap((object) => podOf(object)?.containers ?? [])
-    .map(({ value }) => at(value, "image"))
+    .flatMap((object) => findPodSpec(object)?.containers ?? [])
+    .map(({ value }) => getAtPath(value, "image"))
     .filter((image) => typeof image === "string");
   const repositories = references.map((image) => image.replace(/(?::[^/@]*)?(?:@.*)?$/, ""));
-  const standby: Standby = {
+  const standby: StandbyContext = {
     config,
     stackFile,
     primary,
@@ -93,63 +99,73 @@ export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: Load
     oldRegion: region === config.account.region ? undefined : region,
     resources: state.deployment.resources
       .filter((resource) => !isFromStackFile(resource.urn) && !("external" in resource && resource.external === true))
-      .map(inputsView)
+      .map(toResourceInputsView)
       .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:")),
-    images: listEcrSources(repositories, config.registryMirrors),
-    sources: listEcrSources([...config.applications.images, ...ofPrimary], config.registryMirrors),
-    redirected: hasMutations(config) ? planRedirections(config).images.map(({ from }) => from) : [],
+    images: listEcrImageSources(repositories, config.registryMirrors),
+    sources: listEcrImageSources([...config.applications.images, ...primarySources], config.registryMirrors),
+    redirected: supportsMutatingAdmissionPolicies(config)
+      ? planStandbyRedirections(config).images.map(({ from }) => from)
+      : [],
   };
-  const checks = stage === "active" ? DEPENDENCIES : [...DEPENDENCIES, ...PREPARATIONS];
-  const warnings = checks.flatMap((check) => check(standby)).map((text) => visible(STANDBY_PREFIX + text));
-  return { ...verdict, warnings: [...verdict.warnings, ...warnings] };
+  const checks =
+    stage === "active" ? REGION_DEPENDENCY_CHECKS : [...REGION_DEPENDENCY_CHECKS, ...FAILOVER_READINESS_CHECKS];
+  const warnings = checks
+    .flatMap((check) => check(standby))
+    .map((text) => escapeControlCharacters(STANDBY_WARNING_PREFIX + text));
+  return { ...evaluation, warnings: [...evaluation.warnings, ...warnings] };
 }
 
 /** Returns one warning that lists `names` between a subject and advice, or no warning if there are no names. */
-function warnOf(subject: string, names: readonly string[], advice: string): readonly string[] {
+function formatWarning(subject: string, names: readonly string[], advice: string): readonly string[] {
   return names.length === 0 ? [] : [`${subject}: ${[...new Set(names)].sort().join(", ")}. ${advice}`];
 }
 
 function nameResource({ type, name }: ResourceView): string {
-  return `${name} (${shortenType(type.replace(/^(\w+):index\/\w+/, "$1"))})`;
+  return `${name} (${toModuleAndTypeName(type.replace(/^(\w+):index\/\w+/, "$1"))})`;
 }
 
 /** Checks whether the standby's admission policy replaces the beginning of this image reference in each pod. */
-function isRewritten({ redirected }: Standby, image: string): boolean {
+function isImageRedirected({ redirected }: StandbyContext, image: string): boolean {
   return redirected.some((prefix) => image.startsWith(prefix));
 }
 
-function nameImage({ host, prefix }: EcrSource): string {
+function nameImage({ host, prefix }: EcrImageSource): string {
   return `${host}/${prefix}`;
 }
 
 /** Returns the ECR images of the program's pods, and each allowed source that none of those images comes from. */
-function listImages({ images, sources }: Standby): readonly EcrSource[] {
-  const isUsed = (source: EcrSource): boolean =>
+function listImages({ images, sources }: StandbyContext): readonly EcrImageSource[] {
+  const isUsed = (source: EcrImageSource): boolean =>
     images.some(({ account, prefix }) => account === source.account && prefix.startsWith(source.prefix));
-  return [...images, ...sources.filter((one) => !isUsed(one)).map((one) => ({ ...one, prefix: `${one.prefix}*` }))];
+  return [
+    ...images,
+    ...sources.filter((allowed) => !isUsed(allowed)).map((allowed) => ({ ...allowed, prefix: `${allowed.prefix}*` })),
+  ];
 }
 
-function checkImageRegions(standby: Standby): readonly string[] {
+function checkImageRegions(standby: StandbyContext): readonly string[] {
   const { config, oldRegion } = standby;
-  const stuck = listImages(standby).filter((one) => one.region === oldRegion && !isRewritten(standby, nameImage(one)));
-  const why = hasMutations(config)
+  const stuck = listImages(standby).filter(
+    (image) => image.region === oldRegion && !isImageRedirected(standby, nameImage(image)),
+  );
+  const why = supportsMutatingAdmissionPolicies(config)
     ? "images are redirected only if applications.images has both registries"
     : "images are redirected only from Kubernetes 1.36 on";
-  return warnOf(
+  return formatWarning(
     `Pulled from ${oldRegion}`,
     stuck.map(nameImage),
     `Name replicas in ${config.account.region}, because ${why}.`,
   );
 }
 
-function checkReplicatedImages(standby: Standby): readonly string[] {
+function checkReplicatedImages(standby: StandbyContext): readonly string[] {
   const { config, oldRegion } = standby;
   const { region } = config.account;
   if (oldRegion === undefined) return [];
   const local = listImages(standby).filter(
-    (image) => image.region === region || isRewritten(standby, nameImage(image)),
+    (image) => image.region === region || isImageRedirected(standby, nameImage(image)),
   );
-  return warnOf(
+  return formatWarning(
     `Must be in the ECR of ${region}`,
     local.map(({ prefix }) => prefix),
     "Check that the primary replicates these repositories. ECR copies only images that are pushed afterwards.",
@@ -157,25 +173,27 @@ function checkReplicatedImages(standby: Standby): readonly string[] {
 }
 
 /** Matches the stack file keys that name the primary's region on purpose. */
-const NAMES_PRIMARY = /^palisade:(?:standby|applications\.images|talos\.imageVerification)\b/;
+const KEYS_NAMING_PRIMARY_REGION = /^palisade:(?:standby|applications\.images|talos\.imageVerification)\b/;
 
 /** Warns of stack file keys and resource inputs whose values contain the primary's region. */
-function checkRegionNames(standby: Standby): readonly string[] {
+function checkRegionNames(standby: StandbyContext): readonly string[] {
   const { oldRegion, resources, stackFile } = standby;
   if (oldRegion === undefined) return [];
   const findPaths = (value: unknown, mayBeImage: boolean): readonly ValuePath[] =>
     findPathsNamingRegion(standby, oldRegion, value, mayBeImage, []);
   const keys = Object.entries(stackFile.values).flatMap(([key, text]) => {
-    const read = readText(text);
-    const paths = findPaths("value" in read ? read.value : text, !key.startsWith(`${NAMESPACE}:`));
-    return paths.map((path) => renderBelow(key, path)).filter((place) => !NAMES_PRIMARY.test(place));
+    const read = parseConfigValue(text);
+    const paths = findPaths("value" in read ? read.value : text, !key.startsWith(`${CONFIG_NAMESPACE}:`));
+    return paths
+      .map((path) => formatPathBelowKey(key, path))
+      .filter((keyPath) => !KEYS_NAMING_PRIMARY_REGION.test(keyPath));
   });
   const inputs = resources.flatMap((resource) =>
     findPaths(resource.props, resource.type.startsWith("kubernetes:")).map(
       ([input]) => `${String(input)} of ${nameResource(resource)}`,
     ),
   );
-  return warnOf(
+  return formatWarning(
     `Names ${oldRegion}`,
     [...keys, ...inputs],
     "What it refers to is unavailable while that region is down.",
@@ -189,14 +207,14 @@ type ValuePath = readonly PropertyKey[];
  * standby redirects, and the images of containers, which `checkImageRegions` reports.
  */
 function findPathsNamingRegion(
-  standby: Standby,
+  standby: StandbyContext,
   region: string,
   value: unknown,
   mayBeImage: boolean,
   path: ValuePath,
 ): readonly ValuePath[] {
   if (typeof value === "string") {
-    const isRedirected = mayBeImage && isRewritten(standby, value);
+    const isRedirected = mayBeImage && isImageRedirected(standby, value);
     const isContainerImage = mayBeImage && path.at(-1) === "image" && /[cC]ontainers$/.test(String(path.at(-3)));
     return value.includes(region) && !isRedirected && !isContainerImage ? [path] : [];
   }
@@ -209,7 +227,7 @@ function findPathsNamingRegion(
  * The settings that are compared with the primary's. A standby that differs in one of them may not run what the primary
  * runs.
  */
-const COMPARED: Readonly<Record<string, (config: StackConfig) => unknown>> = {
+const COMPARED_SETTINGS: Readonly<Record<string, (config: StackConfig) => unknown>> = {
   "kubernetes.version": ({ kubernetes }) => kubernetes.version,
   "the pools of workers": ({ workers }) => workers.map(({ name, labels, taints }) => [name, labels, taints]),
   "gitOps.repositories": ({ gitOps }) =>
@@ -218,21 +236,21 @@ const COMPARED: Readonly<Record<string, (config: StackConfig) => unknown>> = {
   "the names of network.destinations": ({ network }) => network.destinations?.map(({ name }) => name),
 };
 
-function checkPrimary({ config, primary, stackFile }: Standby): readonly string[] {
+function checkPrimary({ config, primary, stackFile }: StandbyContext): readonly string[] {
   const name = config.standby?.of;
   if (name === undefined) return [];
   if (primary === undefined) return [`Pulumi.${name}.yaml is missing or invalid, and a failover reads it. Restore it.`];
-  const differences = Object.entries(COMPARED).filter(
+  const differences = Object.entries(COMPARED_SETTINGS).filter(
     ([, read]) => JSON.stringify(read(config)) !== JSON.stringify(read(primary.config)),
   );
   return [
-    ...[describeMissingCopies(primary.config, config.account.region) ?? []].flat(),
-    ...warnOf(
+    ...[describeMissingBackupCopies(primary.config, config.account.region) ?? []].flat(),
+    ...formatWarning(
       `Differs from ${name}`,
       differences.map(([key]) => key),
       "Change both stack files together.",
     ),
-    ...warnOf(
+    ...formatWarning(
       `Secrets that only ${name} has`,
       listMissingSecrets(stackFile, primary.stackFile),
       "Set them with pulumi config set --secret, after bootstrap.",
@@ -241,7 +259,7 @@ function checkPrimary({ config, primary, stackFile }: Standby): readonly string[
 }
 
 /** The input that holds a name which is unique across regions, by resource type. */
-const GLOBAL_NAMES: Readonly<Record<string, string>> = {
+const GLOBAL_NAME_INPUT_BY_TYPE: Readonly<Record<string, string>> = {
   "iam:InstanceProfile": "name",
   "iam:Policy": "name",
   "iam:Role": "name",
@@ -255,7 +273,7 @@ const GLOBAL_NAMES: Readonly<Record<string, string>> = {
  * A process can run the program only once, so the primary's resources are unknown here. A name is assumed to be the
  * same unless it contains something that differs between the two stacks.
  */
-function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: Standby): readonly string[] {
+function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: StandbyContext): readonly string[] {
   const { environment, account } = config;
   const isSameAccount = (primary?.config.account.id ?? account.id) === account.id;
   const differing = [
@@ -267,11 +285,11 @@ function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: 
     ),
   ];
   const taken = resources.filter(({ type, props }) => {
-    const name = props[GLOBAL_NAMES[shortenType(type)] ?? ""];
+    const name = props[GLOBAL_NAME_INPUT_BY_TYPE[toModuleAndTypeName(type)] ?? ""];
     const isShared = isSameAccount || type.startsWith("aws:s3/");
     return isShared && typeof name === "string" && !differing.some((part) => name.includes(part));
   });
-  return warnOf(
+  return formatWarning(
     "Has the primary's global name",
     taken.map(nameResource),
     "It can't be created twice: put the region or the stack into the name.",
@@ -279,7 +297,7 @@ function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: 
 }
 
 /** The inputs with which the AWS provider fills a new data store from a backup or from another store. */
-const SOURCES = [
+const RESTORE_SOURCE_INPUTS = [
   "backupId",
   "globalClusterIdentifier",
   "globalReplicationGroupId",
@@ -299,29 +317,29 @@ const SOURCES = [
   "snapshotName",
 ];
 /** The data store types that may start empty: nothing reads old logs, and the program gives a parameter its value. */
-const NEEDS_NO_DATA = ["cloudwatch:LogGroup", "ssm:Parameter"];
+const STORES_THAT_MAY_START_EMPTY = ["cloudwatch:LogGroup", "ssm:Parameter"];
 
 /**
  * Warns of data stores that would be new and empty. Only AWS resources count, because a failover restores what is in
  * Kubernetes.
  */
-function checkEmptyStores({ resources }: Standby): readonly string[] {
+function checkEmptyStores({ resources }: StandbyContext): readonly string[] {
   const empty = resources.filter(
     ({ type, urn, props }) =>
       type.startsWith("aws:") &&
-      isStore(urn) &&
-      !NEEDS_NO_DATA.includes(shortenType(type)) &&
-      !SOURCES.some((input) => isSet(props[input])),
+      isDataStore(urn) &&
+      !STORES_THAT_MAY_START_EMPTY.includes(toModuleAndTypeName(type)) &&
+      !RESTORE_SOURCE_INPUTS.some((input) => isNonEmptyValue(props[input])),
   );
-  return warnOf(
+  return formatWarning(
     "Would be new and empty",
     empty.map(nameResource),
     "Replicate the data from the primary's program, and use the replica here.",
   );
 }
 
-function checkGeneratedValues({ resources }: Standby): readonly string[] {
-  return warnOf(
+function checkGeneratedValues({ resources }: StandbyContext): readonly string[] {
+  return formatWarning(
     "Would be generated again",
     resources.filter(({ type }) => /^random:|^tls:index\/privateKey:/.test(type)).map(nameResource),
     "Restored data still has the primary's passwords and keys: set such a value as a secret in both stacks.",
@@ -329,24 +347,25 @@ function checkGeneratedValues({ resources }: Standby): readonly string[] {
 }
 
 /** The Kubernetes types whose names decide which PVC a pod gets. */
-const NAMES_VOLUMES = ["core:Namespace", "core:PersistentVolumeClaim", "apps:StatefulSet"];
+const TYPES_THAT_NAME_PVCS = ["core:Namespace", "core:PersistentVolumeClaim", "apps:StatefulSet"];
 
-function checkGeneratedNames({ resources }: Standby): readonly string[] {
+function checkGeneratedNames({ resources }: StandbyContext): readonly string[] {
   const unnamed = resources.filter(({ type, props }) =>
-    type === HELM_RELEASE
-      ? !isSet(props["name"])
-      : NAMES_VOLUMES.includes(shortenType(type)) && !isSet(at(props, "metadata", "name")),
+    type === HELM_RELEASE_TYPE
+      ? !isNonEmptyValue(props["name"])
+      : TYPES_THAT_NAME_PVCS.includes(toModuleAndTypeName(type)) &&
+        !isNonEmptyValue(getAtPath(props, "metadata", "name")),
   );
-  return warnOf(
+  return formatWarning(
     "Would get another random suffix",
     unnamed.map(nameResource),
     "Its pods would start on empty volumes: give it the name that it has in the primary.",
   );
 }
 
-function checkJobs({ objects }: Standby): readonly string[] {
+function checkJobs({ objects }: StandbyContext): readonly string[] {
   const jobs = objects.filter(({ apiVersion, kind }) => apiVersion === "batch/v1" && kind === "Job");
-  return warnOf(
+  return formatWarning(
     "Would run again",
     jobs.map(({ namespace, name, resource }) =>
       typeof namespace === "string" && typeof name === "string" ? `Job ${namespace}/${name}` : nameResource(resource),
@@ -359,17 +378,17 @@ function checkJobs({ objects }: Standby): readonly string[] {
  * Matches the components that the Kubernetes provider implements itself, and that fail without a cluster
  * (provider_construct.go).
  */
-const NEEDS_CLUSTER = /^kubernetes:(?:helm\.sh\/v4|yaml\/v2|kustomize\/v2):/;
+const COMPONENTS_NEEDING_CLUSTER = /^kubernetes:(?:helm\.sh\/v4|yaml\/v2|kustomize\/v2):/;
 
-function checkClusterComponents({ resources }: Standby): readonly string[] {
-  return warnOf(
+function checkClusterComponents({ resources }: StandbyContext): readonly string[] {
+  return formatWarning(
     "Can't be previewed before the cluster exists",
-    resources.filter(({ type }) => NEEDS_CLUSTER.test(type)).map(nameResource),
+    resources.filter(({ type }) => COMPONENTS_NEEDING_CLUSTER.test(type)).map(nameResource),
     "The first up would fail: create it only if palisade:standby.stage is not waiting.",
   );
 }
 
-function describeUnseen({ config }: Standby): readonly string[] {
+function describeUnchecked({ config }: StandbyContext): readonly string[] {
   const repositories = config.gitOps.repositories.map(({ namespace }) => namespace).join(", ");
   const flux = repositories === "" ? "" : `Flux's repositories (${repositories}), `;
   return [`Not checked: ${flux}objects that were deployed by hand, the values of secrets, and whether replicas exist.`];

@@ -1,11 +1,18 @@
 /** Defines the arguments, options and help of the `reach` command. */
 import type { Command } from "commander";
-import { defined } from "../../../model/defined";
-import { spellCommand } from "../../../policy/spelling";
+import { omitUndefined } from "../../../model/optional-properties";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { CONFIG, DEFAULT_ENVIRONMENT, ENVIRONMENTS, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  DEFAULT_ENVIRONMENT,
+  PROJECT_ENVIRONMENT_NAMES,
+  resolveStackSource,
+  STATE_FILE_OPTION,
+  type StackSourceOptions,
+} from "../../lib/options";
 
-export function reachCommand(program: Command): void {
+export function addReachCommand(program: Command): void {
   program
     .command("reach")
     .description("trace a connection through the network")
@@ -14,8 +21,8 @@ export function reachCommand(program: Command): void {
       "[words...]",
       `in this order: environment (default: "${DEFAULT_ENVIRONMENT}"; none with --state), from, to, port`,
     )
-    .option(...STATE)
-    .option(...CONFIG)
+    .option(...STATE_FILE_OPTION)
+    .option(...CONFIG_FILE_OPTION)
     .option("--json", "print JSON")
     .addHelpText(
       "after",
@@ -27,29 +34,30 @@ icmp. Without a port it tries all, and traces the lowest that is open. It reads
 the planned security groups, network ACLs and routes, and does not call AWS.
 
 Examples:
-  ${spellCommand("reach prod")}
-  ${spellCommand("reach prod worker control-plane")}
-  ${spellCommand("reach staging internet control-plane 50000")}
-  ${spellCommand("reach prod vpn-clients worker 50000 --json")}
-  ${spellCommand("reach --state exported.json internet web 443")}
+  ${formatCliCommand("reach prod")}
+  ${formatCliCommand("reach prod worker control-plane")}
+  ${formatCliCommand("reach staging internet control-plane 50000")}
+  ${formatCliCommand("reach prod vpn-clients worker 50000 --json")}
+  ${formatCliCommand("reach --state exported.json internet web 443")}
 
 Exit codes:
   0  reachable, also with assumed steps, or everything was printed
   1  not reachable: the last step says what blocks it
   2  no answer: it depends on unknown values, or the name or usage is wrong`,
     )
-    .action(async (words: readonly string[], options: SourceOptions & { readonly json?: true }) => {
+    .action(async (words: readonly string[], options: StackSourceOptions & { readonly json?: true }) => {
       const [environment, from, to, port, ...more] = options.state === undefined ? words : [undefined, ...words];
-      if (options.state === undefined && options.config === undefined && words.length > 1) refuseMissing(words);
+      if (options.state === undefined && options.config === undefined && words.length > 1)
+        rejectMissingEnvironment(words);
       if (more.length > 0 || (from !== undefined && to === undefined)) {
         throw new ExpectedError(
           "reach: needs both from and to, and takes one port after them; see --help for examples",
         );
       }
-      const source = sourceOf(environment, options);
-      const { reach } = require("./reach") as typeof import("./reach");
+      const source = resolveStackSource(environment, options);
+      const { runReachCommand } = require("./reach") as typeof import("./reach");
       const question = from === undefined || to === undefined ? undefined : { from, to, port };
-      process.exitCode = await reach({ source, json: options.json === true, ...defined({ question }) });
+      process.exitCode = await runReachCommand({ source, json: options.json === true, ...omitUndefined({ question }) });
     });
 }
 
@@ -57,10 +65,10 @@ Exit codes:
  * Throws ExpectedError with the corrected command if the first word isn't an environment. The user has then probably
  * left it out, and begun with `from`.
  */
-function refuseMissing(words: readonly string[]): void {
+function rejectMissingEnvironment(words: readonly string[]): void {
   const [environment = ""] = words;
-  if (ENVIRONMENTS.includes(environment) || ENVIRONMENTS.length === 0) return;
+  if (PROJECT_ENVIRONMENT_NAMES.includes(environment) || PROJECT_ENVIRONMENT_NAMES.length === 0) return;
   throw new ExpectedError(
-    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: ${spellCommand("reach", [DEFAULT_ENVIRONMENT, ...words].join(" "))}`,
+    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: ${formatCliCommand("reach", [DEFAULT_ENVIRONMENT, ...words].join(" "))}`,
   );
 }

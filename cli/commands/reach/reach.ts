@@ -2,25 +2,35 @@
  * The `reach` command lists the possible connections in a stack's network, or explains whether one part reaches
  * another.
  */
-import { describeAssumptions, listAssumptions } from "../../../policy/assumptions";
-import { reachability } from "../../../policy/network/reachability";
-import { type Proof, proofOf } from "../../../policy/reachability/proof";
-import { nameOf, type Step, stepText } from "../../../policy/reachability/survey";
-import { ALL, passageOf, type Traffic, trafficText } from "../../../policy/reachability/traffic";
-import { reachableFlows } from "../../evaluate/flows";
-import { type State, stackOf } from "../../evaluate/judge";
+import { describeNetworkAssumptions, listNetworkAssumptions } from "../../../policy/assumptions";
+import { networkMatchesPortMatrixPolicy } from "../../../policy/network/reachability";
+import { describePathStep, getHostDisplayName, type NetworkPathStep } from "../../../policy/reachability/host-pairs";
+import { analyzeReachability, type ReachabilityAnalysis } from "../../../policy/reachability/port-matrix-comparison";
+import {
+  ALL_TRAFFIC,
+  describeTrafficSet,
+  parseAllowedTraffic,
+  type TrafficSet,
+} from "../../../policy/reachability/traffic";
+import { type EvaluatedState, getStackViewOfState } from "../../evaluate/evaluator";
+import { listReachableFlows } from "../../evaluate/flows";
 import { recordProgram } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { readState } from "../../lib/exported-state";
+import { readStateForPolicies } from "../../lib/exported-state";
 import type { StackSource } from "../../lib/options";
-import { renderFlows, renderSteps } from "../../lib/render/reachability";
+import { renderPacketPath, renderReachableFlows } from "../../lib/render/reachability";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { interruptible } from "../../lib/run-command";
-import { paint, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
-import { type Answer, answer, findDeclaredTraffic, suggestNames } from "./question";
+import { runInterruptibly } from "../../lib/run-command";
+import { clearProgressLine, OUTPUT_COLUMNS, showProgressLine, terminalColors, wrapText } from "../../lib/terminal";
+import {
+  type ConnectionTrace,
+  findDestinationTraffic,
+  suggestNamesIfUnknown,
+  traceConnection,
+} from "./connection-trace";
 
-export interface ReachArgs {
+export interface ReachCommandOptions {
   readonly source: StackSource;
   readonly question?: { readonly from: string; readonly to: string; readonly port: string | undefined };
   readonly json: boolean;
@@ -30,64 +40,75 @@ export interface ReachArgs {
  * Runs the `reach` command and returns the exit code for its answer. Throws ExpectedError for an unknown name or an
  * invalid port.
  */
-export async function reach({ source, question, json }: ReachArgs): Promise<number> {
-  const stack = stackOf(await stateOf(source).finally(progressDone));
-  const assumptions = describeAssumptions(
-    listAssumptions(stack).filter(({ policies }) => policies.includes(reachability.name)),
+export async function runReachCommand({ source, question, json }: ReachCommandOptions): Promise<number> {
+  const stack = getStackViewOfState(await loadState(source).finally(clearProgressLine));
+  const assumptions = describeNetworkAssumptions(
+    listNetworkAssumptions(stack).filter(({ policies }) => policies.includes(networkMatchesPortMatrixPolicy.name)),
   );
-  const renderAssumed = (mark: string) => assumptions.flatMap((text) => ["", ...wrapped(`${mark}: ${text}.`, WIDTH)]);
+  const renderAssumed = (mark: string) =>
+    assumptions.flatMap((text) => ["", ...wrapText(`${mark}: ${text}.`, OUTPUT_COLUMNS)]);
   if (question === undefined) {
-    const flows = interruptible(() => reachableFlows(stack));
-    const table = flows.length === 0 ? NOTHING : [renderFlows(flows), ...renderAssumed("* Assumed")].join("\n");
+    const flows = runInterruptibly(() => listReachableFlows(stack));
+    const table =
+      flows.length === 0
+        ? NO_CONNECTIONS_MESSAGE
+        : [renderReachableFlows(flows), ...renderAssumed("* Assumed")].join("\n");
     process.stdout.write(`${json ? JSON.stringify(flows, null, 2) : table}\n`);
     return ExitCode.passed;
   }
-  const proof = interruptible(() => proofOf(stack));
+  const proof = runInterruptibly(() => analyzeReachability(stack));
   const { from, to, port } = question;
-  refuseUnknown(proof, from, to);
-  const declared = findDeclaredTraffic(proof, to);
-  const found = answer(proof, from, to, port === undefined ? (declared ?? ALL) : trafficOf(port));
-  const { pair } = found;
+  rejectUnknownNames(proof, from, to);
+  const declared = findDestinationTraffic(proof, to);
+  const trace = traceConnection(
+    proof,
+    from,
+    to,
+    port === undefined ? (declared ?? ALL_TRAFFIC) : parsePortArgument(port),
+  );
+  const { pair } = trace;
   // A destination of the stack file keeps the name that the user gave, because its addresses may have another name too,
   // such as "internet".
   const asked = {
-    from: pair === undefined ? from : nameOf(pair.from),
-    to: pair === undefined || declared !== undefined ? to : nameOf(pair.to),
-    port: port ?? (declared && trafficText(declared)),
+    from: pair === undefined ? from : getHostDisplayName(pair.from),
+    to: pair === undefined || declared !== undefined ? to : getHostDisplayName(pair.to),
+    port: port ?? (declared && describeTrafficSet(declared)),
   };
-  const isAssumed = found.state === "assumed";
+  const isAssumed = trace.state === "assumed";
   const notes = [
     ...(isAssumed ? renderAssumed("Assumed") : []),
-    ...(declared !== undefined && (isAssumed || found.state === "reachable") ? ["", ...wrapped(POD_NOTE, WIDTH)] : []),
+    ...(declared !== undefined && (isAssumed || trace.state === "reachable")
+      ? ["", ...wrapText(POD_NOTE, OUTPUT_COLUMNS)]
+      : []),
   ];
   const text = json
-    ? JSON.stringify({ ...report(found, asked), ...(isAssumed && { assumptions }) }, null, 2)
-    : [render(found, asked), ...notes].join("\n");
+    ? JSON.stringify({ ...toTraceJson(trace, asked), ...(isAssumed && { assumptions }) }, null, 2)
+    : [renderTrace(trace, asked), ...notes].join("\n");
   process.stdout.write(`${text}\n`);
-  return EXIT_CODES[found.state];
+  return EXIT_CODES[trace.state];
 }
 
-const NOTHING = "No connection is possible: the stack's resources connect no two parts of its network.";
+const NO_CONNECTIONS_MESSAGE = "No connection is possible: the stack's resources connect no two parts of its network.";
 
 const POD_NOTE = "A pod also needs an allow for this destination in its namespace.";
 
-const EXIT_CODES: Readonly<Record<Answer["state"], number>> = {
+const EXIT_CODES: Readonly<Record<ConnectionTrace["state"], number>> = {
   reachable: ExitCode.passed,
   assumed: ExitCode.passed,
   blocked: ExitCode.failed,
-  undecided: ExitCode.notJudged,
+  undecided: ExitCode.noResult,
 };
 
-async function stateOf(source: StackSource): Promise<State> {
-  if ("state" in source) return readState(source.state);
-  progress("recording the program's resources ...");
+async function loadState(source: StackSource): Promise<EvaluatedState> {
+  if ("state" in source) return readStateForPolicies(source.state);
+  showProgressLine("recording the program's resources ...");
   const { stackFile } = loadEnvironment(source);
-  return (await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER)).judged;
+  return (await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER)).withSecrets;
 }
 
-function refuseUnknown(proof: Proof, from: string, to: string): void {
+function rejectUnknownNames(proof: ReachabilityAnalysis, from: string, to: string): void {
   const check = (argument: string, side: "source" | "destination", name: string) => {
-    const names = suggestNames(proof, side, name);
+    const names = suggestNamesIfUnknown(proof, side, name);
     const fix = names?.length ? `use one of ${names.join(", ")}` : "the stack has no network";
     return names ? [`${argument}: no ${side} is named ${JSON.stringify(name)}; ${fix}`] : [];
   };
@@ -96,43 +117,51 @@ function refuseUnknown(proof: Proof, from: string, to: string): void {
 }
 
 /** Parses a port argument such as "50000", "2379-2380", "8472/udp" or "icmp". Throws ExpectedError if it is invalid. */
-function trafficOf(text: string): Traffic {
+function parsePortArgument(text: string): TrafficSet {
   const [, from, to = from, protocol = "tcp"] = /^(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (from !== undefined && Number(from) <= Number(to) && Number(to) <= 65535) {
-    return passageOf(protocol, Number(from), Number(to)).sure;
+    return parseAllowedTraffic(protocol, Number(from), Number(to)).sure;
   }
-  if (text === "icmp" || text === "icmpv6") return passageOf(text).sure;
+  if (text === "icmp" || text === "icmpv6") return parseAllowedTraffic(text).sure;
   throw new ExpectedError(
     `port: must be a port, a range or icmp, got ${JSON.stringify(text)}; write 50000, 2379-2380 or 8472/udp, for example`,
   );
 }
 
-function render(
-  { state, traffic, steps, packet }: Answer,
-  { from, to, port }: NonNullable<ReachArgs["question"]>,
+function renderTrace(
+  { state, traffic, steps, packet }: ConnectionTrace,
+  { from, to, port }: NonNullable<ReachCommandOptions["question"]>,
 ): string {
   const on = port === undefined ? "on any port" : `on ${port}`;
   const line = {
-    reachable: `${from} reaches ${to} on ${trafficText(traffic)}.`,
-    assumed: `${from} reaches ${to} on ${trafficText(traffic)} if the assumed steps are open.`,
+    reachable: `${from} reaches ${to} on ${describeTrafficSet(traffic)}.`,
+    assumed: `${from} reaches ${to} on ${describeTrafficSet(traffic)} if the assumed steps are open.`,
     blocked: `${from} does not reach ${to} ${on}.`,
-    undecided: `It is not known whether ${from} reaches ${to} on ${trafficText(traffic)}.`,
+    undecided: `It is not known whether ${from} reaches ${to} on ${describeTrafficSet(traffic)}.`,
   }[state];
-  const colour = { reachable: paint.green, assumed: paint.yellow, blocked: paint.red, undecided: paint.yellow }[state];
-  const way = steps.length === 0 ? "No route leads from one to the other." : renderSteps(steps);
-  const whose = packet === undefined ? [] : [`${trafficText(packet)}:`];
-  return [...wrapped(line, WIDTH).map(colour), "", ...whose, way].join("\n");
+  const colour = {
+    reachable: terminalColors.green,
+    assumed: terminalColors.yellow,
+    blocked: terminalColors.red,
+    undecided: terminalColors.yellow,
+  }[state];
+  const stepsText = steps.length === 0 ? "No route leads from one to the other." : renderPacketPath(steps);
+  const packetHeading = packet === undefined ? [] : [`${describeTrafficSet(packet)}:`];
+  return [...wrapText(line, OUTPUT_COLUMNS).map(colour), "", ...packetHeading, stepsText].join("\n");
 }
 
-function report({ state, traffic, steps, packet }: Answer, { from, to, port }: NonNullable<ReachArgs["question"]>) {
-  const named = (step: Step) => ({
+function toTraceJson(
+  { state, traffic, steps, packet }: ConnectionTrace,
+  { from, to, port }: NonNullable<ReachCommandOptions["question"]>,
+) {
+  const named = (step: NetworkPathStep) => ({
     state: step.state,
     what: step.what,
     on: step.on?.urn,
     by: step.by?.urn,
     answers: step.answers,
-    text: stepText(step),
+    text: describePathStep(step),
   });
-  const shown = packet && trafficText(packet);
-  return { from, to, port, state, traffic: trafficText(traffic), packet: shown, steps: steps.map(named) };
+  const shown = packet && describeTrafficSet(packet);
+  return { from, to, port, state, traffic: describeTrafficSet(traffic), packet: shown, steps: steps.map(named) };
 }

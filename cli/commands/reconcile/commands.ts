@@ -1,13 +1,18 @@
 /** Declares the arguments, options and help of the `reconcile` command. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { MAX_PAUSE_MINUTES } from "../../../operations/reconcile/healing-pause";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
-import { CONFIG, type ConfigOption, ENVIRONMENT, selectionOf } from "../../lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../lib/options";
 
-const LONGEST_SECONDS = 3600;
+const MAX_SECONDS = 3600;
 
-interface Options extends ConfigOption {
+interface ReconcileOptions extends ConfigOption {
   readonly look?: true;
   readonly seconds: number;
   readonly json?: true;
@@ -16,32 +21,32 @@ interface Options extends ConfigOption {
   readonly resume?: true;
 }
 
-export function reconcileCommand(program: Command): void {
+export function addReconcileCommand(program: Command): void {
   program
     .command("reconcile")
     .description("join control plane nodes to the cluster now")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option("--look", "change nothing, only show the cluster's status")
-    .option("--seconds <number>", "give up after this time", wholeSeconds, 300)
+    .option("--seconds <number>", "give up after this time", parseSeconds, 300)
     .addOption(
       new Option("--pause <duration>", "pause automatic healing, such as 30m; 24h at most")
         .argParser(parseMinutes)
         .conflicts(["look", "seconds", "json", "resume"]),
     )
     .addOption(new Option("--resume", "end every pause of automatic healing").conflicts(["look", "seconds", "json"]))
-    .option(...CONFIG)
+    .option(...CONFIG_FILE_OPTION)
     .option("--json", "print JSON")
     .addHelpText(
       "after",
       `
 Calls the Lambda function. If that fails, it runs the same code on this machine,
 which cannot configure new nodes.
-See ${spellDocs("docs/design/architecture.md")}.
+See ${formatDocsPath("docs/design/architecture.md")}.
 
 Examples:
-  ${spellCommand("reconcile staging --look")}
-  ${spellCommand("reconcile staging")}
-  ${spellCommand("reconcile staging --pause 2h")}
+  ${formatCliCommand("reconcile staging --look")}
+  ${formatCliCommand("reconcile staging")}
+  ${formatCliCommand("reconcile staging --pause 2h")}
 
 Exit codes:
   0  every control plane node is a voting member, and the API is ready;
@@ -49,22 +54,26 @@ Exit codes:
   1  not yet: the last lines say what is missing and what to do
   2  could not be checked: no permission, no connection, wrong usage`,
     )
-    .action(async (environment: string, { look, seconds, json, pause, resume, ...options }: Options) => {
+    .action(async (environment: string, { look, seconds, json, pause, resume, ...options }: ReconcileOptions) => {
       if (pause !== undefined || resume === true) {
-        const { requestPause } = require("./pause") as typeof import("./pause");
-        await requestPause(selectionOf(environment, options), pause ?? 0);
+        const { requestHealingPause } = require("./pause") as typeof import("./pause");
+        await requestHealingPause(toEnvironmentSelection(environment, options), pause ?? 0);
         process.exitCode = ExitCode.passed;
         return;
       }
-      const { reconcileFromHere } = require("./reconcile") as typeof import("./reconcile");
-      process.exitCode = await reconcileFromHere(selectionOf(environment, options), look ? undefined : seconds, json);
+      const { runReconcileCommand } = require("./reconcile") as typeof import("./reconcile");
+      process.exitCode = await runReconcileCommand(
+        toEnvironmentSelection(environment, options),
+        look ? undefined : seconds,
+        json,
+      );
     });
 }
 
-function wholeSeconds(text: string): number {
+function parseSeconds(text: string): number {
   const seconds = /^\d{1,4}$/.test(text) ? Number(text) : 0;
-  if (seconds >= 1 && seconds <= LONGEST_SECONDS) return seconds;
-  throw new InvalidArgumentError(`Must be a whole number from 1 to ${LONGEST_SECONDS}.`);
+  if (seconds >= 1 && seconds <= MAX_SECONDS) return seconds;
+  throw new InvalidArgumentError(`Must be a whole number from 1 to ${MAX_SECONDS}.`);
 }
 
 function parseMinutes(text: string): number {

@@ -1,26 +1,30 @@
 /** Declares the arguments, options and help text of the `recover` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { collectRepeatedOption, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { RecoverOptions } from "./recover";
 
-export function recoverCommand(program: Command): void {
+export function addRecoverCommand(program: Command): void {
   program
     .command("recover")
     .description("show how to repair the state after an interrupted run")
-    .argument(...ENVIRONMENT)
-    .option("--state <file>", "read this exported state instead of the backend; - for standard input", nonEmpty)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option(
+      "--state <file>",
+      "read this exported state instead of the backend; - for standard input",
+      parseNonEmptyValue,
+    )
     .option("--json", "print JSON")
-    .option("-o, --output <file>", "write the repaired state to this new file", nonEmpty)
-    .option("--found <name=id>", "a pending resource that exists, with its id; may be repeated", collected)
-    .option("--absent <name>", "a pending resource that does not exist; may be repeated", collected)
+    .option("-o, --output <file>", "write the repaired state to this new file", parseNonEmptyValue)
+    .option("--found <name=id>", "a pending resource that exists, with its id; may be repeated", collectRepeatedOption)
+    .option("--absent <name>", "a pending resource that does not exist; may be repeated", collectRepeatedOption)
     .addHelpText(
       "after",
       `
 Examples:
-  ${spellCommand("recover prod")}
-  pulumi stack export -s prod | ${spellCommand("recover prod --state -")}
-  ${spellCommand("recover prod --state ../before.json -o ../repaired.json")} \\
+  ${formatCliCommand("recover prod")}
+  pulumi stack export -s prod | ${formatCliCommand("recover prod --state -")}
+  ${formatCliCommand("recover prod --state ../before.json -o ../repaired.json")} \\
     --found aws:ec2/vpc:Vpc::network=vpc-0123456789abcdef0 \\
     --absent aws:ec2/eip:Eip::network-nat-a
 
@@ -32,6 +36,9 @@ Exit codes:
   2  the state could not be read, or an answer is missing`,
     )
     .action(async (environment: string, options: RecoverOptions) => {
-      process.exitCode = await (require("./recover") as typeof import("./recover")).recover(environment, options);
+      process.exitCode = await (require("./recover") as typeof import("./recover")).runRecoverCommand(
+        environment,
+        options,
+      );
     });
 }

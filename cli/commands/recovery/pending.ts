@@ -1,12 +1,17 @@
 /** Describes each pending operation in a Pulumi state, with the command that shows whether it created its resource. */
-import { defined } from "../../../model/defined";
+import { omitUndefined } from "../../../model/optional-properties";
 import type { PropertyMap } from "../../../model/state";
-import { type ExportedState, readProviderUrn, type StateOperation, type StateResource } from "../../../model/state";
-import { type Place, placeOf } from "../../offline/aws-resource-model";
-import { LOOKUPS, type Lookup, MissingInput, valueAt } from "./lookups";
+import {
+  type ExportedState,
+  type PendingStateOperation,
+  readProviderUrn,
+  type StateResource,
+} from "../../../model/state";
+import { type AccountAndRegion, readProviderAccountAndRegion } from "../../offline/aws-resource-model";
+import { MissingInputError, RESOURCE_LOOKUPS_BY_TYPE, type ResourceLookupCommand, readInputAtPath } from "./lookups";
 
 /** What an interrupted operation may have left behind, which decides how the state is repaired. */
-export type Meaning =
+export type PendingOperationStatus =
   /** The resource may or may not exist, so the user has to look for it in the cloud. */
   | "unknown"
   /** The resource exists. The provider had already answered, so the pending operation has the resource's ID. */
@@ -23,7 +28,7 @@ export interface PendingOperation {
   /** The resource's short name, such as "aws:ec2/vpc:Vpc::network", or its URN if the short name isn't unique. */
   readonly label: string;
   readonly operation: string;
-  readonly meaning: Meaning;
+  readonly meaning: PendingOperationStatus;
   /** The resource's ID at its provider, if the ID is known or follows from the inputs. */
   readonly id?: string;
   /** The AWS CLI arguments that look for the resource. They are missing for a type without a lookup. */
@@ -39,58 +44,58 @@ export interface PendingOperation {
 }
 
 /** The Pulumi packages whose resources exist only as values in the state. */
-const IN_STATE_ALONE: ReadonlySet<string> = new Set(["random", "tls", "pulumi"]);
+const STATE_ONLY_PACKAGES: ReadonlySet<string> = new Set(["random", "tls", "pulumi"]);
 
 /** Describes each pending operation in a state. */
-export function pendingOperations(state: ExportedState): readonly PendingOperation[] {
+export function listPendingOperations(state: ExportedState): readonly PendingOperation[] {
   const operations = state.deployment.pending_operations ?? [];
-  const labels = operations.map(({ resource }) => shortOf(resource));
+  const labels = operations.map(({ resource }) => toShortName(resource));
   return operations.map((operation) => {
-    const shortName = shortOf(operation.resource);
+    const shortName = toShortName(operation.resource);
     const isAmbiguous = labels.filter((label) => label === shortName).length > 1;
-    return { ...described(state, operation), label: isAmbiguous ? operation.resource.urn : shortName };
+    return { ...describeOperation(state, operation), label: isAmbiguous ? operation.resource.urn : shortName };
   });
 }
 
-function described(
+function describeOperation(
   state: ExportedState,
-  { type: operation, resource }: StateOperation,
+  { type: operation, resource }: PendingStateOperation,
 ): Omit<PendingOperation, "label"> {
   const { urn, type, id } = resource;
   const shared = { urn, type, operation, known: [] };
-  if (operation !== "creating") return { ...shared, meaning: "again", ...defined({ id }) };
+  if (operation !== "creating") return { ...shared, meaning: "again", ...omitUndefined({ id }) };
   if (id !== undefined && id !== "") return { ...shared, meaning: "made", id };
   if (existsOnlyInState(resource)) return { ...shared, meaning: "cleared" };
-  const lookup = LOOKUPS[type];
+  const lookup = RESOURCE_LOOKUPS_BY_TYPE[type];
   if (lookup === undefined) {
     return { ...shared, meaning: "unknown", note: "there is no lookup for its type: look for it by hand" };
   }
-  return { ...shared, meaning: "unknown", ...lookedUp(state, resource, lookup) };
+  return { ...shared, meaning: "unknown", ...buildLookupFields(state, resource, lookup) };
 }
 
 function existsOnlyInState({ custom, type }: StateResource): boolean {
   const packageName = type.split(":")[0] ?? "";
-  return custom !== true || type === "aws:lambda/invocation:Invocation" || IN_STATE_ALONE.has(packageName);
+  return custom !== true || type === "aws:lambda/invocation:Invocation" || STATE_ONLY_PACKAGES.has(packageName);
 }
 
 /**
  * Builds the lookup command for a pending resource. If the command can't be built, the result is a note with the reason
  * instead of an error, so that the commands for other resources are still printed.
  */
-function lookedUp(state: ExportedState, resource: StateResource, lookup: Lookup) {
+function buildLookupFields(state: ExportedState, resource: StateResource, lookup: ResourceLookupCommand) {
   const inputs = resource.inputs ?? {};
-  const place = placeFor(state, resource);
-  if (place === undefined) return { note: "its provider is not in the state: look for it by hand" };
+  const location = findProviderRegionAndAccount(state, resource);
+  if (location === undefined) return { note: "its provider is not in the state: look for it by hand" };
   try {
-    const id = lookup.id?.(inputs, place);
+    const id = lookup.id?.(inputs, location);
     return {
-      command: lookup.command(inputs, place),
-      account: place.account,
-      known: sameIdentity(state, resource, lookup, id),
-      ...defined({ id, note: lookup.note }),
+      command: lookup.command(inputs, location),
+      account: location.account,
+      known: listIdsWithSameIdentity(state, resource, lookup, id),
+      ...omitUndefined({ id, note: lookup.note }),
     };
   } catch (error) {
-    if (!(error instanceof MissingInput)) throw error;
+    if (!(error instanceof MissingInputError)) throw error;
     return { note: `${error.message}: look for it by hand` };
   }
 }
@@ -99,25 +104,28 @@ function lookedUp(state: ExportedState, resource: StateResource, lookup: Lookup)
  * Returns the region and account of a resource's provider, or undefined if the provider is not in the state. A resource
  * refers to its provider as "<URN of the provider>::<its ID>".
  */
-export function placeFor({ deployment }: ExportedState, { provider = "" }: StateResource): Place | undefined {
+export function findProviderRegionAndAccount(
+  { deployment }: ExportedState,
+  { provider = "" }: StateResource,
+): AccountAndRegion | undefined {
   const urn = readProviderUrn(provider);
   const settings = deployment.resources?.find((resource) => resource.urn === urn)?.inputs;
-  return settings === undefined ? undefined : placeOf(settings);
+  return settings === undefined ? undefined : readProviderAccountAndRegion(settings);
 }
 
 /**
  * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource. A
  * predecessor that is already deleted doesn't count, because the new resource may have its name.
  */
-function sameIdentity(
+function listIdsWithSameIdentity(
   { deployment }: ExportedState,
   { urn, type, inputs = {} }: StateResource,
-  { identity }: Lookup,
+  { identity }: ResourceLookupCommand,
   successor: string | undefined,
 ) {
-  const wanted = identityText(inputs, identity);
+  const wanted = toResourceIdentityKey(inputs, identity);
   return (deployment.resources ?? [])
-    .filter((resource) => resource.type === type && identityText(resource.inputs ?? {}, identity) === wanted)
+    .filter((resource) => resource.type === type && toResourceIdentityKey(resource.inputs ?? {}, identity) === wanted)
     .filter((resource) => !(resource.urn === urn && resource.pendingReplacement === true && resource.id === successor))
     .flatMap(({ id }) => id ?? []);
 }
@@ -126,10 +134,10 @@ function sameIdentity(
  * Returns a key for comparing resources, built from their identifying inputs. The key includes the region, because
  * names are unique only within a region.
  */
-export function identityText(inputs: PropertyMap, identity: readonly string[]): string {
-  return JSON.stringify(["region", ...identity].map((path) => valueAt(inputs, path) ?? null));
+export function toResourceIdentityKey(inputs: PropertyMap, identity: readonly string[]): string {
+  return JSON.stringify(["region", ...identity].map((path) => readInputAtPath(inputs, path) ?? null));
 }
 
-function shortOf({ urn, type }: StateResource): string {
+function toShortName({ urn, type }: StateResource): string {
   return `${type}::${urn.slice(urn.lastIndexOf("::") + 2)}`;
 }

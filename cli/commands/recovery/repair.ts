@@ -6,16 +6,16 @@
  * as an import, and the refresh then drops the operation, so the next run creates the resource a second time. This was
  * measured with test/rigs/mock-cloud, and nothing in Pulumi's pkg/v3 reads that mark.
  */
-import { visible } from "../../../config/read/visible-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { type ExportedState, readProviderUrn, type StateResource } from "../../../model/state";
 import { ExpectedError } from "../../lib/exit";
-import { shellLine } from "../../lib/terminal";
+import { formatShellCommand } from "../../lib/terminal";
 import type { PendingOperation } from "./pending";
-import { ID_PLACEHOLDER } from "./steps";
-import { rejectTakenId } from "./taken-ids";
+import { RESOURCE_ID_PLACEHOLDER } from "./steps";
+import { rejectIdAlreadyInUse } from "./taken-ids";
 
 /** The results of the lookup commands, which the user passes with `--found` and `--absent`. */
-export interface Answers {
+export interface ResourceLookupAnswers {
   /** The IDs that the lookup commands printed, by the resource's label or URN. */
   readonly found: ReadonlyMap<string, string>;
   /** The labels or URNs of the resources for which the lookup command printed nothing. */
@@ -23,7 +23,7 @@ export interface Answers {
 }
 
 /** A repaired state, with the URNs of the adopted resources and of the cleared operations. */
-export interface Repair {
+export interface RepairedState {
   readonly state: ExportedState;
   readonly adopted: readonly string[];
   readonly cleared: readonly string[];
@@ -34,70 +34,77 @@ export interface Repair {
  * answer is missing, is superfluous, or names another resource, because a guess could create or delete one resource too
  * many.
  */
-export function repaired(
+export function repairState(
   state: ExportedState,
   pending: readonly PendingOperation[],
-  answers: Answers,
-  idOf: (operation: PendingOperation, printed: string) => string,
-): Repair {
-  refuseStrangers(pending, answers);
+  answers: ResourceLookupAnswers,
+  parseId: (operation: PendingOperation, printed: string) => string,
+): RepairedState {
+  rejectUnknownNames(pending, answers);
   const ids = new Map<string, string>();
   for (const operation of pending.filter(({ operation }) => operation === "creating")) {
-    const id = answered(operation, answers, idOf);
+    const id = findIdToAdopt(operation, answers, parseId);
     if (id === undefined) continue;
-    if (operation.meaning === "unknown") rejectTakenId(state, ids, operation, id);
+    if (operation.meaning === "unknown") rejectIdAlreadyInUse(state, ids, operation, id);
     ids.set(operation.urn, id);
   }
-  const adopted = withComponents(state, ids);
+  const adopted = collectAdoptedResources(state, ids);
   const { pending_operations: _, ...deployment } = state.deployment;
   const added = new Map(adopted);
-  const before = (deployment.resources ?? []).map((one) => {
-    const successor = adopted.get(one.urn);
-    if (successor === undefined) return one;
+  const existing = (deployment.resources ?? []).map((resource) => {
+    const successor = adopted.get(resource.urn);
+    if (successor === undefined) return resource;
     // The replaced resource still exists, so it is marked for deletion by the next run.
-    if (one.pendingReplacement !== true) return { ...one, delete: true };
-    added.delete(one.urn);
+    if (resource.pendingReplacement !== true) return { ...resource, delete: true };
+    added.delete(resource.urn);
     return successor;
   });
   return {
-    state: { ...state, deployment: { ...deployment, resources: [...before, ...inOrder([...added.values()])] } },
+    state: {
+      ...state,
+      deployment: { ...deployment, resources: [...existing, ...sortByDependencies([...added.values()])] },
+    },
     adopted: pending.map(({ urn }) => urn).filter((urn) => ids.has(urn)),
     cleared: pending.map(({ urn }) => urn).filter((urn) => !ids.has(urn)),
   };
 }
 
 /** Returns the ID of the resource that a pending creation left behind, or undefined if there is nothing to adopt. */
-function answered(
+function findIdToAdopt(
   operation: PendingOperation,
-  { found, absent }: Answers,
-  idOf: (operation: PendingOperation, printed: string) => string,
+  { found, absent }: ResourceLookupAnswers,
+  parseId: (operation: PendingOperation, printed: string) => string,
 ): string | undefined {
   const { urn, label, meaning, id } = operation;
   const printed = found.get(label) ?? found.get(urn);
-  const gone = absent.includes(label) || absent.includes(urn);
-  if (printed !== undefined && gone) {
-    throw new ExpectedError(`${visible(label)}: is given as found and as absent; leave one of them out`);
+  const isAbsent = absent.includes(label) || absent.includes(urn);
+  if (printed !== undefined && isAbsent) {
+    throw new ExpectedError(
+      `${escapeControlCharacters(label)}: is given as found and as absent; leave one of them out`,
+    );
   }
-  if (meaning === "made") return gone ? undefined : id;
-  if (meaning === "cleared" || gone) return undefined;
+  if (meaning === "made") return isAbsent ? undefined : id;
+  if (meaning === "cleared" || isAbsent) return undefined;
   if (printed === undefined) {
-    const give = [
-      ["--found", `${label}=${ID_PLACEHOLDER}`],
+    const options = [
+      ["--found", `${label}=${RESOURCE_ID_PLACEHOLDER}`],
       ["--absent", label],
-    ].map((words) => visible(shellLine(words)));
-    throw new ExpectedError(`${visible(label)}: has no answer; run its command, and add ${give.join(" or ")}`);
+    ].map((words) => escapeControlCharacters(formatShellCommand(words)));
+    throw new ExpectedError(
+      `${escapeControlCharacters(label)}: has no answer; run its command, and add ${options.join(" or ")}`,
+    );
   }
-  return idOf(operation, printed);
+  return parseId(operation, printed);
 }
 
 /** Throws if `--found` or `--absent` names something that is not a pending creation. */
-function refuseStrangers(pending: readonly PendingOperation[], { found, absent }: Answers): void {
+function rejectUnknownNames(pending: readonly PendingOperation[], { found, absent }: ResourceLookupAnswers): void {
   const creations = pending.filter(({ operation }) => operation === "creating");
   const names = new Set(creations.flatMap(({ urn, label }) => [urn, label]));
-  const stranger = [...found.keys(), ...absent].find((name) => !names.has(name));
-  if (stranger !== undefined) {
+  const unknownName = [...found.keys(), ...absent].find((name) => !names.has(name));
+  if (unknownName !== undefined) {
     throw new ExpectedError(
-      `${visible(stranger)}: is not a pending creation; take the name from the list that the command prints without -o`,
+      `${escapeControlCharacters(unknownName)}: is not a pending creation; take the name from the list that the command prints without -o`,
     );
   }
 }
@@ -106,7 +113,7 @@ function refuseStrangers(pending: readonly PendingOperation[], { found, absent }
  * Returns the resources to adopt, by URN: those with an ID in `ids`, and the pending components that they refer to and
  * that the state lacks too. Components have no ID.
  */
-function withComponents(state: ExportedState, ids: ReadonlyMap<string, string>): Map<string, StateResource> {
+function collectAdoptedResources(state: ExportedState, ids: ReadonlyMap<string, string>): Map<string, StateResource> {
   const creations = new Map(
     (state.deployment.pending_operations ?? [])
       .filter(({ type }) => type === "creating")
@@ -119,13 +126,13 @@ function withComponents(state: ExportedState, ids: ReadonlyMap<string, string>):
     if (resource === undefined || adopted.has(urn)) return;
     const id = ids.get(urn);
     adopted.set(urn, id === undefined ? resource : { ...resource, id });
-    for (const needed of referencesOf(resource)) {
+    for (const needed of listReferencedUrns(resource)) {
       if (inState.has(needed)) continue;
       const other = creations.get(needed);
       if (other !== undefined && (ids.has(needed) || other.custom !== true)) adopt(needed);
       else {
         throw new ExpectedError(
-          `${visible(urn)}: depends on ${visible(needed)}, which is neither in the state nor found; look for that one again`,
+          `${escapeControlCharacters(urn)}: depends on ${escapeControlCharacters(needed)}, which is neither in the state nor found; look for that one again`,
         );
       }
     }
@@ -135,7 +142,7 @@ function withComponents(state: ExportedState, ids: ReadonlyMap<string, string>):
 }
 
 /** Lists the URNs that a resource refers to: its parent, its provider and its dependencies. */
-function referencesOf({ parent, provider, dependencies = [], propertyDependencies = {} }: StateResource) {
+function listReferencedUrns({ parent, provider, dependencies = [], propertyDependencies = {} }: StateResource) {
   const providerUrn = provider && readProviderUrn(provider);
   return [parent, providerUrn, ...dependencies, ...Object.values(propertyDependencies).flat()].filter(
     (urn): urn is string => urn !== undefined && urn !== "",
@@ -145,12 +152,12 @@ function referencesOf({ parent, provider, dependencies = [], propertyDependencie
 /**
  * Sorts resources so that each comes after those that it depends on, because Pulumi accepts no other order in a state.
  */
-function inOrder(resources: readonly StateResource[]): readonly StateResource[] {
+function sortByDependencies(resources: readonly StateResource[]): readonly StateResource[] {
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   const ordered = new Set<StateResource>();
   const visit = (resource: StateResource): void => {
     if (ordered.has(resource)) return;
-    for (const urn of referencesOf(resource)) {
+    for (const urn of listReferencedUrns(resource)) {
       const needed = byUrn.get(urn);
       if (needed !== undefined && needed !== resource) visit(needed);
     }

@@ -2,12 +2,18 @@
  * Renders the output of the `recover` command: a stack's pending operations and the steps of the repair. The text is
  * written for a tired reader in the middle of an incident.
  */
-import { visible } from "../../../config/read/visible-text";
-import { broken, heading, paint, shellLine, table } from "../../lib/terminal";
-import type { Meaning, PendingOperation } from "./pending";
-import type { Step } from "./steps";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import {
+  formatHeading,
+  formatShellCommand,
+  renderTerminalTable,
+  splitLongWord,
+  terminalColors,
+} from "../../lib/terminal";
+import type { PendingOperation, PendingOperationStatus } from "./pending";
+import type { RecoveryStep } from "./steps";
 
-const MEANINGS: Readonly<Record<Meaning, string>> = {
+const STATUS_DESCRIPTIONS: Readonly<Record<PendingOperationStatus, string>> = {
   unknown: "may exist: look for it",
   made: "exists, and will be adopted",
   cleared: "left nothing behind",
@@ -16,7 +22,7 @@ const MEANINGS: Readonly<Record<Meaning, string>> = {
 
 const NAME_WIDTH = 38;
 
-const LOCK = [
+const LOCK_EXPLANATION = [
   "A lock is a file in the state's backend. A run creates it and removes it at its",
   "end, but a killed run leaves it behind. Then every command says whose it is:",
   '  "the stack is currently locked ...: created by USER@HOST (pid N) at TIME"',
@@ -25,42 +31,42 @@ const LOCK = [
 ];
 
 /** Renders the pending operations, their lookup commands, and the numbered steps of the repair. */
-export function renderReport(
+export function renderRecoveryReport(
   environment: string,
   pending: readonly PendingOperation[],
-  steps: readonly Step[],
+  steps: readonly RecoveryStep[],
 ): string {
   if (pending.length === 0) {
     return [
-      `${visible(environment)}: nothing is pending.`,
-      heading("If the state is still locked"),
-      ...LOCK,
-      `  ${visible(shellLine(["pulumi", "cancel", "-s", environment]))}`,
+      `${escapeControlCharacters(environment)}: nothing is pending.`,
+      formatHeading("If the state is still locked"),
+      ...LOCK_EXPLANATION,
+      `  ${escapeControlCharacters(formatShellCommand(["pulumi", "cancel", "-s", environment]))}`,
       "",
     ].join("\n");
   }
   return [
-    `${visible(environment)}: a run was interrupted; pending operations: ${pending.length}.`,
+    `${escapeControlCharacters(environment)}: a run was interrupted; pending operations: ${pending.length}.`,
     "",
-    table(
+    renderTerminalTable(
       [
         { title: "RESOURCE", width: NAME_WIDTH + 2 },
         { title: "WHILE", width: 10 },
         { title: "MEANS", width: 30 },
       ],
       pending.map(({ label, operation, meaning }) => [
-        broken(visible(label), NAME_WIDTH),
-        visible(operation),
-        MEANINGS[meaning],
+        splitLongWord(escapeControlCharacters(label), NAME_WIDTH),
+        escapeControlCharacters(operation),
+        STATUS_DESCRIPTIONS[meaning],
       ]),
     ),
-    ...lookupLines(pending),
-    heading("The lock"),
-    ...LOCK,
-    heading("What to do, in order"),
+    ...renderLookups(pending),
+    formatHeading("The lock"),
+    ...LOCK_EXPLANATION,
+    formatHeading("What to do, in order"),
     ...steps.flatMap(({ why, commands }, index) => [
       `${index + 1}. ${why}`,
-      ...commands.map((command) => paint.bold(`   ${visible(shellLine(command))}`)),
+      ...commands.map((command) => terminalColors.bold(`   ${escapeControlCharacters(formatShellCommand(command))}`)),
     ]),
     "",
     "Don't use pulumi refresh --import-pending-creates: the CLI (3.259) drops these",
@@ -69,19 +75,19 @@ export function renderReport(
   ].join("\n");
 }
 
-function lookupLines(pending: readonly PendingOperation[]): readonly string[] {
+function renderLookups(pending: readonly PendingOperation[]): readonly string[] {
   const unknown = pending.filter(({ meaning }) => meaning === "unknown");
   if (unknown.length === 0) return [];
   return [
-    heading("What to look for"),
+    formatHeading("What to look for"),
     "A command prints the id if the resource exists. Otherwise it prints nothing, or",
     "an error that says so.",
     ...unknown.flatMap(({ label, command, note, known }) => [
       "",
-      paint.bold(visible(label)),
-      ...(command === undefined ? [] : [`  ${visible(shellLine(["aws", ...command]))}`]),
-      ...(note === undefined ? [] : [broken(`(${note})`, 78).replace(/^/gm, "  ")]),
-      ...known.map((id) => `  not ${visible(id)}, which is already in the state`),
+      terminalColors.bold(escapeControlCharacters(label)),
+      ...(command === undefined ? [] : [`  ${escapeControlCharacters(formatShellCommand(["aws", ...command]))}`]),
+      ...(note === undefined ? [] : [splitLongWord(`(${note})`, 78).replace(/^/gm, "  ")]),
+      ...known.map((id) => `  not ${escapeControlCharacters(id)}, which is already in the state`),
     ]),
   ];
 }

@@ -1,34 +1,34 @@
 /** Lists the steps that repair a stack after an interrupted run, with their commands. */
-import { spellCommand } from "../../../policy/spelling";
+import { formatCliCommand } from "../../../policy/spelling";
 import type { PendingOperation } from "./pending";
 
 /** One step of the repair of a state, with the commands that the user runs for it. */
-export interface Step {
+export interface RecoveryStep {
   /** The purpose of the commands. */
   readonly why: string;
   readonly commands: readonly (readonly string[])[];
 }
 
 /** The word in a printed command that the user replaces with a resource's ID. */
-export const ID_PLACEHOLDER = "ID";
+export const RESOURCE_ID_PLACEHOLDER = "ID";
 
-const BEFORE = "../before.json";
-const REPAIRED = "../repaired.json";
+const EXPORTED_STATE_FILE = "../before.json";
+const REPAIRED_STATE_FILE = "../repaired.json";
 
 /**
  * Lists the steps that resolve the pending operations. A refresh is enough if no operation can have left a resource
  * behind.
  */
-export function recoverySteps(environment: string, pending: readonly PendingOperation[]): readonly Step[] {
+export function listRecoverySteps(environment: string, pending: readonly PendingOperation[]): readonly RecoveryStep[] {
   if (pending.length === 0) return [];
   const stack = ["-s", environment];
-  const cancel: Step = {
+  const cancel: RecoveryStep = {
     why: "remove the lock, once no other run is active",
     commands: [["pulumi", "cancel", ...stack]],
   };
-  const up: Step = {
+  const up: RecoveryStep = {
     why: "continue, but first read what it will replace or delete",
-    commands: [spellCommand("up", environment).split(" ")],
+    commands: [formatCliCommand("up", environment).split(" ")],
   };
   if (pending.every(({ meaning }) => meaning === "again" || meaning === "cleared")) {
     return [
@@ -45,7 +45,10 @@ export function recoverySteps(environment: string, pending: readonly PendingOper
   const where = accounts.length === 0 ? "the environment's account" : `account ${accounts.join(", ")}`;
   return [
     cancel,
-    { why: "save the state as it is", commands: [["pulumi", "stack", "export", ...stack, "--file", BEFORE]] },
+    {
+      why: "save the state as it is",
+      commands: [["pulumi", "stack", "export", ...stack, "--file", EXPORTED_STATE_FILE]],
+    },
     {
       why: `look for the resources in ${where}, and note each id`,
       commands: [["aws", "sts", "get-caller-identity", "--query", "Account", "--output", "text"], ...lookups],
@@ -54,17 +57,19 @@ export function recoverySteps(environment: string, pending: readonly PendingOper
       why: "write the repaired state with the ids, or --absent NAME where there is none",
       commands: [
         [
-          ...spellCommand("recover", environment, "--state", BEFORE, "-o", REPAIRED).split(" "),
+          ...formatCliCommand("recover", environment, "--state", EXPORTED_STATE_FILE, "-o", REPAIRED_STATE_FILE).split(
+            " ",
+          ),
           ...pending
             .filter(({ meaning }) => meaning === "unknown")
-            .flatMap(({ label, id }) => ["--found", `${label}=${id ?? ID_PLACEHOLDER}`]),
+            .flatMap(({ label, id }) => ["--found", `${label}=${id ?? RESOURCE_ID_PLACEHOLDER}`]),
         ],
       ],
     },
     {
       why: "import it, and read the current resources from the cloud",
       commands: [
-        ["pulumi", "stack", "import", ...stack, "--file", REPAIRED],
+        ["pulumi", "stack", "import", ...stack, "--file", REPAIRED_STATE_FILE],
         ["pulumi", "refresh", ...stack],
       ],
     },

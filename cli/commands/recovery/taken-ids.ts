@@ -2,11 +2,11 @@
  * Rejects a found ID that already belongs to another resource. If two URNs had the same ID, replacing one resource
  * would delete the other.
  */
-import { visible } from "../../../config/read/visible-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
 import type { ExportedState, StateResource } from "../../../model/state";
 import { ExpectedError } from "../../lib/exit";
-import { regionOf } from "./lookups";
-import { type PendingOperation, placeFor } from "./pending";
+import { readResourceRegion } from "./lookups";
+import { findProviderRegionAndAccount, type PendingOperation } from "./pending";
 
 /**
  * Throws `ExpectedError` if a resource of the same type and region already has the ID. That includes the resource being
@@ -14,7 +14,7 @@ import { type PendingOperation, placeFor } from "./pending";
  *
  * @param adopted The IDs that this repair has already adopted, by URN.
  */
-export function rejectTakenId(
+export function rejectIdAlreadyInUse(
   state: ExportedState,
   adopted: ReadonlyMap<string, string>,
   operation: PendingOperation,
@@ -23,20 +23,21 @@ export function rejectTakenId(
   const { resources = [], pending_operations: operations = [] } = state.deployment;
   const pending = new Map(operations.map(({ resource }) => [resource.urn, resource]));
   const own = pending.get(operation.urn);
-  const region = own && regionFor(state, own);
-  const isOwner = (one: StateResource | undefined, kept = ""): boolean =>
-    one?.type === operation.type &&
-    kept !== "" &&
-    sameId(kept, id) &&
-    (region === undefined || (regionFor(state, one) ?? region) === region);
+  const region = own && findRegion(state, own);
+  const isOwner = (candidate: StateResource | undefined, knownId = ""): boolean =>
+    candidate?.type === operation.type &&
+    knownId !== "" &&
+    isSameId(knownId, id) &&
+    (region === undefined || (findRegion(state, candidate) ?? region) === region);
   // A predecessor that is already deleted doesn't own its ID any more, because the new resource may reuse its name.
-  const isGone = (one: StateResource) => one.pendingReplacement && one.urn === operation.urn && operation.id === id;
+  const isDeletedPredecessor = (candidate: StateResource) =>
+    candidate.pendingReplacement && candidate.urn === operation.urn && operation.id === id;
   const owner =
-    resources.find((one) => isOwner(one, one.id) && !isGone(one))?.urn ??
+    resources.find((candidate) => isOwner(candidate, candidate.id) && !isDeletedPredecessor(candidate))?.urn ??
     [...adopted.keys()].find((urn) => isOwner(pending.get(urn), adopted.get(urn)));
   if (owner === undefined) return;
   throw new ExpectedError(
-    `${visible(operation.label)}: must not have the id of ${visible(owner)}, got ${visible(id)}; ` +
+    `${escapeControlCharacters(operation.label)}: must not have the id of ${escapeControlCharacters(owner)}, got ${escapeControlCharacters(id)}; ` +
       "use the other id that its command prints, or --absent",
   );
 }
@@ -45,11 +46,11 @@ export function rejectTakenId(
  * Returns whether an ID in the state and a found ID name the same resource. The importer of a Client VPN association
  * takes "endpoint,association", but the state has only the association.
  */
-function sameId(kept: string, given: string): boolean {
-  return kept === given || given.endsWith(`,${kept}`);
+function isSameId(knownId: string, foundId: string): boolean {
+  return knownId === foundId || foundId.endsWith(`,${knownId}`);
 }
 
-function regionFor(state: ExportedState, resource: StateResource): string | undefined {
-  const place = placeFor(state, resource);
-  return place === undefined ? undefined : regionOf(resource.inputs ?? {}, place);
+function findRegion(state: ExportedState, resource: StateResource): string | undefined {
+  const location = findProviderRegionAndAccount(state, resource);
+  return location === undefined ? undefined : readResourceRegion(resource.inputs ?? {}, location);
 }

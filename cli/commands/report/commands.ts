@@ -1,30 +1,44 @@
 /** Declares the arguments, options and help text of the `report` command. */
 import { type Command, Option } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import {
+  CONFIG_FILE_OPTION,
+  ENVIRONMENT_OR_STATE_ARGUMENT,
+  parseNonEmptyValue,
+  resolveStackSource,
+  STATE_FILE_OPTION,
+  type StackSourceOptions,
+} from "../../lib/options";
 import type { ReportFormat } from "./report";
 
 /** The default output file for each report format. */
-const FILES: Readonly<Record<ReportFormat, string>> = { html: "palisade-report.html", oscal: "palisade-report.json" };
+const DEFAULT_OUTPUT_FILES: Readonly<Record<ReportFormat, string>> = {
+  html: "palisade-report.html",
+  oscal: "palisade-report.json",
+};
 
-interface ReportOptions extends SourceOptions {
+interface ReportOptions extends StackSourceOptions {
   readonly format: ReportFormat;
   readonly out?: string;
 }
 
-export function reportCommand(program: Command): void {
+export function addReportCommand(program: Command): void {
   program
     .command("report")
     .description("write a compliance report in HTML or OSCAL")
-    .argument(...ENVIRONMENT_OR_STATE)
-    .option(...STATE)
-    .option(...CONFIG)
+    .argument(...ENVIRONMENT_OR_STATE_ARGUMENT)
+    .option(...STATE_FILE_OPTION)
+    .option(...CONFIG_FILE_OPTION)
     .addOption(
       new Option("--format <format>", "a web page, or OSCAL 1.1 assessment results in JSON")
-        .choices(Object.keys(FILES))
+        .choices(Object.keys(DEFAULT_OUTPUT_FILES))
         .default("html"),
     )
-    .option("--out <file>", `file to write (default: ${Object.values(FILES).join(" or ")})`, nonEmpty)
+    .option(
+      "--out <file>",
+      `file to write (default: ${Object.values(DEFAULT_OUTPUT_FILES).join(" or ")})`,
+      parseNonEmptyValue,
+    )
     .addHelpText(
       "after",
       `
@@ -34,10 +48,10 @@ and the evidence that you must collect yourself. An exported state has no plan,
 so its page only has the checklist.
 
 Examples:
-  ${spellCommand("report prod")}
-  ${spellCommand("report prod --out prod.html")}
-  ${spellCommand("report prod --format oscal --out prod-results.json")}
-  pulumi stack export -s prod --show-secrets | ${spellCommand("report --state -")}
+  ${formatCliCommand("report prod")}
+  ${formatCliCommand("report prod --out prod.html")}
+  ${formatCliCommand("report prod --format oscal --out prod-results.json")}
+  pulumi stack export -s prod --show-secrets | ${formatCliCommand("report --state -")}
 
 Exit codes:
   0  written; every mandatory policy passed
@@ -45,8 +59,12 @@ Exit codes:
   2  nothing written (bad configuration, bad file, wrong usage)`,
     )
     .action(async (environment: string | undefined, options: ReportOptions) => {
-      const source = sourceOf(environment, options);
-      const { report } = require("./report") as typeof import("./report");
-      process.exitCode = await report(source, options.format, options.out ?? FILES[options.format]);
+      const source = resolveStackSource(environment, options);
+      const { runReportCommand } = require("./report") as typeof import("./report");
+      process.exitCode = await runReportCommand(
+        source,
+        options.format,
+        options.out ?? DEFAULT_OUTPUT_FILES[options.format],
+      );
     });
 }

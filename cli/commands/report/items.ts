@@ -3,23 +3,23 @@
  * if all of its policies that apply have passed.
  */
 
-import { defined } from "../../../model/defined";
-import type { Assumption } from "../../../policy/assumptions";
-import { RULES } from "../../../policy/catalogue";
+import { omitUndefined } from "../../../model/optional-properties";
+import type { NetworkAssumption } from "../../../policy/assumptions";
+import { POLICIES } from "../../../policy/catalogue";
 import {
   CHECKLIST,
   type ChecklistGroup,
   type ChecklistItem,
-  ESSENTIAL_POLICIES,
-  UNSUPPORTED,
+  POLICIES_REQUIRED_FOR_ITEM_PASS,
+  UNSUPPORTED_CHECKLIST_ITEMS,
 } from "../../../policy/checklist/checklist";
-import { EVIDENCE, type Evidence } from "../../../policy/checklist/evidence";
-import { spellCommand } from "../../../policy/spelling";
-import type { FindingSuppression, RuleResult } from "../../evaluate/verdict";
+import { EVIDENCE_REQUIREMENTS, type EvidenceRequirement } from "../../../policy/checklist/evidence";
+import { formatCliCommand } from "../../../policy/spelling";
+import type { FindingSuppression, PolicySummary } from "../../evaluate/evaluation";
 import type { GateReport, ReportedFinding } from "../gate/report";
 
 /** The possible results of a checklist item, from worst to best. An item gets the worst result of its policies. */
-export const RESULTS = [
+export const ITEM_RESULTS_WORST_FIRST = [
   "failed",
   "undecided",
   "open",
@@ -35,35 +35,35 @@ export const RESULTS = [
 ] as const;
 
 /** The result that the compliance report shows for a checklist item or for one of its policies. */
-export type ItemResult = (typeof RESULTS)[number];
+export type ChecklistItemResult = (typeof ITEM_RESULTS_WORST_FIRST)[number];
 
 /** A policy as the compliance report shows it, with its result, findings and assumptions. */
-export interface ReportedRule extends RuleResult {
-  readonly result: ItemResult;
+export interface ReportedPolicy extends PolicySummary {
+  readonly result: ChecklistItemResult;
   readonly findings: readonly ReportedFinding[];
   /** The controls in other catalogues, such as the CIS benchmark, that have the same requirement as this policy. */
   readonly references: readonly string[];
-  readonly assumptions: readonly Assumption[];
+  readonly assumptions: readonly NetworkAssumption[];
 }
 
 /** A checklist item as the compliance report shows it, with its result and its policies. */
-export interface ReportedItem extends ChecklistItem {
-  readonly result: ItemResult;
-  readonly rules: readonly ReportedRule[];
+export interface ReportedChecklistItem extends ChecklistItem {
+  readonly result: ChecklistItemResult;
+  readonly rules: readonly ReportedPolicy[];
   /**
    * The evidence that the user must provide for this item. Its command, if any, is complete and names the environment.
    */
-  readonly evidence?: Evidence;
+  readonly evidence?: EvidenceRequirement;
   /** The reason why no environment can meet this item, if Palisade doesn't support it. */
   readonly unsupported?: string;
 }
 
 /** A group of checklist items as the compliance report shows it. */
-export interface ReportedGroup extends Pick<ChecklistGroup, "id" | "title"> {
-  readonly items: readonly ReportedItem[];
+export interface ReportedChecklistGroup extends Pick<ChecklistGroup, "id" | "title"> {
+  readonly items: readonly ReportedChecklistItem[];
 }
 
-const OUTCOMES: Readonly<Record<RuleResult["outcome"], ItemResult>> = {
+const RESULT_BY_OUTCOME: Readonly<Record<PolicySummary["outcome"], ChecklistItemResult>> = {
   pass: "passed",
   fail: "failed",
   inconclusive: "undecided",
@@ -74,64 +74,75 @@ const OUTCOMES: Readonly<Record<RuleResult["outcome"], ItemResult>> = {
 };
 
 /** Returns the groups of the checklist, with the result of each item according to the gate's report. */
-export function reportedGroups(
+export function buildChecklistResults(
   report: Pick<GateReport, "stack" | "rules" | "findings" | "assumptions">,
-): readonly ReportedGroup[] {
-  const rules = report.rules.map((rule) => ({
-    ...rule,
-    result: resultOf(rule),
-    findings: report.findings.filter(({ policy }) => policy === rule.policy),
-    references: RULES.find(({ name }) => name === rule.policy)?.references ?? [],
-    assumptions: report.assumptions.filter(({ policies }) => policies.includes(rule.policy)),
+): readonly ReportedChecklistGroup[] {
+  const rules = report.rules.map((policyResult) => ({
+    ...policyResult,
+    result: toItemResult(policyResult),
+    findings: report.findings.filter(({ policy }) => policy === policyResult.policy),
+    references: POLICIES.find(({ name }) => name === policyResult.policy)?.references ?? [],
+    assumptions: report.assumptions.filter(({ policies }) => policies.includes(policyResult.policy)),
   }));
   return CHECKLIST.map(({ id, title, items }) => ({
     id,
     title,
-    items: items.map((item) => reportedItem(item, rules, report.stack)),
+    items: items.map((item) => buildItemResult(item, rules, report.stack)),
   }));
 }
 
-function findEvidence(item: ChecklistItem, environment: string): Evidence | undefined {
-  const evidence = EVIDENCE.find(({ id }) => id === item.id);
+function findEvidence(item: ChecklistItem, environment: string): EvidenceRequirement | undefined {
+  const evidence = EVIDENCE_REQUIREMENTS.find(({ id }) => id === item.id);
   if (evidence?.command === undefined) return evidence;
   const [name = "", ...options] = evidence.command.split(" ");
-  return { ...evidence, command: spellCommand(name, environment, ...options) };
+  return { ...evidence, command: formatCliCommand(name, environment, ...options) };
 }
 
-function reportedItem(item: ChecklistItem, all: readonly ReportedRule[], environment: string): ReportedItem {
+function buildItemResult(
+  item: ChecklistItem,
+  all: readonly ReportedPolicy[],
+  environment: string,
+): ReportedChecklistItem {
   const rules = all.filter(({ id }) => id === item.id);
   const evidence = findEvidence(item, environment);
-  const unsupported = UNSUPPORTED[item.id];
+  const unsupported = UNSUPPORTED_CHECKLIST_ITEMS[item.id];
   if (unsupported !== undefined) return { ...item, result: "unsupported", rules, unsupported };
-  const judged = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
+  const allResults = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
   // A policy that applies to no resource doesn't affect the item's result if there are other results, unless the policy
   // is essential.
-  const isUnseen = rules.some(({ policy, result }) => result === "no-subject" && ESSENTIAL_POLICIES.has(policy));
-  const others = judged.filter((result) => isUnseen || result !== "no-subject");
-  const results = others.length > 0 ? others : judged;
+  const isEssentialNotApplicable = rules.some(
+    ({ policy, result }) => result === "no-subject" && POLICIES_REQUIRED_FOR_ITEM_PASS.has(policy),
+  );
+  const relevantResults = allResults.filter((result) => isEssentialNotApplicable || result !== "no-subject");
+  const results = relevantResults.length > 0 ? relevantResults : allResults;
   return {
     ...item,
-    result: RESULTS.find((result) => results.includes(result)) ?? "no-rule",
+    result: ITEM_RESULTS_WORST_FIRST.find((result) => results.includes(result)) ?? "no-rule",
     rules,
-    ...defined({ evidence }),
+    ...omitUndefined({ evidence }),
   };
 }
 
-function resultOf({ level, outcome, lowered, deferred }: RuleResult): ItemResult {
+function toItemResult({ level, outcome, lowered, deferred }: PolicySummary): ChecklistItemResult {
   if (lowered === true) return "lowered";
-  const result = OUTCOMES[outcome];
+  const result = RESULT_BY_OUTCOME[outcome];
   if (deferred !== undefined && result !== "no-subject") return "deferred";
   return level === "advisory" && (result === "failed" || result === "undecided") ? "advice" : result;
 }
 
 /** Lists the distinct suppressions of some findings, each with its reason, owner and expiry date. */
-export function suppressionsOf(findings: readonly ReportedFinding[]): readonly FindingSuppression[] {
+export function listDistinctSuppressions(findings: readonly ReportedFinding[]): readonly FindingSuppression[] {
   const all = findings.flatMap(({ suppression }) => suppression ?? []);
   return [...new Map(all.map((suppression) => [JSON.stringify(suppression), suppression])).values()];
 }
 
 /** Counts how many checklist items have each result. */
-export function countsOf(items: readonly Pick<ReportedItem, "result">[]): Readonly<Record<ItemResult, number>> {
-  const count = (result: ItemResult) => items.filter((item) => item.result === result).length;
-  return Object.fromEntries(RESULTS.map((result) => [result, count(result)])) as Record<ItemResult, number>;
+export function countItemsByResult(
+  items: readonly Pick<ReportedChecklistItem, "result">[],
+): Readonly<Record<ChecklistItemResult, number>> {
+  const count = (result: ChecklistItemResult) => items.filter((item) => item.result === result).length;
+  return Object.fromEntries(ITEM_RESULTS_WORST_FIRST.map((result) => [result, count(result)])) as Record<
+    ChecklistItemResult,
+    number
+  >;
 }

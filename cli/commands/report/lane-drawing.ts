@@ -2,35 +2,35 @@
  * Draws each lane (a group of port matrix flows) as a vertical line through the rows of the network diagram. A dot
  * marks a source, and a label with the port marks a destination.
  */
-import { type Lane, portText } from "./lanes";
-import { html, type Markup } from "./markup";
-import type { PictureRow } from "./network-rows";
+import { formatFlowPorts, type NetworkFlowLane } from "./lanes";
+import { type EscapedHtml, html } from "./markup";
+import type { NetworkDiagramRow } from "./network-rows";
 
 /**
  * A vertical line in the network diagram. It shows flows of the port matrix, or an access method for users, which needs
  * no open port in the environment.
  */
-export interface DrawnLane {
+export interface DiagramLane {
   readonly title: readonly string[];
   readonly labels: readonly string[];
   readonly colour: "people" | "kubernetes" | "talos" | "cluster" | "overlay" | "services";
-  readonly from: readonly PictureRow["key"][];
-  readonly to: readonly PictureRow["key"][];
+  readonly from: readonly NetworkDiagramRow["key"][];
+  readonly to: readonly NetworkDiagramRow["key"][];
 }
 
 /** A row of the network diagram with its vertical position and height, in SVG units. */
-export interface PlacedRow extends PictureRow {
+export interface PositionedDiagramRow extends NetworkDiagramRow {
   readonly top: number;
   readonly height: number;
 }
 
-const LINE = 13;
-const DOT = 18;
-const PADDING = 14;
+const LABEL_LINE_HEIGHT = 13;
+const DOT_HEIGHT = 18;
+const ROW_PADDING = 14;
 /** The height of one line of a lane's title, in SVG units. */
-export const TITLE_LINE = 12;
+export const TITLE_LINE_HEIGHT = 12;
 
-const COLOURS: Readonly<Record<string, DrawnLane["colour"]>> = {
+const COLOUR_BY_SERVICE: Readonly<Record<string, DiagramLane["colour"]>> = {
   "kubernetes-api": "kubernetes",
   "talos-api": "talos",
   trustd: "cluster",
@@ -43,84 +43,87 @@ const COLOURS: Readonly<Record<string, DrawnLane["colour"]>> = {
 };
 
 /** Chooses the title, port labels and colour with which a lane is drawn. */
-export function drawnLane({ from, to, services }: Lane): DrawnLane {
+export function toDiagramLane({ from, to, services }: NetworkFlowLane): DiagramLane {
   const [first] = services;
   const names = services.map(({ service }) => service);
   return {
     // The title of a lane with several services has room only for the first word of each service.
     title:
       names.length === 1 ? (names[0] ?? "").split("-") : [...new Set(names.map((name) => name.split("-")[0] ?? ""))],
-    labels: services.map(portText),
-    colour: COLOURS[first?.service ?? ""] ?? "services",
+    labels: services.map(formatFlowPorts),
+    colour: COLOUR_BY_SERVICE[first?.service ?? ""] ?? "services",
     from,
     to,
   };
 }
 
 /** Returns the height that a row needs for its dots and port labels in these lanes. */
-export function heightFor(key: PictureRow["key"], lanes: readonly DrawnLane[]): number {
+export function measureRowHeight(key: NetworkDiagramRow["key"], lanes: readonly DiagramLane[]): number {
   const heights = lanes.map(({ from, to, labels }) => {
-    const label = to.includes(key) ? labels.length * LINE + 6 : 0;
-    return label + (from.includes(key) ? DOT : 0);
+    const label = to.includes(key) ? labels.length * LABEL_LINE_HEIGHT + 6 : 0;
+    return label + (from.includes(key) ? DOT_HEIGHT : 0);
   });
-  return Math.max(0, ...heights) + PADDING;
+  return Math.max(0, ...heights) + ROW_PADDING;
 }
 
 /** The width of a character in the widest font that a reader may have, in SVG units. */
-const CHARACTER = 6.8;
+const CHARACTER_WIDTH = 6.8;
 /** The space beside a label's text, and between lanes. */
-const ROOM = 8;
-const NARROWEST = 48;
+const LABEL_SPACING = 8;
+const MIN_LANE_WIDTH = 48;
 
 /** Returns the width that a lane needs for its title and its port labels. */
-export function widthOf({ title, labels }: DrawnLane): number {
-  const words = Math.max(...title.map(({ length }) => length)) * CHARACTER;
-  return Math.max(NARROWEST, words + ROOM, markWidth(labels) + ROOM);
+export function measureLaneWidth({ title, labels }: DiagramLane): number {
+  const words = Math.max(...title.map(({ length }) => length)) * CHARACTER_WIDTH;
+  return Math.max(MIN_LANE_WIDTH, words + LABEL_SPACING, measureLabelWidth(labels) + LABEL_SPACING);
 }
 
-function markWidth(labels: readonly string[]): number {
-  return Math.max(NARROWEST - ROOM, Math.max(...labels.map(({ length }) => length)) * CHARACTER + ROOM);
+function measureLabelWidth(labels: readonly string[]): number {
+  return Math.max(
+    MIN_LANE_WIDTH - LABEL_SPACING,
+    Math.max(...labels.map(({ length }) => length)) * CHARACTER_WIDTH + LABEL_SPACING,
+  );
 }
 
 /** Draws a lane's line with its dots and port labels. `x` is the horizontal center of the lane. */
-export function drawLane(lane: DrawnLane, rows: readonly PlacedRow[], x: number): Markup {
-  const own = rows.filter(({ key }) => lane.from.includes(key) || lane.to.includes(key));
-  const marks = own.map((row) => marksOf(lane, row));
-  const ends = marks.flatMap(({ dot, label }) => [dot, label]).filter((y) => y !== undefined);
-  const line = html`<line x1="${x}" x2="${x}" y1="${Math.min(...ends)}" y2="${Math.max(...ends)}"/>`;
+export function drawDiagramLane(lane: DiagramLane, rows: readonly PositionedDiagramRow[], x: number): EscapedHtml {
+  const laneRows = rows.filter(({ key }) => lane.from.includes(key) || lane.to.includes(key));
+  const marks = laneRows.map((row) => positionMarks(lane, row));
+  const positions = marks.flatMap(({ dot, label }) => [dot, label]).filter((y) => y !== undefined);
+  const line = html`<line x1="${x}" x2="${x}" y1="${Math.min(...positions)}" y2="${Math.max(...positions)}"/>`;
   const shapes = marks.map(({ dot, label }) => [
     ...(dot === undefined ? [] : [html`<circle cx="${x}" cy="${dot}" r="4.5"/>`]),
-    ...(label === undefined ? [] : [labelMark(lane.labels, x, label)]),
+    ...(label === undefined ? [] : [drawPortLabel(lane.labels, x, label)]),
   ]);
   return html`<g class="lane ${lane.colour}">${line}${shapes}</g>`;
 }
 
 /** Draws a lane's title, one word on each line, with the last line at `bottom`. */
-export function drawTitle({ title, colour }: DrawnLane, x: number, bottom: number): Markup {
+export function drawLaneTitle({ title, colour }: DiagramLane, x: number, bottom: number): EscapedHtml {
   return html`<g class="title ${colour}">${title.map(
-    (word, place) => html`<text x="${x}" y="${bottom - (title.length - 1 - place) * TITLE_LINE}">${word}</text>`,
+    (word, index) => html`<text x="${x}" y="${bottom - (title.length - 1 - index) * TITLE_LINE_HEIGHT}">${word}</text>`,
   )}</g>`;
 }
 
 /**
  * Returns the vertical positions of a lane's dot and label in one row. If the row has both, the dot is above the label.
  */
-function marksOf({ from, to, labels }: DrawnLane, { key, top, height }: PlacedRow) {
+function positionMarks({ from, to, labels }: DiagramLane, { key, top, height }: PositionedDiagramRow) {
   const middle = top + height / 2;
   const isSource = from.includes(key);
   const isDestination = to.includes(key);
   if (isSource && isDestination) {
-    const labelHeight = labels.length * LINE + 6;
-    return { dot: middle - labelHeight / 2, label: middle + DOT / 2 };
+    const labelHeight = labels.length * LABEL_LINE_HEIGHT + 6;
+    return { dot: middle - labelHeight / 2, label: middle + DOT_HEIGHT / 2 };
   }
   return { dot: isSource ? middle : undefined, label: isDestination ? middle : undefined };
 }
 
-function labelMark(labels: readonly string[], x: number, middle: number): Markup {
-  const width = markWidth(labels);
-  const height = labels.length * LINE + 6;
+function drawPortLabel(labels: readonly string[], x: number, middle: number): EscapedHtml {
+  const width = measureLabelWidth(labels);
+  const height = labels.length * LABEL_LINE_HEIGHT + 6;
   const top = middle - height / 2;
   return html`<rect x="${x - width / 2}" y="${top}" width="${width}" height="${height}" rx="5"/>${labels.map(
-    (label, place) => html`<text x="${x}" y="${top + 3 + LINE * place + 10}">${label}</text>`,
+    (label, index) => html`<text x="${x}" y="${top + 3 + LABEL_LINE_HEIGHT * index + 10}">${label}</text>`,
   )}`;
 }

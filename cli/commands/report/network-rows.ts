@@ -1,23 +1,23 @@
 /** Lists the rows of the network diagram, and the contents of each subnet. */
 
 import { hasCentralEgress } from "../../../model/network/central-egress";
-import { ROLE_SEGMENTS, type Role } from "../../../model/network/ports";
-import type { SegmentName } from "../../../model/network/segments";
+import { type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "../../../model/network/ports";
+import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
-import { firstNames } from "../../lib/render/findings";
-import type { Peer } from "./lanes";
+import { formatFirstNames } from "../../lib/render/findings";
+import type { PortMatrixPeer } from "./lanes";
 
 /** A horizontal row of the network diagram, which stands for a source or destination of traffic. */
-export interface PictureRow {
+export interface NetworkDiagramRow {
   /** Identifies the row: a peer of the port matrix, "people" for users, or a subnet tier that contains no peer. */
-  readonly key: Peer | "people" | SegmentName;
+  readonly key: PortMatrixPeer | "people" | SubnetTier;
   readonly title: string;
   readonly note: string;
   /** The subnet tier that the row belongs to. It is missing for rows outside the VPC. */
-  readonly segment?: SegmentName;
+  readonly segment?: SubnetTier;
 }
 
-const NOTES: Readonly<Record<Role, string>> = {
+const ROLE_NOTES: Readonly<Record<SecurityGroupRole, string>> = {
   admin: "users inside the VPC",
   "api-load-balancer": "internal",
   "api-public-load-balancer": "internet-facing",
@@ -33,26 +33,27 @@ const NOTES: Readonly<Record<Role, string>> = {
  * Lists the rows of the network diagram from top to bottom: the clients outside the VPC, then the VPC by subnet tier,
  * then the destinations outside the VPC.
  */
-export function rowsOf(plan: Plan): readonly PictureRow[] {
+export function listNetworkDiagramRows(plan: Plan): readonly NetworkDiagramRow[] {
   const { flows, facts, access, network } = plan;
   const gateway = hasCentralEgress(network) ? "transit gateway" : "NAT";
-  const has = (peer: Peer) => flows.some(({ from, to }) => from === peer || to === peer);
-  const outside = (key: Peer, note: string): readonly PictureRow[] => (has(key) ? [{ key, title: key, note }] : []);
-  const ways = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
-  const usersRow: PictureRow = { key: "people", title: "users", note: `by ${ways.join(" and ")}` };
+  const hasFlows = (peer: PortMatrixPeer) => flows.some(({ from, to }) => from === peer || to === peer);
+  const listOutsideRow = (key: PortMatrixPeer, note: string): readonly NetworkDiagramRow[] =>
+    hasFlows(key) ? [{ key, title: key, note }] : [];
+  const accessMethods = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
+  const usersRow: NetworkDiagramRow = { key: "people", title: "users", note: `by ${accessMethods.join(" and ")}` };
   return [
-    ...(ways.length === 0 ? [] : [usersRow]),
-    ...outside("admin-network", firstNames(facts.adminCidrs, 1)),
-    ...outside("api-client", firstNames(facts.apiAllowListCidrs, 1)),
-    ...outside("web-client", "applications only"),
-    ...outside("web-public-client", "applications only"),
-    ...SEGMENT_ORDER.flatMap((segment) => [...segmentRows(plan, segment, has), ...listDestinationRows(plan, segment)]),
+    ...(accessMethods.length === 0 ? [] : [usersRow]),
+    ...listOutsideRow("admin-network", formatFirstNames(facts.adminCidrs, 1)),
+    ...listOutsideRow("api-client", formatFirstNames(facts.apiAllowListCidrs, 1)),
+    ...listOutsideRow("web-client", "applications only"),
+    ...listOutsideRow("web-public-client", "applications only"),
+    ...TIER_ORDER.flatMap((tier) => [...listTierRows(plan, tier, hasFlows), ...listDestinationRows(plan, tier)]),
     ...listDestinationRows(plan, "database"),
-    ...outside("s3", "gateway endpoint"),
-    ...outside("existing-endpoint", firstNames(facts.networks["existing-endpoint"] ?? [], 1)),
-    ...outside("internet", `egress only, by ${network.vpcId === undefined ? gateway : "the VPC's routes"}`),
-    ...outside("siem", "log collector"),
-    ...outside("registry-mirror", "images"),
+    ...listOutsideRow("s3", "gateway endpoint"),
+    ...listOutsideRow("existing-endpoint", formatFirstNames(facts.networks["existing-endpoint"] ?? [], 1)),
+    ...listOutsideRow("internet", `egress only, by ${network.vpcId === undefined ? gateway : "the VPC's routes"}`),
+    ...listOutsideRow("siem", "log collector"),
+    ...listOutsideRow("registry-mirror", "images"),
     ...listDestinationRows(plan, undefined),
   ];
 }
@@ -61,45 +62,38 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
  * Lists a row for each of the stack file's destinations in a subnet tier, or outside the VPC if the tier is undefined.
  * Destinations that are host names get no row, because they belong to the internet's row.
  */
-function listDestinationRows({ flows }: Plan, segment: SegmentName | undefined): readonly PictureRow[] {
+function listDestinationRows({ flows }: Plan, tier: SubnetTier | undefined): readonly NetworkDiagramRow[] {
   return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
-    destination === undefined || key === "internet" || destination.segment !== segment
+    destination === undefined || key === "internet" || destination.segment !== tier
       ? []
-      : { key, title: destination.name, note: firstNames(destination.cidrs, 1), ...(segment && { segment }) },
+      : { key, title: destination.name, note: formatFirstNames(destination.cidrs, 1), ...(tier && { segment: tier }) },
   );
 }
 
-const SEGMENT_ORDER: readonly SegmentName[] = [
-  "transit",
-  "management",
-  "endpoints",
-  "control-plane",
-  "worker",
-  "public",
-];
+const TIER_ORDER: readonly SubnetTier[] = ["transit", "management", "endpoints", "control-plane", "worker", "public"];
 
-function segmentRows(
+function listTierRows(
   { network, controlPlane, workers }: Plan,
-  segment: SegmentName,
-  has: (peer: Peer) => boolean,
-): readonly PictureRow[] {
-  if (!network.segments.some(({ name }) => name === segment)) return [];
+  tier: SubnetTier,
+  hasFlows: (peer: PortMatrixPeer) => boolean,
+): readonly NetworkDiagramRow[] {
+  if (!network.segments.some(({ name }) => name === tier)) return [];
   const notes: Readonly<Record<string, string>> = {
-    ...NOTES,
+    ...ROLE_NOTES,
     "control-plane": `${controlPlane.nodes.length} nodes`,
     worker: `${workers.reduce((sum, { size }) => sum + size, 0)} nodes`,
   };
-  const roles = Object.entries(ROLE_SEGMENTS)
-    .filter(([role, own]) => own === segment && has(role as Role))
-    .map(([role]) => ({ key: role as Role, title: role, note: notes[role] ?? "", segment }));
+  const roles = Object.entries(SUBNET_TIER_BY_ROLE)
+    .filter(([role, own]) => own === tier && hasFlows(role as SecurityGroupRole))
+    .map(([role]) => ({ key: role as SecurityGroupRole, title: role, note: notes[role] ?? "", segment: tier }));
   if (roles.length > 0) return roles;
-  return [{ key: segment, title: segment, note: segment === "public" ? "no node" : "gateway's interfaces", segment }];
+  return [{ key: tier, title: tier, note: tier === "public" ? "no node" : "gateway's interfaces", segment: tier }];
 }
 
 /** Lists what is in a tier's subnet in one zone, such as nodes or a NAT gateway, with one line for each entry. */
-export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): readonly string[] {
+export function listSubnetContents(plan: Plan, tier: SubnetTier, zoneKey: string): readonly string[] {
   const { network, controlPlane, workers, access, endpoints, apiLoadBalancers } = plan;
-  switch (segment) {
+  switch (tier) {
     case "public":
       return network.natZoneKeys.includes(zoneKey) ? ["NAT gateway"] : [];
     case "management":
@@ -109,7 +103,7 @@ export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): r
       ];
     case "endpoints":
       return [
-        ...apiLoadBalancers.filter((balancer) => balancer.segment === segment).map(() => "API NLB"),
+        ...apiLoadBalancers.filter((balancer) => balancer.segment === tier).map(() => "API NLB"),
         ...(network.vpcId === undefined ? [`${endpoints.interfaces.length} endpoints`] : []),
       ];
     case "control-plane":

@@ -3,18 +3,28 @@
  * satisfied only if the item has passed. Each policy becomes an observation, and each suppression a risk.
  */
 import { createHash } from "node:crypto";
-import { describeAssumptions } from "../../../policy/assumptions";
-import type { Evidence } from "../../../policy/checklist/evidence";
-import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import type { FindingSuppression } from "../../evaluate/verdict";
-import { count } from "../../lib/render/findings";
-import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
-import { describePin, OWN_CHECKLIST, RESULT_NAMES, type ReportSubject } from "./section";
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
+import type { EvidenceRequirement } from "../../../policy/checklist/evidence";
+import type { FindingSuppression } from "../../evaluate/evaluation";
+import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { formatCountWithNoun } from "../../lib/render/findings";
+import {
+  buildChecklistResults,
+  listDistinctSuppressions,
+  type ReportedChecklistItem,
+  type ReportedPolicy,
+} from "./items";
+import {
+  CHECKLIST_DISCLAIMER,
+  type ComplianceReportInput,
+  describeRequirementsPin,
+  ITEM_RESULT_LABELS,
+} from "./section";
 
 const OSCAL_VERSION = "1.1.3";
 
 /** The namespace for the UUIDs in the OSCAL document. It was chosen at random. */
-const NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
+const UUID_NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
 
 /**
  * Builds the OSCAL assessment results for a stack. UUIDs are derived from the names of the stack, item and policy, so
@@ -22,27 +32,27 @@ const NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
  *
  * @param version Palisade's version.
  */
-export function assessmentResults({ report, made }: ReportSubject, version: string) {
+export function buildOscalAssessmentResults({ report, made }: ComplianceReportInput, version: string) {
   const { stack, from } = report;
-  const left = [
-    ...report.warnings.map((text) => ` Warning: ${line(text)}.`),
-    ...describeAssumptions(report.assumptions).map((text) => ` Assumed: ${line(text)}.`),
-    ...describeNotEvaluated(report.notEvaluated).map((text) => ` Not evaluated: ${line(text)}.`),
+  const caveats = [
+    ...report.warnings.map((text) => ` Warning: ${toSingleLine(text)}.`),
+    ...describeNetworkAssumptions(report.assumptions).map((text) => ` Assumed: ${toSingleLine(text)}.`),
+    ...describeUnevaluatedItems(report.notEvaluated).map((text) => ` Not evaluated: ${toSingleLine(text)}.`),
   ];
   const time = made.toISOString();
-  const id = (...names: readonly string[]) => uuidOf([stack, ...names]);
-  const groups = reportedGroups(report);
+  const id = (...names: readonly string[]) => deriveUuid([stack, ...names]);
+  const groups = buildChecklistResults(report);
   const items = groups.flatMap((group) => group.items);
   const rules = items.flatMap((item) => item.rules);
   const origins = [{ actors: [{ type: "tool", "actor-uuid": id("tool") }] }];
-  const risks = rules.flatMap((rule) => suppressionsOf(rule.findings).map((risk) => ({ ...risk, rule })));
+  const risks = rules.flatMap((rule) => listDistinctSuppressions(rule.findings).map((risk) => ({ ...risk, rule })));
   const riskId = ({ rule, owner, expires, reason }: (typeof risks)[number]) =>
     id("risk", rule.policy, owner, expires ?? "", reason);
   return {
     "assessment-results": {
       uuid: id("results"),
       metadata: {
-        title: `Pre-production checklist of ${line(stack)}`,
+        title: `Pre-production checklist of ${toSingleLine(stack)}`,
         "last-modified": time,
         version: time,
         "oscal-version": OSCAL_VERSION,
@@ -51,9 +61,9 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
       results: [
         {
           uuid: id("result", time),
-          title: `Result for ${line(stack)}`,
-          description: `${line(from)} with ${count(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describePin(report)} ${OWN_CHECKLIST}${left.join("")}`,
-          props: [{ name: "requirements-version", ns: `urn:uuid:${NAMESPACE}`, value: report.requirements }],
+          title: `Result for ${toSingleLine(stack)}`,
+          description: `${toSingleLine(from)} with ${formatCountWithNoun(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describeRequirementsPin(report)} ${CHECKLIST_DISCLAIMER}${caveats.join("")}`,
+          props: [{ name: "requirements-version", ns: `urn:uuid:${UUID_NAMESPACE}`, value: report.requirements }],
           start: time,
           end: time,
           "local-definitions": {
@@ -73,22 +83,22 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
           "reviewed-controls": {
             "control-selections": groups.map((group) => ({
               description: group.title,
-              "include-controls": group.items.map((item) => ({ "control-id": controlId(item) })),
+              "include-controls": group.items.map((item) => ({ "control-id": toControlId(item) })),
             })),
           },
-          ...filled(
+          ...omitIfEmpty(
             "observations",
             rules.map((rule) => ({
               uuid: id("observation", rule.policy, time),
               title: rule.policy,
-              description: `${rule.statement}: ${RESULT_NAMES[rule.result]}, ${count(rule.checked, "resource")} checked.`,
+              description: `${rule.statement}: ${ITEM_RESULT_LABELS[rule.result]}, ${formatCountWithNoun(rule.checked, "resource")} checked.`,
               methods: ["TEST"],
               origins,
               collected: time,
-              ...filled("remarks", saidBy(rule)),
+              ...omitIfEmpty("remarks", describePolicyFindings(rule)),
             })),
           ),
-          ...filled(
+          ...omitIfEmpty(
             "risks",
             risks.map((risk) => ({
               uuid: riskId(risk),
@@ -104,18 +114,18 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
             origins,
             target: {
               type: "objective-id",
-              "target-id": controlId(item),
+              "target-id": toControlId(item),
               status: {
                 state: item.result === "passed" ? "satisfied" : "not-satisfied",
                 reason: toStatusReason(item),
-                remarks: reasonOf(item),
+                remarks: explainItemResult(item),
               },
             },
-            ...filled(
+            ...omitIfEmpty(
               "related-observations",
               item.rules.map(({ policy }) => ({ "observation-uuid": id("observation", policy, time) })),
             ),
-            ...filled(
+            ...omitIfEmpty(
               "related-risks",
               risks.filter(({ rule }) => rule.id === item.id).map((risk) => ({ "risk-uuid": riskId(risk) })),
             ),
@@ -137,7 +147,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
   };
 }
 
-function describeRisk({ id, statement }: ReportedRule, { owner, expires }: FindingSuppression): object {
+function describeRisk({ id, statement }: ReportedPolicy, { owner, expires }: FindingSuppression): object {
   if (expires === undefined) {
     return {
       title: `${id} has a permanent exception`,
@@ -154,38 +164,41 @@ function describeRisk({ id, statement }: ReportedRule, { owner, expires }: Findi
   };
 }
 
-function controlId({ id }: Pick<ReportedItem, "id">): string {
+function toControlId({ id }: Pick<ReportedChecklistItem, "id">): string {
   return id.toLowerCase();
 }
 
-function toStatusReason({ result }: ReportedItem): string {
+function toStatusReason({ result }: ReportedChecklistItem): string {
   if (result === "passed") return "pass";
   return result === "failed" ? "fail" : "other";
 }
 
-function describeRequiredEvidence({ longestDays, what, command }: Evidence): string {
-  const howToCollect = command === undefined ? "" : ` (${line(command)})`;
-  return `Needs evidence, at most ${count(longestDays, "day")} old: ${what}${howToCollect}.`;
+function describeRequiredEvidence({ longestDays, what, command }: EvidenceRequirement): string {
+  const howToCollect = command === undefined ? "" : ` (${toSingleLine(command)})`;
+  return `Needs evidence, at most ${formatCountWithNoun(longestDays, "day")} old: ${what}${howToCollect}.`;
 }
 
 /** Explains why a checklist item has its result. */
-function reasonOf({ result, rules, evidence, unsupported }: ReportedItem): string {
+function explainItemResult({ result, rules, evidence, unsupported }: ReportedChecklistItem): string {
   if (unsupported !== undefined) return `Not supported: ${unsupported}.`;
   if (result === "passed") return "All its policies passed.";
-  const said = rules
-    .filter((rule) => rule.result !== "passed")
-    .map((rule) => `${rule.policy}: ${RESULT_NAMES[rule.result]}.`);
+  const policyResults = rules
+    .filter((reported) => reported.result !== "passed")
+    .map((reported) => `${reported.policy}: ${ITEM_RESULT_LABELS[reported.result]}.`);
   return [
-    ...said,
-    ...describeAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => `Assumed: ${text}.`),
+    ...policyResults,
+    ...describeNetworkAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => `Assumed: ${text}.`),
     ...(evidence === undefined ? [] : [describeRequiredEvidence(evidence)]),
     ...(result === "no-rule" ? ["There is no rule for it yet."] : []),
   ].join(" ");
 }
 
-function saidBy({ findings }: ReportedRule): string {
+function describePolicyFindings({ findings }: ReportedPolicy): string {
   return findings
-    .map(({ urn, outcome, message }) => `${line(urn)}: ${outcome === "fail" ? "" : "could not be decided: "}${message}`)
+    .map(
+      ({ urn, outcome, message }) =>
+        `${toSingleLine(urn)}: ${outcome === "fail" ? "" : "could not be decided: "}${message}`,
+    )
     .join("\n");
 }
 
@@ -193,18 +206,18 @@ function saidBy({ findings }: ReportedRule): string {
  * Returns an object with one property, or an empty object if the value is empty, because the OSCAL schema allows no
  * empty lists or strings.
  */
-function filled(name: string, values: string | readonly unknown[]): object {
+function omitIfEmpty(name: string, values: string | readonly unknown[]): object {
   return values.length === 0 ? {} : { [name]: values };
 }
 
 /** Collapses white space into single spaces, because OSCAL titles must be a single line. */
-function line(text: string): string {
+function toSingleLine(text: string): string {
   return text.replace(/\s+/g, " ");
 }
 
 /** Derives a version 5 UUID, which is always the same for the same names. */
-function uuidOf(names: readonly string[]): string {
-  const space = Buffer.from(NAMESPACE.replaceAll("-", ""), "hex");
+function deriveUuid(names: readonly string[]): string {
+  const space = Buffer.from(UUID_NAMESPACE.replaceAll("-", ""), "hex");
   const bytes = createHash("sha1").update(space).update(JSON.stringify(names)).digest().subarray(0, 16);
   bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x50, 6);
   bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);

@@ -4,25 +4,35 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../lib/root";
-import { checklistSection } from "./checklist-section";
-import { reportedGroups } from "./items";
-import { html, Markup } from "./markup";
-import { hardeningSection, kubeBenchSection, networkSection, portSection } from "./plan-sections";
-import { proofSection } from "./proof-section";
-import type { ReportSubject } from "./section";
-import { summary } from "./summary";
+import { PALISADE_ROOT } from "../../lib/root";
+import { buildChecklistSection } from "./checklist-section";
+import { buildEvidenceSection } from "./evidence-section";
+import { buildChecklistResults } from "./items";
+import { EscapedHtml, html } from "./markup";
+import {
+  buildHardeningSection,
+  buildKubeBenchSection,
+  buildNetworkSection,
+  buildPortMatrixSection,
+} from "./plan-sections";
+import type { ComplianceReportInput } from "./section";
+import { renderReportSummary } from "./summary";
 
-export function reportPage(subject: ReportSubject): string {
-  const { report, plan } = subject;
-  const groups = reportedGroups(report);
-  const style = readFileSync(join(ROOT, "cli", "commands", "report", "page.css"), "utf8");
+export function renderReportPage(input: ComplianceReportInput): string {
+  const { report, plan } = input;
+  const groups = buildChecklistResults(report);
+  const style = readFileSync(join(PALISADE_ROOT, "cli", "commands", "report", "page.css"), "utf8");
   const sections = [
-    checklistSection(groups),
+    buildChecklistSection(groups),
     ...(plan === undefined
       ? []
-      : [networkSection(plan), portSection(plan), hardeningSection(plan), kubeBenchSection(plan)]),
-    proofSection(groups),
+      : [
+          buildNetworkSection(plan),
+          buildPortMatrixSection(plan),
+          buildHardeningSection(plan),
+          buildKubeBenchSection(plan),
+        ]),
+    buildEvidenceSection(groups),
   ];
   return html`<!doctype html>
 <html lang="en">
@@ -33,10 +43,10 @@ export function reportPage(subject: ReportSubject): string {
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>Palisade: report of ${report.stack}</title>
 <style>
-${new Markup(style)}</style>
+${new EscapedHtml(style)}</style>
 </head>
 <body>
-${summary(subject, groups, sections)}
+${renderReportSummary(input, groups, sections)}
 <main>
 ${sections.map(
   ({ id, title, content }) => html`<section id="${id}" aria-labelledby="${id}-title">

@@ -3,60 +3,62 @@
  * hardening of the nodes, and the expected results of kube-bench.
  */
 
-import { expectedResults, KUBE_BENCH_KINDS } from "../../../model/add-ons/kube-bench-results";
-import { grouped } from "../../../model/grouped";
+import { EXPECTED_RESULT_HEADINGS, listExpectedKubeBenchResults } from "../../../model/add-ons/kube-bench-results";
+import { groupByKey } from "../../../model/grouping";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import type { Plan } from "../../../model/plan";
-import { measuresOf } from "../../lib/render/hardening";
-import { listTiers, wayOut } from "../../lib/render/network";
-import { portText } from "./lanes";
-import { type Content, html, type Markup } from "./markup";
-import { networkPicture } from "./network-picture";
-import { contentsOf } from "./network-rows";
-import { type Section, table } from "./section";
+import { listHardeningMeasureValues } from "../../lib/render/hardening";
+import { describeDefaultRoute, listDisplayedTiers } from "../../lib/render/network";
+import { formatFlowPorts } from "./lanes";
+import { type EscapedHtml, type HtmlContent, html } from "./markup";
+import { drawNetworkDiagram } from "./network-diagram";
+import { listSubnetContents } from "./network-rows";
+import { type ReportSection, renderHtmlTable } from "./section";
 
-export function networkSection(plan: Plan): Section {
+export function buildNetworkSection(plan: Plan): ReportSection {
   return {
     id: "network",
     title: "Network",
     content: html`<p>On each line, a dot marks a source, and a label with the port marks a destination. All other connections are blocked.</p>
-${kubeSpanWarning(plan)}${warnOfOthers(plan)}${networkPicture(plan)}
-${subnetTable(plan)}`,
+${renderKubeSpanWarning(plan)}${renderAssumedRoutesWarning(plan)}${drawNetworkDiagram(plan)}
+${renderSubnetTable(plan)}`,
   };
 }
 
-function subnetTable(plan: Plan): Markup {
-  return table(
+function renderSubnetTable(plan: Plan): EscapedHtml {
+  return renderHtmlTable(
     "reference",
     "Subnets",
     ["Subnet", "Zone", "Egress", "In it"],
-    listTiers(plan.network).map(({ name, cidrs, subnets }) => [
+    listDisplayedTiers(plan.network).map(({ name, cidrs, subnets }) => [
       `${name} ${cidrs.join(", ")}`,
       subnets.map((subnet) => [
         subnet.id === undefined ? subnet.cidr : `${subnet.cidr} ${subnet.id}`,
         subnet.zone,
-        wayOut(plan.network, subnet.segment, subnet.zoneKey),
-        name === "provisioning" ? "reconcile function" : contentsOf(plan, subnet.segment, subnet.zoneKey).join(", "),
+        describeDefaultRoute(plan.network, subnet.segment, subnet.zoneKey),
+        name === "provisioning"
+          ? "reconcile function"
+          : listSubnetContents(plan, subnet.segment, subnet.zoneKey).join(", "),
       ]),
     ]),
   );
 }
 
-export function portSection(plan: Plan): Section {
+export function buildPortMatrixSection(plan: Plan): ReportSection {
   const { flows } = plan;
   return {
     id: "ports",
     title: "Port matrix",
     content: [
-      kubeSpanWarning(plan),
-      warnOfOthers(plan),
-      table(
+      renderKubeSpanWarning(plan),
+      renderAssumedRoutesWarning(plan),
+      renderHtmlTable(
         "reference",
         `${flows.length} flows; everything else is closed`,
         ["From", "Port", "Service", "Why"],
-        [...grouped(flows, ({ to }) => to)].map(([to, own]) => [
+        [...groupByKey(flows, ({ to }) => to)].map(([to, own]) => [
           `to ${to}`,
-          own.map((flow) => [flow.from, portText(flow), flow.service, flow.reason]),
+          own.map((flow) => [flow.from, formatFlowPorts(flow), flow.service, flow.reason]),
         ]),
       ),
     ],
@@ -67,28 +69,28 @@ export function portSection(plan: Plan): Section {
  * Renders a warning that routes are assumed and not checked, for an existing VPC or for egress through a transit
  * gateway.
  */
-function warnOfOthers({ network }: Plan): Content {
+function renderAssumedRoutesWarning({ network }: Plan): HtmlContent {
   if (network.vpcId === undefined && !hasCentralEgress(network)) return [];
   const what =
     network.vpcId === undefined ? "The routes behind the transit gateway" : "The VPC's routes and network ACLs";
   return html`<p class="warning">${what} are assumed, not checked. Ports that are open for the internet are also open for the private networks that they reach.</p>`;
 }
 
-function kubeSpanWarning({ machines }: Plan) {
+function renderKubeSpanWarning({ machines }: Plan) {
   return machines.cluster.kubeSpan
     ? html`<p class="warning">KubeSpan is on, so every port is open between nodes, and the matrix does not apply there.</p>`
     : [];
 }
 
-export function hardeningSection({ machines }: Plan): Section {
+export function buildHardeningSection({ machines }: Plan): ReportSection {
   return {
     id: "hardening",
     title: "Machine configurations",
-    content: table(
+    content: renderHtmlTable(
       "reference",
       `Hardening of the nodes, Talos ${machines.cluster.contract}`,
       ["Measure", "Document and field", "Value", "Items"],
-      [...grouped(measuresOf(machines), ({ section }) => section)].map(([section, measures]) => [
+      [...groupByKey(listHardeningMeasureValues(machines), ({ section }) => section)].map(([section, measures]) => [
         section,
         measures.map(({ measure, field, value, items }) => [
           measure,
@@ -105,22 +107,22 @@ export function hardeningSection({ machines }: Plan): Section {
  * Builds the section with the results that kube-bench will report for these nodes, so that readers can tell false
  * failures from real ones.
  */
-export function kubeBenchSection({ machines }: Plan): Section {
+export function buildKubeBenchSection({ machines }: Plan): ReportSection {
   const { contract, scrapedComponents } = machines.cluster;
-  const expected = expectedResults("1.12", contract, scrapedComponents);
+  const expected = listExpectedKubeBenchResults("1.12", contract, scrapedComponents);
   return {
     id: "kube-bench",
     title: "Expected results of kube-bench",
     content: [
       html`<p>kube-bench has no profile for Talos. With benchmark 1.12 it reports these results for correct nodes. Every other failure is a real one.</p>`,
-      table(
+      renderHtmlTable(
         "reference",
         `Benchmark 1.12, machine configuration ${contract}`,
         ["Controls", "Result", "Why"],
-        Object.entries(KUBE_BENCH_KINDS).map(([kind, heading]) => [
+        Object.entries(EXPECTED_RESULT_HEADINGS).map(([kind, heading]) => [
           heading,
           expected
-            .filter((one) => one.kind === kind)
+            .filter((entry) => entry.kind === kind)
             .map(({ ids, result, reason }) => [ids.join(", "), result, reason]),
         ]),
       ),

@@ -2,22 +2,22 @@
  * The `report` command evaluates the policies for an environment or an exported state, and writes a compliance report
  * as a web page or as OSCAL.
  */
-import { visible } from "../../../config/read/visible-text";
-import { defined } from "../../../model/defined";
-import { RULES } from "../../../policy/catalogue";
-import { judge } from "../../evaluate/judge";
-import { acceptedFindings } from "../../evaluate/policy-settings";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { omitUndefined } from "../../../model/optional-properties";
+import { POLICIES } from "../../../policy/catalogue";
+import { evaluateState } from "../../evaluate/evaluator";
+import { loadSuppressions } from "../../evaluate/policy-settings";
 import { ExitCode } from "../../lib/exit";
 import type { StackSource } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
-import { palisadeVersion } from "../../lib/project";
-import { verdictLine } from "../../lib/render/verdict";
-import { interruptible } from "../../lib/run-command";
-import { formatJson, progressDone } from "../../lib/terminal";
-import { withEmptiness } from "../gate/empty-stack";
-import { subjectOf } from "../gate/gate";
-import { gateReport } from "../gate/report";
-import type { ReportSubject } from "./section";
+import { readPalisadeVersion } from "../../lib/project";
+import { formatEvaluationSummary } from "../../lib/render/evaluation";
+import { runInterruptibly } from "../../lib/run-command";
+import { clearProgressLine, formatJson } from "../../lib/terminal";
+import { addFindingIfNothingChecked } from "../gate/empty-stack";
+import { loadStackToEvaluate } from "../gate/gate";
+import { buildGateReport } from "../gate/report";
+import type { ComplianceReportInput } from "./section";
 
 export type ReportFormat = "html" | "oscal";
 
@@ -25,26 +25,29 @@ export type ReportFormat = "html" | "oscal";
  * Writes the compliance report, and returns the exit code: 0 if the gate passed, and 1 if it failed. The report is
  * written in both cases. Throws `ExpectedError` or `ConfigError` if the stack can't be evaluated.
  */
-export async function report(source: StackSource, format: ReportFormat, out: string): Promise<number> {
-  const made = new Date();
-  const { stack, from, state, reported, levels, disposable, plan } = await subjectOf(source).finally(progressDone);
-  const found = interruptible(() => judge(state, RULES, acceptedFindings(made), levels));
-  const verdict = withEmptiness(found, stack, state.deployment.resources);
-  const subject = {
-    report: gateReport(stack, from, reported, verdict),
-    made,
-    ...defined({ plan }),
+export async function runReportCommand(source: StackSource, format: ReportFormat, out: string): Promise<number> {
+  const createdAt = new Date();
+  const { stack, from, state, reported, levels, disposable, plan } =
+    await loadStackToEvaluate(source).finally(clearProgressLine);
+  const policyEvaluation = runInterruptibly(() => evaluateState(state, POLICIES, loadSuppressions(createdAt), levels));
+  const evaluation = addFindingIfNothingChecked(policyEvaluation, stack, state.deployment.resources);
+  const input = {
+    report: buildGateReport(stack, from, reported, evaluation),
+    made: createdAt,
+    ...omitUndefined({ plan }),
   };
-  writeOutputFile("--out", out, renderInFormat(subject, format));
-  process.stdout.write(`${verdictLine(stack, verdict, disposable)}\nReport: ${visible(out)}\n`);
-  return verdict.passed ? ExitCode.passed : ExitCode.failed;
+  writeOutputFile("--out", out, renderInFormat(input, format));
+  process.stdout.write(
+    `${formatEvaluationSummary(stack, evaluation, disposable)}\nReport: ${escapeControlCharacters(out)}\n`,
+  );
+  return evaluation.passed ? ExitCode.passed : ExitCode.failed;
 }
 
-function renderInFormat(subject: ReportSubject, format: ReportFormat): string {
+function renderInFormat(input: ComplianceReportInput, format: ReportFormat): string {
   if (format === "oscal") {
-    const { assessmentResults } = require("./oscal") as typeof import("./oscal");
-    return formatJson(assessmentResults(subject, palisadeVersion()));
+    const { buildOscalAssessmentResults } = require("./oscal") as typeof import("./oscal");
+    return formatJson(buildOscalAssessmentResults(input, readPalisadeVersion()));
   }
-  const { reportPage } = require("./page") as typeof import("./page");
-  return reportPage(subject);
+  const { renderReportPage } = require("./page") as typeof import("./page");
+  return renderReportPage(input);
 }

@@ -1,11 +1,11 @@
 /** Defines the types, wording, badges and tables that several sections of the compliance report share. */
 import type { Plan } from "../../../model/plan";
 import type { GateReport } from "../gate/report";
-import type { ItemResult } from "./items";
-import { type Content, html, type Markup } from "./markup";
+import type { ChecklistItemResult } from "./items";
+import { type EscapedHtml, type HtmlContent, html } from "./markup";
 
 /** The data from which a compliance report is built: the gate's results, the plan, and the time of creation. */
-export interface ReportSubject {
+export interface ComplianceReportInput {
   readonly report: GateReport;
   /**
    * The environment's plan. It is missing for an exported state, whose report then has no network, port matrix or
@@ -16,22 +16,22 @@ export interface ReportSubject {
 }
 
 /** A section of the HTML report. Its `id` is the anchor that the navigation links to. */
-export interface Section {
+export interface ReportSection {
   readonly id: string;
   readonly title: string;
-  readonly content: Content;
+  readonly content: HtmlContent;
 }
 
-export const OWN_CHECKLIST =
+export const CHECKLIST_DISCLAIMER =
   "The checklist is Palisade's own. It is not an industry standard or a certification. Policies evaluate the resources of this stack, not the running system or anything outside the stack.";
 
 /** Returns the sentences that state which version of Palisade's requirements the stack is pinned to. */
-export function describePin({ requirements }: Pick<GateReport, "requirements">): string {
+export function describeRequirementsPin({ requirements }: Pick<GateReport, "requirements">): string {
   return `The stack enforces Palisade's requirements of ${requirements}. This report attests none of a later version.`;
 }
 
 /** The label that the report shows for each result of an item or policy. */
-export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
+export const ITEM_RESULT_LABELS: Readonly<Record<ChecklistItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",
   open: "suppressed",
@@ -47,8 +47,8 @@ export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
 };
 
 /** The label for each result when it follows a number, as in "2 with advice". */
-export const COUNTED_NAMES: Readonly<Record<ItemResult, string>> = {
-  ...RESULT_NAMES,
+export const RESULT_LABELS_AFTER_COUNT: Readonly<Record<ChecklistItemResult, string>> = {
+  ...ITEM_RESULT_LABELS,
   lowered: "lowered in this environment",
   deferred: "newer than the pin",
   advice: "with advice",
@@ -56,8 +56,8 @@ export const COUNTED_NAMES: Readonly<Record<ItemResult, string>> = {
   evidence: "waiting for evidence",
 };
 
-export function badge(result: ItemResult): Markup {
-  return html`<span class="badge ${result}">${RESULT_NAMES[result]}</span>`;
+export function renderResultBadge(result: ChecklistItemResult): EscapedHtml {
+  return html`<span class="badge ${result}">${ITEM_RESULT_LABELS[result]}</span>`;
 }
 
 /**
@@ -66,12 +66,12 @@ export function badge(result: ItemResult): Markup {
  *
  * @param groups The groups of rows, each with its heading. An empty heading is left out.
  */
-export function table(
+export function renderHtmlTable(
   kind: "checklist" | "reference",
   caption: string,
   heads: readonly string[],
-  groups: readonly (readonly [heading: string, rows: readonly (readonly Content[])[]])[],
-): Markup {
+  groups: readonly (readonly [heading: string, rows: readonly (readonly HtmlContent[])[]])[],
+): EscapedHtml {
   return html`<table role="table" class="${kind}">
 <caption><h3>${caption}</h3></caption>
 <thead role="rowgroup"><tr role="row">${heads.map((head) => html`<th role="columnheader" scope="col">${head}</th>`)}</tr></thead>
@@ -83,10 +83,10 @@ ${
     : html`<tr role="row" class="heading"><th role="rowheader" scope="rowgroup" colspan="${heads.length}">${heading}</th></tr>
 `
 }${rows.map(
-  (cells) => html`<tr role="row">${cells.map((cell, place) =>
-    place === 0
+  (cells) => html`<tr role="row">${cells.map((cell, index) =>
+    index === 0
       ? html`<th role="rowheader" scope="row">${cell}</th>`
-      : html`<td role="cell" data-head="${heads[place] ?? ""}">${cell}</td>`,
+      : html`<td role="cell" data-head="${heads[index] ?? ""}">${cell}</td>`,
   )}</tr>
 `,
 )}</tbody>

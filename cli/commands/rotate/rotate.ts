@@ -5,34 +5,34 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import {
-  findRevert,
-  type KeySettings,
-  parseRotation,
-  ROTATION_RUNBOOK,
-  type Stage,
+  findRotationRevert,
+  KEY_ROTATION_RUNBOOK_LINK,
+  type KeyRotationSettings,
+  type KeyRotationStage,
+  parseKeyRotation,
 } from "../../../config/schema/keys-schema";
 import { type ClusterStatus, parseClusterStatus } from "../../../model/control-plane/cluster-target";
-import { listRotationRejections, nameKeys } from "../../../model/control-plane/key-rotation";
-import { planRoll } from "../../../model/control-plane/roll";
+import { formatRotationStage, listRotationRejections } from "../../../model/control-plane/key-rotation";
+import { planRollingUpdate } from "../../../model/control-plane/rolling-update";
 import type { Plan } from "../../../model/plan";
-import { requireCaller } from "../../../operations/aws-identity";
-import { abridge } from "../../../operations/readings";
-import type { KeyReport, Rewritten } from "../../../operations/reconcile/key-rotation";
-import { spellCommand } from "../../../policy/spelling";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { abbreviateList } from "../../../operations/health-readings";
+import type { KeyRotationReport, SecretRewriteResult } from "../../../operations/reconcile/key-rotation";
+import { formatCliCommand } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { selectionOf } from "../../lib/options";
-import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import { heading, tell, withProgress } from "../../lib/terminal";
-import { invoke } from "../access/deployed";
-import { describeChange, renderList } from "../upgrade/render";
-import type { Edit } from "../upgrade/stack-edits";
-import { prepareStep, type StackSource } from "../upgrade/step";
-import { fail, save } from "../upgrade/upgrade";
-import { chooseKeys, chooseSigners, listObstacles, type RotateOptions } from "./next-stage";
+import { toEnvironmentSelection } from "../../lib/options";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { formatHeading, printNotice, withProgress } from "../../lib/terminal";
+import { invokeEnvironmentLambda } from "../access/deployed";
+import { formatSettingChange, renderTitledList } from "../upgrade/render";
+import type { StackFileEdit } from "../upgrade/stack-edits";
+import { prepareStackEdit, type StackFileWithText } from "../upgrade/step";
+import { reportNothingWritten, saveStackFile } from "../upgrade/upgrade";
+import { chooseBackupSigners, chooseNextKeySettings, listRotationBlockers, type RotateOptions } from "./next-stage";
 
 /** What the user should expect from deploying each stage of a rotation. */
-const NOTICES: Readonly<Record<Stage, readonly string[]>> = {
+const STAGE_NOTICES: Readonly<Record<KeyRotationStage, readonly string[]>> = {
   accept: ["After this deployment, write every kubeconfig again, so that it has both CAs."],
   issue: [
     "Clients that have only the old CA stop working, such as a kubeconfig from before the stage accept.",
@@ -46,46 +46,51 @@ const NOTICES: Readonly<Record<Stage, readonly string[]>> = {
 };
 
 /** Writes the next stage of a key rotation, its revert or a renewal to the stack file. Returns the exit code. */
-export async function rotate(environment: string, options: RotateOptions): Promise<number> {
-  const loaded = loadEnvironment(selectionOf(environment, options));
-  const file = options.config ? callersPath(options.config) : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
-  const source: StackSource = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
+export async function runRotateCommand(environment: string, options: RotateOptions): Promise<number> {
+  const loaded = loadEnvironment(toEnvironmentSelection(environment, options));
+  const file = options.config
+    ? resolveFromUserFolder(options.config)
+    : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
+  const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
   const { config, plan } = source;
   const now = new Date();
-  if (options.revert && findRevert(config.keys?.rotation) === undefined)
-    return fail(source, [
-      `--revert: no rotation is at the stage accept or issue; if you have not deployed the last change, restore the file (${ROTATION_RUNBOOK})`,
+  if (options.revert && findRotationRevert(config.keys?.rotation) === undefined)
+    return reportNothingWritten(source, [
+      `--revert: no rotation is at the stage accept or issue; if you have not deployed the last change, restore the file (${KEY_ROTATION_RUNBOOK_LINK})`,
     ]);
-  const keys = chooseKeys(config, options, now);
+  const keys = chooseNextKeySettings(config, options, now);
   const key = options.renew ? "renewedOn" : "rotation";
-  const edit: Edit = { path: Object.keys(keys).length === 0 ? ["keys"] : ["keys", key], value: keys[key] };
-  const possible = prepareStep(source, [edit]);
-  if ("problems" in possible) return fail(source, possible.problems);
+  const edit: StackFileEdit = { path: Object.keys(keys).length === 0 ? ["keys"] : ["keys", key], value: keys[key] };
+  const keysStep = prepareStackEdit(source, [edit]);
+  if ("problems" in keysStep) return reportNothingWritten(source, keysStep.problems);
 
   const { problems, report } = await withProgress(checkCluster(source, keys, options, now));
-  if (problems.length > 0) return fail(source, problems);
-  const stage = options.renew || options.revert ? undefined : parseRotation(keys.rotation).stage;
-  const signers = stage && report && chooseSigners(config, report, now);
-  const step = signers ? prepareStep(source, [edit, { path: ["backups", "signers"], value: signers }]) : possible;
-  if ("problems" in step) return fail(source, step.problems);
+  if (problems.length > 0) return reportNothingWritten(source, problems);
+  const stage = options.renew || options.revert ? undefined : parseKeyRotation(keys.rotation).stage;
+  const signers = stage && report && chooseBackupSigners(config, report, now);
+  const step = signers ? prepareStackEdit(source, [edit, { path: ["backups", "signers"], value: signers }]) : keysStep;
+  if ("problems" in step) return reportNothingWritten(source, step.problems);
   if (!options.dryRun) {
     const failed = stage === "drop" ? await withProgress(rewriteSecrets(plan)) : [];
     if (failed.length > 0)
-      return fail(source, [
-        `the old key still encrypts ${abridge(failed)}; let your admission webhooks allow an update of these Secrets`,
+      return reportNothingWritten(source, [
+        `the old key still encrypts ${abbreviateList(failed)}; let your admission webhooks allow an update of these Secrets`,
       ]);
-    await save(file, source, step.text);
+    await saveStackFile(file, source, step.text);
   }
-  const isLast = parseRotation(keys.rotation).stage === "drop" || options.revert;
-  const commands = ["up", "status", ...(isLast ? [] : ["rotate"])].map((name) => spellCommand(name, environment));
+  const isLast = parseKeyRotation(keys.rotation).stage === "drop" || options.revert;
+  const commands = ["up", "status", ...(isLast ? [] : ["rotate"])].map((name) => formatCliCommand(name, environment));
   const lines = [
-    ...renderList(`${options.dryRun ? "Would write" : "Written"} to ${source.name}`, step.changes.map(describeChange)),
-    ...renderList(
+    ...renderTitledList(
+      `${options.dryRun ? "Would write" : "Written"} to ${source.name}`,
+      step.changes.map(formatSettingChange),
+    ),
+    ...renderTitledList(
       "The deployment",
       step.effects.map(({ text }) => text),
     ),
-    ...renderList("What to expect", stage ? NOTICES[stage] : []),
-    heading("Next"),
+    ...renderTitledList("What to expect", stage ? STAGE_NOTICES[stage] : []),
+    formatHeading("Next"),
     ...(options.dryRun ? ["the same command without --dry-run"] : commands).map((line) => `  ${line}`),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
@@ -94,27 +99,29 @@ export async function rotate(environment: string, options: RotateOptions): Promi
 
 /** Asks the reconcile Lambda function for the cluster's state, and returns the reasons not to write `keys` yet. */
 async function checkCluster(
-  { config, plan }: StackSource,
-  keys: KeySettings,
+  { config, plan }: StackFileWithText,
+  keys: KeyRotationSettings,
   options: RotateOptions,
   now: Date,
-): Promise<{ readonly problems: readonly string[]; readonly report?: KeyReport }> {
-  await requireCaller(plan.account);
-  const status = parseClusterStatus(JSON.stringify(await invoke(plan, plan.reconcile.name, { request: "look" })));
+): Promise<{ readonly problems: readonly string[]; readonly report?: KeyRotationReport }> {
+  await requireCallerInAccount(plan.account);
+  const status = parseClusterStatus(
+    JSON.stringify(await invokeEnvironmentLambda(plan, plan.reconcile.name, { request: "look" })),
+  );
   // A revert repairs a stage that has failed, so it is checked only against what `up` itself requires.
   if (options.revert) {
-    if (status.rotation?.stored !== nameKeys(config.keys))
+    if (status.rotation?.stored !== formatRotationStage(config.keys))
       return {
         problems: [
-          `--revert: the cluster is not at ${nameKeys(config.keys)}; restore the file, or update your checkout`,
+          `--revert: the cluster is not at ${formatRotationStage(config.keys)}; restore the file, or update your checkout`,
         ],
       };
     return { problems: listRotationRejections(status, { keys, controlPlaneCount: config.controlPlane.count }) };
   }
-  const { clusterExists, reason } = planRoll(status, plan.controlPlane.nodes);
+  const { clusterExists, reason } = planRollingUpdate(status, plan.controlPlane.nodes);
   if (!clusterExists || reason !== undefined) return { problems: [reason ?? "the cluster does not exist yet"] };
-  const report = await callFunction<KeyReport>(plan, { request: "inspect-keys" });
-  return { problems: listObstacles(config, report, options, now), report };
+  const report = await sendRotationRequest<KeyRotationReport>(plan, { request: "inspect-keys" });
+  return { problems: listRotationBlockers(config, report, options, now), report };
 }
 
 /** Has the reconcile Lambda function encrypt all Secrets with the new key. Returns the Secrets that failed. */
@@ -123,11 +130,11 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
   let count = 0;
   let from = "";
   do {
-    const page = await callFunction<Rewritten>(plan, { request: "rewrite-secrets", from });
+    const page = await sendRotationRequest<SecretRewriteResult>(plan, { request: "rewrite-secrets", from });
     failed.push(...page.failed);
     count += page.count;
     from = page.next;
-    tell(`${count - failed.length} Secrets are encrypted with the new key.`);
+    printNotice(`${count - failed.length} Secrets are encrypted with the new key.`);
   } while (from !== "");
   return failed;
 }
@@ -136,10 +143,10 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
  * Sends a key rotation request to the reconcile Lambda function. Throws if the response is a cluster status, which is
  * how the Lambda function of an earlier release answers an unknown request.
  */
-async function callFunction<T extends object>(plan: Plan, request: object): Promise<T> {
-  const answer = (await invoke(plan, plan.reconcile.name, request)) as T | ClusterStatus;
+async function sendRotationRequest<T extends object>(plan: Plan, request: object): Promise<T> {
+  const answer = (await invokeEnvironmentLambda(plan, plan.reconcile.name, request)) as T | ClusterStatus;
   if (!("cluster" in answer)) return answer;
   throw new ExpectedError(
-    `the reconcile function cannot rotate keys yet; run ${spellCommand("up", plan.environment)} first`,
+    `the reconcile function cannot rotate keys yet; run ${formatCliCommand("up", plan.environment)} first`,
   );
 }

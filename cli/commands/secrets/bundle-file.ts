@@ -1,11 +1,11 @@
 /** Reads secrets bundles, plain or encrypted with age, and age identities from the files that the user names. */
 import { formatProblem, type Problem } from "../../../config/error";
-import { AgeError, decryptWith, isAgeFile, lineOfAge } from "../../../pki/age";
+import { AgeError, decryptAgeFile, findAgeHeaderLine, isAgeFile } from "../../../pki/age";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { readBundle } from "../../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { ExpectedError } from "../../lib/exit";
-import { inputName, STANDARD_INPUT } from "../../lib/input-text";
-import { openModeWarning, type PrivateInput, readPrivateInput, refusal } from "./private-input";
+import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { createInputFileError, listFilePermissionWarnings, type PrivateInput, readPrivateInput } from "./private-input";
 
 /** The text of a secrets bundle file, after decryption. */
 export interface BundleText {
@@ -17,7 +17,7 @@ export interface BundleText {
 
 /** Reads and decrypts the text of a secrets bundle without validating it. Throws ExpectedError if it can't be read. */
 export async function readBundleText(file: string, identityFile?: string): Promise<BundleText> {
-  if (file === STANDARD_INPUT && identityFile === STANDARD_INPUT) {
+  if (file === STANDARD_INPUT_ARGUMENT && identityFile === STANDARD_INPUT_ARGUMENT) {
     throw new ExpectedError(
       "--identity: is - like the bundle; name a file for one of them, because there is only one standard input",
     );
@@ -25,16 +25,20 @@ export async function readBundleText(file: string, identityFile?: string): Promi
   const read = await readPrivateInput(file);
   if (!isAgeFile(read.bytes)) {
     const unused =
-      identityFile === undefined ? [] : [`${inputName(file)}: is not encrypted; --identity was not needed`];
-    return plainText(file, read, unused);
+      identityFile === undefined ? [] : [`${formatInputName(file)}: is not encrypted; --identity was not needed`];
+    return toPlainBundleText(file, read, unused);
   }
   if (identityFile === undefined) {
-    throw refusal(file, "is encrypted", "name the file with the identity that decrypts it (--identity FILE)");
+    throw createInputFileError(
+      file,
+      "is encrypted",
+      "name the file with the identity that decrypts it (--identity FILE)",
+    );
   }
-  const { identities, warnings } = await readIdentities(identityFile);
-  const text = await decryptWith(read.bytes, identities).catch((error: unknown) => {
+  const { identities, warnings } = await readAgeIdentities(identityFile);
+  const text = await decryptAgeFile(read.bytes, identities).catch((error: unknown) => {
     if (!(error instanceof AgeError)) throw error;
-    throw refusal(error.about === "identity" ? identityFile : file, error.message, error.fix);
+    throw createInputFileError(error.about === "identity" ? identityFile : file, error.message, error.fix);
   });
   return { text, encrypted: true, warnings };
 }
@@ -42,20 +46,20 @@ export async function readBundleText(file: string, identityFile?: string): Promi
 /** Reads the text of an unencrypted secrets bundle without validating it. Rejects an encrypted file. */
 export async function readPlainBundleText(file: string): Promise<BundleText> {
   const read = await readPrivateInput(file);
-  if (isAgeFile(read.bytes)) throw refusal(file, "is already encrypted", "name a plain file");
-  return plainText(file, read);
+  if (isAgeFile(read.bytes)) throw createInputFileError(file, "is already encrypted", "name a plain file");
+  return toPlainBundleText(file, read);
 }
 
 /** Reads an age identity file, and returns its text with a warning if other users can read the file. */
-export async function readIdentities(
+export async function readAgeIdentities(
   file: string,
 ): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
   const read = pipedIdentities.get(file) ?? (await readPrivateInput(file));
-  if (file === STANDARD_INPUT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
+  if (file === STANDARD_INPUT_ARGUMENT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
   // An encrypted identity file isn't UTF-8 text. It is passed on as Latin-1, so that the later error can report that it
   // is encrypted.
-  const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decoded(file, read.bytes);
-  return { identities, warnings: openModeWarning(file, read) };
+  const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decodeUtf8(file, read.bytes);
+  return { identities, warnings: listFilePermissionWarnings(file, read) };
 }
 
 /**
@@ -68,22 +72,22 @@ const pipedIdentities = new Map<string, PrivateInput>();
  * Rejects a file that has text before its age-encrypted part. npm adds such lines if its output is redirected to a
  * file.
  */
-function refuseTextBefore(file: string, { bytes }: PrivateInput): void {
-  const line = lineOfAge(bytes);
+function rejectTextBeforeAgeHeader(file: string, { bytes }: PrivateInput): void {
+  const line = findAgeHeaderLine(bytes);
   if (line === undefined) return;
-  throw refusal(
+  throw createInputFileError(
     file,
     `has text before line ${line}, where the encrypted part begins, such as npm's own output`,
     "delete that text, or write the file again with -o FILE",
   );
 }
 
-function plainText(file: string, read: PrivateInput, warnings: readonly string[] = []): BundleText {
-  refuseTextBefore(file, read);
+function toPlainBundleText(file: string, read: PrivateInput, warnings: readonly string[] = []): BundleText {
+  rejectTextBeforeAgeHeader(file, read);
   return {
-    text: decoded(file, read.bytes),
+    text: decodeUtf8(file, read.bytes),
     encrypted: false,
-    warnings: [...openModeWarning(file, read), ...warnings],
+    warnings: [...listFilePermissionWarnings(file, read), ...warnings],
   };
 }
 
@@ -97,21 +101,23 @@ export async function readBundleFile(
   now: Date,
 ): Promise<{ readonly bundle: SecretsBundle; readonly warnings: readonly string[] }> {
   const { text, warnings } = await readBundleText(file, identityFile);
-  const reading = readBundle(text, now);
-  if ("problems" in reading) throw new ExpectedError(problemList(file, reading.problems));
+  const reading = parseSecretsBundle(text, now);
+  if ("problems" in reading) throw new ExpectedError(formatBundleProblems(file, reading.problems));
   return { bundle: reading.bundle, warnings: [...warnings, ...reading.warnings.map(formatProblem)] };
 }
 
 /** Formats a bundle's problems as a heading, such as "secrets.yaml has 2 problems:", and one line for each. */
-export function problemList(file: string, problems: readonly Problem[]): string {
+export function formatBundleProblems(file: string, problems: readonly Problem[]): string {
   const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-  return [`${inputName(file)} has ${count}:`, ...problems.map((problem) => `  ${formatProblem(problem)}`)].join("\n");
+  return [`${formatInputName(file)} has ${count}:`, ...problems.map((problem) => `  ${formatProblem(problem)}`)].join(
+    "\n",
+  );
 }
 
-function decoded(file: string, bytes: Buffer): string {
+function decodeUtf8(file: string, bytes: Buffer): string {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
-    throw refusal(file, "is not UTF-8 text", "name a secrets bundle or an identity file");
+    throw createInputFileError(file, "is not UTF-8 text", "name a secrets bundle or an identity file");
   }
 }

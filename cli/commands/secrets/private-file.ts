@@ -13,27 +13,35 @@ import {
 } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { visible } from "../../../config/read/visible-text";
-import type { Bytes } from "../../../pki/age-stream";
-import { attempt } from "../../../pki/attempt";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import type { ByteStream } from "../../../pki/age-stream";
+import { tryOrUndefined } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
-import { callersPath } from "../../lib/root";
-import { cleanUpOnSignal, rememberWritten } from "../../lib/run-command";
-import { codeOf, isOpenToOthers, NO_RIGHTS, NO_RIGHTS_FIX, PRIVATE_FILE, WRITE_FIXES } from "../../lib/system";
+import { resolveFromUserFolder } from "../../lib/root";
+import { cleanUpOnSignal, rememberWrittenPath } from "../../lib/run-command";
+import {
+  getSystemErrorCode,
+  isAccessibleToOtherUsers,
+  NO_FILE_PERMISSIONS_FIX,
+  NO_FILE_PERMISSIONS_PROBLEM,
+  PRIVATE_FILE_MODE,
+  WRITE_FIXES_BY_ERROR_CODE,
+} from "../../lib/system";
 
 /**
  * Throws ExpectedError if something already exists at this path. Call it before long work, to fail early. Writing the
  * file checks the path again.
  */
-export function refuseExisting(file: string): void {
-  if (/[/\\]$/.test(file)) throw refused(file, "is the name of a folder", "name a file in an existing folder");
-  let there: boolean;
+export function rejectExistingFile(file: string): void {
+  if (/[/\\]$/.test(file))
+    throw createOutputFileError(file, "is the name of a folder", "name a file in an existing folder");
+  let isTaken: boolean;
   try {
-    there = lstatSync(callersPath(file), { throwIfNoEntry: false }) !== undefined;
+    isTaken = lstatSync(resolveFromUserFolder(file), { throwIfNoEntry: false }) !== undefined;
   } catch (error) {
-    throw systemRefusal(file, error);
+    throw toWriteError(file, error);
   }
-  if (there) throw exists(file);
+  if (isTaken) throw createFileExistsError(file);
 }
 
 /**
@@ -42,59 +50,61 @@ export function refuseExisting(file: string): void {
  * between. If the disk stores no file permissions, only encrypted text is written. Throws ExpectedError if the
  * operating system reports an error.
  */
-export function writeNewFile(file: string, text: string, { encrypted }: { readonly encrypted: boolean }): void {
-  const target = callersPath(file);
-  const fresh = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
-  let claimed = false;
+export function writeNewPrivateFile(file: string, text: string, { encrypted }: { readonly encrypted: boolean }): void {
+  const target = resolveFromUserFolder(file);
+  const temporaryFile = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
+  let isReserved = false;
   try {
-    const handle = openSync(fresh, "wx", PRIVATE_FILE);
+    const handle = openSync(temporaryFile, "wx", PRIVATE_FILE_MODE);
     try {
-      if (!encrypted && isOpenToOthers(fstatSync(handle))) throw refused(file, NO_RIGHTS, NO_RIGHTS_FIX);
+      if (!encrypted && isAccessibleToOtherUsers(fstatSync(handle)))
+        throw createOutputFileError(file, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
       writeFileSync(handle, text, { flush: true });
     } finally {
       closeSync(handle);
     }
     // An empty file reserves the name first, so that the rename can't replace a file that another process has just
     // written.
-    closeSync(openSync(target, "wx", PRIVATE_FILE));
-    claimed = true;
-    renameSync(fresh, target);
-    claimed = false;
-    rememberWritten(file);
+    closeSync(openSync(target, "wx", PRIVATE_FILE_MODE));
+    isReserved = true;
+    renameSync(temporaryFile, target);
+    isReserved = false;
+    rememberWrittenPath(file);
     // A failure to flush the folder is ignored, because the file has been written anyway.
-    attempt(() => flushFolder(dirname(target)));
+    tryOrUndefined(() => flushFolder(dirname(target)));
   } catch (error) {
-    throw codeOf(error) === "EEXIST" ? exists(file) : systemRefusal(file, error);
+    throw getSystemErrorCode(error) === "EEXIST" ? createFileExistsError(file) : toWriteError(file, error);
   } finally {
-    rmSync(fresh, { force: true });
-    if (claimed) rmSync(target, { force: true });
+    rmSync(temporaryFile, { force: true });
+    if (isReserved) rmSync(target, { force: true });
   }
 }
 
 /**
- * Streams data that doesn't fit into memory to a new file that only its owner can read. Unlike `writeNewFile`, it
+ * Streams data that doesn't fit into memory to a new file that only its owner can read. Unlike `writeNewPrivateFile`, it
  * always rejects a disk that stores no file permissions. A signal or an error of `content` leaves no file behind.
  */
-export async function streamToNewFile(file: string, content: Bytes): Promise<void> {
-  const target = callersPath(file);
-  const fresh = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
-  const remove = async () => rmSync(fresh, { force: true });
-  const takeBack = cleanUpOnSignal(remove);
+export async function streamToNewPrivateFile(file: string, content: ByteStream): Promise<void> {
+  const target = resolveFromUserFolder(file);
+  const temporaryFile = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
+  const remove = async () => rmSync(temporaryFile, { force: true });
+  const cancelCleanUp = cleanUpOnSignal(remove);
   try {
-    const handle = await open(fresh, "wx", PRIVATE_FILE);
+    const handle = await open(temporaryFile, "wx", PRIVATE_FILE_MODE);
     try {
-      if (isOpenToOthers(await handle.stat())) throw refused(file, NO_RIGHTS, NO_RIGHTS_FIX);
+      if (isAccessibleToOtherUsers(await handle.stat()))
+        throw createOutputFileError(file, NO_FILE_PERMISSIONS_PROBLEM, NO_FILE_PERMISSIONS_FIX);
       await writeFile(handle, content);
       await handle.sync();
     } finally {
       await handle.close();
     }
-    refuseExisting(file);
-    renameSync(fresh, target);
+    rejectExistingFile(file);
+    renameSync(temporaryFile, target);
   } catch (error) {
-    throw systemRefusal(file, error);
+    throw toWriteError(file, error);
   } finally {
-    takeBack();
+    cancelCleanUp();
     await remove();
   }
 }
@@ -113,26 +123,26 @@ function flushFolder(folder: string): void {
 }
 
 const FIXES: Readonly<Record<string, string>> = {
-  ...WRITE_FIXES,
+  ...WRITE_FIXES_BY_ERROR_CODE,
   ENOENT: "name a file in an existing folder",
   ENOTDIR: "name a file in an existing folder",
 };
 
 /** Converts a file system error to an ExpectedError with a fix. Returns any other error unchanged. */
-function systemRefusal(file: string, error: unknown): unknown {
-  const code = codeOf(error);
+function toWriteError(file: string, error: unknown): unknown {
+  const code = getSystemErrorCode(error);
   if (code === undefined) return error;
-  return refused(file, `cannot be written (${code})`, FIXES[code] ?? "check its folder");
+  return createOutputFileError(file, `cannot be written (${code})`, FIXES[code] ?? "check its folder");
 }
 
-function exists(file: string): ExpectedError {
-  return refused(
+function createFileExistsError(file: string): ExpectedError {
+  return createOutputFileError(
     file,
     "already exists",
     "name another file, or move this one away: existing files are never overwritten",
   );
 }
 
-function refused(file: string, what: string, fix: string): ExpectedError {
-  return new ExpectedError(`${visible(file)}: ${what}; ${fix}`);
+function createOutputFileError(file: string, problem: string, fix: string): ExpectedError {
+  return new ExpectedError(`${escapeControlCharacters(file)}: ${problem}; ${fix}`);
 }

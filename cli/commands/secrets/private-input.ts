@@ -3,10 +3,10 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, readSync, type
 import { Socket } from "node:net";
 import { isatty } from "node:tty";
 import { ExpectedError } from "../../lib/exit";
-import { inputName, STANDARD_INPUT } from "../../lib/input-text";
-import { callersPath } from "../../lib/root";
-import { codeOf, modeText } from "../../lib/system";
-import { holdsIdentity } from "./identity-text";
+import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { resolveFromUserFolder } from "../../lib/root";
+import { formatFileMode, getSystemErrorCode } from "../../lib/system";
+import { containsAgeIdentity } from "./identity-text";
 
 /** The content of a file or pipe with secrets. */
 export interface PrivateInput {
@@ -16,65 +16,71 @@ export interface PrivateInput {
 }
 
 /** The size limit of an input with secrets. A secrets bundle has 9 kB, or a third more if it is ASCII-armored. */
-const LARGEST = 2 * 1024 * 1024;
+const MAX_INPUT_BYTES = 2 * 1024 * 1024;
 
 /**
  * Reads a file or pipe with secrets. `file` is relative to the user's folder, or "-" for standard input. Throws
  * ExpectedError if it can't be read.
  */
 export async function readPrivateInput(file: string): Promise<PrivateInput> {
-  if (holdsIdentity(file)) {
+  if (containsAgeIdentity(file)) {
     throw new ExpectedError(
       "a file's name: is an identity, a secret that is now in your shell's history; name the file that holds it, and consider making a new identity",
     );
   }
   try {
-    return await (file === STANDARD_INPUT ? readStandardInput() : readNamed(file));
+    return await (file === STANDARD_INPUT_ARGUMENT ? readStandardInput() : readNamedFile(file));
   } catch (error) {
-    const code = codeOf(error);
+    const code = getSystemErrorCode(error);
     if (code === undefined) throw error;
-    throw refusal(file, `cannot be read (${code})`, FIXES[code] ?? "check the file and its folder");
+    throw createInputFileError(file, `cannot be read (${code})`, FIXES[code] ?? "check the file and its folder");
   }
 }
 
 /** Returns a warning for standard error if other users can read the file, or else an empty list. */
-export function openModeWarning(file: string, { openMode }: PrivateInput): readonly string[] {
+export function listFilePermissionWarnings(file: string, { openMode }: PrivateInput): readonly string[] {
   if (openMode === undefined) return [];
   const fix = "remove that permission (chmod 600), and consider who may have read it";
-  return [`${inputName(file)}: can be read by others than its owner, got mode ${openMode}; ${fix}`];
+  return [`${formatInputName(file)}: can be read by others than its owner, got mode ${openMode}; ${fix}`];
 }
 
 async function readStandardInput(): Promise<PrivateInput> {
   // A terminal is rejected, because the command would wait for input that nobody expects to type, and a typed key would
   // show on the screen.
-  if (isatty(0)) throw refusal(STANDARD_INPUT, "is a terminal", "pipe the file into the command, or name the file");
+  if (isatty(0))
+    throw createInputFileError(
+      STANDARD_INPUT_ARGUMENT,
+      "is a terminal",
+      "pipe the file into the command, or name the file",
+    );
   const status = fstatSync(0);
-  if (status.isFIFO() || status.isSocket()) return { bytes: await wholeOf(STANDARD_INPUT, [], process.stdin) };
-  return readRegular(STANDARD_INPUT, 0, status);
+  if (status.isFIFO() || status.isSocket())
+    return { bytes: await readToEnd(STANDARD_INPUT_ARGUMENT, [], process.stdin) };
+  return readRegularFile(STANDARD_INPUT_ARGUMENT, 0, status);
 }
 
-async function readNamed(file: string): Promise<PrivateInput> {
-  refuseLost(file);
+async function readNamedFile(file: string): Promise<PrivateInput> {
+  rejectClosedDescriptor(file);
   // Without O_NONBLOCK, opening a pipe without a writer would block forever, and Ctrl-C couldn't end it.
-  const handle = openSync(callersPath(file), constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+  const handle = openSync(resolveFromUserFolder(file), constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
   let rest: Socket | undefined;
   try {
     const status = fstatSync(handle);
-    if (!status.isFIFO()) return readRegular(file, handle, status);
-    const { parts, ended } = partsThere(file, handle);
+    if (!status.isFIFO()) return readRegularFile(file, handle, status);
+    const { parts, ended } = readAvailableParts(file, handle);
     if (!ended) rest = new Socket({ fd: handle, readable: true, writable: false });
-    return { bytes: await wholeOf(file, parts, rest) };
+    return { bytes: await readToEnd(file, parts, rest) };
   } finally {
     if (rest === undefined) closeSync(handle);
     else rest.destroy();
   }
 }
 
-function readRegular(file: string, handle: number, status: Stats): PrivateInput {
-  if (!status.isFile()) throw refusal(file, "is neither a file nor a pipe", "name a file");
-  if (status.size > LARGEST) throw tooLarge(file);
-  const open = process.platform !== "win32" && (status.mode & 0o044) !== 0;
-  return { bytes: readFileSync(handle), ...(open ? { openMode: modeText(status) } : {}) };
+function readRegularFile(file: string, handle: number, status: Stats): PrivateInput {
+  if (!status.isFile()) throw createInputFileError(file, "is neither a file nor a pipe", "name a file");
+  if (status.size > MAX_INPUT_BYTES) throw createTooLargeError(file);
+  const isReadableByOthers = process.platform !== "win32" && (status.mode & 0o044) !== 0;
+  return { bytes: readFileSync(handle), ...(isReadableByOthers ? { openMode: formatFileMode(status) } : {}) };
 }
 
 /**
@@ -82,7 +88,7 @@ function readRegular(file: string, handle: number, status: Stats): PrivateInput 
  * writing. A later writer isn't awaited, because it may never come. If there is a writer, the caller waits for the rest
  * in the event loop, where Ctrl-C can end the wait.
  */
-function partsThere(file: string, handle: number): { readonly parts: Buffer[]; readonly ended: boolean } {
+function readAvailableParts(file: string, handle: number): { readonly parts: Buffer[]; readonly ended: boolean } {
   const parts: Buffer[] = [];
   try {
     for (;;) {
@@ -90,25 +96,26 @@ function partsThere(file: string, handle: number): { readonly parts: Buffer[]; r
       const count = readSync(handle, buffer);
       if (count > 0) parts.push(buffer.subarray(0, count));
       if (count === 0 && parts.length > 0) return { parts, ended: true };
-      if (count === 0) throw refusal(file, "is a pipe without a writer", "check the command that should write into it");
-      if (parts.length * buffer.length > LARGEST) return { parts, ended: false };
+      if (count === 0)
+        throw createInputFileError(file, "is a pipe without a writer", "check the command that should write into it");
+      if (parts.length * buffer.length > MAX_INPUT_BYTES) return { parts, ended: false };
     }
   } catch (error) {
-    if (codeOf(error) !== "EAGAIN") throw error;
+    if (getSystemErrorCode(error) !== "EAGAIN") throw error;
     return { parts, ended: false };
   }
 }
 
 /** Appends the rest of a pipe to the parts that were already read. Throws if the content is empty or too large. */
-async function wholeOf(file: string, parts: Buffer[], rest: AsyncIterable<Buffer> | undefined): Promise<Buffer> {
+async function readToEnd(file: string, parts: Buffer[], rest: AsyncIterable<Buffer> | undefined): Promise<Buffer> {
   let size = Buffer.concat(parts).length;
   for await (const part of rest ?? []) {
     parts.push(part);
     size += part.length;
-    if (size > LARGEST) break;
+    if (size > MAX_INPUT_BYTES) break;
   }
-  if (size > LARGEST) throw tooLarge(file);
-  if (size === 0) throw refusal(file, "is empty", "check the command that should have written it");
+  if (size > MAX_INPUT_BYTES) throw createTooLargeError(file);
+  if (size === 0) throw createInputFileError(file, "is empty", "check the command that should have written it");
   return Buffer.concat(parts);
 }
 
@@ -116,15 +123,19 @@ async function wholeOf(file: string, parts: Buffer[], rest: AsyncIterable<Buffer
  * Rejects the paths /dev/fd/3 to /dev/fd/15. Node closes the descriptors 3 to 15 that it inherits, and npm runs on
  * Node, so such a number now refers to another file or to none.
  */
-function refuseLost(file: string): void {
+function rejectClosedDescriptor(file: string): void {
   const [, number] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file) ?? [];
   if (number !== undefined && Number(number) > 2 && Number(number) < 16) {
-    throw refusal(file, "was closed before it reached this command", "pipe it into the command, and use - instead");
+    throw createInputFileError(
+      file,
+      "was closed before it reached this command",
+      "pipe it into the command, and use - instead",
+    );
   }
 }
 
-function tooLarge(file: string): ExpectedError {
-  return refusal(file, "is larger than 2 MiB", "name a secrets bundle or an identity file");
+function createTooLargeError(file: string): ExpectedError {
+  return createInputFileError(file, "is larger than 2 MiB", "name a secrets bundle or an identity file");
 }
 
 const FIXES: Readonly<Record<string, string>> = {
@@ -137,6 +148,6 @@ const FIXES: Readonly<Record<string, string>> = {
 };
 
 /** Returns the error for an input file that can't be used, in the form "file: problem; fix". */
-export function refusal(file: string, what: string, fix: string): ExpectedError {
-  return new ExpectedError(`${inputName(file)}: ${what}; ${fix}`);
+export function createInputFileError(file: string, problem: string, fix: string): ExpectedError {
+  return new ExpectedError(`${formatInputName(file)}: ${problem}; ${fix}`);
 }

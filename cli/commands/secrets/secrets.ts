@@ -1,34 +1,41 @@
 /** The `secrets` command creates, checks and encrypts a secrets bundle, which contains the keys of a cluster. */
 import { formatProblem } from "../../../config/error";
-import { visible } from "../../../config/read/visible-text";
-import { AgeError, checkRecipients, encryptFor } from "../../../pki/age";
-import type { KeyFacts } from "../../../pki/bundle-authority";
-import { type BadBundle, readBundle, renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
-import { spellCommand } from "../../../policy/spelling";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { AgeError, encryptTextWithAge, validateAgeRecipients } from "../../../pki/age";
+import type { BundleKeySummary } from "../../../pki/bundle-keys";
+import { type InvalidBundleResult, parseSecretsBundle, renderBundle } from "../../../pki/bundle-yaml";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { inputName, STANDARD_INPUT } from "../../lib/input-text";
-import { rememberOnlyCopy } from "../../lib/run-command";
-import { broken, formatJson, paint, progress, progressDone, table } from "../../lib/terminal";
-import { problemList, readBundleText, readPlainBundleText } from "./bundle-file";
-import { refuseExisting, writeNewFile } from "./private-file";
+import { formatInputName, STANDARD_INPUT_ARGUMENT } from "../../lib/input-text";
+import { markStdoutAsOnlyCopy } from "../../lib/run-command";
+import {
+  clearProgressLine,
+  formatJson,
+  renderTerminalTable,
+  showProgressLine,
+  splitLongWord,
+  terminalColors,
+} from "../../lib/terminal";
+import { formatBundleProblems, readBundleText, readPlainBundleText } from "./bundle-file";
+import { rejectExistingFile, writeNewPrivateFile } from "./private-file";
 
 const STANDARD_OUTPUT = "-";
 
-export interface WriteOptions {
+export interface BundleWriteOptions {
   readonly recipient?: readonly string[];
   /** The new file to write, or "-" for standard output. */
   readonly output?: string;
   readonly plainText?: boolean;
 }
 
-export interface CheckOptions {
+export interface BundleCheckOptions {
   readonly identity?: string | undefined;
   readonly json?: true;
 }
 
 /** Creates a secrets bundle. The bundle is encrypted with age, unless the user passes `--plain-text` and a file. */
-export async function secretsNew(options: WriteOptions): Promise<number> {
+export async function runSecretsNewCommand(options: BundleWriteOptions): Promise<number> {
   const { recipient: recipients = [], output = STANDARD_OUTPUT, plainText } = options;
   if (plainText && recipients.length > 0) {
     throw new ExpectedError("--plain-text: contradicts --recipient; leave one of them out");
@@ -36,90 +43,90 @@ export async function secretsNew(options: WriteOptions): Promise<number> {
   if (plainText && output === STANDARD_OUTPUT) {
     throw new ExpectedError("--plain-text: needs a file; add -o FILE, because printed text stays in logs");
   }
-  if (!plainText) telling(() => checkRecipients(recipients));
-  if (output !== STANDARD_OUTPUT) refuseExisting(output);
-  progress("making keys ...");
-  const text = renderBundle(await newBundle(new Date()).finally(progressDone));
-  put(output, plainText ? text : await encryptFor(text, recipients), recipients);
+  if (!plainText) withRecipientErrors(() => validateAgeRecipients(recipients));
+  if (output !== STANDARD_OUTPUT) rejectExistingFile(output);
+  showProgressLine("making keys ...");
+  const text = renderBundle(await generateSecretsBundle(new Date()).finally(clearProgressLine));
+  writeBundle(output, plainText ? text : await encryptTextWithAge(text, recipients), recipients);
   if (plainText) {
     warn(
-      `${visible(output)}: holds every key of the cluster in plain text; encrypt it (${spellCommand("secrets encrypt")}), and remove it`,
+      `${escapeControlCharacters(output)}: holds every key of the cluster in plain text; encrypt it (${formatCliCommand("secrets encrypt")}), and remove it`,
     );
   }
   return ExitCode.passed;
 }
 
 /** Validates a secrets bundle, and prints its public details. Returns the exit code. */
-export async function secretsCheck(file: string, { identity, json }: CheckOptions): Promise<number> {
+export async function runSecretsCheckCommand(file: string, { identity, json }: BundleCheckOptions): Promise<number> {
   const read = await readBundleText(file, identity);
   for (const warning of read.warnings) warn(warning);
-  const reading = readBundle(read.text, new Date());
-  if ("problems" in reading && !reading.isBundle) throw new ExpectedError(problemList(file, reading.problems));
+  const reading = parseSecretsBundle(read.text, new Date());
+  if ("problems" in reading && !reading.isBundle) throw new ExpectedError(formatBundleProblems(file, reading.problems));
   const { keys, warnings } = reading;
   const problems = "problems" in reading ? reading.problems : [];
   const summary = { file, encrypted: read.encrypted, passed: problems.length === 0, keys, problems, warnings };
-  process.stdout.write(json ? formatJson(summary) : verdict(file, summary));
+  process.stdout.write(json ? formatJson(summary) : renderCheckResult(file, summary));
   return summary.passed ? ExitCode.passed : ExitCode.failed;
 }
 
 /** Encrypts a plain secrets bundle with age, if the bundle is valid. Returns the exit code. */
-export async function secretsEncrypt(file: string, options: WriteOptions): Promise<number> {
+export async function runSecretsEncryptCommand(file: string, options: BundleWriteOptions): Promise<number> {
   const { recipient: recipients = [], output = `${file}.age` } = options;
-  if (file === STANDARD_INPUT && options.output === undefined) {
+  if (file === STANDARD_INPUT_ARGUMENT && options.output === undefined) {
     throw new ExpectedError(
       "-o: is missing; name a file, or use - for standard output, because standard input has no name",
     );
   }
-  telling(() => checkRecipients(recipients));
-  if (output !== STANDARD_OUTPUT) refuseExisting(output);
+  withRecipientErrors(() => validateAgeRecipients(recipients));
+  if (output !== STANDARD_OUTPUT) rejectExistingFile(output);
   const { text, warnings } = await readPlainBundleText(file);
   for (const warning of warnings) warn(warning);
-  const reading = readBundle(text, new Date());
+  const reading = parseSecretsBundle(text, new Date());
   if ("problems" in reading) {
-    if (!reading.isBundle) throw new ExpectedError(problemList(file, reading.problems));
-    warn(`${problemList(file, reading.problems)}\nnothing was encrypted`);
+    if (!reading.isBundle) throw new ExpectedError(formatBundleProblems(file, reading.problems));
+    warn(`${formatBundleProblems(file, reading.problems)}\nnothing was encrypted`);
     return ExitCode.failed;
   }
   for (const warning of reading.warnings) warn(formatProblem(warning));
-  put(output, await encryptFor(text, recipients), recipients);
-  if (file !== STANDARD_INPUT) {
+  writeBundle(output, await encryptTextWithAge(text, recipients), recipients);
+  if (file !== STANDARD_INPUT_ARGUMENT) {
     warn(
-      `${visible(file)}: still exists in plain text; delete it and every copy, once you have checked that the encrypted file can be decrypted`,
+      `${escapeControlCharacters(file)}: still exists in plain text; delete it and every copy, once you have checked that the encrypted file can be decrypted`,
     );
   }
   return ExitCode.passed;
 }
 
-function verdict(file: string, { keys, problems, warnings }: Omit<BadBundle, "isBundle">): string {
+function renderCheckResult(file: string, { keys, problems, warnings }: Omit<InvalidBundleResult, "isBundle">): string {
   const problemCount = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
   const lines = [
-    ...(keys.length === 0 ? [] : [keyTable(keys), "", fingerprintTable(keys), ""]),
-    ...warnings.map((warning) => `${paint.yellow("warning")} ${formatProblem(warning)}`),
-    ...problems.map((problem) => `${paint.red("problem")} ${formatProblem(problem)}`),
+    ...(keys.length === 0 ? [] : [renderKeyTable(keys), "", renderFingerprintTable(keys), ""]),
+    ...warnings.map((warning) => `${terminalColors.yellow("warning")} ${formatProblem(warning)}`),
+    ...problems.map((problem) => `${terminalColors.red("problem")} ${formatProblem(problem)}`),
     ...(warnings.length + problems.length === 0 ? [] : [""]),
     problems.length === 0
-      ? `${paint.green("PASSED")} ${inputName(file)}: all keys of a cluster, each with its certificate`
-      : `${paint.red("FAILED")} ${inputName(file)}: ${problemCount}`,
+      ? `${terminalColors.green("PASSED")} ${formatInputName(file)}: all keys of a cluster, each with its certificate`
+      : `${terminalColors.red("FAILED")} ${formatInputName(file)}: ${problemCount}`,
   ];
   return `${lines.join("\n")}\n`;
 }
 
 /** Writes a bundle to standard output or to a new file. */
-function put(output: string, content: string, recipients: readonly string[]): void {
+function writeBundle(output: string, content: string, recipients: readonly string[]): void {
   if (output === STANDARD_OUTPUT) {
-    rememberOnlyCopy();
+    markStdoutAsOnlyCopy();
     process.stdout.write(content);
     return;
   }
-  writeNewFile(output, content, { encrypted: recipients.length > 0 });
+  writeNewPrivateFile(output, content, { encrypted: recipients.length > 0 });
   const count = new Set(recipients).size;
   const recipientCount = count === 1 ? "1 recipient" : `${count} recipients`;
   const readers = count === 0 ? "plain text" : `encrypted to ${recipientCount}`;
-  process.stdout.write(`written: ${visible(output)} (${readers})\n`);
+  process.stdout.write(`written: ${escapeControlCharacters(output)} (${readers})\n`);
 }
 
 /** Runs a check of the age recipients, and reports its AgeError as a problem of `--recipient`. */
-function telling(work: () => void): void {
+function withRecipientErrors(work: () => void): void {
   try {
     work();
   } catch (error) {
@@ -133,8 +140,8 @@ function warn(line: string): void {
 
 const SUBJECT_WIDTH = 24;
 
-function keyTable(keys: readonly KeyFacts[]): string {
-  return table(
+function renderKeyTable(keys: readonly BundleKeySummary[]): string {
+  return renderTerminalTable(
     [
       { title: "PART", width: 24 },
       { title: "ALGORITHM", width: 12 },
@@ -145,7 +152,9 @@ function keyTable(keys: readonly KeyFacts[]): string {
     keys.map(({ place, algorithm, certificate }) => [
       place,
       algorithm,
-      certificate === undefined ? "-" : broken(visible(certificate.subject || "empty"), SUBJECT_WIDTH - 1),
+      certificate === undefined
+        ? "-"
+        : splitLongWord(escapeControlCharacters(certificate.subject || "empty"), SUBJECT_WIDTH - 1),
       certificate?.notAfter.toISOString().slice(0, 10) ?? "-",
       certificate === undefined ? "-" : String(certificate.daysLeft),
     ]),
@@ -156,8 +165,8 @@ function keyTable(keys: readonly KeyFacts[]): string {
  * Renders a table of certificate fingerprints as `openssl x509 -fingerprint -sha256` prints them, but without the
  * colons, which would make them wider than a terminal.
  */
-function fingerprintTable(keys: readonly KeyFacts[]): string {
-  return table(
+function renderFingerprintTable(keys: readonly BundleKeySummary[]): string {
+  return renderTerminalTable(
     [
       { title: "PART", width: 15 },
       { title: "SHA-256 OF THE CERTIFICATE", width: 65 },

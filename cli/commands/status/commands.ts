@@ -1,16 +1,16 @@
 /** Declares the arguments, options and help of the `status` command. */
 
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, ENVIRONMENT } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import { addRoleOptions } from "../access/role-options";
 import type { StatusOptions } from "./status";
 
 export function addStatusCommand(program: Command): void {
   addRoleOptions(program.command("status"))
     .description("show nodes, versions, etcd, backups, snapshots, rollouts and alarms")
-    .argument(...ENVIRONMENT)
-    .option(...CONFIG)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
     .option("--json", "print JSON")
     .addHelpText(
       "after",
@@ -20,7 +20,7 @@ Needs --role or the deploy role, but no connection to the cluster.
 If the region is down, it still shows the backups in the backup regions.
 
 Example:
-  ${spellCommand("status prod --role reader")}
+  ${formatCliCommand("status prod --role reader")}
 
 Exit codes:
   0  every check is ok

@@ -3,21 +3,21 @@
  * needs no connection to the VPC.
  */
 
-import { visible } from "../../../config/read/visible-text";
-import { isFailure } from "../../../operations/aws-error";
-import { requireCaller } from "../../../operations/aws-identity";
-import { openCatalog, storeOf } from "../../../operations/backup/source";
-import { isAccepted, reviewBackups } from "../../../operations/backup/trust";
-import type { Health } from "../../../operations/reconcile/health";
-import { listAlarms, listRefreshes, readStatus, type StatusRow } from "../../../operations/status";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { isAwsErrorOfKind } from "../../../operations/aws-error";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { createBackupStore, openBackupCatalog } from "../../../operations/backup/source";
+import { checkBackupSignatures, isBackupAccepted } from "../../../operations/backup/trust";
+import type { HealthCheckResult } from "../../../operations/reconcile/health";
+import { listInstanceRefreshes, listMetricAlarms, readStatusRows, type StatusRow } from "../../../operations/status";
 import { listVolumeSources } from "../../../operations/volumes/sources";
-import { type LoadedEnvironment, loadForOperation } from "../../lib/environment";
+import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { selectionOf } from "../../lib/options";
-import { formatJson, table, tell, withProgress } from "../../lib/terminal";
-import { invoke } from "../access/deployed";
+import { toEnvironmentSelection } from "../../lib/options";
+import { formatJson, printNotice, renderTerminalTable, withProgress } from "../../lib/terminal";
+import { invokeEnvironmentLambda } from "../access/deployed";
 import type { RoleOptions } from "../access/role-options";
-import { callIssuer, signInForKubernetes } from "../access/sign-in";
+import { invokeCertificateIssuer, signInForKubernetes } from "../access/sign-in";
 
 export interface StatusOptions extends RoleOptions {
   readonly json?: true;
@@ -25,26 +25,28 @@ export interface StatusOptions extends RoleOptions {
 
 /** Prints the state of each status check, and returns the exit code. */
 export async function showStatus(environment: string, options: StatusOptions): Promise<number> {
-  const loaded = loadForOperation(selectionOf(environment, options));
+  const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const { config, plan } = loaded;
   const { role } = options;
   await signIn(loaded, options);
   const request = { request: "health" };
   const checks = await withProgress(
-    readStatus(plan, {
+    readStatusRows(plan, {
       health: async () =>
-        (await (role ? callIssuer(loaded, request) : invoke(plan, plan.reconcile.name, request))) as Partial<Health>,
+        (await (role
+          ? invokeCertificateIssuer(loaded, request)
+          : invokeEnvironmentLambda(plan, plan.reconcile.name, request))) as Partial<HealthCheckResult>,
       backups: async (region) => {
-        const { store, all, trust } = await openCatalog(config, { region });
-        return (await reviewBackups(store, all, trust, 4)).filter(isAccepted);
+        const { store, all, trust } = await openBackupCatalog(config, { region });
+        return (await checkBackupSignatures(store, all, trust, 4)).filter(isBackupAccepted);
       },
       // The users' roles cannot read the backups' replica buckets, because the permissions boundary has no room for
       // them.
       readsReplicas: role === undefined,
       volumes: (region) => listVolumeSources(config, { region }),
-      restoreTest: () => storeOf(config, {}).readTestRecord(),
-      alarms: () => listAlarms(plan),
-      refreshes: () => listRefreshes(plan),
+      restoreTest: () => createBackupStore(config, {}).readTestRecord(),
+      alarms: () => listMetricAlarms(plan),
+      refreshes: () => listInstanceRefreshes(plan),
     }),
   );
   const state = findWorstState(checks);
@@ -54,8 +56,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
       : `${plan.environment}: ${state}\n\n${formatChecks(checks)}\n`,
   );
   if (role !== undefined && plan.backups !== undefined && plan.storage.replicas.length > 0)
-    tell("With --role, the etcd backups in the backup regions are not checked.");
-  return { ok: ExitCode.passed, failed: ExitCode.failed, unknown: ExitCode.notJudged }[state];
+    printNotice("With --role, the etcd backups in the backup regions are not checked.");
+  return { ok: ExitCode.passed, failed: ExitCode.failed, unknown: ExitCode.noResult }[state];
 }
 
 /**
@@ -69,11 +71,11 @@ async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promis
   for (const region of [config.account.region, ...config.account.backupRegions]) {
     const account = { ...config.account, region };
     try {
-      if (options.role === undefined) await withProgress(requireCaller(account));
+      if (options.role === undefined) await withProgress(requireCallerInAccount(account));
       else await signInForKubernetes({ ...loaded, config: { ...config, account } }, options.role, options);
       return;
     } catch (error) {
-      if (!isFailure(error, "unreachable", "throttled", "other")) throw error;
+      if (!isAwsErrorOfKind(error, "unreachable", "throttled", "other")) throw error;
       outages.push(error);
     }
   }
@@ -93,8 +95,8 @@ function formatChecks(checks: readonly StatusRow[]): string {
     { title: "STATE", width: 9 },
     { title: "DETAIL", width: 71 - nameWidth, grows: true },
   ] as const;
-  return table(
+  return renderTerminalTable(
     columns,
-    checks.map((row) => [row.name, row.state, visible(row.detail.replaceAll(/\s*\n\s*/g, " "))]),
+    checks.map((row) => [row.name, row.state, escapeControlCharacters(row.detail.replaceAll(/\s*\n\s*/g, " "))]),
   );
 }

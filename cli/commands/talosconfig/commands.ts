@@ -1,11 +1,11 @@
 /** Declares the arguments, options and help of the `talosconfig` command. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../../model/talos-roles";
-import { spellCommand } from "../../../policy/spelling";
-import { CONFIG, nonEmpty, OPTIONAL_ENVIRONMENT } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { CONFIG_FILE_OPTION, OPTIONAL_ENVIRONMENT_ARGUMENT, parseNonEmptyValue } from "../../lib/options";
 import type { TalosconfigOptions } from "./talosconfig";
 
-export function talosconfigCommand(program: Command): void {
+export function addTalosconfigCommand(program: Command): void {
   const lifetimes = Object.entries(TALOS_ROLES).map(
     ([name, { hours, mostHours, needsMfa }]) =>
       `  os:${name.padEnd(10)}${hours} by default, ${mostHours} at most${needsMfa ? "; needs MFA" : ""}`,
@@ -13,7 +13,7 @@ export function talosconfigCommand(program: Command): void {
   program
     .command("talosconfig")
     .description("issue short-lived credentials for talosctl")
-    .argument(...OPTIONAL_ENVIRONMENT)
+    .argument(...OPTIONAL_ENVIRONMENT_ARGUMENT)
     .addOption(
       new Option("--role <role>", "role in the Talos API")
         .choices(TALOS_ROLE_NAMES.map((name) => `os:${name}`))
@@ -23,15 +23,15 @@ export function talosconfigCommand(program: Command): void {
     .option("--node <node>", "a control plane node's letter, or a node's address", "a")
     .addOption(
       new Option("--exec <command>", "run this in sh, and write nothing to the disk")
-        .argParser(nonEmpty)
+        .argParser(parseNonEmptyValue)
         .conflicts("output"),
     )
-    .option("-o, --output <file>", "write to this new file", nonEmpty)
-    .option("--mfa-device <arn>", "for an IAM user whose session has no MFA yet", nonEmpty)
-    .option("--mfa-code <code>", "the device's current code", nonEmpty)
-    .option("--secrets <file>", "break glass: sign with this bundle, without AWS", nonEmpty)
-    .option("--identity <file>", "age identity that decrypts the bundle", nonEmpty)
-    .option(...CONFIG)
+    .option("-o, --output <file>", "write to this new file", parseNonEmptyValue)
+    .option("--mfa-device <arn>", "for an IAM user whose session has no MFA yet", parseNonEmptyValue)
+    .option("--mfa-code <code>", "the device's current code", parseNonEmptyValue)
+    .option("--secrets <file>", "break glass: sign with this bundle, without AWS", parseNonEmptyValue)
+    .option("--identity <file>", "age identity that decrypts the bundle", parseNonEmptyValue)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
       `
@@ -39,8 +39,8 @@ Hours:
 ${lifetimes.join("\n")}
 
 Examples:
-  ${spellCommand("talosconfig prod --exec 'talosctl etcd status'")}
-  ${spellCommand("talosconfig prod --role os:operator --node b")}
+  ${formatCliCommand("talosconfig prod --exec 'talosctl etcd status'")}
+  ${formatCliCommand("talosconfig prod --role os:operator --node b")}
 
 Files: .palisade/cluster-access/<environment>.talosconfig, mode 0600
 
@@ -49,7 +49,7 @@ Exit codes:
   2  denied, no connection, wrong usage`,
     )
     .action(async (environment: string, options: TalosconfigOptions) => {
-      process.exitCode = await (require("./talosconfig") as typeof import("./talosconfig")).talosconfig(
+      process.exitCode = await (require("./talosconfig") as typeof import("./talosconfig")).runTalosconfigCommand(
         environment,
         options,
       );

@@ -2,19 +2,19 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Writable } from "node:stream";
-import { openReach } from "../../../operations/access/reach";
+import { createNodeConnector } from "../../../operations/access/node-connector";
 import { TALOS_PORT } from "../../../operations/talos/client";
-import { renderTalosconfig, type TalosContext } from "../../../pki/talosconfig";
+import { renderTalosconfig, type TalosconfigContext } from "../../../pki/talosconfig";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { callersPath } from "../../lib/root";
+import { resolveFromUserFolder } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 
 /**
  * The script that runs the user's command. It keeps the talosconfig in a shell variable, and passes it to each call of
  * talosctl through a pipe on descriptor 3, so that standard input stays free.
  */
-const SHELL = `palisade_talosconfig=$(cat <&3)
+const WRAPPER_SCRIPT = `palisade_talosconfig=$(cat <&3)
 exec 3<&-
 talosctl() {
   { printf %s "$palisade_talosconfig" | TALOSCONFIG=/dev/fd/3 command talosctl "$@" 3<&0 <&4; } 4<&0
@@ -24,16 +24,16 @@ eval "$1"`;
 /** Connects to a node's Talos API, and runs a shell command in which talosctl can use it. Returns its exit code. */
 export async function runWithTalosctl(
   loaded: LoadedEnvironment,
-  context: TalosContext,
+  context: TalosconfigContext,
   command: string,
   env: NodeJS.ProcessEnv,
 ): Promise<number> {
-  const way = openReach(loaded);
-  cleanUpOnSignal(way.close);
+  const connection = createNodeConnector(loaded);
+  cleanUpOnSignal(connection.close);
   try {
-    const { host, port } = await way.reach(context.address, TALOS_PORT);
-    const child = spawn("sh", ["-c", SHELL, "palisade", command], {
-      cwd: callersPath("."),
+    const { host, port } = await connection.reach(context.address, TALOS_PORT);
+    const child = spawn("sh", ["-c", WRAPPER_SCRIPT, "palisade", command], {
+      cwd: resolveFromUserFolder("."),
       env,
       stdio: ["inherit", "inherit", "inherit", "pipe"],
     });
@@ -43,8 +43,8 @@ export async function runWithTalosctl(
       renderTalosconfig({ ...context, endpoint: `${host === "localhost" ? "127.0.0.1" : host}:${port}` }),
     );
     const [code] = (await once(child, "exit")) as [number | null];
-    return code ?? ExitCode.notJudged;
+    return code ?? ExitCode.noResult;
   } finally {
-    await way.close();
+    await connection.close();
   }
 }

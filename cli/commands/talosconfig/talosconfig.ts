@@ -1,19 +1,19 @@
 /** The `talosconfig` command creates a key on this machine, and has the environment's Lambda function sign it. */
 import { isIPv4 } from "node:net";
 import { TALOS_ROLES, type TalosRole } from "../../../model/talos-roles";
-import { joinTrusted } from "../../../pki/bundle";
-import { clientCertificate } from "../../../pki/client-certificate";
-import { renderTalosconfig, type TalosContext } from "../../../pki/talosconfig";
-import { type LoadedEnvironment, loadForOperation } from "../../lib/environment";
+import { joinTrustedCaCertificates } from "../../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
+import { renderTalosconfig, type TalosconfigContext } from "../../../pki/talosconfig";
+import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { type ConfigOption, selectionOf } from "../../lib/options";
-import { callersPath } from "../../lib/root";
-import { shellWord, tell } from "../../lib/terminal";
-import { signIn } from "../access/sign-in";
+import { type ConfigOption, toEnvironmentSelection } from "../../lib/options";
+import { resolveFromUserFolder } from "../../lib/root";
+import { printNotice, quoteShellWord } from "../../lib/terminal";
+import { signInWithRole } from "../access/sign-in";
 import { readBundleFile } from "../secrets/bundle-file";
-import { refuseExisting, writeNewFile } from "../secrets/private-file";
+import { rejectExistingFile, writeNewPrivateFile } from "../secrets/private-file";
+import { saveDefaultTalosconfig } from "./default-file";
 import { runWithTalosctl } from "./exec";
-import { keepTalosconfig } from "./file";
 
 export interface TalosconfigOptions extends ConfigOption {
   readonly role: `os:${TalosRole}`;
@@ -28,40 +28,40 @@ export interface TalosconfigOptions extends ConfigOption {
 }
 
 /** The Talos role, lifetime and node address that the user wants credentials for. */
-interface Wish {
+interface CredentialRequest {
   readonly role: TalosRole;
   readonly hours: number;
   readonly address: string;
 }
 
-type Credentials = Pick<TalosContext, "authority" | "client">;
+type Credentials = Pick<TalosconfigContext, "authority" | "client">;
 
 /**
  * Issues short-lived Talos credentials, and writes them to a file or runs `--exec` with them. Returns the exit code.
  */
-export async function talosconfig(environment: string, options: TalosconfigOptions): Promise<number> {
-  const loaded = loadForOperation(selectionOf(environment, options));
-  const wish = wishOf(loaded, options);
+export async function runTalosconfigCommand(environment: string, options: TalosconfigOptions): Promise<number> {
+  const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
+  const request = parseCredentialRequest(loaded, options);
   const { exec, output, secrets } = options;
-  if (output !== undefined) refuseExisting(output);
+  if (output !== undefined) rejectExistingFile(output);
   // The environment is copied before the sign-in, so that the user's command doesn't get the role's AWS credentials.
   const variables = { ...process.env };
   const credentials =
     secrets === undefined
-      ? await (await signIn(loaded, wish.role, options)).certifyForTalos(wish.hours)
-      : await fromBundle(secrets, wish, options);
-  const context = { ...credentials, name: loaded.plan.prefix, address: wish.address };
+      ? await (await signInWithRole(loaded, request.role, options)).certifyForTalos(request.hours)
+      : await signWithBundleFile(secrets, request, options);
+  const context = { ...credentials, name: loaded.plan.prefix, address: request.address };
   if (exec !== undefined) return await runWithTalosctl(loaded, context, exec, variables);
   const text = renderTalosconfig(context);
-  if (output !== undefined) writeNewFile(output, text, { encrypted: false });
-  const file = output === undefined ? keepTalosconfig(environment, text) : callersPath(output);
-  tell(`${options.role} on ${environment} for ${wish.hours} h. To use it:`);
-  process.stdout.write(`export TALOSCONFIG=${shellWord(file)}\n`);
+  if (output !== undefined) writeNewPrivateFile(output, text, { encrypted: false });
+  const file = output === undefined ? saveDefaultTalosconfig(environment, text) : resolveFromUserFolder(output);
+  printNotice(`${options.role} on ${environment} for ${request.hours} h. To use it:`);
+  process.stdout.write(`export TALOSCONFIG=${quoteShellWord(file)}\n`);
   return ExitCode.passed;
 }
 
 /** Validates the options, and returns the credentials that they ask for. Throws ExpectedError with every problem. */
-function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish {
+function parseCredentialRequest({ plan }: LoadedEnvironment, options: TalosconfigOptions): CredentialRequest {
   const role = options.role.slice("os:".length) as TalosRole;
   const { mostHours } = TALOS_ROLES[role];
   const hours = Number(options.hours ?? TALOS_ROLES[role].hours);
@@ -84,14 +84,24 @@ function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish 
 }
 
 /** Signs a break-glass client certificate with the Talos CA of a secrets bundle file, without AWS. */
-async function fromBundle(file: string, { hours }: Wish, { identity, role }: TalosconfigOptions): Promise<Credentials> {
+async function signWithBundleFile(
+  file: string,
+  { hours }: CredentialRequest,
+  { identity, role }: TalosconfigOptions,
+): Promise<Credentials> {
   const now = new Date();
   const { bundle, warnings } = await readBundleFile(file, identity, now);
   for (const warning of [...warnings, "Signed with the bundle. Nothing records this: note who used it, and why."])
-    tell(warning);
-  const authority = bundle.certs.os;
+    printNotice(warning);
+  const ca = bundle.certs.os;
   return {
-    authority: joinTrusted(bundle, "os"),
-    client: await clientCertificate({ authority, commonName: "break-glass", organizations: [role], now, hours }),
+    authority: joinTrustedCaCertificates(bundle, "os"),
+    client: await issueClientCertificateAndKey({
+      authority: ca,
+      commonName: "break-glass",
+      organizations: [role],
+      now,
+      hours,
+    }),
   };
 }

@@ -3,7 +3,7 @@
  * process while they evaluate the policies (cli/evaluate/type-check.ts).
  */
 import type { Command } from "commander";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
 
 export function addTypeCheckCommand(program: Command): void {
   program
@@ -14,10 +14,10 @@ export function addTypeCheckCommand(program: Command): void {
       "after",
       `
 Uses the compiler settings that Pulumi uses. preview and gate include this check
-(${spellDocs("docs/guides/program.md")}).
+(${formatDocsPath("docs/guides/program.md")}).
 
 Examples:
-  ${spellCommand("type-check")}
+  ${formatCliCommand("type-check")}
 
 Exit codes:
   0  there is no type error, or Pulumi checks no types in this project

@@ -2,13 +2,13 @@
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type * as TypeScript from "typescript";
-import { attempt } from "../../../pki/attempt";
-import { requireFromSdk } from "../../evaluate/program-mode";
-import { digestFiles, type TypeCheck, type TypeProblem } from "../../evaluate/type-check";
-import { listFoldersAbove } from "../../lib/package-manager";
+import { tryOrUndefined } from "../../../pki/attempt";
+import { createPulumiSdkRequire } from "../../evaluate/program-mode";
+import { computeFileDigests, type TypeCheckError, type TypeCheckResult } from "../../evaluate/type-check";
+import { listFolderAndAncestors } from "../../lib/package-manager";
 
 /** Pulumi's default compiler options. They also override what a tsconfig.json inherits with `extends`. */
-const DEFAULTS = { module: "nodenext", moduleResolution: "nodenext" };
+const PULUMI_COMPILER_DEFAULTS = { module: "nodenext", moduleResolution: "nodenext" };
 /** The codes of the diagnostics that ts-node ignores: those about `rootDir` and about an empty list of files. */
 const IGNORED_CODES = [6059, 18002, 18003];
 /** The compiler options that ts-node ignores. */
@@ -28,7 +28,7 @@ const IGNORED_OPTIONS = [
 const LOCKFILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 
 /** The Pulumi program to check: its project folder, entry file and tsconfig.json, and whether it is an ES module. */
-export interface Subject {
+export interface ProgramToTypeCheck {
   readonly project: string;
   readonly entry: string;
   readonly tsconfig: string;
@@ -51,16 +51,16 @@ interface TsNodeSettings {
  * Type-checks a program with the settings that Pulumi uses. Returns the errors, and digests of the files that they
  * depend on.
  */
-export function checkTypes({ project, entry, tsconfig, isModule }: Subject): TypeCheck {
-  const fromSdk = requireFromSdk(project);
+export function checkProgramTypes({ project, entry, tsconfig, isModule }: ProgramToTypeCheck): TypeCheckResult {
+  const fromSdk = createPulumiSdkRequire(project);
   const ts: typeof TypeScript = fromSdk("typescript");
-  const hasOwnTsNode = attempt(() => fromSdk.resolve("ts-node")) !== undefined;
-  const given = existsSync(tsconfig) ? ts.readConfigFile(tsconfig, ts.sys.readFile) : { config: {} };
-  const tsNode: TsNodeSettings = (hasOwnTsNode && given.config?.["ts-node"]) || {};
-  const defaults = { ...tsNode.compilerOptions, target: isModule ? "ES2022" : "ES2020", ...DEFAULTS };
-  const compilerOptions = { ...defaults, ...given.config?.compilerOptions };
+  const hasOwnTsNode = tryOrUndefined(() => fromSdk.resolve("ts-node")) !== undefined;
+  const tsconfigFile = existsSync(tsconfig) ? ts.readConfigFile(tsconfig, ts.sys.readFile) : { config: {} };
+  const tsNode: TsNodeSettings = (hasOwnTsNode && tsconfigFile.config?.["ts-node"]) || {};
+  const defaults = { ...tsNode.compilerOptions, target: isModule ? "ES2022" : "ES2020", ...PULUMI_COMPILER_DEFAULTS };
+  const compilerOptions = { ...defaults, ...tsconfigFile.config?.compilerOptions };
   const inherited = new Map<string, TypeScript.ExtendedConfigCacheEntry>();
-  const settings = { ...given.config, compilerOptions, ...(!tsNode.files && { files: [], include: [] }) };
+  const settings = { ...tsconfigFile.config, compilerOptions, ...(!tsNode.files && { files: [], include: [] }) };
   const name = existsSync(tsconfig) ? tsconfig : undefined;
   const parsed = ts.parseJsonConfigFileContent(settings, ts.sys, dirname(tsconfig), undefined, name, [], [], inherited);
   const options = { ...parsed.options, outDir: "$$ts-node$$" };
@@ -68,7 +68,7 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
   const isChecked = !(compilerOptions.noCheck || tsNode.transpileOnly || tsNode.swc);
   const { program, loaded } = followImports(ts, isChecked ? [entry] : [], isChecked ? parsed.fileNames : [], options);
   const diagnostics = [
-    ...(given.error ? [given.error] : []),
+    ...(tsconfigFile.error ? [tsconfigFile.error] : []),
     ...parsed.errors,
     ...(isChecked && !hasOwnTsNode ? [...program.getOptionsDiagnostics(), ...program.getGlobalDiagnostics()] : []),
     ...loaded.flatMap((file) => [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)]),
@@ -77,7 +77,7 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
   const ignored = [...IGNORED_CODES, ...(tsNode.ignoreDiagnostics ?? []).map(Number)];
   const errors = diagnostics
     .filter(({ code }) => !ignored.includes(code))
-    .map(({ code, file, start = 0, messageText }): TypeProblem => {
+    .map(({ code, file, start = 0, messageText }): TypeCheckError => {
       const [firstLine] = ts.flattenDiagnosticMessageText(messageText, "\n").split("\n");
       return {
         file: relative(project, file?.fileName ?? tsconfig).replaceAll("\\", "/"),
@@ -89,13 +89,13 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
   const sources = program
     .getSourceFiles()
     .map(({ fileName }) => fileName.replace(/^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/.*/, "$1/package.json"));
-  const manifests = listFoldersAbove(dirname(entry)).flatMap((folder) =>
+  const manifests = listFolderAndAncestors(dirname(entry)).flatMap((folder) =>
     ["package.json", ...LOCKFILES].map((name) => join(folder, name)).filter(existsSync),
   );
   const files = [entry, join(project, "Pulumi.yaml"), tsconfig, ...inherited.keys(), ...manifests, ...sources];
   return {
     errors,
-    files: digestFiles(
+    files: computeFileDigests(
       project,
       files.map((file) => relative(project, file)),
     ),

@@ -8,18 +8,18 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { devNull } from "node:os";
-import { messageOf } from "../../../operations/step-error";
-import { tell } from "../../lib/terminal";
-import type { RoleSession } from "./role-session";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { printNotice } from "../../lib/terminal";
+import type { DeployRoleSession } from "./role-session";
 
 /**
  * How long before its expiry a session is renewed. This is early, so that the user has time to sign in again if a
  * renewal fails.
  */
-const RENEW_MILLISECONDS = 30 * 60_000;
+const RENEWAL_MARGIN_MILLISECONDS = 30 * 60_000;
 
 /** The environment variables, without their `AWS_` prefix, that SDKs would prefer to the credential endpoint. */
-const OTHER_SOURCES = [
+const OTHER_CREDENTIAL_VARIABLES = [
   "PROFILE",
   "DEFAULT_PROFILE",
   "ACCESS_KEY_ID",
@@ -43,7 +43,10 @@ export interface CredentialServer {
 /**
  * Starts the credential endpoint on a free port of the loopback interface, and renews the session until it is closed.
  */
-export async function serveCredentials({ first, renew }: Omit<RoleSession, "role">): Promise<CredentialServer> {
+export async function startCredentialServer({
+  first,
+  renew,
+}: Omit<DeployRoleSession, "role">): Promise<CredentialServer> {
   let current = first;
   let warned: unknown;
   const renewIfDue = async (margin: number) => {
@@ -53,16 +56,16 @@ export async function serveCredentials({ first, renew }: Omit<RoleSession, "role
     } catch (error) {
       if (warned === current) return;
       warned = current;
-      tell(
-        `The deploy role's session ends at ${current.expiration.toISOString()} and cannot be renewed: ${messageOf(error)}. If this run needs longer, press Ctrl-C once before then, so that Pulumi saves its state.`,
+      printNotice(
+        `The deploy role's session ends at ${current.expiration.toISOString()} and cannot be renewed: ${formatErrorMessage(error)}. If this run needs longer, press Ctrl-C once before then, so that Pulumi saves its state.`,
       );
     }
   };
   // Requests need a random token, because other users of this machine can connect to the port.
   const token = randomBytes(32).toString("hex");
   const server = createServer(({ headers }, response) => {
-    const given = Buffer.from(headers.authorization ?? "");
-    if (given.length !== token.length || !timingSafeEqual(given, Buffer.from(token))) {
+    const receivedToken = Buffer.from(headers.authorization ?? "");
+    if (receivedToken.length !== token.length || !timingSafeEqual(receivedToken, Buffer.from(token))) {
       response.writeHead(403).end();
       return;
     }
@@ -80,10 +83,10 @@ export async function serveCredentials({ first, renew }: Omit<RoleSession, "role
     });
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const timer = setInterval(() => void renewIfDue(RENEW_MILLISECONDS), 60_000);
+  const timer = setInterval(() => void renewIfDue(RENEWAL_MARGIN_MILLISECONDS), 60_000);
   return {
     variables: {
-      ...Object.fromEntries(OTHER_SOURCES.map((name) => [`AWS_${name}`, undefined])),
+      ...Object.fromEntries(OTHER_CREDENTIAL_VARIABLES.map((name) => [`AWS_${name}`, undefined])),
       // The AWS configuration files are hidden, because SDKs would also prefer a default profile to the endpoint.
       AWS_CONFIG_FILE: devNull,
       AWS_SHARED_CREDENTIALS_FILE: devNull,

@@ -5,35 +5,35 @@
 import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstProblem } from "../../../operations/diagnose/finding";
-import { adviseRecovery } from "../../../operations/diagnose/state";
-import { SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
-import { spellCommand } from "../../../policy/spelling";
+import { adviseStateRecovery } from "../../../operations/diagnose/state";
+import { POD_SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
+import { formatCliCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { tell, withProgress } from "../../lib/terminal";
-import { Backend } from "../bootstrap/backend";
+import { printNotice, withProgress } from "../../lib/terminal";
+import { S3StateBackend } from "../bootstrap/backend";
 import { runDiagnosis } from "../diagnose/diagnose";
-import { type RunEvents, saveFailedRun } from "../diagnose/last-run";
-import { renderDiagnosis, renderProblem, sanitize } from "../diagnose/render";
+import { type PulumiRunSummary, saveFailedRun } from "../diagnose/last-run";
+import { renderDiagnosis, renderProblemDetails, sanitizeCheckResult } from "../diagnose/render";
 import { reportFailedParts } from "./optional-parts";
-import { adoptCredentials, type RoleSession } from "./role-session";
+import { type DeployRoleSession, setProcessCredentials } from "./role-session";
 
-const ADD_ON_SECONDS = SETTLING_SECONDS + 30;
+const ADD_ON_TIMEOUT_SECONDS = POD_SETTLING_SECONDS + 30;
 /**
  * Matches the duplicate errors of a run with `--continue-on-error`, in which Pulumi's SDK reports each failed resource
  * again as an exception of the program.
  */
-const REPETITION = /: resource .* failed to register/;
+const DUPLICATE_ERROR_PATTERN = /: resource .* failed to register/;
 
 /**
  * Prints a diagnosis after a failed `pulumi up`, or the state of the add-ons after a successful update. It prints on
  * standard error, because Pulumi's `--json` uses standard output.
  */
-export async function reportOutcome(
+export async function reportUpOutcome(
   loaded: LoadedEnvironment,
-  session: RoleSession | undefined,
+  session: DeployRoleSession | undefined,
   code: number,
-  { errors, isCancelled, violatesPolicy, isPreview }: RunEvents,
+  { errors, isCancelled, violatesPolicy, isPreview }: PulumiRunSummary,
   before?: readonly StateResource[],
 ): Promise<void> {
   const { environment } = loaded.config;
@@ -43,33 +43,40 @@ export async function reportOutcome(
   const hasUpdated = code === 0 && !isPreview;
   if (isCancelled || !(hasUpdated || hasFailed)) return;
   const run = hasFailed
-    ? { ended: new Date().toISOString(), errors: errors.filter(({ message }) => !REPETITION.test(message)) }
+    ? {
+        ended: new Date().toISOString(),
+        errors: errors.filter(({ message }) => !DUPLICATE_ERROR_PATTERN.test(message)),
+      }
     : undefined;
   saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
-  if (session !== undefined) adoptCredentials(await session.renew().catch(() => session.first));
+  if (session !== undefined) setProcessCredentials(await session.renew().catch(() => session.first));
   if (run === undefined) return await reportAddOns(loaded);
   const results = await runDiagnosis(loaded, run);
   process.stderr.write(`${renderDiagnosis(results)}\n`);
-  tell(`For a bug report: ${spellCommand("diagnose", environment, "--out")} diagnosis.json`);
+  printNotice(`For a bug report: ${formatCliCommand("diagnose", environment, "--out")} diagnosis.json`);
   // Turning an optional part off leads to another `up`, which needs a complete state. So that advice is left out if the
   // state was unreadable or must be recovered first.
-  if (before === undefined || findFirstProblem(results)?.next?.includes(adviseRecovery(environment))) return;
-  await reportFailedParts(environment, errors, before, new Backend(loaded.config));
+  if (before === undefined || findFirstProblem(results)?.next?.includes(adviseStateRecovery(environment))) return;
+  await reportFailedParts(environment, errors, before, new S3StateBackend(loaded.config));
 }
 
 async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
   const { environment } = loaded.config;
-  tell(`Checking the add-ons, for at most ${ADD_ON_SECONDS} s`);
-  const results = (await withProgress(awaitAddOns({ ...loaded, cleanUpOnSignal }, ADD_ON_SECONDS))).map(sanitize);
+  printNotice(`Checking the add-ons, for at most ${ADD_ON_TIMEOUT_SECONDS} s`);
+  const results = (await withProgress(awaitAddOns({ ...loaded, cleanUpOnSignal }, ADD_ON_TIMEOUT_SECONDS))).map(
+    sanitizeCheckResult,
+  );
   const problem = findFirstProblem(results) ?? results.find(({ status }) => status !== "pass");
   if (problem === undefined) {
-    tell("The add-ons are ready.");
-    tell(`${spellCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");
+    printNotice("The add-ons are ready.");
+    printNotice(`${formatCliCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");
     return;
   }
   const title = problem.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
   // This annotation shows the warning in the summary of the GitHub Actions run, although the job succeeds.
   if (process.env["GITHUB_ACTIONS"] === "true") process.stderr.write(`::warning::${title} in ${environment}\n`);
-  process.stderr.write(`\n${renderProblem("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`);
-  tell(`Pulumi has succeeded. To check again: ${spellCommand("diagnose", environment)}`);
+  process.stderr.write(
+    `\n${renderProblemDetails("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`,
+  );
+  printNotice(`Pulumi has succeeded. To check again: ${formatCliCommand("diagnose", environment)}`);
 }

@@ -2,36 +2,36 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { StackConfig } from "../../../config/schema/schema";
-import { AwsError, isFailure, retryUntilVisible } from "../../../operations/aws-error";
-import { messageOf } from "../../../operations/step-error";
+import { AwsError, isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
+import { formatErrorMessage } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
-import { requireVisibleSdk } from "../../lib/package-manager";
+import { requireHoistedPulumiSdk } from "../../lib/package-manager";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { codeOf } from "../../lib/system";
-import type { Backend } from "../bootstrap/backend";
+import { getSystemErrorCode } from "../../lib/system";
+import type { S3StateBackend } from "../bootstrap/backend";
 
 /** The oldest supported minor version of Pulumi 3. It matches `requiredPulumiVersion` in Pulumi.yaml. */
-const OLDEST_MINOR = 215;
+const OLDEST_PULUMI_MINOR_VERSION = 215;
 /**
  * The minor version of Pulumi 3 that the tests run (dev/tools/pulumi), and whose behavior the offline preview follows.
  */
-export const TESTED_MINOR = 280;
+export const TESTED_PULUMI_MINOR_VERSION = 280;
 
 const execute = promisify(execFile);
 
 /** Returns the version of the Pulumi CLI on PATH. Throws `ExpectedError` if the CLI is missing or too old. */
-export async function requirePulumi(): Promise<string> {
-  requireVisibleSdk(PROJECT_FOLDER);
+export async function requirePulumiCli(): Promise<string> {
+  requireHoistedPulumiSdk(PROJECT_FOLDER);
   const version = await execute("pulumi", ["version"], {
     env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" },
   }).then(
     ({ stdout }) => /^v?(\d[\w.+-]*)/.exec(stdout)?.[1] ?? "no version",
-    (error: unknown) => (codeOf(error) === "ENOENT" ? "none" : "one that fails"),
+    (error: unknown) => (getSystemErrorCode(error) === "ENOENT" ? "none" : "one that fails"),
   );
   const [major, minor = 0] = version.split(".").map(Number);
-  if (major === 3 && minor >= OLDEST_MINOR) return version;
+  if (major === 3 && minor >= OLDEST_PULUMI_MINOR_VERSION) return version;
   throw new ExpectedError(
-    `pulumi 3.${OLDEST_MINOR} or newer must be on PATH, got ${version}; install it (https://www.pulumi.com/docs/install/)`,
+    `pulumi 3.${OLDEST_PULUMI_MINOR_VERSION} or newer must be on PATH, got ${version}; install it (https://www.pulumi.com/docs/install/)`,
   );
 }
 
@@ -39,15 +39,15 @@ export async function requirePulumi(): Promise<string> {
  * Returns a warning if the Pulumi CLI is newer than the tested version, because the offline preview may then differ
  * from what the CLI deploys.
  */
-export function describeUntestedPulumi(version: string): string | undefined {
-  if (Number(version.split(".")[1]) <= TESTED_MINOR) return undefined;
-  return `pulumi ${version} is newer than the tested 3.${TESTED_MINOR}, and may deploy something else than the preview shows`;
+export function describeUntestedPulumiVersion(version: string): string | undefined {
+  if (Number(version.split(".")[1]) <= TESTED_PULUMI_MINOR_VERSION) return undefined;
+  return `pulumi ${version} is newer than the tested 3.${TESTED_PULUMI_MINOR_VERSION}, and may deploy something else than the preview shows`;
 }
 
 /**
  * Builds the environment variables for a short Pulumi command, which uses the backend's credentials without renewal.
  */
-export async function buildPulumiVariables(backend: Backend): Promise<NodeJS.ProcessEnv> {
+export async function buildPulumiEnvVariables(backend: S3StateBackend): Promise<NodeJS.ProcessEnv> {
   // Pulumi gets exactly the credentials whose account was checked. Its AWS SDK for Go could otherwise pick others,
   // because it chooses between a profile and variables in another order.
   const { accessKeyId, secretAccessKey, sessionToken } = await backend.s3.config.credentials();
@@ -65,16 +65,21 @@ export async function buildPulumiVariables(backend: Backend): Promise<NodeJS.Pro
  * Creates the environment's stack with `pulumi stack init`. It must run as the administrator, because Pulumi then
  * writes the bucket's layout file, which the deploy role may only read.
  */
-export async function initializeStack({ environment }: StackConfig, backend: Backend, provider: string): Promise<void> {
-  const env = await buildPulumiVariables(backend);
+export async function createPulumiStack(
+  { environment }: StackConfig,
+  backend: S3StateBackend,
+  provider: string,
+): Promise<void> {
+  const env = await buildPulumiEnvVariables(backend);
   const args = ["stack", "init", environment, "--secrets-provider", provider, "--no-select", "--non-interactive"];
-  const isEarly = (error: unknown) => /NotFoundException|NoSuchBucket|AccessDeniedException/.test(messageOf(error));
-  await retryUntilVisible(() => execute("pulumi", args, { env }), isEarly, 60).catch((error: unknown) => {
-    const message = messageOf(error);
+  const isPropagationDelay = (error: unknown) =>
+    /NotFoundException|NoSuchBucket|AccessDeniedException/.test(formatErrorMessage(error));
+  await retryUntilConsistent(() => execute("pulumi", args, { env }), isPropagationDelay, 60).catch((error: unknown) => {
+    const message = formatErrorMessage(error);
     // This pattern extracts the service, the operation and the error code from an error message of the AWS SDK for Go.
     const [, service, call, name] =
       /operation error (\w+): (\w+),.*RequestID: .*?, (?:HostID: .*?, )?(?:api error )?(\w+):/.exec(message) ?? [];
     const failure = new AwsError(`${service?.toLowerCase()}:${call}`, { name, message });
-    throw isFailure(failure, "credentials", "denied", "throttled") ? failure : error;
+    throw isAwsErrorOfKind(failure, "credentials", "denied", "throttled") ? failure : error;
   });
 }

@@ -3,19 +3,19 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { delimiter, dirname } from "node:path";
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { ExpectedError } from "../../lib/exit";
-import { codeOf } from "../../lib/system";
-import { serveCredentials } from "./credential-server";
-import type { RoleSession } from "./role-session";
+import { getSystemErrorCode } from "../../lib/system";
+import { startCredentialServer } from "./credential-server";
+import type { DeployRoleSession } from "./role-session";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** The program that `runAsDeployRole` starts, with its session and environment variables. */
-export interface RoleProcess {
+export interface DeployRoleProcessOptions {
   readonly command: readonly [string, ...string[]];
   /** The deploy role's session. It is undefined if the caller's own credentials are already the deploy role's. */
-  readonly session: RoleSession | undefined;
+  readonly session: DeployRoleSession | undefined;
   /**
    * The region for the program, unless an environment variable names one. The program needs it because it doesn't see
    * the region of the user's AWS profile.
@@ -33,43 +33,45 @@ export interface RoleProcess {
  * after one signal, and abandons them after a second. So the program must get each signal exactly once, and this
  * process must outlive it.
  */
-export async function runAsRole(options: RoleProcess): Promise<number> {
+export async function runAsDeployRole(options: DeployRoleProcessOptions): Promise<number> {
   const { command, session, region, variables, cwd, stopSignal = "SIGINT", onSignal } = options;
   const hasTerminal = process.stdin.isTTY === true;
   // Pulumi runs the `node` on PATH, so this process's Node is put first if PATH lacks its folder. That happens when
   // cli/start.mjs has found the Node on PATH too old.
   const folders = (process.env["PATH"] ?? "").split(delimiter);
-  const own = dirname(process.execPath);
-  const PATH = (folders.includes(own) ? folders : [own, ...folders]).join(delimiter);
+  const ownNodeFolder = dirname(process.execPath);
+  const PATH = (folders.includes(ownNodeFolder) ? folders : [ownNodeFolder, ...folders]).join(delimiter);
   const AWS_REGION = process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || region;
-  const server = session === undefined ? undefined : await serveCredentials(session);
+  const server = session === undefined ? undefined : await startCredentialServer(session);
   const env = { ...process.env, ...(server && { ...server.variables, AWS_REGION }), ...variables, PATH };
-  const former = SIGNALS.map((signal) => [signal, process.listeners(signal)] as const);
+  const formerListeners = SIGNALS.map((signal) => [signal, process.listeners(signal)] as const);
   let isSignalled = false;
   try {
     const child = spawn(command[0], command.slice(1), { cwd, env, stdio: "inherit", detached: !hasTerminal });
-    let last = 0;
+    let lastForwardedAt = 0;
     for (const signal of SIGNALS) {
       process.removeAllListeners(signal).on(signal, () => {
         isSignalled = true;
         onSignal?.();
         // Duplicate signals are not forwarded. A terminal sends Ctrl-C to the program itself, and npm and cli/start.mjs
         // each repeat a signal to the process group.
-        if ((hasTerminal && signal === "SIGINT") || Date.now() - last < 2000) return;
-        last = Date.now();
+        if ((hasTerminal && signal === "SIGINT") || Date.now() - lastForwardedAt < 2000) return;
+        lastForwardedAt = Date.now();
         child.kill(stopSignal);
       });
     }
     const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals];
     return code ?? 128 + constants.signals[signal];
   } catch (error) {
-    throw new ExpectedError(`cannot run ${render(command[0])} (${codeOf(error)}); install it, or check PATH`);
+    throw new ExpectedError(
+      `cannot run ${formatRedactedValue(command[0])} (${getSystemErrorCode(error)}); install it, or check PATH`,
+    );
   } finally {
     server?.close();
     // The earlier signal listeners are restored, so that a signal ends what the caller does next. After a signal they
     // are not restored, because a late repetition of that signal must not replace the program's exit code.
     if (!isSignalled) {
-      for (const [signal, listeners] of former) {
+      for (const [signal, listeners] of formerListeners) {
         process.removeAllListeners(signal);
         for (const listener of listeners) process.on(signal, listener);
       }

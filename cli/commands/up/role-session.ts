@@ -5,16 +5,16 @@
 import { IAM } from "@aws-sdk/client-iam";
 import { STS, type Credentials as StsCredentials } from "@aws-sdk/client-sts";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployRoleArns } from "../../../model/arns";
-import type { Credentials } from "../../../operations/aws-client";
-import { ignoreMissing, isFailure, retryUntilVisible } from "../../../operations/aws-error";
-import type { Caller } from "../../../operations/aws-identity";
-import { spellCommand } from "../../../policy/spelling";
-import { connect } from "../../lib/aws/client";
+import { listDeployRoleArns } from "../../../model/arns";
+import type { TemporaryCredentials } from "../../../operations/aws-client";
+import { ignoreMissingResource, isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
+import type { CallerIdentity } from "../../../operations/aws-identity";
+import { formatCliCommand } from "../../../policy/spelling";
+import { createAccountSetupClient } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
-import { ask } from "../../lib/prompt";
+import { promptUser } from "../../lib/prompt";
 import { withProgress } from "../../lib/terminal";
-import { describeUnfinished } from "../bootstrap/backend";
+import { describeUnfinishedBootstrap } from "../bootstrap/backend";
 
 /** The command line options with which an IAM user gives an MFA code and device. */
 export interface MfaOptions {
@@ -23,26 +23,26 @@ export interface MfaOptions {
 }
 
 /** An assumed deploy role: its ARN, its first credentials, and a function that gets new ones. */
-export interface RoleSession {
+export interface DeployRoleSession {
   readonly role: string;
-  readonly first: Credentials;
+  readonly first: TemporaryCredentials;
   /** Assumes the role again and returns the new credentials. It never prompts the user. */
-  readonly renew: () => Promise<Credentials>;
+  readonly renew: () => Promise<TemporaryCredentials>;
 }
 
 /** How long a denied call is retried, because IAM may not yet have propagated what `bootstrap` has just written. */
-export const PROPAGATION_SECONDS = 15;
+export const IAM_PROPAGATION_SECONDS = 15;
 
-const RENEWAL_MILLISECONDS = 10 * 60_000;
+const RENEWAL_MARGIN_MILLISECONDS = 10 * 60_000;
 
-export function isDeployRole(config: StackConfig, { type, name }: Caller): boolean {
-  return type === "assumed-role" && deployRoleArns(config).some((arn) => arn.endsWith(`/${name}`));
+export function isCallerDeployRole(config: StackConfig, { type, name }: CallerIdentity): boolean {
+  return type === "assumed-role" && listDeployRoleArns(config).some((arn) => arn.endsWith(`/${name}`));
 }
 
 /**
  * Throws unless the caller is an IAM user or an assumed role, because other identities cannot assume the deploy role.
  */
-export function requireRoleCapable({ type, arn }: Caller): void {
+export function requireCallerCanAssumeRoles({ type, arn }: CallerIdentity): void {
   if (type === "user" || type === "assumed-role") return;
   throw new ExpectedError(`${arn} cannot assume the deploy role; sign in with IAM Identity Center or as an IAM user`);
 }
@@ -51,36 +51,47 @@ export function requireRoleCapable({ type, arn }: Caller): void {
  * Assumes the environment's deploy role. Unless an MFA code is given, it first tries without MFA. Throws
  * `ExpectedError` if the role doesn't exist, or if the caller may not assume it.
  */
-export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa: MfaOptions): Promise<RoleSession> {
-  requireRoleCapable(caller);
+export async function assumeDeployRole(
+  config: StackConfig,
+  caller: CallerIdentity,
+  mfa: MfaOptions,
+): Promise<DeployRoleSession> {
+  requireCallerCanAssumeRoles(caller);
   const { environment, account } = config;
-  const roles = deployRoleArns(config);
-  let sts = connect(STS, account);
-  const isDenied = (error: unknown) => isFailure(error, "denied");
+  const roles = listDeployRoleArns(config);
+  let sts = createAccountSetupClient(STS, account);
+  const isDenied = (error: unknown) => isAwsErrorOfKind(error, "denied");
   const ignoreDenied = (error: unknown) => (isDenied(error) ? undefined : Promise.reject(error));
   if (mfa.mfaCode === undefined) {
-    const session = await withProgress(assumeAny(sts, roles, caller)).catch(ignoreDenied);
+    const session = await withProgress(assumeFirstAllowedRole(sts, roles, caller)).catch(ignoreDenied);
     if (session !== undefined) return session;
   }
   // STS also answers with a denial if the role doesn't exist. IAM's GetRole shows the difference, if the caller is
   // allowed to call it.
-  const iam = connect(IAM, account);
+  const iam = createAccountSetupClient(IAM, account);
   const RoleName = roles[0]?.split("/").at(-1);
   const existingRole = await iam
     .getRole({ RoleName })
-    .catch(ignoreMissing)
+    .catch(ignoreMissingResource)
     .catch(() => "unknown");
   if (!existingRole) {
-    throw new ExpectedError(describeUnfinished(environment, `the role ${RoleName} does not exist`));
+    throw new ExpectedError(describeUnfinishedBootstrap(environment, `the role ${RoleName} does not exist`));
   }
   if (await hasLongTermKeys(sts, caller)) {
-    sts = connect(STS, { region: account.region, credentials: await signInWithMfa(sts, iam, caller, mfa) });
+    sts = createAccountSetupClient(STS, {
+      region: account.region,
+      credentials: await signInWithMfa(sts, iam, caller, mfa),
+    });
   }
-  const retried = retryUntilVisible(() => assumeAny(sts, roles, caller), isDenied, PROPAGATION_SECONDS);
+  const retried = retryUntilConsistent(
+    () => assumeFirstAllowedRole(sts, roles, caller),
+    isDenied,
+    IAM_PROPAGATION_SECONDS,
+  );
   const session = await withProgress(retried).catch(ignoreDenied);
   if (session !== undefined) return session;
   const mfaAdvice = caller.type === "user" ? "sign in with MFA, or " : "";
-  const trustCommand = spellCommand("bootstrap", environment, "--trust");
+  const trustCommand = formatCliCommand("bootstrap", environment, "--trust");
   throw new ExpectedError(
     `${caller.arn} may not assume ${roles.join(" or ")}; ${mfaAdvice}have an administrator run ${trustCommand} with your user or role, and allow you sts:AssumeRole`,
   );
@@ -90,7 +101,7 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
  * Puts credentials into this process's environment variables, so that the AWS clients that it creates from now on, and
  * the programs that it starts, use them.
  */
-export function adoptCredentials({ accessKeyId, secretAccessKey, sessionToken }: Credentials): void {
+export function setProcessCredentials({ accessKeyId, secretAccessKey, sessionToken }: TemporaryCredentials): void {
   // The profile variables are removed, because the AWS SDK prefers a profile to credentials in variables.
   for (const name of ["AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_CREDENTIAL_EXPIRATION"]) delete process.env[name];
   Object.assign(process.env, {
@@ -101,36 +112,44 @@ export function adoptCredentials({ accessKeyId, secretAccessKey, sessionToken }:
 }
 
 /** Returns a function that provides the session's credentials, and renews them when they are about to expire. */
-export function provideCredentials(session: RoleSession): () => Promise<Credentials> {
+export function createRenewingCredentialProvider(session: DeployRoleSession): () => Promise<TemporaryCredentials> {
   let current = session.first;
   return async () => {
-    if (current.expiration.getTime() - Date.now() < RENEWAL_MILLISECONDS) current = await session.renew();
+    if (current.expiration.getTime() - Date.now() < RENEWAL_MARGIN_MILLISECONDS) current = await session.renew();
     return current;
   };
 }
 
 /** Signs an IAM user in with MFA for the rest of the process, so that one code is enough to assume several roles. */
-export async function adoptMfaSession(account: StackConfig["account"], caller: Caller, mfa: MfaOptions): Promise<void> {
-  const sts = connect(STS, account);
+export async function signProcessInWithMfa(
+  account: StackConfig["account"],
+  caller: CallerIdentity,
+  mfa: MfaOptions,
+): Promise<void> {
+  const sts = createAccountSetupClient(STS, account);
   if (await hasLongTermKeys(sts, caller))
-    adoptCredentials(await signInWithMfa(sts, connect(IAM, account), caller, mfa));
+    setProcessCredentials(await signInWithMfa(sts, createAccountSetupClient(IAM, account), caller, mfa));
 }
 
 /** Returns whether the caller is an IAM user with long-term access keys, which GetSessionToken requires. */
-async function hasLongTermKeys(sts: STS, caller: Caller): Promise<boolean> {
+async function hasLongTermKeys(sts: STS, caller: CallerIdentity): Promise<boolean> {
   return caller.type === "user" && !(await sts.config.credentials()).sessionToken;
 }
 
 /** Tries the roles in order, and returns a session of the first that STS doesn't deny. */
-async function assumeAny(sts: STS, [role = "", ...others]: readonly string[], caller: Caller): Promise<RoleSession> {
+async function assumeFirstAllowedRole(
+  sts: STS,
+  [role = "", ...others]: readonly string[],
+  caller: CallerIdentity,
+): Promise<DeployRoleSession> {
   // The session is named after the caller, because CloudTrail shows the session's name with every call.
   const RoleSessionName = caller.arn.split("/").at(-1)?.padEnd(2, "_");
-  const renew = async () => convert((await sts.assumeRole({ RoleArn: role, RoleSessionName })).Credentials);
+  const renew = async () => fromStsCredentials((await sts.assumeRole({ RoleArn: role, RoleSessionName })).Credentials);
   try {
     return { role, first: await renew(), renew };
   } catch (error) {
-    if (others.length === 0 || !isFailure(error, "denied")) throw error;
-    return await assumeAny(sts, others, caller);
+    if (others.length === 0 || !isAwsErrorOfKind(error, "denied")) throw error;
+    return await assumeFirstAllowedRole(sts, others, caller);
   }
 }
 
@@ -138,46 +157,51 @@ async function assumeAny(sts: STS, [role = "", ...others]: readonly string[], ca
  * Lists the serial numbers of an IAM user's MFA devices that generate codes. Passkeys and security keys are left out,
  * because STS doesn't accept them.
  */
-export async function listCodeDevices(iam: IAM, { name }: Caller): Promise<readonly string[]> {
+export async function listMfaCodeDevices(iam: IAM, { name }: CallerIdentity): Promise<readonly string[]> {
   const { MFADevices = [] } = await iam.listMFADevices({ UserName: name });
   return MFADevices.flatMap(({ SerialNumber }) => SerialNumber ?? []).filter((serial) => !serial.includes(":u2f/"));
 }
 
-export const NO_MFA_DEVICE =
+export const NO_MFA_DEVICE_MESSAGE =
   "has no MFA device with codes, which Palisade's roles ask of users; add one in the IAM console";
 
 /**
  * Exchanges an MFA code for session credentials. A code works only once, but the session lasts 12 hours and can assume
  * the role repeatedly.
  */
-async function signInWithMfa(sts: STS, iam: IAM, caller: Caller, mfa: MfaOptions): Promise<Credentials> {
-  const { Credentials } = await sts.getSessionToken(await askForMfa(iam, caller, mfa)).catch((error: unknown) => {
-    throw isFailure(error, "denied") ? new ExpectedError("AWS rejected the MFA code; try the next one") : error;
+async function signInWithMfa(
+  sts: STS,
+  iam: IAM,
+  caller: CallerIdentity,
+  mfa: MfaOptions,
+): Promise<TemporaryCredentials> {
+  const { Credentials } = await sts.getSessionToken(await askForMfaCode(iam, caller, mfa)).catch((error: unknown) => {
+    throw isAwsErrorOfKind(error, "denied") ? new ExpectedError("AWS rejected the MFA code; try the next one") : error;
   });
-  return convert(Credentials);
+  return fromStsCredentials(Credentials);
 }
 
 /**
  * Returns the MFA device and code for an STS call. Without the options, it looks up the user's device and prompts for
  * the code.
  */
-export async function askForMfa(
+export async function askForMfaCode(
   iam: IAM,
-  caller: Caller,
+  caller: CallerIdentity,
   { mfaCode, mfaDevice }: MfaOptions,
 ): Promise<{ readonly SerialNumber: string; readonly TokenCode: string }> {
   const devices =
     mfaDevice !== undefined
       ? [mfaDevice]
-      : await listCodeDevices(iam, caller).catch((error: unknown) => {
-          throw isFailure(error, "denied")
+      : await listMfaCodeDevices(iam, caller).catch((error: unknown) => {
+          throw isAwsErrorOfKind(error, "denied")
             ? new ExpectedError(`${caller.arn} may not list its MFA devices; add --mfa-device`)
             : error;
         });
   const [SerialNumber] = devices;
-  if (SerialNumber === undefined) throw new ExpectedError(`${caller.arn} ${NO_MFA_DEVICE}`);
+  if (SerialNumber === undefined) throw new ExpectedError(`${caller.arn} ${NO_MFA_DEVICE_MESSAGE}`);
   if (devices.length > 1) throw new ExpectedError(`--mfa-device: is needed; use ${devices.join(" or ")}`);
-  const TokenCode = mfaCode ?? (process.stdin.isTTY === true ? await ask(`MFA code of ${SerialNumber}: `) : "");
+  const TokenCode = mfaCode ?? (process.stdin.isTTY === true ? await promptUser(`MFA code of ${SerialNumber}: `) : "");
   if (!/^\d{6}$/.test(TokenCode)) {
     throw new ExpectedError(`the role needs the 6 digits of ${SerialNumber}; type them, or add --mfa-code`);
   }
@@ -185,7 +209,7 @@ export async function askForMfa(
 }
 
 /** Converts the credentials in an STS response to the form that AWS clients take. */
-export function convert(credentials: StsCredentials | undefined): Credentials {
+export function fromStsCredentials(credentials: StsCredentials | undefined): TemporaryCredentials {
   const { AccessKeyId = "", SecretAccessKey = "", SessionToken = "", Expiration = new Date(0) } = credentials ?? {};
   return {
     accessKeyId: AccessKeyId,

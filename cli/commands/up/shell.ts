@@ -3,49 +3,49 @@
  * cluster commands have the same kind of session as `up`.
  */
 import { existsSync } from "node:fs";
-import { requireCaller } from "../../../operations/aws-identity";
-import { spellCommand } from "../../../policy/spelling";
-import { warnOfOtherBackend } from "../../lib/backend-settings";
-import { loadForOperation } from "../../lib/environment";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { formatCliCommand } from "../../../policy/spelling";
+import { warnOfConflictingBackend } from "../../lib/backend-settings";
+import { loadEnvironmentLeniently } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { callersPath } from "../../lib/root";
-import { tell, withProgress } from "../../lib/terminal";
+import { resolveFromUserFolder } from "../../lib/root";
+import { printNotice, withProgress } from "../../lib/terminal";
 import { locateKubeconfig } from "../access/write-kubeconfig";
-import { Backend } from "../bootstrap/backend";
-import { runAsRole } from "./role-process";
-import { assumeDeployRole, isDeployRole, type MfaOptions } from "./role-session";
+import { S3StateBackend } from "../bootstrap/backend";
+import { runAsDeployRole } from "./role-process";
+import { assumeDeployRole, isCallerDeployRole, type MfaOptions } from "./role-session";
 
 /**
  * Runs the user's shell or the given command as the deploy role, and returns its exit code. It doesn't read the state,
  * so that it works during an incident without the state bucket and without Pulumi.
  */
-export async function openShell(
+export async function runShellCommand(
   environment: string,
   [program, ...args]: readonly string[],
   mfa: MfaOptions,
 ): Promise<number> {
-  const { config } = loadForOperation({ environment });
-  warnOfOtherBackend(config);
+  const { config } = loadEnvironmentLeniently({ environment });
+  warnOfConflictingBackend(config);
   if (program === undefined && process.stdin.isTTY !== true) {
     throw new ExpectedError("shell: there is no terminal; add a command after --");
   }
-  const caller = await withProgress(requireCaller(config.account));
-  const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, mfa);
+  const caller = await withProgress(requireCallerInAccount(config.account));
+  const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, mfa);
   const KUBECONFIG = locateKubeconfig(environment);
   if (program === undefined) {
-    tell(`This shell is ${session?.role ?? caller.arn} until you type exit.`);
-    if (!existsSync(KUBECONFIG)) tell(`For kubectl, run ${spellCommand("kubeconfig", environment)} once.`);
+    printNotice(`This shell is ${session?.role ?? caller.arn} until you type exit.`);
+    if (!existsSync(KUBECONFIG)) printNotice(`For kubectl, run ${formatCliCommand("kubeconfig", environment)} once.`);
   }
-  return await runAsRole({
+  return await runAsDeployRole({
     command: program === undefined ? [process.env["SHELL"] || "/bin/sh"] : [program, ...args],
     session,
     region: config.account.region,
-    cwd: callersPath("."),
+    cwd: resolveFromUserFolder("."),
     // An interactive shell is stopped with SIGHUP, because it ignores SIGINT and SIGTERM.
     stopSignal: program === undefined ? "SIGHUP" : "SIGINT",
     variables: {
       KUBECONFIG,
-      ...new Backend(config).variables,
+      ...new S3StateBackend(config).variables,
       PULUMI_STACK: environment,
       // These two variables of npm are removed. nvm doesn't load if `npm_config_prefix` is set, and cli/start.mjs would
       // keep the current `INIT_CWD` if `npm_package_json` were set.

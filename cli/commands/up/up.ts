@@ -6,33 +6,33 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
-import { render } from "../../../config/read/secret-text";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
 import { listDownloads } from "../../../model/downloads";
-import { describeWaiting } from "../../../model/standby";
-import { isFailure, retryUntilVisible } from "../../../operations/aws-error";
-import { requireCaller } from "../../../operations/aws-identity";
-import { messageOf } from "../../../operations/step-error";
-import { spellCommand } from "../../../policy/spelling";
-import { levelsFile } from "../../evaluate/policy-settings";
-import { rejectOtherBackend } from "../../lib/backend-settings";
+import { describeIdleStandby } from "../../../model/standby";
+import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
+import { requireCallerInAccount } from "../../../operations/aws-identity";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { formatCliCommand } from "../../../policy/spelling";
+import { findEnforcementLevelsFile } from "../../evaluate/policy-settings";
+import { rejectConflictingBackend } from "../../lib/backend-settings";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
-import { shellLine, tell, withProgress } from "../../lib/terminal";
-import { Backend, describeUnfinished } from "../bootstrap/backend";
-import { StackText } from "../bootstrap/stack-text";
-import { type RunEvents, readEventLog } from "../diagnose/last-run";
+import { formatShellCommand, printNotice, withProgress } from "../../lib/terminal";
+import { describeUnfinishedBootstrap, S3StateBackend } from "../bootstrap/backend";
+import { StackFileText } from "../bootstrap/stack-text";
+import { type PulumiRunSummary, readPulumiEventLog } from "../diagnose/last-run";
 import { preparePolicyPack } from "../policy/policy-pack";
-import { requireCurrentRole } from "./current-role";
-import { prepareExpiredSuppressions } from "./expired-suppressions";
-import { keepDownloads, restoreDownloads } from "./kept-downloads";
+import { requireUpToDateDeployRole } from "./deploy-role-check";
+import { cacheDownloadsInBucket, restoreDownloadsFromBucket } from "./download-cache";
+import { writeFindingsForExpiredSuppressions } from "./expired-suppressions";
 import { mayContinueOnError } from "./optional-parts";
-import { reportOutcome } from "./outcome";
-import { buildPulumiVariables, describeUntestedPulumi, requirePulumi } from "./pulumi";
-import { importList, requireValidList } from "./revocation-list";
-import { runAsRole } from "./role-process";
-import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
-import { awaitWorkers } from "./workers";
+import { reportUpOutcome } from "./outcome";
+import { buildPulumiEnvVariables, describeUntestedPulumiVersion, requirePulumiCli } from "./pulumi";
+import { importRevocationList, requireValidRevocationList } from "./revocation-list";
+import { runAsDeployRole } from "./role-process";
+import { assumeDeployRole, IAM_PROPAGATION_SECONDS, isCallerDeployRole, type MfaOptions } from "./role-session";
+import { waitForWorkerRefreshes } from "./workers";
 
 /** The options of the `up` command, apart from those that it passes on to Pulumi. */
 export interface UpOptions extends MfaOptions {
@@ -49,75 +49,84 @@ export interface UpOptions extends MfaOptions {
  * Matches the Pulumi options that select another stack, folder or stack file. With them, Pulumi would deploy something
  * other than what the role, the backend and the policy levels were chosen for.
  */
-const SELECTORS = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
+const STACK_SELECTING_OPTION = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
 
 /** Matches the Pulumi options that skip the preview, including `-f` among other short options, as in `-yf`. */
-const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
+const PREVIEW_SKIPPING_OPTION = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
 
 /**
  * The environment variables that would select another stack file or skip the preview. The Pulumi CLI reads any option
  * that the command line lacks from `PULUMI_OPTION_<NAME>`.
  */
-const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
+const FORBIDDEN_OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
 
 /** Deploys an environment with `pulumi up`, checks the result, and returns the exit code. */
-export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
-  rejectUnsafePulumiOptions(more);
+export async function runUpCommand(
+  environment: string,
+  pulumiArgs: readonly string[],
+  options: UpOptions,
+): Promise<number> {
+  rejectUnsafePulumiOptions(pulumiArgs);
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
-  rejectOtherBackend(config);
-  const levels = levelsFile(environment, PROJECT_FOLDER, config.requirements.version);
-  const caller = await withProgress(requireCaller(config.account));
-  const problem = new StackText(environment).findProblem();
+  rejectConflictingBackend(config);
+  const levels = findEnforcementLevelsFile(environment, PROJECT_FOLDER, config.requirements.version);
+  const caller = await withProgress(requireCallerInAccount(config.account));
+  const problem = new StackFileText(environment).findProblem();
   if (problem !== undefined) throw new ExpectedError(problem);
-  requireValidList(config);
-  const untested = describeUntestedPulumi(await requirePulumi());
-  if (untested !== undefined) tell(`Warning: ${untested}`);
-  const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
-  const backend = new Backend(config, session?.first);
+  requireValidRevocationList(config);
+  const untested = describeUntestedPulumiVersion(await requirePulumiCli());
+  if (untested !== undefined) printNotice(`Warning: ${untested}`);
+  const session = isCallerDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
+  const backend = new S3StateBackend(config, session?.first);
   await requireStackInBackend(backend, environment);
   if (!loaded.plan.disabledParts.includes("dashboard")) {
-    await withProgress(requireCurrentRole(loaded.plan, session?.first, PROPAGATION_SECONDS));
+    await withProgress(requireUpToDateDeployRole(loaded.plan, session?.first, IAM_PROPAGATION_SECONDS));
   }
   const before = await withProgress(backend.readState()).then(
     (found) => found?.resources ?? [],
     () => undefined,
   );
-  const continues = before !== undefined && mayContinueOnError(before);
+  const continuesOnError = before !== undefined && mayContinueOnError(before);
   preparePolicyPack({ silent: true, allowsExpired: true });
   const args = [
     ...["up", "--stack", environment, "--policy-pack", "policy"],
     ...(levels === undefined ? [] : ["--policy-pack-config", relative(PROJECT_FOLDER, levels)]),
     ...(options.yes ? ["--yes"] : []),
-    ...(continues ? ["--continue-on-error"] : []),
+    ...(continuesOnError ? ["--continue-on-error"] : []),
   ];
-  tell(session?.role ?? `${caller.arn}, whose session must outlast this run`, "Role:    ");
-  tell(backend.url, "Backend: ");
+  printNotice(session?.role ?? `${caller.arn}, whose session must outlast this run`, "Role:    ");
+  printNotice(backend.url, "Backend: ");
   // The temporary folder is readable only by its owner, which matters because Pulumi's event log in it has the inputs
   // of all resources.
   const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
   const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", removeFolder);
-  const notKept = await withProgress(restoreDownloads(backend, listDownloads(loaded.plan)));
-  const env = { AWS_REGION: config.account.region, ...(await buildPulumiVariables(backend)) };
-  const ofPolicies = await prepareExpiredSuppressions({ environment, env, folder });
+  const uncachedDownloads = await withProgress(restoreDownloadsFromBucket(backend, listDownloads(loaded.plan)));
+  const env = { AWS_REGION: config.account.region, ...(await buildPulumiEnvVariables(backend)) };
+  const policyVariables = await writeFindingsForExpiredSuppressions({ environment, env, folder });
   // The printed command leaves out the user's own options, because they may contain a secret.
-  tell(shellLine(["pulumi", ...args]), "Running: ");
-  const ownLog = findEventLog(more);
+  printNotice(formatShellCommand(["pulumi", ...args]), "Running: ");
+  const ownLog = findEventLog(pulumiArgs);
   const eventLog = resolve(ownLog ?? join(folder, "events.json"));
   let isInterrupted = false;
-  let code = await runAsRole({
+  let code = await runAsDeployRole({
     command: [
       "pulumi",
       ...args,
       ...(ownLog === undefined ? ["--event-log", eventLog] : []),
-      ...more,
-      ...(continues ? [] : stopOnError(more)),
+      ...pulumiArgs,
+      ...(continuesOnError ? [] : overrideContinueOnError(pulumiArgs)),
     ],
     session,
     region: config.account.region,
     // Pulumi offers `--event-log` only if `PULUMI_DEBUG_COMMANDS` is set.
-    variables: { ...backend.variables, ...ofPolicies, ...options.asStep?.variables, PULUMI_DEBUG_COMMANDS: "true" },
+    variables: {
+      ...backend.variables,
+      ...policyVariables,
+      ...options.asStep?.variables,
+      PULUMI_DEBUG_COMMANDS: "true",
+    },
     onSignal: () => {
       isInterrupted = true;
     },
@@ -126,48 +135,53 @@ export async function up(environment: string, more: readonly string[], options: 
   // steps.
   if (isInterrupted && options.asStep) throw new ExpectedError("up was interrupted");
   if (isInterrupted) return code || ExitCode.failed;
-  if (notKept.length > 0) {
+  if (uncachedDownloads.length > 0) {
     // The Pulumi program has now downloaded the files that the state bucket lacks. The session is renewed before they
     // are uploaded, because the first session may have expired.
     const credentials = await session?.renew().catch(() => session.first);
-    await withProgress(keepDownloads(new Backend(config, credentials), notKept));
+    await withProgress(cacheDownloadsInBucket(new S3StateBackend(config, credentials), uncachedDownloads));
   }
   let hasDeployed = code === 0;
   const ownVariables = { ...process.env };
   try {
-    const events = await readEventLog(eventLog);
+    const events = await readPulumiEventLog(eventLog);
     hasDeployed = !events.isPreview && !events.isCancelled && (code === 0 || events.errors.length > 0);
-    if (hasDeployed && isWaitingStandby(environment, events)) {
+    if (hasDeployed && isExpectedStandbyError(environment, events)) {
       code = ExitCode.passed;
-      tell(`The cluster of ${environment} is deployed. Pulumi's error only says that the standby holds back the rest.`);
-      if (before?.length) tell("Until the failover, up deletes nothing that you remove from a standby.", "Warning: ");
+      printNotice(
+        `The cluster of ${environment} is deployed. Pulumi's error only says that the standby holds back the rest.`,
+      );
+      if (before?.length)
+        printNotice("Until the failover, up deletes nothing that you remove from a standby.", "Warning: ");
     }
-    if (code !== 0 || options.asStep === undefined) await reportOutcome(loaded, session, code, events, before);
+    if (code !== 0 || options.asStep === undefined) await reportUpOutcome(loaded, session, code, events, before);
   } catch (error) {
-    tell(`The environment was not checked: ${messageOf(error)}. Run ${spellCommand("diagnose", environment)}.`);
+    printNotice(
+      `The environment was not checked: ${formatErrorMessage(error)}. Run ${formatCliCommand("diagnose", environment)}.`,
+    );
   }
   // `reportUpOutcome` has put the deploy role's credentials into the environment variables. The original variables are
   // restored, so that the SDK finds the source of the caller's own credentials again when they expire.
   process.env = ownVariables;
   // The revocation list is imported after the checks, because the import resets the caller's own VPN connection. It is
   // also imported after a failed update, which may have replaced the endpoint.
-  const list = config.access.clientVpn?.revocationList;
-  if (list !== undefined && hasDeployed) {
-    await withProgress(importList(config, list, await session?.renew().catch(() => session.first)));
+  const revocationList = config.access.clientVpn?.revocationList;
+  if (revocationList !== undefined && hasDeployed) {
+    await withProgress(importRevocationList(config, revocationList, await session?.renew().catch(() => session.first)));
   }
-  return code === 0 && hasDeployed ? await awaitWorkers(loaded.plan, session, options.wait !== false) : code;
+  return code === 0 && hasDeployed ? await waitForWorkerRefreshes(loaded.plan, session, options.wait !== false) : code;
 }
 
 /** Throws if an argument or a variable would make Pulumi select another stack, skip the preview or exclude resources. */
 function rejectUnsafePulumiOptions(pulumiArgs: readonly string[]): void {
-  const selector = pulumiArgs.find((arg) => SELECTORS.test(arg));
+  const selector = pulumiArgs.find((arg) => STACK_SELECTING_OPTION.test(arg));
   if (selector !== undefined) {
-    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out`);
+    throw new ExpectedError(`up: selects the stack itself, got ${formatRedactedValue(selector)}; leave it out`);
   }
-  const skip = pulumiArgs.find((arg) => SKIPS_PREVIEW.test(arg));
+  const skip = pulumiArgs.find((arg) => PREVIEW_SKIPPING_OPTION.test(arg));
   if (skip !== undefined) {
     throw new ExpectedError(
-      `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
+      `up: needs the preview, or stack policies run only after the change, got ${formatRedactedValue(skip)}; leave it out`,
     );
   }
   // `--exclude` is rejected, because Pulumi checks for dependencies on a skipped creation only with `--target`
@@ -178,32 +192,36 @@ function rejectUnsafePulumiOptions(pulumiArgs: readonly string[]): void {
       `up: ${exclusion} can write an invalid state; turn the part off in palisade:disabledParts or palisade:addOns instead`,
     );
   }
-  const variables = OPTION_VARIABLES.filter(isSet);
+  const variables = FORBIDDEN_OPTION_VARIABLES.filter(isVariableOn);
   if (variables.length > 0) {
     throw new ExpectedError(`up: selects the stack file itself and needs the preview; unset ${variables.join(", ")}`);
   }
 }
 
 /** Throws unless the deploy role can read the state bucket, and the bucket has the environment's stack. */
-async function requireStackInBackend(backend: Backend, environment: string): Promise<void> {
-  const isDenied = (error: unknown): boolean => isFailure(error, "denied");
-  const lookup = retryUntilVisible(() => backend.findState(), isDenied, PROPAGATION_SECONDS);
+async function requireStackInBackend(backend: S3StateBackend, environment: string): Promise<void> {
+  const isDenied = (error: unknown): boolean => isAwsErrorOfKind(error, "denied");
+  const lookup = retryUntilConsistent(() => backend.findState(), isDenied, IAM_PROPAGATION_SECONDS);
   const state = await withProgress(lookup).catch((error: unknown) => {
     if (!isDenied(error)) throw error;
-    throw new ExpectedError(describeUnfinished(environment, `the deploy role may not read ${backend.bucket.Bucket}`));
+    throw new ExpectedError(
+      describeUnfinishedBootstrap(environment, `the deploy role may not read ${backend.bucket.Bucket}`),
+    );
   });
   if (state === undefined) {
-    throw new ExpectedError(describeUnfinished(environment, `${backend.bucket.Bucket} has no stack ${environment}`));
+    throw new ExpectedError(
+      describeUnfinishedBootstrap(environment, `${backend.bucket.Bucket} has no stack ${environment}`),
+    );
   }
 }
 
 /** Returns whether the run's only error is the expected one with which the Pulumi program of a standby ends. */
-function isWaitingStandby(environment: string, { errors, violatesPolicy }: RunEvents): boolean {
-  const expected = describeWaiting(environment);
+function isExpectedStandbyError(environment: string, { errors, violatesPolicy }: PulumiRunSummary): boolean {
+  const expected = describeIdleStandby(environment);
   return !violatesPolicy && errors.length > 0 && errors.every(({ message }) => message.includes(expected));
 }
 
-function isSet(variable: string): boolean {
+function isVariableOn(variable: string): boolean {
   return !/^(?:|0|false)$/i.test(process.env[variable] ?? "");
 }
 
@@ -213,18 +231,18 @@ function isSet(variable: string): boolean {
  */
 function findOption(args: readonly string[], option: string, variables: readonly string[]): string | undefined {
   const isOn = args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`);
-  return isOn ? option : variables.find(isSet);
+  return isOn ? option : variables.find(isVariableOn);
 }
 
 /**
  * Returns the arguments that turn off the user's `--continue-on-error`, and warns about it. They must come last,
  * because the last value of an option overrides earlier values and environment variables.
  */
-export function stopOnError(args: readonly string[]): readonly string[] {
+export function overrideContinueOnError(args: readonly string[]): readonly string[] {
   const variables = ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"];
-  const given = findOption(args, "--continue-on-error", variables);
-  if (given === undefined) return [];
-  tell(`${given} is ignored once nodes exist, because it can hang while they are replaced.`, "Warning: ");
+  const enabledBy = findOption(args, "--continue-on-error", variables);
+  if (enabledBy === undefined) return [];
+  printNotice(`${enabledBy} is ignored once nodes exist, because it can hang while they are replaced.`, "Warning: ");
   return ["--continue-on-error=false"];
 }
 

@@ -1,20 +1,20 @@
 /** Declares the arguments, options and help text of the `upgrade` command. */
 import type { Command } from "commander";
-import { spellCommand } from "../../../policy/spelling";
-import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import { formatCliCommand } from "../../../policy/spelling";
+import { collectRepeatedOption, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
 import type { UpgradeOptions } from "./options";
 
 export function addUpgradeCommand(program: Command): void {
   program
     .command("upgrade")
     .description("write the next Talos or Kubernetes version to the stack file")
-    .argument(...ENVIRONMENT)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
     .option("--dry-run", "show the versions and the step, but write nothing")
-    .option("--talos <version>", "go to this release, or to the newest of a minor version", nonEmpty)
-    .option("--kubernetes <version>", "the same for Kubernetes", nonEmpty)
-    .option("--image <[pool=]ami>", "new custom AMI for talos.image or a pool; repeatable", collected)
+    .option("--talos <version>", "go to this release, or to the newest of a minor version", parseNonEmptyValue)
+    .option("--kubernetes <version>", "the same for Kubernetes", parseNonEmptyValue)
+    .option("--image <[pool=]ami>", "new custom AMI for talos.image or a pool; repeatable", collectRepeatedOption)
     .option("--offline", "do not call AWS")
-    .option("--config <file>", "edit this stack file instead of Pulumi.<environment>.yaml", nonEmpty)
+    .option("--config <file>", "edit this stack file instead of Pulumi.<environment>.yaml", parseNonEmptyValue)
     .addHelpText(
       "after",
       `
@@ -25,10 +25,10 @@ runs the stack file's versions. Needs the deploy role to see the cluster;
 without credentials it starts from the stack file.
 
 Examples:
-  ${spellCommand("upgrade prod --dry-run")}
-  ${spellCommand("upgrade prod")}
-  ${spellCommand("upgrade prod --kubernetes 1.36.2")}
-  ${spellCommand("upgrade prod --talos 1.14 --image gpu=ami-0123456789abcdef0")}
+  ${formatCliCommand("upgrade prod --dry-run")}
+  ${formatCliCommand("upgrade prod")}
+  ${formatCliCommand("upgrade prod --kubernetes 1.36.2")}
+  ${formatCliCommand("upgrade prod --talos 1.14 --image gpu=ami-0123456789abcdef0")}
 
 Exit codes:
   0  the step is written or shown, or nothing is newer
@@ -36,6 +36,9 @@ Exit codes:
   2  bad configuration, wrong usage, or a call to AWS failed`,
     )
     .action(async (environment: string, options: UpgradeOptions) => {
-      process.exitCode = await (require("./upgrade") as typeof import("./upgrade")).upgrade(environment, options);
+      process.exitCode = await (require("./upgrade") as typeof import("./upgrade")).runUpgradeCommand(
+        environment,
+        options,
+      );
     });
 }

@@ -3,26 +3,26 @@
  * the release.
  */
 import type { Image as Ami, EC2 } from "@aws-sdk/client-ec2";
-import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
-import { readContents } from "../../../config/schema/image-contents";
-import type { Image, StackConfig } from "../../../config/schema/schema";
-import { spellCommand } from "../../../policy/spelling";
-import { findImage, listImages } from "../../lib/aws/catalog";
-import { decodeContents } from "../ami/tags";
-import type { Edit } from "./stack-edits";
+import { TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
+import { getCustomAmiContents } from "../../../config/schema/image-contents";
+import type { AmiSelector, StackConfig } from "../../../config/schema/schema";
+import { formatCliCommand } from "../../../policy/spelling";
+import { findNewestAmi, listMatchingAmis } from "../../lib/aws/catalog";
+import { readAmiContentTags } from "../ami/tags";
+import type { StackFileEdit } from "./stack-edits";
 
 /** A place in the stack file that names an AMI: `talos.image`, or the image of a worker pool. */
-export interface ImageUse {
+export interface ConfiguredAmi {
   /** The stack file key of the AMI, such as "talos.image" or "workers[gpu].image". */
   readonly key: string;
-  readonly path: Edit["path"];
+  readonly path: StackFileEdit["path"];
   readonly pool?: string;
-  readonly image: Image;
+  readonly image: AmiSelector;
   readonly architecture: string;
 }
 
 /** An AMI of the stack file, together with its counterparts for other Talos releases. */
-export interface ImageFamily extends ImageUse {
+export interface AmiFamily extends ConfiguredAmi {
   /**
    * The owner of the family's AMIs, and the text before and after the release in their names. It is missing if the
    * current AMI is unknown, or if its name has no release.
@@ -33,10 +33,10 @@ export interface ImageFamily extends ImageUse {
 }
 
 /** Lists the AMIs that a stack file names: `talos.image`, and the image of each worker pool that has its own. */
-export function listImageUses({ talos, workers }: StackConfig): readonly ImageUse[] {
+export function listConfiguredAmis({ talos, workers }: StackConfig): readonly ConfiguredAmi[] {
   return [
     { key: "talos.image", path: ["talos", "image"], image: talos.image, architecture: talos.architecture },
-    ...workers.flatMap(({ name, image, architecture = talos.architecture }, index): readonly ImageUse[] =>
+    ...workers.flatMap(({ name, image, architecture = talos.architecture }, index): readonly ConfiguredAmi[] =>
       image === undefined
         ? []
         : [{ key: `workers[${name}].image`, path: ["workers", index, "image"], pool: name, image, architecture }],
@@ -48,8 +48,8 @@ export function listImageUses({ talos, workers }: StackConfig): readonly ImageUs
  * Finds the AMIs whose names differ from that of the current AMI only in the Talos release. Without an EC2 client, the
  * family has no AMIs, and only the naming that the stack file shows.
  */
-export async function findFamily(ec2: EC2 | undefined, use: ImageUse, release: string): Promise<ImageFamily> {
-  const ami = ec2 !== undefined && "id" in use.image ? await findImage(ec2, use.image) : undefined;
+export async function findAmiFamily(ec2: EC2 | undefined, use: ConfiguredAmi, release: string): Promise<AmiFamily> {
+  const ami = ec2 !== undefined && "id" in use.image ? await findNewestAmi(ec2, use.image) : undefined;
   const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
   // The current release is searched for first, because a name may contain other versions too, such as a driver's. The
   // second pattern is for an AMI that was left behind at another release.
@@ -58,16 +58,16 @@ export async function findFamily(ec2: EC2 | undefined, use: ImageUse, release: s
     /^(.*talos-v?)1\.\d+\.\d+(.*)$/i.exec(name);
   if (owner === undefined || match === null) return { ...use, amis: new Map() };
   const [, prefix = "", suffix = ""] = match;
-  const found = ec2 === undefined ? [] : await listImages(ec2, { owner, name: `${prefix}1.*${suffix}` });
-  const amis = found.toReversed().flatMap((one) => {
-    const version = one.Name?.slice(prefix.length, one.Name.length - suffix.length) ?? "";
-    return /^1\.\d+\.\d+$/.test(version) ? [[`v${version}`, one] as const] : [];
+  const found = ec2 === undefined ? [] : await listMatchingAmis(ec2, { owner, name: `${prefix}1.*${suffix}` });
+  const amis = found.toReversed().flatMap((candidate) => {
+    const version = candidate.Name?.slice(prefix.length, candidate.Name.length - suffix.length) ?? "";
+    return /^1\.\d+\.\d+$/.test(version) ? [[`v${version}`, candidate] as const] : [];
   });
   return { ...use, naming: { owner, prefix, suffix }, amis: new Map(amis) };
 }
 
 /** Lists the Talos releases for which every family has an AMI. Families with an unknown naming are ignored. */
-export function listCommonReleases(families: readonly ImageFamily[]): readonly string[] {
+export function listReleasesWithAllAmis(families: readonly AmiFamily[]): readonly string[] {
   const known = families.filter(({ naming }) => naming !== undefined);
   return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
 }
@@ -78,20 +78,20 @@ export function listCommonReleases(families: readonly ImageFamily[]): readonly s
  *
  * @param given The AMI's ID or name from `--image`.
  */
-export async function chooseImage(
+export async function chooseAmiForRelease(
   ec2: EC2 | undefined,
-  family: ImageFamily,
+  family: AmiFamily,
   release: string,
   { account, encryption, environment }: StackConfig,
   given?: string,
-): Promise<readonly Edit[] | string> {
+): Promise<readonly StackFileEdit[] | string> {
   const { key, path, pool, image, naming, amis } = family;
   const field = "id" in image ? "id" : "name";
   const option = `--image ${pool === undefined ? "" : `${pool}=`}${field.toUpperCase()}`;
   const name = naming && `${naming.prefix}${release.slice(1)}${naming.suffix}`;
-  const isOfficial = naming?.owner === TALOS_IMAGE_OWNER;
-  const pinned = readContents(image);
-  const create = `${spellCommand("ami", environment, "--talos", release)}${pool === undefined ? "" : ` --pool ${pool}`}`;
+  const isOfficial = naming?.owner === TALOS_AMI_OWNER_ACCOUNT_ID;
+  const pinned = getCustomAmiContents(image);
+  const createCommand = `${formatCliCommand("ami", environment, "--talos", release)}${pool === undefined ? "" : ` --pool ${pool}`}`;
   if (ec2 === undefined) {
     if (pinned !== undefined) return `${key}: the contents of its next AMI cannot be read without AWS; sign in`;
     const value = given ?? (isOfficial ? name : undefined);
@@ -101,22 +101,22 @@ export async function chooseImage(
   const ami =
     given === undefined
       ? amis.get(release)
-      : await findImage(ec2, "id" in image ? { id: given } : { ...image, name: given });
+      : await findNewestAmi(ec2, "id" in image ? { id: given } : { ...image, name: given });
   if (ami === undefined) {
     if (given !== undefined)
       return `${key}: ${account.region} has no AMI ${given} that this account can use; correct --image`;
     if (naming === undefined) {
-      return `${key}: ${"id" in image ? image.id : image.name} is gone or has no Talos release in its name, so its successor is unknown; create one with ${create}, and name it with ${option}`;
+      return `${key}: ${"id" in image ? image.id : image.name} is gone or has no Talos release in its name, so its successor is unknown; create one with ${createCommand}, and name it with ${option}`;
     }
     const thenName = pinned?.schematic === undefined ? ", and name it" : ", or name another";
     const fix = isOfficial
       ? "choose another release with --talos"
-      : `create it with ${create}${thenName} with ${option}`;
+      : `create it with ${createCommand}${thenName} with ${option}`;
     return `${key}: ${account.region} has no AMI ${name} of owner ${naming.owner}; ${fix}`;
   }
-  const contents = decodeContents(ami);
-  const wrong = listAmiProblems(ami, family, release, encryption.diskKey === "tpm");
-  if (wrong.length > 0) return `${key}: ${ami.ImageId} ${wrong.join(", and ")}; name another AMI with ${option}`;
+  const contents = readAmiContentTags(ami);
+  const problems = listAmiProblems(ami, family, release, encryption.diskKey === "tpm");
+  if (problems.length > 0) return `${key}: ${ami.ImageId} ${problems.join(", and ")}; name another AMI with ${option}`;
   if (field === "name") return [{ path: [...path, field], value: String(ami.Name) }];
   // The old AMI's `contents` are replaced, or removed if the new AMI has no record of its contents.
   return [
@@ -126,10 +126,10 @@ export async function chooseImage(
 }
 
 /** Lists the reasons why an AMI doesn't fit: another Talos release, another architecture, or no NitroTPM. */
-function listAmiProblems(ami: Ami, family: ImageFamily, release: string, needsTpm: boolean): readonly string[] {
+function listAmiProblems(ami: Ami, family: AmiFamily, release: string, needsTpm: boolean): readonly string[] {
   const architecture = family.architecture === "arm64" ? "arm64" : "x86_64";
   const releaseInName = /talos-v?(1\.\d+\.\d+)/i.exec(ami.Name ?? "")?.[1];
-  const contents = decodeContents(ami);
+  const contents = readAmiContentTags(ami);
   const problems: string[] = [];
   if (contents !== undefined && contents.version !== release) {
     problems.push(`has Talos ${contents.version} instead of ${release}`);

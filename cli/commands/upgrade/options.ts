@@ -1,10 +1,14 @@
 /** Validates the options of the `upgrade` command, before any call to AWS. */
 
-import { render } from "../../../config/read/secret-text";
-import { findSeries, type Product, RELEASES } from "../../../config/schema/releases";
+import { formatRedactedValue } from "../../../config/read/redacted-text";
+import {
+  findMinorVersionInfo,
+  SUPPORTED_MINOR_VERSIONS,
+  type TalosOrKubernetes,
+} from "../../../config/schema/releases";
 import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
-import type { ImageUse } from "./images";
+import type { ConfiguredAmi } from "./images";
 
 const AMI_ID_PATTERN = /^ami-[0-9a-f]+$/;
 const AMI_NAME_PATTERN = /^(?!ami-)[\w ()[\]./'@-]+$/;
@@ -19,12 +23,12 @@ export interface UpgradeOptions extends ConfigOption {
 }
 
 /** The versions and AMIs that the user asked for in the options of the `upgrade` command. */
-export interface Request {
+export interface UpgradeRequest {
   /**
    * The requested version of each product, without a leading "v": a release such as "1.14.1", or a minor version such
    * as "1.14".
    */
-  readonly versions: Readonly<Partial<Record<Product, string>>>;
+  readonly versions: Readonly<Partial<Record<TalosOrKubernetes, string>>>;
   /** The ID or name of each requested AMI, by its stack file key, such as "talos.image". */
   readonly images: ReadonlyMap<string, string>;
 }
@@ -33,28 +37,28 @@ export interface Request {
  * Validates the options, and returns the requested versions and AMIs. Throws one `ExpectedError` that lists every
  * problem.
  */
-export function readRequest(options: UpgradeOptions, uses: readonly ImageUse[]): Request {
+export function parseUpgradeOptions(options: UpgradeOptions, uses: readonly ConfiguredAmi[]): UpgradeRequest {
   const problems: string[] = [];
-  const versions: Partial<Record<Product, string>> = {};
+  const versions: Partial<Record<TalosOrKubernetes, string>> = {};
   for (const product of ["talos", "kubernetes"] as const) {
-    const given = options[product];
-    if (given === undefined) continue;
-    versions[product] = given.replace(/^v/, "");
-    const isWellFormed = /^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(given);
-    if (isWellFormed && findSeries(product, given) !== undefined) continue;
-    const minors = RELEASES[product].map(({ minor }) => `1.${minor}`).join(", ");
+    const value = options[product];
+    if (value === undefined) continue;
+    versions[product] = value.replace(/^v/, "");
+    const isWellFormed = /^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(value);
+    if (isWellFormed && findMinorVersionInfo(product, value) !== undefined) continue;
+    const minors = SUPPORTED_MINOR_VERSIONS[product].map(({ minor }) => `1.${minor}`).join(", ");
     problems.push(
-      `--${product}: is not a version that Palisade supports, got ${render(given)}; use one of ${minors}, or a release such as ${RELEASES[product].at(-1)?.release}`,
+      `--${product}: is not a version that Palisade supports, got ${formatRedactedValue(value)}; use one of ${minors}, or a release such as ${SUPPORTED_MINOR_VERSIONS[product].at(-1)?.release}`,
     );
   }
   const images = new Map<string, string>();
-  for (const given of options.image ?? []) {
-    const [, pool, ami = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(given) ?? [];
-    const use = uses.find((one) => one.pool === pool);
+  for (const value of options.image ?? []) {
+    const [, pool, ami = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(value) ?? [];
+    const use = uses.find((candidate) => candidate.pool === pool);
     const reject = (wrong: string, fix: string): void =>
-      void problems.push(`--image: ${wrong}, got ${render(given)}; ${fix}`);
+      void problems.push(`--image: ${wrong}, got ${formatRedactedValue(value)}; ${fix}`);
     if (use === undefined) {
-      const pools = uses.flatMap((one) => one.pool ?? []);
+      const pools = uses.flatMap((candidate) => candidate.pool ?? []);
       reject(
         "names no pool with its own image",
         `give only the AMI for talos.image${pools.map((name) => `, or ${name}=AMI`).join("")}`,

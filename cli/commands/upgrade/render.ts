@@ -1,11 +1,15 @@
 /** Renders the version table, paragraphs and lists that the `upgrade` command prints. */
 
-import { visible } from "../../../config/read/visible-text";
-import type { SettingChange } from "../../../config/schema/change";
-import { describeSupport, PRODUCT_NAMES } from "../../../config/schema/releases";
-import { type Available, readRunning, type Versions } from "../../../model/change/next-step";
-import { byRelease, type ClusterStatus } from "../../../model/control-plane/cluster-target";
-import { heading, renderBullet, table, WIDTH, wrapped } from "../../lib/terminal";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import type { SettingChange } from "../../../config/schema/change-conditions";
+import { getUpstreamSupportStatus, PRODUCT_DISPLAY_NAMES } from "../../../config/schema/releases";
+import {
+  type AvailableReleases,
+  getRunningVersions,
+  type TalosAndKubernetesVersions,
+} from "../../../model/change/upgrade-step";
+import { type ClusterStatus, compareReleaseVersions } from "../../../model/control-plane/cluster-target";
+import { formatHeading, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, wrapText } from "../../lib/terminal";
 
 const COLUMNS = [
   { title: "COMPONENT", width: 12 },
@@ -15,34 +19,38 @@ const COLUMNS = [
 ] as const;
 
 /** Renders a table of the running, configured and newer versions of Talos and Kubernetes, with their support status. */
-export function renderVersions(planned: Versions, available: Available, status: ClusterStatus | undefined): string {
+export function renderVersionTable(
+  planned: TalosAndKubernetesVersions,
+  available: AvailableReleases,
+  status: ClusterStatus | undefined,
+): string {
   const rows = (["talos", "kubernetes"] as const).flatMap((product) => {
-    const running = status && readRunning(status)[product];
-    const newer = available[product].filter((version) => byRelease(version, planned[product]) > 0);
-    const versions = new Set([running ?? [], planned[product], newer].flat().toSorted(byRelease));
+    const running = status && getRunningVersions(status)[product];
+    const newer = available[product].filter((version) => compareReleaseVersions(version, planned[product]) > 0);
+    const versions = new Set([running ?? [], planned[product], newer].flat().toSorted(compareReleaseVersions));
     return [...versions].map((version, index) => [
-      index === 0 ? PRODUCT_NAMES[product] : "",
-      visible(version),
+      index === 0 ? PRODUCT_DISPLAY_NAMES[product] : "",
+      escapeControlCharacters(version),
       [version === running && "running", version === planned[product] && "stack file"].filter(Boolean).join(", ") ||
         "available",
-      describeSupport(product, version, new Date())?.text ?? "unknown",
+      getUpstreamSupportStatus(product, version, new Date())?.text ?? "unknown",
     ]);
   });
-  return table(COLUMNS, rows);
+  return renderTerminalTable(COLUMNS, rows);
 }
 
 export function renderParagraph(text: string): string {
-  return `\n${wrapped(visible(text), WIDTH).join("\n")}`;
+  return `\n${wrapText(escapeControlCharacters(text), OUTPUT_COLUMNS).join("\n")}`;
 }
 
 /** Renders a heading with a bulleted list. Returns no lines if there are no items. */
-export function renderList(title: string, items: readonly string[]): readonly string[] {
+export function renderTitledList(title: string, items: readonly string[]): readonly string[] {
   const lines = items.flatMap(renderBullet);
-  return lines.length === 0 ? [] : [heading(title), ...lines];
+  return lines.length === 0 ? [] : [formatHeading(title), ...lines];
 }
 
 /** Describes a changed setting as "key: old → new". */
-export function describeChange({ key, before, after }: SettingChange): string {
+export function formatSettingChange({ key, before, after }: SettingChange): string {
   return `${key}: ${formatSettingValue(before)} → ${formatSettingValue(after)}`;
 }
 

@@ -1,23 +1,23 @@
 /** Sets values in the YAML text of a stack file, and leaves every other byte unchanged. */
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, parseDocument, stringify, type YAMLMap } from "yaml";
-import { NAMESPACE } from "../../../config/read/namespace";
-import { qualifyKey } from "../../../config/read/project-file";
-import { isObject, partOf } from "../../../config/read/schema-walk";
-import { renderBelow } from "../../../config/read/secret-text";
+import { CONFIG_NAMESPACE } from "../../../config/read/namespace";
+import { qualifyConfigKey } from "../../../config/read/project-file";
+import { formatPathBelowKey } from "../../../config/read/redacted-text";
+import { getOwnProperty, isObject } from "../../../config/read/schema-walk";
 import type { StackFile } from "../../../config/read/stack-file";
 
-type Path = readonly [section: string, ...below: (string | number)[]];
+type StackFilePath = readonly [section: string, ...below: (string | number)[]];
 
 /** A value to set or remove at a path in the stack file. */
-export interface Edit {
+export interface StackFileEdit {
   /** The path of the value, starting with its section, such as ["workers", 0, "image", "id"]. */
-  readonly path: Path;
+  readonly path: StackFilePath;
   /** The new value, or undefined to remove the key. */
   readonly value: string | object | undefined;
 }
 
 /** The text of a stack file after edits. */
-export interface Edited {
+export interface EditedStackText {
   readonly text: string;
   /** The settings of Pulumi.yaml that the stack file now overrides. */
   readonly overridden: readonly string[];
@@ -28,19 +28,24 @@ export interface Edited {
  * Pulumi.yaml is first copied into the stack file, because every environment shares Pulumi.yaml. A value in another
  * form, such as JSON in a string, stays unchanged without an error, so the caller must check the result.
  */
-export function applyEdits(given: string, edits: readonly Edit[], stackFile: StackFile, project: string): Edited {
-  const bom = given.startsWith("\uFEFF") ? "\uFEFF" : "";
+export function applyStackFileEdits(
+  originalText: string,
+  edits: readonly StackFileEdit[],
+  stackFile: StackFile,
+  project: string,
+): EditedStackText {
+  const bom = originalText.startsWith("\uFEFF") ? "\uFEFF" : "";
   const overridden = new Set<string>();
-  let text = given.slice(bom.length);
+  let text = originalText.slice(bom.length);
   for (const { path, value } of edits) {
     const [section, ...below] = path;
-    const key = `${NAMESPACE}:${section}`;
+    const key = `${CONFIG_NAMESPACE}:${section}`;
     const steps = [key, ...below];
-    const names = steps.map((_, index) => renderBelow(key, below.slice(0, index)));
+    const names = steps.map((_, index) => formatPathBelowKey(key, below.slice(0, index)));
     const length = names.findIndex((name) => stackFile.inherited?.includes(name)) + 1;
-    const { node, depth } = descend(text, steps, project);
+    const { node, depth } = followPath(text, steps, project);
     if (depth < length && isMap(node)) {
-      const inherited = readValue(stackFile, [section, ...below.slice(0, length - 1)]);
+      const inherited = readStackFileValue(stackFile, [section, ...below.slice(0, length - 1)]);
       const entry = steps.slice(depth, length).reduceRight<unknown>((child, step) => ({ [step]: child }), inherited);
       text = appendEntry(text, node, entry);
       overridden.add(names[length - 1] ?? key);
@@ -54,15 +59,15 @@ export function applyEdits(given: string, edits: readonly Edit[], stackFile: Sta
  * Adds or replaces a key in a section of the stack file, and returns the new text. Returns undefined if the stack file
  * doesn't have the section as a map.
  */
-export function setEntry(
-  given: string,
+export function setStackFileEntry(
+  originalText: string,
   [section, name]: readonly [section: string, name: string],
   value: unknown,
   project: string,
 ): string | undefined {
-  const bom = given.startsWith("\uFEFF") ? "\uFEFF" : "";
-  const text = given.slice(bom.length);
-  const { node, depth } = descend(text, [`${NAMESPACE}:${section}`], project);
+  const bom = originalText.startsWith("\uFEFF") ? "\uFEFF" : "";
+  const text = originalText.slice(bom.length);
+  const { node, depth } = followPath(text, [`${CONFIG_NAMESPACE}:${section}`], project);
   if (depth === 0 || !isMap<ParsedNode, ParsedNode | null>(node)) return undefined;
   const pair = node.items.find(({ key }) => String(key) === name);
   if (pair === undefined) return bom + appendEntry(text, node, { [name]: value });
@@ -73,15 +78,20 @@ export function setEntry(
   return bom + text.slice(0, pair.key.range[0]) + entry + text.slice(end);
 }
 
-function setValue(text: string, steps: readonly (string | number)[], value: Edit["value"], project: string): string {
-  const { node, depth } = descend(text, steps, project);
+function setValue(
+  text: string,
+  steps: readonly (string | number)[],
+  value: StackFileEdit["value"],
+  project: string,
+): string {
+  const { node, depth } = followPath(text, steps, project);
   if (depth < steps.length) {
     if (value === undefined || !isMap(node)) return text;
     const entry = steps.slice(depth).reduceRight<unknown>((child, step) => ({ [step]: child }), value);
     return appendEntry(text, node, entry);
   }
   if (typeof value === "string") return replaceScalar(text, node, value);
-  const rest = removeEntry(text, descend(text, steps.slice(0, -1), project).node, String(steps.at(-1)));
+  const rest = removeEntry(text, followPath(text, steps.slice(0, -1), project).node, String(steps.at(-1)));
   return rest === text ? text : setValue(rest, steps, value, project);
 }
 
@@ -111,22 +121,22 @@ function removeEntry(text: string, map: unknown, key: string): string {
 }
 
 /** Returns the value at a path in a stack file. It includes settings inherited from Pulumi.yaml, but no defaults. */
-export function readValue({ values }: StackFile, [section, ...below]: Path): unknown {
+export function readStackFileValue({ values }: StackFile, [section, ...below]: StackFilePath): unknown {
   return below.reduce<unknown>(
-    (value, step) => partOf(value, step),
-    JSON.parse(values[`${NAMESPACE}:${section}`] ?? "null"),
+    (value, step) => getOwnProperty(value, step),
+    JSON.parse(values[`${CONFIG_NAMESPACE}:${section}`] ?? "null"),
   );
 }
 
 /** Returns whether two JSON values are equal, regardless of the order of their keys. */
-export function isSameValue(one: unknown, other: unknown): boolean {
+export function isSameJsonValue(left: unknown, right: unknown): boolean {
   const sort = (_: string, value: unknown): unknown =>
     isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => a.localeCompare(b))) : value;
-  return JSON.stringify(one, sort) === JSON.stringify(other, sort);
+  return JSON.stringify(left, sort) === JSON.stringify(right, sort);
 }
 
 /** Follows a path through the YAML text as far as it exists. Returns the last node, and the number of steps to it. */
-function descend(
+function followPath(
   text: string,
   steps: readonly (string | number)[],
   project: string,
@@ -135,7 +145,7 @@ function descend(
   const document = parseDocument(text.replace(/\r(?!\n)/g, "\n"));
   let node = document.get("config", true);
   for (const [depth, step] of steps.entries()) {
-    const matches = (name: string): boolean => (depth === 0 ? qualifyKey(name, project) : name) === step;
+    const matches = (name: string): boolean => (depth === 0 ? qualifyConfigKey(name, project) : name) === step;
     const child: unknown = findChild(node, step, matches);
     if (child === undefined) return { node, depth };
     node = isAlias(child) ? child.resolve(document) : child;

@@ -5,140 +5,157 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
-import { PROJECT_FILE } from "../../../config/read/project-file";
-import type { Product } from "../../../config/schema/releases";
+import { PROJECT_FILE_NAME } from "../../../config/read/project-file";
+import type { TalosOrKubernetes } from "../../../config/schema/releases";
 import {
-  type Available,
-  chooseStep,
-  findNewest,
-  listAvailable,
+  type AvailableReleases,
+  chooseNextUpgradeVersions,
+  findNewestPatchRelease,
+  listAvailableReleases,
   listPointsOfNoReturn,
-  listUnfinished,
-  type Versions,
-} from "../../../model/change/next-step";
-import { minorOf } from "../../../model/control-plane/cluster-target";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
-import { connect } from "../../lib/aws/client";
+  listUpgradeBlockers,
+  type TalosAndKubernetesVersions,
+} from "../../../model/change/upgrade-step";
+import { getMinorVersion } from "../../../model/control-plane/cluster-target";
+import { formatCliCommand, formatDocsPath } from "../../../policy/spelling";
+import { createAccountSetupClient } from "../../lib/aws/client";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { selectionOf } from "../../lib/options";
+import { toEnvironmentSelection } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
-import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import { waitingSignals } from "../../lib/run-command";
-import { heading, print, withProgress } from "../../lib/terminal";
-import { NO_CLUSTER, type Observation, OFFLINE, observeCluster } from "./cluster";
-import { chooseImage, findFamily, listCommonReleases, listImageUses } from "./images";
-import { type Request, readRequest, type UpgradeOptions } from "./options";
-import { describeChange, renderList, renderParagraph, renderVersions } from "./render";
-import type { Edit } from "./stack-edits";
-import { checkVersions, prepareStep, type StackSource, type Step } from "./step";
+import { PROJECT_FOLDER, resolveFromUserFolder } from "../../lib/root";
+import { handlePendingSignals } from "../../lib/run-command";
+import { formatHeading, printLines, withProgress } from "../../lib/terminal";
+import { type ClusterObservation, NO_CLUSTER_OBSERVATION, OFFLINE_OBSERVATION, observeRunningCluster } from "./cluster";
+import { chooseAmiForRelease, findAmiFamily, listConfiguredAmis, listReleasesWithAllAmis } from "./images";
+import { parseUpgradeOptions, type UpgradeOptions, type UpgradeRequest } from "./options";
+import { formatSettingChange, renderParagraph, renderTitledList, renderVersionTable } from "./render";
+import type { StackFileEdit } from "./stack-edits";
+import { listVersionRejections, type PreparedStackEdit, prepareStackEdit, type StackFileWithText } from "./step";
 
 /**
  * The states of an instance refresh that ended without success. In any other state except "Successful", the refresh is
  * still running.
  */
-const STOPPED = ["Failed", "Cancelled", "RollbackFailed", "RollbackSuccessful"];
+const STOPPED_REFRESH_STATES = ["Failed", "Cancelled", "RollbackFailed", "RollbackSuccessful"];
 
 /** Runs the `upgrade` command for an environment, and returns the exit code. */
-export async function upgrade(environment: string, options: UpgradeOptions): Promise<number> {
-  const loaded = loadEnvironment(selectionOf(environment, options));
-  const file = options.config ? callersPath(options.config) : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
-  const source: StackSource = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
+export async function runUpgradeCommand(environment: string, options: UpgradeOptions): Promise<number> {
+  const loaded = loadEnvironment(toEnvironmentSelection(environment, options));
+  const file = options.config
+    ? resolveFromUserFolder(options.config)
+    : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
+  const source: StackFileWithText = { ...loaded, name: basename(file), text: readFileSync(file, "utf8") };
   const { config, plan } = source;
-  const current: Versions = { talos: config.talos.version, kubernetes: config.kubernetes.version };
-  const uses = listImageUses(config);
-  const request = readRequest(options, uses);
+  const current: TalosAndKubernetesVersions = { talos: config.talos.version, kubernetes: config.kubernetes.version };
+  const uses = listConfiguredAmis(config);
+  const request = parseUpgradeOptions(options, uses);
 
-  const seen = options.offline ? OFFLINE : await withProgress(observeCluster(plan));
-  const ec2 = seen.isSignedIn ? connect(EC2, plan.account) : undefined;
-  const families = await withProgress(Promise.all(uses.map((use) => findFamily(ec2, use, current.talos))));
-  const available = listAvailable(listCommonReleases(families.filter(({ key }) => !request.images.has(key))));
-  print(renderVersions(current, available, seen.status), ...describeObservation(seen).map(renderParagraph));
+  const observation = options.offline ? OFFLINE_OBSERVATION : await withProgress(observeRunningCluster(plan));
+  const ec2 = observation.isSignedIn ? createAccountSetupClient(EC2, plan.account) : undefined;
+  const families = await withProgress(Promise.all(uses.map((use) => findAmiFamily(ec2, use, current.talos))));
+  const available = listAvailableReleases(
+    listReleasesWithAllAmis(families.filter(({ key }) => !request.images.has(key))),
+  );
+  printLines(
+    renderVersionTable(current, available, observation.status),
+    ...describeObservation(observation).map(renderParagraph),
+  );
 
-  const unfinished = listWaits(seen, current, environment);
-  if (unfinished.length > 0) return fail(source, unfinished);
+  const unfinished = listUnfinishedRollouts(observation, current, environment);
+  if (unfinished.length > 0) return reportNothingWritten(source, unfinished);
 
-  const isNew = seen === NO_CLUSTER;
-  const isSingle = config.controlPlane.count === 1 && !isNew;
-  const target = chooseTarget(current, available, request, isSingle);
+  const isNew = observation === NO_CLUSTER_OBSERVATION;
+  const hasSingleControlPlaneNode = config.controlPlane.count === 1 && !isNew;
+  const target = chooseTarget(current, available, request, hasSingleControlPlaneNode);
   const hasNewTalos = target.talos !== current.talos;
   if (!hasNewTalos && request.images.size > 0) {
     throw new ExpectedError(`--image: is for a new Talos release, but the step keeps ${current.talos}; add --talos`);
   }
   const newestTalos = available.talos.at(-1) ?? current.talos;
   const isTalosHeldBack =
-    isSingle && !hasNewTalos && chooseStep(current, { ...available, kubernetes: [] }).talos !== current.talos;
+    hasSingleControlPlaneNode &&
+    !hasNewTalos &&
+    chooseNextUpgradeVersions(current, { ...available, kubernetes: [] }).talos !== current.talos;
   if (isTalosHeldBack) {
-    print(
+    printLines(
       renderParagraph(
         `A single control plane node cannot change Talos in place. For a newer one, up to ${newestTalos}, set controlPlane.count to 3 and deploy that, upgrade, and set it to 1 again.`,
       ),
     );
   }
   if (!hasNewTalos && target.kubernetes === current.kubernetes) {
-    print(
+    printLines(
       renderParagraph(
         `Nothing to write. Palisade may not know the latest patch releases: name one with --talos or --kubernetes.`,
       ),
     );
     return ExitCode.passed;
   }
-  const rejections = checkVersions(source, target);
-  if (rejections.length > 0 && !isNew) return fail(source, rejections);
+  const rejections = listVersionRejections(source, target);
+  if (rejections.length > 0 && !isNew) return reportNothingWritten(source, rejections);
 
   const lookups = (hasNewTalos ? families : []).map((family) =>
-    chooseImage(ec2, family, target.talos, config, request.images.get(family.key)),
+    chooseAmiForRelease(ec2, family, target.talos, config, request.images.get(family.key)),
   );
   const images = await withProgress(Promise.all(lookups));
   const missing = images.filter((image) => typeof image === "string");
-  if (missing.length > 0) return fail(source, missing);
+  if (missing.length > 0) return reportNothingWritten(source, missing);
   const versionEdits = (["talos", "kubernetes"] as const)
     .filter((product) => target[product] !== current[product])
-    .map((product): Edit => ({ path: [product, "version"], value: target[product] }));
+    .map((product): StackFileEdit => ({ path: [product, "version"], value: target[product] }));
   const imageEdits = images.flatMap((edits) => (typeof edits === "string" ? [] : edits));
-  const step = prepareStep({ ...source, isNew }, [...versionEdits, ...imageEdits]);
-  if ("problems" in step) return fail(source, step.problems);
+  const step = prepareStackEdit({ ...source, isNew }, [...versionEdits, ...imageEdits]);
+  if ("problems" in step) return reportNothingWritten(source, step.problems);
 
-  if (!options.dryRun) await save(file, source, step.text);
-  const points = listPointsOfNoReturn(current, target, isSingle);
+  if (!options.dryRun) await saveStackFile(file, source, step.text);
+  const points = listPointsOfNoReturn(current, target, hasSingleControlPlaneNode);
   const pointsOrNone = points.length > 0 ? points : ["None: up accepts a revert of a patch release."];
   const deploymentEffects = isNew ? ["creates the cluster with these versions"] : step.effects.map(({ text }) => text);
   const warnings = [
     ...(hasNewTalos && ec2 === undefined
-      ? [`The AMIs were not looked up: run ${spellCommand("doctor", environment)}.`]
+      ? [`The AMIs were not looked up: run ${formatCliCommand("doctor", environment)}.`]
       : []),
     ...step.overridden.map(
-      (key) => `${key} now overrides ${PROJECT_FILE}, so that other environments stay as they are.`,
+      (key) => `${key} now overrides ${PROJECT_FILE_NAME}, so that other environments stay as they are.`,
     ),
     ...(rejections.length > 0 ? ["In a pull request, the gate needs an entry in protection.acceptedChanges."] : []),
     ...step.warnings,
   ];
   const nextCommands = options.dryRun ? ["the same command without --dry-run"] : listNextCommands(source, step);
-  print(
-    ...renderList(`${options.dryRun ? "Would write" : "Written"} to ${source.name}`, step.changes.map(describeChange)),
-    ...renderList("The deployment", deploymentEffects),
-    ...(isNew ? [] : renderList("Point of no return", pointsOrNone)),
-    ...renderList("Warnings", warnings),
-    heading("Next"),
+  printLines(
+    ...renderTitledList(
+      `${options.dryRun ? "Would write" : "Written"} to ${source.name}`,
+      step.changes.map(formatSettingChange),
+    ),
+    ...renderTitledList("The deployment", deploymentEffects),
+    ...(isNew ? [] : renderTitledList("Point of no return", pointsOrNone)),
+    ...renderTitledList("Warnings", warnings),
+    formatHeading("Next"),
     ...nextCommands.map((line) => `  ${line}`),
   );
   return ExitCode.passed;
 }
 
 /** Returns the versions that the options ask for, or without options those of the next upgrade step. */
-function chooseTarget(current: Versions, available: Available, { versions }: Request, isSingle: boolean): Versions {
+function chooseTarget(
+  current: TalosAndKubernetesVersions,
+  available: AvailableReleases,
+  { versions }: UpgradeRequest,
+  hasSingleControlPlaneNode: boolean,
+): TalosAndKubernetesVersions {
   if (Object.keys(versions).length === 0)
-    return chooseStep(current, isSingle ? { ...available, talos: [] } : available);
-  const resolve = (product: Product): string => {
-    const given = versions[product];
-    if (given === undefined) return current[product];
-    if (given.split(".").length === 3) return product === "talos" ? `v${given}` : given;
-    return findNewest(available[product], minorOf(given), current[product]) ?? current[product];
+    return chooseNextUpgradeVersions(current, hasSingleControlPlaneNode ? { ...available, talos: [] } : available);
+  const resolve = (product: TalosOrKubernetes): string => {
+    const requested = versions[product];
+    if (requested === undefined) return current[product];
+    if (requested.split(".").length === 3) return product === "talos" ? `v${requested}` : requested;
+    return findNewestPatchRelease(available[product], getMinorVersion(requested), current[product]) ?? current[product];
   };
   return { talos: resolve("talos"), kubernetes: resolve("kubernetes") };
 }
 
-function describeObservation({ reason, refreshes }: Observation): readonly string[] {
+function describeObservation({ reason, refreshes }: ClusterObservation): readonly string[] {
   if (reason !== undefined) {
     return [
       `The running versions are unknown (${reason}). This starts from the stack file: deploy each step before the next.`,
@@ -146,29 +163,35 @@ function describeObservation({ reason, refreshes }: Observation): readonly strin
   }
   // A stopped instance refresh is reported but doesn't block the upgrade, because the next step may be the fix, and the
   // workers may have been replaced in another way.
-  const stopped = refreshes.filter(({ status }) => STOPPED.includes(status)).map(({ group }) => group);
+  const stopped = refreshes.filter(({ status }) => STOPPED_REFRESH_STATES.includes(status)).map(({ group }) => group);
   if (stopped.length === 0) return [];
   return [
-    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (${spellDocs("docs/guides/troubleshooting.md#a-failed-instance-refresh")}).`,
+    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (${formatDocsPath("docs/guides/troubleshooting.md#a-failed-instance-refresh")}).`,
   ];
 }
 
 /** Lists the rollouts that must finish before the next upgrade step can be written. */
-function listWaits({ status, refreshes }: Observation, current: Versions, environment: string): readonly string[] {
+function listUnfinishedRollouts(
+  { status, refreshes }: ClusterObservation,
+  current: TalosAndKubernetesVersions,
+  environment: string,
+): readonly string[] {
   if (status === undefined) return [];
-  const running = refreshes.filter((one) => ![...STOPPED, "Successful"].includes(one.status)).map(({ group }) => group);
+  const running = refreshes
+    .filter((refresh) => ![...STOPPED_REFRESH_STATES, "Successful"].includes(refresh.status))
+    .map(({ group }) => group);
   return [
-    ...listUnfinished(status, current, environment),
+    ...listUpgradeBlockers(status, current, environment),
     ...(running.length === 0
       ? []
       : [
-          `the workers of ${running.join(", ")} are being replaced; wait until ${spellCommand("status", environment)} shows no rollout`,
+          `the workers of ${running.join(", ")} are being replaced; wait until ${formatCliCommand("status", environment)} shows no rollout`,
         ]),
   ];
 }
 
-function listNextCommands({ config }: StackSource, { effects }: Step): readonly string[] {
-  const run = (command: string): string => spellCommand(command, config.environment);
+function listNextCommands({ config }: StackFileWithText, { effects }: PreparedStackEdit): readonly string[] {
+  const run = (command: string): string => formatCliCommand(command, config.environment);
   const bootstrap = (when: RegExp): readonly string[] =>
     effects.some(({ kind, text }) => kind === "bootstrap" && when.test(text))
       ? [`${run("bootstrap")}    # as an administrator`]
@@ -184,8 +207,12 @@ function listNextCommands({ config }: StackSource, { effects }: Step): readonly 
 }
 
 /** Writes new text to the stack file. Throws `ExpectedError` if the file has changed since it was read. */
-export async function save(file: string, { name, text: original }: StackSource, text: string): Promise<void> {
-  await waitingSignals();
+export async function saveStackFile(
+  file: string,
+  { name, text: original }: StackFileWithText,
+  text: string,
+): Promise<void> {
+  await handlePendingSignals();
   if (readFileSync(file, "utf8") !== original) {
     throw new ExpectedError(`${name}: has changed meanwhile, and was left as it is; run the command again`);
   }
@@ -193,7 +220,7 @@ export async function save(file: string, { name, text: original }: StackSource, 
 }
 
 /** Prints the problems that prevented an edit of the stack file, and returns the exit code for a failure. */
-export function fail({ name }: StackSource, problems: readonly string[]): number {
-  process.stderr.write(`${renderList(`Nothing was written to ${name}`, problems).join("\n")}\n`);
+export function reportNothingWritten({ name }: StackFileWithText, problems: readonly string[]): number {
+  process.stderr.write(`${renderTitledList(`Nothing was written to ${name}`, problems).join("\n")}\n`);
   return ExitCode.failed;
 }

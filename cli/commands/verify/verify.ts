@@ -3,20 +3,25 @@
  * planned.
  */
 
-import { visible } from "../../../config/read/visible-text";
+import { escapeControlCharacters } from "../../../config/read/visible-text";
 import { connectToNodes } from "../../../operations/access/deployed";
-import { API_PORT } from "../../../operations/access/routes";
-import { readyRelease } from "../../../operations/kubernetes/api";
-import type { Log } from "../../../operations/log";
-import { type Row, signWithBundle, type VerifyArgs, verifyCluster } from "../../../operations/verify/verify";
-import { type LoadedEnvironment, loadForOperation } from "../../lib/environment";
+import { API_LOAD_BALANCER_PORT } from "../../../operations/access/routes";
+import { readVersionIfReady } from "../../../operations/kubernetes/api";
+import type { OperationLogger } from "../../../operations/log";
+import {
+  createVerifyAccessFromBundle,
+  type VerifyClusterOptions,
+  type VerifyResultRow,
+  verifyCluster,
+} from "../../../operations/verify/verify";
+import { type LoadedEnvironment, loadEnvironmentLeniently } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { selectionOf } from "../../lib/options";
+import { toEnvironmentSelection } from "../../lib/options";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { table, tell, withProgress } from "../../lib/terminal";
-import { withDeployed } from "../access/deployed";
+import { printNotice, renderTerminalTable, withProgress } from "../../lib/terminal";
+import { withDeployedEnvironment } from "../access/deployed";
 import type { RoleOptions } from "../access/role-options";
-import { signInForKubernetes, type User } from "../access/sign-in";
+import { type SignedInUser, signInForKubernetes } from "../access/sign-in";
 
 export interface VerifyOptions extends RoleOptions {
   readonly image?: string;
@@ -31,39 +36,41 @@ const COLUMNS = [
   { title: "SEEN", width: 35, grows: true },
 ] as const;
 
-const log: Log = ({ what }) => tell(what);
+const log: OperationLogger = ({ what }) => printNotice(what);
 
 /** Runs the security checks on a running cluster, and prints their results. Returns the exit code. */
-export async function verify(environment: string, options: VerifyOptions): Promise<number> {
-  const loaded = loadForOperation(selectionOf(environment, options));
+export async function runVerifyCommand(environment: string, options: VerifyOptions): Promise<number> {
+  const loaded = loadEnvironmentLeniently(toEnvironmentSelection(environment, options));
   const user = options.role && (await signInForKubernetes(loaded, options.role, options));
-  tell(`Checking ${environment}, which takes about a minute`);
-  const args = { ...options, tell, cleanUpOnSignal };
+  printNotice(`Checking ${environment}, which takes about a minute`);
+  const args = { ...options, tell: printNotice, cleanUpOnSignal };
   const rows = await withProgress(
     user
       ? verifyAsUser(loaded, user, args)
-      : withDeployed(loaded, log, async (deployed) => verifyCluster(await signWithBundle(deployed), args)),
+      : withDeployedEnvironment(loaded, log, async (deployed) =>
+          verifyCluster(await createVerifyAccessFromBundle(deployed), args),
+        ),
   );
-  const cells = rows.map(({ id, check, result, seen }) => [id, check, result, visible(seen)]);
-  process.stdout.write(`${options.json ? JSON.stringify(rows, null, 2) : table(COLUMNS, cells)}\n`);
+  const cells = rows.map(({ id, check, result, seen }) => [id, check, result, escapeControlCharacters(seen)]);
+  process.stdout.write(`${options.json ? JSON.stringify(rows, null, 2) : renderTerminalTable(COLUMNS, cells)}\n`);
   if (rows.some(({ result }) => result === "FAIL")) return ExitCode.failed;
-  return rows.every(({ result }) => result === "pass") ? ExitCode.passed : ExitCode.notJudged;
+  return rows.every(({ result }) => result === "pass") ? ExitCode.passed : ExitCode.noResult;
 }
 
 /** Runs the checks with certificates that are issued to the user, instead of those signed with the secrets bundle. */
 async function verifyAsUser(
   { config, plan }: LoadedEnvironment,
-  user: User,
-  args: VerifyArgs,
-): Promise<readonly Row[]> {
-  const { authority, client } = await user.certifyForKubernetes();
+  user: SignedInUser,
+  args: VerifyClusterOptions,
+): Promise<readonly VerifyResultRow[]> {
+  const { authority: ca, client } = await user.certifyForKubernetes();
   const talos = await user.certifyForTalos(1);
   const { reach, close } = connectToNodes({ config, plan }, log);
   cleanUpOnSignal(close);
   try {
     const name = plan.access.kubernetes.serverName;
-    const endpoint = { server: await reach(name, API_PORT), name, authority, client };
-    const release = await readyRelease(endpoint).catch(() => undefined);
+    const endpoint = { server: await reach(name, API_LOAD_BALANCER_PORT), name, authority: ca, client };
+    const release = await readVersionIfReady(endpoint).catch(() => undefined);
     const api = release === undefined ? undefined : endpoint;
     return await verifyCluster(
       { config, controlPlanes: plan.reconcile.target.controlPlanes, talos: { ...talos, reach }, api },

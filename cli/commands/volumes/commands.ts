@@ -1,14 +1,14 @@
 /** Declares the arguments, options and help of the `volumes` and `restore-volume` commands. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { spellCommand } from "../../../policy/spelling";
+import { formatCliCommand } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
-import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
-import type { ListOptions, RestoreOptions } from "./volumes";
+import { CONFIG_FILE_OPTION, parseNonEmptyValue, REQUIRED_ENVIRONMENT_ARGUMENT } from "../../lib/options";
+import type { ListVolumesOptions, RestoreVolumeCommandOptions } from "./volumes";
 
 const NAME = "[a-z0-9][a-z0-9.-]{0,252}";
 
 /** Returns an argument parser that accepts only values that match `pattern` completely. */
-function match(pattern: string, example: string): (value: string) => string {
+function createPatternParser(pattern: string, example: string): (value: string) => string {
   return (value) => {
     if (new RegExp(`^${pattern}$`).test(value)) return value;
     throw new InvalidArgumentError(`Give a value such as ${example}.`);
@@ -16,17 +16,21 @@ function match(pattern: string, example: string): (value: string) => string {
 }
 
 /** Adds the environment argument, and the options that select where volumes and snapshots are looked up. */
-function addPlace(command: Command): Command {
+function addVolumeLocationOptions(command: Command): Command {
   return command
-    .argument(...ENVIRONMENT)
-    .option("--from <environment>", "use the snapshots of this other environment", match(NAME, "prod"))
-    .option("--region <region>", "use the copies in this region", match("[a-z]{2}(-[a-z]+)+-\\d", "eu-west-1"))
-    .option("--profile <name>", "AWS profile that may read and copy them", nonEmpty)
-    .option(...CONFIG);
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--from <environment>", "use the snapshots of this other environment", createPatternParser(NAME, "prod"))
+    .option(
+      "--region <region>",
+      "use the copies in this region",
+      createPatternParser("[a-z]{2}(-[a-z]+)+-\\d", "eu-west-1"),
+    )
+    .option("--profile <name>", "AWS profile that may read and copy them", parseNonEmptyValue)
+    .option(...CONFIG_FILE_OPTION);
 }
 
 export function addVolumeCommands(program: Command): void {
-  addPlace(program.command("volumes"))
+  addVolumeLocationOptions(program.command("volumes"))
     .description("list the EBS volumes and snapshots of PVCs")
     .option("--json", "print JSON")
     .addHelpText(
@@ -35,38 +39,42 @@ export function addVolumeCommands(program: Command): void {
 Changes nothing, and needs no connection to the cluster.
 
 Examples:
-  ${spellCommand("volumes prod")}
-  ${spellCommand("volumes prod2 --from prod")}
+  ${formatCliCommand("volumes prod")}
+  ${formatCliCommand("volumes prod2 --from prod")}
 
 Exit codes:
   0  listed
   2  wrong usage or credentials`,
     )
-    .action(async (environment: string, options: ListOptions) => {
-      await (require("./volumes") as typeof import("./volumes")).listVolumes(environment, options);
+    .action(async (environment: string, options: ListVolumesOptions) => {
+      await (require("./volumes") as typeof import("./volumes")).printVolumeList(environment, options);
       process.exitCode = ExitCode.passed;
     });
 
-  addPlace(program.command("restore-volume"))
+  addVolumeLocationOptions(program.command("restore-volume"))
     .description("create a PVC from its retained EBS volume or a snapshot")
-    .argument("<pvc>", "namespace and name, as in shop/data", match(`${NAME}/${NAME}`, "shop/data"))
+    .argument("<pvc>", "namespace and name, as in shop/data", createPatternParser(`${NAME}/${NAME}`, "shop/data"))
     .option(
       "--source <id>",
       "this volume or snapshot; with --profile, of any cluster",
-      match("(vol|snap)-[0-9a-f]+", "snap-0123456789abcdef0"),
+      createPatternParser("(vol|snap)-[0-9a-f]+", "snap-0123456789abcdef0"),
     )
-    .option("--as <name>", "give the new PVC another name", match(NAME, "data-restored"))
+    .option("--as <name>", "give the new PVC another name", createPatternParser(NAME, "data-restored"))
     .addOption(
       new Option("--replace", "roll an existing PVC back; its pods restart, and its volume is kept").conflicts("as"),
     )
     .option(
       "--identity <file>",
       "take a deleted PVC's labels, annotations and settings from a backup, with this age identity",
-      nonEmpty,
+      parseNonEmptyValue,
     )
-    .option("--backup <id>", "with --identity: use this backup instead of the newest", nonEmpty)
-    .addOption(new Option("--file <file>", "take them from this etcd snapshot").argParser(nonEmpty).conflicts("backup"))
-    .option("--storage-class <name>", "use this StorageClass", match(NAME, "encrypted"))
+    .option("--backup <id>", "with --identity: use this backup instead of the newest", parseNonEmptyValue)
+    .addOption(
+      new Option("--file <file>", "take them from this etcd snapshot")
+        .argParser(parseNonEmptyValue)
+        .conflicts("backup"),
+    )
+    .option("--storage-class <name>", "use this StorageClass", createPatternParser(NAME, "encrypted"))
     .option("--block", "without a backup: if the PVC had volumeMode: Block")
     .option("--yes", "do not ask")
     .addHelpText(
@@ -76,18 +84,18 @@ Uses the retained volume, or else the newest snapshot. Deletes no volume.
 Shows what it will do, and asks once. After an interruption, run it again.
 
 Examples:
-  ${spellCommand("restore-volume prod shop/data --identity ../snapshots.txt")}
-  ${spellCommand("restore-volume prod shop/data --replace")}
-  ${spellCommand("restore-volume prod2 shop/data --from prod --profile admin")}
-  ${spellCommand("restore-volume prod2 shop/data --source vol-0123 --profile admin")}
+  ${formatCliCommand("restore-volume prod shop/data --identity ../snapshots.txt")}
+  ${formatCliCommand("restore-volume prod shop/data --replace")}
+  ${formatCliCommand("restore-volume prod2 shop/data --from prod --profile admin")}
+  ${formatCliCommand("restore-volume prod2 shop/data --source vol-0123 --profile admin")}
 
 Exit codes:
   0  done
   1  started, but not finished: the last lines say why
   2  nothing was changed`,
     )
-    .action(async (environment: string, pvc: string, options: RestoreOptions) => {
-      process.exitCode = await (require("./volumes") as typeof import("./volumes")).restoreVolume(
+    .action(async (environment: string, pvc: string, options: RestoreVolumeCommandOptions) => {
+      process.exitCode = await (require("./volumes") as typeof import("./volumes")).runRestoreVolumeCommand(
         environment,
         pvc,
         options,

@@ -1,15 +1,21 @@
 /** Declares the arguments, options and help text of the `vpc-request` command. */
 import type { Command } from "commander";
-import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
-import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";
+import { formatCliCommand, formatPipedCliCommand } from "../../../policy/spelling";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  parseNonEmptyValue,
+  REQUIRED_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../lib/options";
 
 export function addVpcRequestCommand(program: Command): void {
   program
     .command("vpc-request")
     .description("print what to request from the team that owns the VPC")
-    .argument(...ENVIRONMENT)
-    .option("--cidr <range>", "divide this range into subnets (default: network.vpcCidr)", nonEmpty)
-    .option(...CONFIG)
+    .argument(...REQUIRED_ENVIRONMENT_ARGUMENT)
+    .option("--cidr <range>", "divide this range into subnets (default: network.vpcCidr)", parseNonEmptyValue)
+    .option(...CONFIG_FILE_OPTION)
     .addHelpText(
       "after",
       `
@@ -18,11 +24,11 @@ text. It needs no AWS credentials. If the stack file has no network.subnets, it
 proposes a layout; a /22 is enough for three zones.
 
 Examples:
-  ${spellCommand("vpc-request prod --cidr 10.60.0.0/22")}
-  ${spellPipedCommand("vpc-request prod")} > request.txt`,
+  ${formatCliCommand("vpc-request prod --cidr 10.60.0.0/22")}
+  ${formatPipedCliCommand("vpc-request prod")} > request.txt`,
     )
     .action((environment: string, options: ConfigOption & { readonly cidr?: string }) => {
-      const { printRequest } = require("./request") as typeof import("./request");
-      process.exitCode = printRequest(selectionOf(environment, options), options.cidr);
+      const { runVpcRequestCommand } = require("./request") as typeof import("./request");
+      process.exitCode = runVpcRequestCommand(toEnvironmentSelection(environment, options), options.cidr);
     });
 }

@@ -4,17 +4,21 @@
  */
 import { parseCidr } from "../../../config/schema/cidr";
 import type { StackConfig } from "../../../config/schema/schema";
-import { SHAREABLE_TIERS, TIER_NAMES, TIERS } from "../../../config/schema/vpc-schema";
+import {
+  EXISTING_VPC_TIER_NAMES,
+  EXISTING_VPC_TIER_SPECS,
+  TIERS_THAT_MAY_SHARE_A_SUBNET,
+} from "../../../config/schema/vpc-schema";
 import { getNodeDomain } from "../../../model/names";
 import { hasInterfaceEndpoints, listEndpointServices } from "../../../model/network/endpoints";
 import { ANY_CIDR, type RoutePlan } from "../../../model/network/network";
-import { NETWORK_ACL_ENTRIES, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
-import { MOST_ENTRIES, planRequestedAcls } from "../../../model/network/requested-acls";
-import type { SegmentName } from "../../../model/network/segments";
+import { NETWORK_ACL_ENTRY_QUOTA, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
+import { MAX_REQUESTED_ACL_ENTRIES, planRequestedAcls } from "../../../model/network/requested-acls";
+import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
-import { spellCommand } from "../../../policy/spelling";
-import { NARROW, wrapped } from "../../lib/terminal";
-import { TIER_TAG } from "../init/tier-tag";
+import { formatCliCommand } from "../../../policy/spelling";
+import { MIN_OUTPUT_COLUMNS, wrapText } from "../../lib/terminal";
+import { SUBNET_TIER_TAG_KEY } from "../init/tier-tag";
 
 type Lines = readonly string[];
 
@@ -23,7 +27,7 @@ type Lines = readonly string[];
  *
  * @param isProposal True if the subnets don't exist yet.
  */
-export function renderRequest(config: StackConfig, plan: Plan, isProposal: boolean): string {
+export function renderVpcRequest(config: StackConfig, plan: Plan, isProposal: boolean): string {
   const { account, network } = config;
   const sections: readonly (readonly [string, Lines])[] = [
     ["Subnets", describeSubnets(config, isProposal)],
@@ -52,7 +56,7 @@ export function renderRequest(config: StackConfig, plan: Plan, isProposal: boole
 }
 
 function wrap(text: string, indent = ""): Lines {
-  return wrapped(text, NARROW - indent.length).map((line) => indent + line);
+  return wrapText(text, MIN_OUTPUT_COLUMNS - indent.length).map((line) => indent + line);
 }
 
 /** Formats rows as a table with aligned columns. */
@@ -62,22 +66,27 @@ function align(rows: readonly Lines[], indent = "  "): Lines {
 }
 
 function describeSubnets({ account, network: { subnets = [] } }: StackConfig, isProposal: boolean): Lines {
-  const tiers = TIER_NAMES.filter((tier) => subnets.some((subnet) => subnet.tier === tier));
+  const tiers = EXISTING_VPC_TIER_NAMES.filter((tier) => subnets.some((subnet) => subnet.tier === tier));
   const rows = tiers
     .flatMap((tier) => subnets.filter((subnet) => subnet.tier === tier))
     .map(({ tier, zone, cidr, id }) => [tier, zone, cidr, ...(isProposal ? [] : [id])]);
   return [
     ...align([["Tier", "Zone", "Range", ...(isProposal ? [] : ["ID"])], ...rows]),
     "",
-    ...tiers.flatMap((tier) => wrap(`${tier} (/${TIERS[tier].smallest} or larger): ${TIERS[tier].purpose}`, "  ")),
+    ...tiers.flatMap((tier) =>
+      wrap(
+        `${tier} (/${EXISTING_VPC_TIER_SPECS[tier].smallest} or larger): ${EXISTING_VPC_TIER_SPECS[tier].purpose}`,
+        "  ",
+      ),
+    ),
     "",
     ...wrap(
       [
         "Nothing else may be in the control-plane and provisioning subnets: the nodes' firewalls trust their addresses.",
-        `Only ${SHAREABLE_TIERS.join(" and ")} may be the same subnet.`,
+        `Only ${TIERS_THAT_MAY_SHARE_A_SUBNET.join(" and ")} may be the same subnet.`,
         `All subnets${tiers.includes("public") ? " but the public ones" : ""} are private: no route to an internet gateway, and no auto-assigned public addresses.`,
         `Zone names are those of account ${account.id}; in another account they may mean other zones.`,
-        ...(isProposal ? [`Please tag each subnet ${TIER_TAG}=<tier>.`] : []),
+        ...(isProposal ? [`Please tag each subnet ${SUBNET_TIER_TAG_KEY}=<tier>.`] : []),
       ].join(" "),
     ),
   ];
@@ -87,8 +96,8 @@ function describeSubnets({ account, network: { subnets = [] } }: StackConfig, is
  * Joins the names of subnet tiers. "provisioning" is added after "management", because the provisioning subnets need
  * what the management subnets need.
  */
-function nameTiers(segments: readonly SegmentName[]): string {
-  return [...new Set(segments)].flatMap((name) => (name === "management" ? [name, "provisioning"] : name)).join(", ");
+function joinTierNames(tiers: readonly SubnetTier[]): string {
+  return [...new Set(tiers)].flatMap((name) => (name === "management" ? [name, "provisioning"] : name)).join(", ");
 }
 
 function describeTarget({ cidr, target }: RoutePlan): string {
@@ -105,12 +114,12 @@ function describeRoutes(config: StackConfig, { network }: Plan): Lines {
       ...routes.map((route) => [route.cidr, describeTarget(route)]),
       ...(s3Gateway ? [["S3", `the gateway endpoint${hasInterfaceEndpoints(config) ? "" : " (optional)"}`]] : []),
     ];
-    return [`  ${nameTiers([name])}:`, ...(rows.length === 0 ? ["    only the local route"] : align(rows, "    "))];
+    return [`  ${joinTierNames([name])}:`, ...(rows.length === 0 ? ["    only the local route"] : align(rows, "    "))];
   });
   const internetNote =
     config.network.mode === "isolated"
       ? "The cluster needs no way to the internet."
-      : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${spellCommand("images", config.environment)}" lists the hosts.`;
+      : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${formatCliCommand("images", config.environment)}" lists the hosts.`;
   return [...groups, "", ...wrap(`A wider route that leads to the same place will do. ${internetNote}`)];
 }
 
@@ -160,7 +169,9 @@ function describeEntries(title: string, peer: string, entries: readonly NetworkA
   const all = [...rows, [protocol, `${icmpType}/${icmpCode}`, cidrBlock]];
   return [
     ...align([[title, "Protocol", "Ports", peer], ...all.map((row, index) => [`${100 + 10 * index}`, ...row])], "    "),
-    ...(entries.length > MOST_ENTRIES ? [`    These exceed the default quota of ${NETWORK_ACL_ENTRIES} entries.`] : []),
+    ...(entries.length > MAX_REQUESTED_ACL_ENTRIES
+      ? [`    These exceed the default quota of ${NETWORK_ACL_ENTRY_QUOTA} entries.`]
+      : []),
   ];
 }
 
@@ -181,6 +192,6 @@ function describeAcls(config: StackConfig, { network, flows }: Plan): Lines {
 function describeReply({ environment }: StackConfig): Lines {
   return [
     ...wrap("The ID of the VPC, and the subnet IDs of each tier: AWS RAM doesn't share tags. We then run:"),
-    `  ${spellCommand("init", environment, "--vpc")} <id> --subnets <tier>=<id>,<id> ...`,
+    `  ${formatCliCommand("init", environment, "--vpc")} <id> --subnets <tier>=<id>,<id> ...`,
   ];
 }

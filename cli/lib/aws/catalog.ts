@@ -1,17 +1,17 @@
 /** Looks up the availability zones, instance types and AMIs that EC2 offers to an account in a region. */
 import { type Image as Ami, type EC2, paginateDescribeInstanceTypeOfferings } from "@aws-sdk/client-ec2";
-import type { Image } from "../../../config/schema/schema";
-import { collect } from "./client";
+import type { AmiSelector } from "../../../config/schema/schema";
+import { collectPageItems } from "./client";
 
 /** Returns a map from each available zone of the account to the instance types in `types` that the zone offers. */
-export async function listOfferings(
+export async function listInstanceTypesByZone(
   ec2: EC2,
   types: readonly string[],
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const Filters = [{ Name: "instance-type", Values: [...new Set(types)] }];
   const [{ AvailabilityZones = [] }, offerings] = await Promise.all([
     ec2.describeAvailabilityZones({ Filters: [{ Name: "state", Values: ["available"] }] }),
-    collect(
+    collectPageItems(
       paginateDescribeInstanceTypeOfferings({ client: ec2 }, { LocationType: "availability-zone", Filters }),
       (page) => page.InstanceTypeOfferings,
     ),
@@ -28,12 +28,12 @@ export async function listOfferings(
  * Returns the newest available AMI that matches the image setting, or undefined if none does. An AMI name may have
  * wildcards, and is always searched together with its owner, because anybody can publish an AMI under any name.
  */
-export async function findImage(ec2: EC2, image: Image): Promise<Ami | undefined> {
-  return (await listImages(ec2, image))[0];
+export async function findNewestAmi(ec2: EC2, image: AmiSelector): Promise<Ami | undefined> {
+  return (await listMatchingAmis(ec2, image))[0];
 }
 
 /** Returns the available AMIs that match the image's ID, or its name and owner, with the newest first. */
-export async function listImages(ec2: EC2, image: Image): Promise<readonly Ami[]> {
+export async function listMatchingAmis(ec2: EC2, image: AmiSelector): Promise<readonly Ami[]> {
   const { Images = [] } = await ec2.describeImages({
     ...("id" in image ? {} : { Owners: [image.owner] }),
     Filters: [
@@ -46,7 +46,7 @@ export async function listImages(ec2: EC2, image: Image): Promise<readonly Ami[]
 }
 
 /** Returns the message for an AMI that was not found in the region, including the fix. */
-export function describeMissingImage(image: Image, region: string): string {
+export function describeMissingAmi(image: AmiSelector, region: string): string {
   return "id" in image
     ? `${region} has no AMI ${image.id} that this account can use; use one of this region, or have its owner share it`
     : `${region} has no AMI ${image.name} of owner ${image.owner}; choose one from aws ec2 describe-images --region ${region} --owners ${image.owner}`;

@@ -1,13 +1,21 @@
 /** Creates AWS clients for the commands that set up an account. Their calls reject with `AwsError`. */
-import { type Client, createClient, PATIENT, type Target } from "../../../operations/aws-client";
-import { explain } from "../../../operations/aws-error";
+import {
+  type AwsClientTarget,
+  type AwsSdkClient,
+  createClient,
+  SLOW_CALL_OPTIONS,
+} from "../../../operations/aws-client";
+import { toAwsError } from "../../../operations/aws-error";
 
-export { collect } from "../../../operations/aws-call";
+export { collectPageItems } from "../../../operations/aws-call";
 
 /**
  * Creates an AWS client that tries each call up to five times, because the setup commands send many calls at once,
  * which AWS may throttle.
  */
-export function connect<T extends Client>(Service: new (settings: object) => T, target: Target): T {
-  return createClient(Service, target, { ...PATIENT, attempts: 5, explain });
+export function createAccountSetupClient<T extends AwsSdkClient>(
+  Service: new (settings: object) => T,
+  target: AwsClientTarget,
+): T {
+  return createClient(Service, target, { ...SLOW_CALL_OPTIONS, attempts: 5, explain: toAwsError });
 }

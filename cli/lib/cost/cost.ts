@@ -3,14 +3,14 @@
  * program.
  */
 import { priceVolume } from "../../../model/aws/ec2";
-import { KEY_FEE } from "../../../model/aws/kms";
-import { type Fee, PRICES_FROM, pricesOf, type RegionalPrices } from "../../../model/aws/prices";
-import { AWS_TYPES } from "../../../model/aws/services";
+import { KMS_KEY_MONTHLY_FEE } from "../../../model/aws/kms";
+import { getRegionalPrices, type MonthlyFee, PRICES_FROM, type RegionalPrices } from "../../../model/aws/prices";
+import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
 import type { Plan } from "../../../model/plan";
 import type { PropertyMap } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { commonType } from "../../../policy/stack/stack";
-import type { DeploymentResource } from "../../offline/deployment";
+import { toCanonicalType } from "../../../policy/stack/stack";
+import type { RecordedResource } from "../../offline/deployment";
 
 /** One row of a cost estimate, which sums up the priced items of one kind. */
 export interface CostLine {
@@ -22,7 +22,7 @@ export interface CostLine {
 }
 
 /** The estimated monthly cost of a stack's resources. */
-export interface Cost {
+export interface CostEstimate {
   /** The sum of the monthly costs in `lines`, in USD. */
   readonly monthly: number;
   /** The rows of the estimate, with the most expensive first. */
@@ -35,21 +35,25 @@ export interface Cost {
 }
 
 /** Names the costs that depend on usage, and that no estimate therefore includes. */
-export const NOT_COUNTED = "traffic, logs, requests and stored data";
+export const UNCOUNTED_USAGE_COSTS = "traffic, logs, requests and stored data";
 
 /**
  * The fields of a resource that a cost estimate reads. `custom` is optional, because an exported state omits it for a
  * component.
  */
-export type PricedResource = Pick<DeploymentResource, "urn" | "type" | "id" | "inputs"> & { readonly custom?: boolean };
+export type PricedResource = Pick<RecordedResource, "urn" | "type" | "id" | "inputs"> & { readonly custom?: boolean };
 
 /** Estimates the monthly cost of the resources at the region's list prices. */
-export function costOf(resources: readonly PricedResource[], region: string): Cost {
-  const prices = pricesOf(region);
+export function estimateMonthlyCost(resources: readonly PricedResource[], region: string): CostEstimate {
+  const prices = getRegionalPrices(region);
   const templates = new Map(
-    resources.flatMap(({ type, id, inputs }) => (type === LAUNCH_TEMPLATE && id !== undefined ? [[id, inputs]] : [])),
+    resources.flatMap(({ type, id, inputs }) =>
+      type === LAUNCH_TEMPLATE_TYPE && id !== undefined ? [[id, inputs]] : [],
+    ),
   );
-  const items = resources.flatMap((resource) => itemsOf(resource, prices, templates)).filter(({ count }) => count > 0);
+  const items = resources
+    .flatMap((resource) => listMonthlyFees(resource, prices, templates))
+    .filter(({ count }) => count > 0);
   const lines = new Map<string, CostLine>();
   for (const { what, count, each } of items) {
     if (each === undefined) continue;
@@ -65,26 +69,27 @@ export function costOf(resources: readonly PricedResource[], region: string): Co
   };
 }
 
-const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
+const LAUNCH_TEMPLATE_TYPE = "aws:ec2/launchTemplate:LaunchTemplate";
 
 /** Returns the monthly fees of one resource. A fee whose price is unknown has `each: undefined`. */
-function itemsOf(
+function listMonthlyFees(
   { urn, type, custom, inputs }: PricedResource,
   prices: RegionalPrices,
   templates: ReadonlyMap<string, PropertyMap>,
-): readonly Fee[] {
-  const price = AWS_TYPES[commonType(type)]?.price;
+): readonly MonthlyFee[] {
+  const price = AWS_RESOURCE_TYPES[toCanonicalType(type)]?.price;
   if (price !== undefined) return price(inputs, prices, templates);
   switch (type) {
     case "aws:ebs/volume:Volume":
       return priceVolume({ ...inputs, volumeType: inputs["type"], volumeSize: inputs["size"] }, prices);
     case "aws:kms/replicaKey:ReplicaKey":
-      return [KEY_FEE];
+      return [KMS_KEY_MONTHLY_FEE];
     case "aws:dynamodb/table:Table":
       return inputs["billingMode"] === "PAY_PER_REQUEST" ? [] : [{ what: type, count: 1, each: undefined }];
     default:
       // Components, the other resources that Palisade creates, and the types known to be free have no fixed fee.
-      if (custom !== true || isFromStackFile(urn) || NO_FIXED_FEE.some((types) => types.test(type))) return [];
+      if (custom !== true || isFromStackFile(urn) || TYPES_WITHOUT_FIXED_FEE.some((types) => types.test(type)))
+        return [];
       return [{ what: type, count: 1, each: undefined }];
   }
 }
@@ -93,7 +98,7 @@ function itemsOf(
  * The resource types that are free, or that have only usage-based costs. A team's resource of any other type without a
  * price is reported as unpriced.
  */
-const NO_FIXED_FEE: readonly RegExp[] = [
+const TYPES_WITHOUT_FIXED_FEE: readonly RegExp[] = [
   /^(?:kubernetes|pulumi|random|tls):/,
   /^aws:(?:ecr|iam|s3|sns|sqs)\//,
   /^aws:\w+\/\w*(?:[sS]ubnetGroup|[pP]arameterGroup|[sS]ecurityGroup\w*|[rR]outeTable\w*|[nN]etworkAcl\w*):/,
@@ -107,17 +112,17 @@ const NO_FIXED_FEE: readonly RegExp[] = [
  * disks, and more for half an hour a day (AWS' table of EBS-optimized instances, m7i.large). Every gp3 volume provides
  * about as much without an extra fee.
  */
-const SMALL = /\.(?:small|medium|large)$/;
+const SMALL_INSTANCE_SIZES = /\.(?:small|medium|large)$/;
 
 /**
  * Returns advice if the control plane nodes pay for disks that are faster than their instance type can use, or else an
  * empty list.
  */
-export function costAdvice({ account, controlPlane: { nodes, instanceType, volume } }: Plan): readonly string[] {
-  const { iops, throughput } = pricesOf(account.region).gp3Month;
+export function listCostAdvice({ account, controlPlane: { nodes, instanceType, volume } }: Plan): readonly string[] {
+  const { iops, throughput } = getRegionalPrices(account.region).gp3Month;
   const surcharge = (volume.iops - 3000) * iops + (volume.throughputMiBps - 125) * (throughput ?? 0);
   const dollars = Math.round(nodes.length * surcharge);
-  if (!SMALL.test(instanceType) || dollars < 1) return [];
+  if (!SMALL_INSTANCE_SIZES.test(instanceType) || dollars < 1) return [];
   return [
     `The disks of the control plane nodes are faster than ${instanceType} can use, which costs ${dollars} USD a month; set controlPlane.volume to iops: 3000 and throughputMiBps: 125.`,
   ];

@@ -1,27 +1,27 @@
 /** Formats an environment's cost estimate as one line and as a table. */
-import { type Cost, NOT_COUNTED } from "../cost/cost";
-import { heading, table, WIDTH, wrapped } from "../terminal";
+import { type CostEstimate, UNCOUNTED_USAGE_COSTS } from "../cost/cost";
+import { formatHeading, OUTPUT_COLUMNS, renderTerminalTable, wrapText } from "../terminal";
 
 /**
  * Returns a one-line summary of a cost estimate, such as "about 869 USD a month at list prices of November 2025,
  * without ...". `region` is the environment's region, and the summary says so if another region's prices were used.
  */
-export function costLine(
-  { monthly, pricesFrom, unpriced, ...cost }: Cost,
+export function formatCostSummary(
+  { monthly, pricesFrom, unpriced, ...cost }: CostEstimate,
   region: string,
   list: (names: readonly string[]) => string = (names) => names.join(", "),
 ): string {
-  const left = `${NOT_COUNTED}${unpriced.length === 0 ? "" : `; no price for ${list(unpriced)}`}`;
-  const whose = cost.region === region ? "" : ` for ${cost.region} (prices for ${region} are not known)`;
-  return `about ${Math.round(monthly).toLocaleString("en-US")} USD a month at list prices of ${pricesFrom}${whose}, without ${left}`;
+  const excluded = `${UNCOUNTED_USAGE_COSTS}${unpriced.length === 0 ? "" : `; no price for ${list(unpriced)}`}`;
+  const regionNote = cost.region === region ? "" : ` for ${cost.region} (prices for ${region} are not known)`;
+  return `about ${Math.round(monthly).toLocaleString("en-US")} USD a month at list prices of ${pricesFrom}${regionNote}, without ${excluded}`;
 }
 
-export function renderCost(cost: Cost, region: string): string {
+export function renderCost(cost: CostEstimate, region: string): string {
   const rows = cost.lines.map(({ what, count, monthly }) => [what, count.toLocaleString("en-US"), monthly.toFixed(2)]);
   return [
-    heading("Cost"),
-    ...wrapped(costLine(cost, region), WIDTH),
-    table(
+    formatHeading("Cost"),
+    ...wrapText(formatCostSummary(cost, region), OUTPUT_COLUMNS),
+    renderTerminalTable(
       [
         { title: "WHAT", width: 44, grows: true },
         { title: "COUNT", width: 12 },

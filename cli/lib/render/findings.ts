@@ -1,15 +1,15 @@
 /** Groups and sorts policy findings for display, and formats counts and shortened lists. */
 
-import { grouped } from "../../../model/grouped";
-import { resourceName } from "../../../model/state";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { Finding } from "../../evaluate/verdict";
+import type { EvaluationFinding } from "../../evaluate/evaluation";
 
 /** A group of findings that report the same problem for one or more resources. */
-export interface AlikeFindings<Found extends Finding = Finding> {
+export interface FindingGroup<GroupedFinding extends EvaluationFinding = EvaluationFinding> {
   /** The first finding of the group. All findings in the group have its policy, outcome and remediation. */
-  readonly first: Found;
-  readonly findings: readonly Found[];
+  readonly first: GroupedFinding;
+  readonly findings: readonly GroupedFinding[];
   /** The shared message, without the prefix that may name a part of the resource. */
   readonly what: string;
   /**
@@ -20,14 +20,18 @@ export interface AlikeFindings<Found extends Finding = Finding> {
 }
 
 /** Groups the findings that have the same policy, outcome, message and remediation. */
-export function alikeFindings<Found extends Finding>(findings: readonly Found[]): readonly AlikeFindings<Found>[] {
-  const groups = grouped(findings, ({ policy, outcome, message, remediation }) =>
-    JSON.stringify([policy, outcome, partOf(message).what, remediation]),
+export function groupIdenticalFindings<GroupedFinding extends EvaluationFinding>(
+  findings: readonly GroupedFinding[],
+): readonly FindingGroup<GroupedFinding>[] {
+  const groups = groupByKey(findings, ({ policy, outcome, message, remediation }) =>
+    JSON.stringify([policy, outcome, splitMessagePrefix(message).what, remediation]),
   );
   return [...groups.values()].map((group) => {
     const [first] = group;
-    const names = [...new Set(group.map(({ urn, message }) => nameSubject(urn, partOf(message).part)))];
-    return { first, findings: group, what: partOf(first.message).what, names };
+    const names = [
+      ...new Set(group.map(({ urn, message }) => nameAffectedResource(urn, splitMessagePrefix(message).part))),
+    ];
+    return { first, findings: group, what: splitMessagePrefix(first.message).what, names };
   });
 }
 
@@ -36,8 +40,8 @@ export function alikeFindings<Found extends Finding>(findings: readonly Found[])
  * launch template for each zone, but users know it by its nodes, so it is named "control plane nodes" or "pool
  * general".
  */
-function nameSubject(urn: string, part: string): string {
-  const name = `${resourceName(urn)}${part}`;
+function nameAffectedResource(urn: string, part: string): string {
+  const name = `${getResourceNameFromUrn(urn)}${part}`;
   if (!isFromStackFile(urn)) return name;
   if (/^(?:node-secrets-machine-config-.: secretString|machine-configs: control-plane-.)$/.test(name)) {
     return "control plane nodes";
@@ -52,29 +56,36 @@ function nameSubject(urn: string, part: string): string {
  * Splits a finding's message into the prefix that names a part of the resource, if there is one, and the rest. For
  * example, "control-plane-a: ..." names one of several machine configurations.
  */
-function partOf(message: string): { readonly part: string; readonly what: string } {
+function splitMessagePrefix(message: string): { readonly part: string; readonly what: string } {
   const [, part, what] = /^([\w.-]+): (.+)$/s.exec(message) ?? [];
   return part === undefined || what === undefined ? { part: "", what: message } : { part: `: ${part}`, what };
 }
 
 /** Joins the first few names and counts the rest, as in "a, b, c and 158 more". */
-export function firstNames(names: readonly string[], shown = 3): string {
+export function formatFirstNames(names: readonly string[], shown = 3): string {
   const rest = names.length - shown;
   return rest > 0 ? `${names.slice(0, shown).join(", ")} and ${rest} more` : names.join(", ");
 }
 
-const RANKS: Readonly<Record<Finding["severity"], number>> = { critical: 1, high: 2, medium: 3, low: 4 };
+const SEVERITY_RANKS: Readonly<Record<EvaluationFinding["severity"], number>> = {
+  critical: 1,
+  high: 2,
+  medium: 3,
+  low: 4,
+};
 
 /**
  * Sorts findings with the most severe first, because long lists are truncated. Problems with the suppressions file
  * (CMP-04) come before all others, because if that file can't be read, every finding that it suppresses appears too.
  */
-export function worstFirst<Found extends Finding>(findings: readonly Found[]): readonly Found[] {
-  const rank = ({ id, severity }: Finding) => (id === "CMP-04" ? 0 : RANKS[severity]);
+export function sortFindingsBySeverity<GroupedFinding extends EvaluationFinding>(
+  findings: readonly GroupedFinding[],
+): readonly GroupedFinding[] {
+  const rank = ({ id, severity }: EvaluationFinding) => (id === "CMP-04" ? 0 : SEVERITY_RANKS[severity]);
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Formats a number with the singular or plural form of a noun, as in "1 finding" and "2 findings". */
-export function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
+export function formatCountWithNoun(number: number, singular: string, plural = `${singular}s`): string {
+  return `${number} ${number === 1 ? singular : plural}`;
 }

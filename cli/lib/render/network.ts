@@ -1,20 +1,20 @@
 /** Formats the network as two tables: the tiers with their subnets and default routes, and the nodes. */
 
-import { grouped } from "../../../model/grouped";
+import { groupByKey } from "../../../model/grouping";
 import { mergeCidrs } from "../../../model/network/cidr";
 import type { NetworkPlan } from "../../../model/network/network";
-import type { SegmentPlan } from "../../../model/network/segments";
+import type { SubnetTierPlan } from "../../../model/network/subnet-tiers";
 import type { WorkerGroupPlan } from "../../../model/nodes";
 import type { Plan } from "../../../model/plan";
-import { table } from "../terminal";
+import { renderTerminalTable } from "../terminal";
 
-type Tier = Pick<SegmentPlan, "cidrs" | "subnets"> & { readonly name: string };
+type DisplayedTier = Pick<SubnetTierPlan, "cidrs" | "subnets"> & { readonly name: string };
 
 /**
  * Returns the subnet tiers to display. In an existing VPC, the provisioning subnets form an additional tier, and a
  * tier's CIDR blocks are just the merged ranges of its subnets.
  */
-export function listTiers({ vpcId, segments, provisioning }: NetworkPlan): readonly Tier[] {
+export function listDisplayedTiers({ vpcId, segments, provisioning }: NetworkPlan): readonly DisplayedTier[] {
   if (vpcId === undefined) return segments;
   return [...segments, { name: "provisioning", ...provisioning }].map(({ name, subnets }) => ({
     name,
@@ -23,19 +23,19 @@ export function listTiers({ vpcId, segments, provisioning }: NetworkPlan): reado
   }));
 }
 
-export function renderNetwork(plan: Plan): string {
+export function renderNetworkTable(plan: Plan): string {
   const { network } = plan;
   const isExisting = network.vpcId !== undefined;
-  const rows = listTiers(network).flatMap((segment) =>
-    segment.subnets.map((subnet, index) => [
-      index === 0 ? segment.name : "",
-      subnet.id ?? (index === 0 ? segment.cidrs.join(", ") : ""),
+  const rows = listDisplayedTiers(network).flatMap((tier) =>
+    tier.subnets.map((subnet, index) => [
+      index === 0 ? tier.name : "",
+      subnet.id ?? (index === 0 ? tier.cidrs.join(", ") : ""),
       isExisting ? subnet.zoneKey : subnet.zone,
       subnet.cidr,
-      wayOut(network, subnet.segment, subnet.zoneKey),
+      describeDefaultRoute(network, subnet.segment, subnet.zoneKey),
     ]),
   );
-  return table(
+  return renderTerminalTable(
     [
       { title: "SEGMENT", width: 15 },
       isExisting ? { title: "ID", width: 26 } : { title: "BLOCK", width: 19 },
@@ -47,47 +47,48 @@ export function renderNetwork(plan: Plan): string {
   );
 }
 
-export function renderNodes(plan: Plan): string {
+export function renderNodeTable(plan: Plan): string {
   const controlPlanes = plan.controlPlane.nodes.map((node) => [
     `control-plane ${node.identity}`,
     node.zone,
     plan.controlPlane.instanceType,
     node.address,
   ]);
-  return table(
+  return renderTerminalTable(
     [
       { title: "NODES", width: 28 },
       { title: "ZONE", width: 16 },
       { title: "TYPE", width: 19 },
       { title: "ADDRESS OR SIZE", width: 17 },
     ],
-    [...controlPlanes, ...pools(plan.workers)],
+    [...controlPlanes, ...buildPoolRows(plan.workers)],
   );
 }
 
 /** Returns one table row for each worker pool, which sums up the pool's Auto Scaling groups, one in each zone. */
-function pools(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])[] {
-  return [...grouped(groups, ({ pool }) => pool)].map(([pool, own]) => {
-    const total = (key: "min" | "size" | "max") => own.reduce((sum, group) => sum + group[key], 0);
+function buildPoolRows(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])[] {
+  return [...groupByKey(groups, ({ pool }) => pool)].map(([pool, poolGroups]) => {
+    const total = (key: "min" | "size" | "max") => poolGroups.reduce((sum, group) => sum + group[key], 0);
     return [
       `worker ${pool}`,
-      own.map(({ zoneKey }) => zoneKey).join(", "),
-      own[0]?.instanceType ?? "",
+      poolGroups.map(({ zoneKey }) => zoneKey).join(", "),
+      poolGroups[0]?.instanceType ?? "",
       `${total("size")} (${total("min")} to ${total("max")})`,
     ];
   });
 }
 
 /** Returns a label for the target of a subnet's default route, such as "internet", "NAT a", "transit" or "none". */
-export function wayOut({ routeTables, vpcId }: NetworkPlan, segment: string, zoneKey: string): string {
-  const routed = routeTables.find((candidate) => candidate.segment === segment && candidate.zoneKeys.includes(zoneKey));
+export function describeDefaultRoute({ routeTables, vpcId }: NetworkPlan, tier: string, zoneKey: string): string {
+  const routed = routeTables.find((candidate) => candidate.segment === tier && candidate.zoneKeys.includes(zoneKey));
   const target = routed?.routes.find((route) => route.cidr === "0.0.0.0/0")?.target;
-  if (target !== undefined) return target.kind === "nat-gateway" ? `NAT ${target.zoneKey}` : TARGET_NAMES[target.kind];
+  if (target !== undefined)
+    return target.kind === "nat-gateway" ? `NAT ${target.zoneKey}` : ROUTE_TARGET_NAMES[target.kind];
   // In an existing VPC the plan needs no default route here, but the VPC's owner may have added one anyway.
   return vpcId === undefined ? "none" : "none needed";
 }
 
-const TARGET_NAMES = {
+const ROUTE_TARGET_NAMES = {
   "internet-gateway": "internet",
   "transit-gateway": "transit",
   existing: "the VPC's own",

@@ -3,11 +3,11 @@
  * port is in docs/reference/port-matrix.md and plan.json.
  */
 
-import { grouped } from "../../../model/grouped";
-import type { Flow } from "../../../model/network/ports";
-import { groupedTable, heading, paint } from "../terminal";
+import { groupByKey } from "../../../model/grouping";
+import type { NetworkFlow } from "../../../model/network/ports";
+import { formatHeading, renderGroupedTable, terminalColors } from "../terminal";
 
-const KUBESPAN = [
+const KUBESPAN_WARNING = [
   "encryption.kubeSpan: between nodes every port is open. Talos accepts everything",
   "from KubeSpan's interface before it applies the host firewall, and security",
   "groups only see 51820/udp. With encryption.wireGuard the matrix still holds.",
@@ -16,32 +16,35 @@ const KUBESPAN = [
 /**
  * Formats the port matrix as a table. If KubeSpan is on, it adds a warning that the matrix doesn't apply between nodes.
  */
-export function renderPorts(flows: readonly Flow[], kubeSpan: boolean): string {
+export function renderPortMatrix(flows: readonly NetworkFlow[], kubeSpan: boolean): string {
   return [
-    heading(
+    formatHeading(
       `Port matrix (${flows.length} flows; everything else is closed${kubeSpan ? ", but not between nodes" : ""})`,
     ),
-    ...(kubeSpan ? KUBESPAN.map((line) => paint.yellow(line)) : []),
-    flowTable(flows),
+    ...(kubeSpan ? KUBESPAN_WARNING.map((line) => terminalColors.yellow(line)) : []),
+    renderFlowTable(flows),
   ].join("\n");
 }
 
-function flowTable(flows: readonly Flow[]): string {
-  return groupedTable(
+function renderFlowTable(flows: readonly NetworkFlow[]): string {
+  return renderGroupedTable(
     [
       { title: "  PORT", width: 17 },
       { title: "SERVICE", width: 22 },
       { title: "FROM", width: 41, grows: true },
     ],
-    [...grouped(flows, ({ to }) => to)].map(([to, own]) => [`to ${to}`, services(own)]),
+    [...groupByKey(flows, ({ to }) => to)].map(([to, destinationFlows]) => [
+      `to ${to}`,
+      buildServiceRows(destinationFlows),
+    ]),
   );
 }
 
 /** Returns one table row for each service of a destination, with all sources that can reach the service. */
-function services(flows: readonly Flow[]): readonly (readonly string[])[] {
-  return [...grouped(flows, ({ service }) => service)].map(([service, same]) => {
-    const { fromPort, toPort, protocol } = same[0];
+function buildServiceRows(flows: readonly NetworkFlow[]): readonly (readonly string[])[] {
+  return [...groupByKey(flows, ({ service }) => service)].map(([service, serviceFlows]) => {
+    const { fromPort, toPort, protocol } = serviceFlows[0];
     const ports = fromPort === toPort ? fromPort : `${fromPort}-${toPort}`;
-    return [`  ${ports}/${protocol}`, service, same.map(({ from }) => from).join(", ")];
+    return [`  ${ports}/${protocol}`, service, serviceFlows.map(({ from }) => from).join(", ")];
   });
 }

@@ -1,22 +1,28 @@
 /** Formats the resource tree: a line for each component, followed by the number of its resources of each type. */
 
-import { grouped } from "../../../model/grouped";
-import { resourceName } from "../../../model/state";
-import type { DeploymentResource } from "../../offline/deployment";
-import { fillLines, paint, WIDTH } from "../terminal";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn } from "../../../model/state";
+import type { RecordedResource } from "../../offline/deployment";
+import { joinWordsIntoLines, OUTPUT_COLUMNS, terminalColors } from "../terminal";
 
 const INDENT = 2;
 
-export function renderTree(resources: readonly DeploymentResource[]): string {
-  const children = grouped(resources, ({ parent }) => parent ?? "");
+export function renderResourceTree(resources: readonly RecordedResource[]): string {
+  const children = groupByKey(resources, ({ parent }) => parent ?? "");
   const lines: string[] = [];
-  const visit = (resource: DeploymentResource, depth: number) => {
+  const visit = (resource: RecordedResource, depth: number) => {
     const below = children.get(resource.urn) ?? [];
-    const own = below.filter((child) => child.custom);
+    const customResources = below.filter((child) => child.custom);
     const indent = " ".repeat(depth * INDENT);
-    const name = resourceName(resource.urn);
-    lines.push(`${indent}${paint.bold(name)}  ${paint.dim(resource.type)}${own.length > 0 ? `  ${own.length}` : ""}`);
-    for (const line of fillLines(countsByType(own), WIDTH - indent.length - INDENT, ", ")) {
+    const name = getResourceNameFromUrn(resource.urn);
+    lines.push(
+      `${indent}${terminalColors.bold(name)}  ${terminalColors.dim(resource.type)}${customResources.length > 0 ? `  ${customResources.length}` : ""}`,
+    );
+    for (const line of joinWordsIntoLines(
+      formatCountsByType(customResources),
+      OUTPUT_COLUMNS - indent.length - INDENT,
+      ", ",
+    )) {
       lines.push(`${indent}${" ".repeat(INDENT)}${line}`);
     }
     for (const child of below.filter((candidate) => !candidate.custom)) visit(child, depth + 1);
@@ -25,6 +31,6 @@ export function renderTree(resources: readonly DeploymentResource[]): string {
   return lines.join("\n");
 }
 
-function countsByType(resources: readonly DeploymentResource[]): readonly string[] {
-  return [...grouped(resources, ({ type }) => type.split(":").at(-1))].map(([type, all]) => `${all.length} ${type}`);
+function formatCountsByType(resources: readonly RecordedResource[]): readonly string[] {
+  return [...groupByKey(resources, ({ type }) => type.split(":").at(-1))].map(([type, all]) => `${all.length} ${type}`);
 }

@@ -1,6 +1,6 @@
 /** `cluster-access credential` as client-go runs it. */
-import { newBundle } from "../../../pki/new-bundle";
-import { ApiServer } from "../../support/cli/access/api-server";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
+import { MockApiServer } from "../../support/cli/access/api-server";
 import { API_NAME, LocalCluster } from "./local-cluster";
 
 const OPERATOR = "palisade-operator of system:masters";
@@ -38,7 +38,7 @@ it("ends its session when it is stopped", async () => {
 });
 
 it("connects directly to a load balancer that this machine reaches, and uses the bastion when that stops working", async () => {
-  const direct = await ApiServer.listen(cluster.bundle.certs.k8s, API_NAME, { host: "127.0.0.3", port: 6443 });
+  const direct = await MockApiServer.listen(cluster.bundle.certs.k8s, API_NAME, { host: "127.0.0.3", port: 6443 });
   cluster.aws.answers.balancers = ["127.0.0.2", "127.0.0.3"];
   const credential = await cluster.credential();
   expect(await cluster.call(credential)).toBe(OPERATOR);
@@ -53,7 +53,7 @@ describe("while a zone's outage fails every search for instances", () => {
   beforeEach(() => cluster.restore());
 
   it("connects directly without any bastion", async () => {
-    const direct = await ApiServer.listen(cluster.bundle.certs.k8s, API_NAME, { host: "127.0.0.3", port: 6443 });
+    const direct = await MockApiServer.listen(cluster.bundle.certs.k8s, API_NAME, { host: "127.0.0.3", port: 6443 });
     try {
       Object.assign(cluster.aws.answers, { balancers: ["127.0.0.3"], bastion: "i-0disrupted" });
       expect(await cluster.call(await cluster.credential())).toBe(OPERATOR);
@@ -115,8 +115,8 @@ describe("a refusal", () => {
   });
 
   it("names the port if another program uses it", async () => {
-    const { certs } = await newBundle(new Date());
-    const other = await ApiServer.listen(certs.k8s, API_NAME, { host: "127.0.0.1", port: cluster.port });
+    const { certs } = await generateSecretsBundle(new Date());
+    const other = await MockApiServer.listen(certs.k8s, API_NAME, { host: "127.0.0.1", port: cluster.port });
     const told = await refused();
     other.close();
     expect(told).toMatch(

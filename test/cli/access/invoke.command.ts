@@ -1,8 +1,8 @@
-import { invoke } from "../../../cli/commands/access/deployed";
+import { invokeEnvironmentLambda } from "../../../cli/commands/access/deployed";
 import { buildPlan } from "../../../model/plan";
 import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { AwsApi, reject } from "../../rigs/aws-api/aws-api";
-import { staging } from "../../support/model/environments";
+import { stagingConfig } from "../../support/model/environments";
 
 const errors: string[] = [];
 let aws: AwsApi;
@@ -16,16 +16,16 @@ afterAll(() => aws.stop());
 it.each(["ResourceNotReadyException", "ResourceConflictException"])("waits for an idle function: %s", async (error) => {
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
   errors.push(error);
-  expect(await invoke(buildPlan(staging), "idle")).toEqual({});
+  expect(await invokeEnvironmentLambda(buildPlan(stagingConfig), "idle")).toEqual({});
   expect(write).toHaveBeenCalledWith(expect.stringContaining("Waiting for Lambda to activate idle"));
   write.mockRestore();
 });
 
 describe.each<[string, () => Promise<unknown>]>([
-  ["a command", () => invoke(buildPlan(staging), "busy")],
+  ["a command", () => invokeEnvironmentLambda(buildPlan(stagingConfig), "busy")],
   [
     "a removal's backup",
-    () => new AwsCloud({ ...buildPlan(staging).reconcile.target, controlPlanes: [] }).backUp("busy"),
+    () => new AwsCloud({ ...buildPlan(stagingConfig).reconcile.target, controlPlanes: [] }).backUp("busy"),
   ],
 ])("%s", (_, call) => {
   it("repeats a throttled call", async () => {

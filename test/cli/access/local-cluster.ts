@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { loadEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { answerFrom } from "../../rigs/aws-api/answers";
 import { AwsApi } from "../../rigs/aws-api/aws-api";
-import { ApiServer } from "../../support/cli/access/api-server";
+import { MockApiServer } from "../../support/cli/access/api-server";
 import { AwsCli } from "./aws-cli";
 import { type AwsAnswers, describeAccount } from "./aws-facts";
 
@@ -30,8 +30,8 @@ export interface Credential {
 }
 
 /** The sample stack files may change without the tests. */
-const STACK_FILE = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
-const FILES = join(ROOT, ".palisade", "cluster-access");
+const STACK_FILE = join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
+const FILES = join(PALISADE_ROOT, ".palisade", "cluster-access");
 
 export class LocalCluster {
   /** Unique to this process, because the local port follows from the name. */
@@ -41,10 +41,13 @@ export class LocalCluster {
   readonly bundle: SecretsBundle;
   readonly aws: { readonly server: AwsApi; readonly answers: AwsAnswers; readonly onRequest: jest.Mock };
   readonly cli: AwsCli;
-  private readonly api: ApiServer;
+  private readonly api: MockApiServer;
   private readonly stackFile: string;
 
-  private constructor(parts: Pick<LocalCluster, "environment" | "folder" | "bundle" | "aws" | "cli">, api: ApiServer) {
+  private constructor(
+    parts: Pick<LocalCluster, "environment" | "folder" | "bundle" | "aws" | "cli">,
+    api: MockApiServer,
+  ) {
     this.environment = parts.environment;
     this.folder = parts.folder;
     this.bundle = parts.bundle;
@@ -59,8 +62,8 @@ export class LocalCluster {
 
   static async start(): Promise<LocalCluster> {
     const folder = mkdtempSync(join(tmpdir(), "palisade-access-"));
-    const bundle = await newBundle(new Date());
-    const api = await ApiServer.listen(bundle.certs.k8s, API_NAME);
+    const bundle = await generateSecretsBundle(new Date());
+    const api = await MockApiServer.listen(bundle.certs.k8s, API_NAME);
     const environment = `t${process.pid}`;
     const [given, onRequest] = [answers(bundle), jest.fn()];
     const server = await AwsApi.start(answerFrom({ ...describeAccount(environment, given), onRequest }));
@@ -92,9 +95,9 @@ export class LocalCluster {
 
   /** Runs a command as npm and client-go do. */
   run(words: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<Ended> {
-    const args = [join(ROOT, "cli", "start.mjs"), ...words, this.environment, "--config", this.stackFile];
+    const args = [join(PALISADE_ROOT, "cli", "start.mjs"), ...words, this.environment, "--config", this.stackFile];
     const child = spawn(process.execPath, args, {
-      cwd: ROOT,
+      cwd: PALISADE_ROOT,
       env: { ...process.env, ...this.variables, ...variables },
     });
     const texts = { stdout: "", stderr: "" };

@@ -2,11 +2,17 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { type Place, Relay, tellCaller, tellEnd, type Upstream } from "../../../operations/access/relay";
+import {
+  KubernetesApiRelay,
+  type RelayUpstream,
+  registerRelayCaller,
+  requestRelayStop,
+  type TcpEndpoint,
+} from "../../../operations/access/relay";
 
 const servers: Server[] = [];
 
-async function listening(answer: (client: Socket) => void): Promise<Place> {
+async function listening(answer: (client: Socket) => void): Promise<TcpEndpoint> {
   const server = createServer((client) => {
     client.on("error", () => {});
     answer(client);
@@ -19,22 +25,22 @@ async function listening(answer: (client: Socket) => void): Promise<Place> {
 const echo = (client: Socket) => client.pipe(client);
 
 /** Gives its places one after the other: the next one when the current one is lost. */
-class Places implements Upstream {
-  readonly lostPlaces: Place[] = [];
+class MockUpstream implements RelayUpstream {
+  readonly lostPlaces: TcpEndpoint[] = [];
   isClosed = false;
-  readonly places: Place[];
+  readonly places: TcpEndpoint[];
 
-  constructor(...places: Place[]) {
+  constructor(...places: TcpEndpoint[]) {
     this.places = places;
   }
 
-  async place(): Promise<Place> {
+  async getEndpoint(): Promise<TcpEndpoint> {
     const place = this.places[this.lostPlaces.length];
     if (place === undefined) throw new Error("no place is left");
     return place;
   }
 
-  async lost(place: Place): Promise<void> {
+  async lost(place: TcpEndpoint): Promise<void> {
     this.lostPlaces.push(place);
   }
 
@@ -44,17 +50,22 @@ class Places implements Upstream {
 }
 
 async function relayTo(
-  upstream: Upstream,
+  upstream: RelayUpstream,
   idleMilliseconds = 60_000,
-): Promise<{ relay: Relay; port: number; log: string[] }> {
+): Promise<{ relay: KubernetesApiRelay; port: number; log: string[] }> {
   const free = await listening(() => {});
   await new Promise((resolve) => servers.pop()?.close(resolve));
   const log: string[] = [];
-  const relay = await Relay.listen({ port: free.port, upstream, idleMilliseconds, log: (text) => log.push(text) });
+  const relay = await KubernetesApiRelay.listen({
+    port: free.port,
+    upstream,
+    idleMilliseconds,
+    log: (text) => log.push(text),
+  });
   return { relay, port: free.port, log };
 }
 
-async function said(port: number, text: string): Promise<string> {
+async function sendAndReceive(port: number, text: string): Promise<string> {
   const client = connect(port, "127.0.0.1");
   client.write(text);
   const [answer] = (await once(client, "data")) as [Buffer];
@@ -73,28 +84,28 @@ it.each([
   ["closes each connection", (client: Socket) => client.destroy()],
   ["accepts connections and never answers", () => {}],
 ])("sends a client's data again through a new connection if the old one %s", async (_, broken) => {
-  const upstream = new Places(await listening(broken), await listening(echo));
+  const upstream = new MockUpstream(await listening(broken), await listening(echo));
   const { relay, port } = await relayTo(upstream);
-  expect(await said(port, HELLO)).toBe(HELLO);
+  expect(await sendAndReceive(port, HELLO)).toBe(HELLO);
   expect(upstream.lostPlaces).toHaveLength(1);
   await relay.end("the test is over");
   expect(upstream.isClosed).toBe(true);
 });
 
 it("closes a client's connection if nothing answers, and tries again for the next one", async () => {
-  const upstream = new Places(await listening((client) => client.destroy()));
+  const upstream = new MockUpstream(await listening((client) => client.destroy()));
   const { relay, port, log } = await relayTo(upstream);
   const client = connect(port, "127.0.0.1");
   client.on("error", () => {}).write(HELLO);
   await once(client.resume(), "close");
   expect(log).toEqual(["lost the connection to the API", "no place is left"]);
   upstream.places.push(await listening(echo));
-  expect(await said(port, HELLO)).toBe(HELLO);
+  expect(await sendAndReceive(port, HELLO)).toBe(HELLO);
   await relay.end("the test is over");
 });
 
 it("stops some time after its last connection has closed", async () => {
-  const { relay, port, log } = await relayTo(new Places(await listening(echo)), 300);
+  const { relay, port, log } = await relayTo(new MockUpstream(await listening(echo)), 300);
   const client = connect(port, "127.0.0.1");
   client.write(HELLO);
   await once(client, "data");
@@ -106,9 +117,9 @@ it("stops some time after its last connection has closed", async () => {
 });
 
 it("runs on without a connection while a caller runs, because client-go reconnects without asking for a credential", async () => {
-  const { relay, port, log } = await relayTo(new Places(), 200);
+  const { relay, port, log } = await relayTo(new MockUpstream(), 200);
   const caller = spawn(process.execPath, ["--eval", "setInterval(() => {}, 1000)"]);
-  await tellCaller(port, caller.pid ?? 0);
+  await registerRelayCaller(port, caller.pid ?? 0);
   await pause(600);
   expect(log).toEqual([]);
   caller.kill();
@@ -116,14 +127,14 @@ it("runs on without a connection while a caller runs, because client-go reconnec
 });
 
 it("stops on request", async () => {
-  const { relay, port, log } = await relayTo(new Places());
-  await tellEnd(port);
+  const { relay, port, log } = await relayTo(new MockUpstream());
+  await requestRelayStop(port);
   await relay.ended;
   expect(log).toEqual(["stops: on request"]);
 });
 
 it("rejects with the system's error if its port is taken", async () => {
   const { port } = await listening(echo);
-  const taken = Relay.listen({ port, upstream: new Places(), idleMilliseconds: 1, log: () => {} });
+  const taken = KubernetesApiRelay.listen({ port, upstream: new MockUpstream(), idleMilliseconds: 1, log: () => {} });
   await expect(taken).rejects.toMatchObject({ code: "EADDRINUSE" });
 });

@@ -4,12 +4,12 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { locateFile } from "../../../cli/commands/access/log";
-import { issue } from "../../../operations/certificates/issue";
+import { locateClusterAccessFile } from "../../../cli/commands/access/log";
+import { issueClientCertificate } from "../../../operations/certificates/issue";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { certificateAuthority } from "../../../pki/certificate-authority";
-import { signerOf } from "../../../pki/client-certificate";
-import { authoritiesOf } from "../../../pki/issuer";
+import { createSelfSignedCa } from "../../../pki/certificate-authority";
+import { createCaSigner } from "../../../pki/client-certificate";
+import { extractCaPublicData } from "../../../pki/issuer";
 import { LocalCluster } from "./local-cluster";
 
 const ALICE = "arn:aws:iam::111122223333:user/alice";
@@ -23,10 +23,10 @@ async function answer(request: IncomingMessage): Promise<readonly [status: numbe
   const { bundle, needsMfa, isOutdated } = account;
   if (request.url?.endsWith("/invocations")) {
     const rolePrefix = `arn:aws:sts::111122223333:assumed-role/palisade-${cluster.environment}-talos-`;
-    const issued = await issue(isOutdated ? {} : JSON.parse(body), {
+    const issued = await issueClientCertificate(isOutdated ? {} : JSON.parse(body), {
       rolePrefix,
-      signer: await signerOf(bundle.certs.os),
-      authorities: authoritiesOf(bundle),
+      signer: await createCaSigner(bundle.certs.os),
+      authorities: extractCaPublicData(bundle),
       kubectlRoles: ["admin"],
       readBundle: async () => bundle,
       provenBy: async ({ authorization }) => (authorization.includes("=session/") ? `${rolePrefix}admin/alice` : ALICE),
@@ -59,7 +59,8 @@ async function run(words: readonly string[], variables = {}) {
   return { ...ended, stderr: ended.stderr.replaceAll(/\s+/g, " ") };
 }
 
-const file = (kind: Parameters<typeof locateFile>[2]) => locateFile(cluster.environment, "admin", kind);
+const file = (kind: Parameters<typeof locateClusterAccessFile>[2]) =>
+  locateClusterAccessFile(cluster.environment, "admin", kind);
 const writeKubeconfig = (...more: string[]) => run(["kubeconfig", "--role", "admin", ...more]);
 const runPlugin = (variables = {}) => run(["cluster-access", "credential", "--role", "admin"], variables);
 const failure = (message: RegExp) => ({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
@@ -114,7 +115,7 @@ it("reports a kubeconfig with outdated CAs until it is written again", async () 
   };
   await writeKubeconfig();
   // Without an organization, because the CAs of a rotation differ in their subjects.
-  const k8s = await certificateAuthority({ algorithm: "ECDSA-P256", now: new Date() });
+  const k8s = await createSelfSignedCa({ algorithm: "ECDSA-P256", now: new Date() });
   const next = { ...cluster.bundle, certs: { ...cluster.bundle.certs, k8s } };
   account.bundle = { ...cluster.bundle, accepted: next };
   expect(await useKubeconfig()).toEqual([0, expect.stringMatching(/write this kubeconfig again .* --role admin/)]);

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadFailedRun, readEventLog, saveFailedRun } from "../../../cli/commands/diagnose/last-run";
+import { loadFailedRun, readPulumiEventLog, saveFailedRun } from "../../../cli/commands/diagnose/last-run";
 import { reportFailedParts } from "../../../cli/commands/up/optional-parts";
-import { reportOutcome } from "../../../cli/commands/up/outcome";
+import { reportUpOutcome } from "../../../cli/commands/up/outcome";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { awaitAddOns, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
-import type { Finding } from "../../../operations/diagnose/finding";
-import { adviseRecovery } from "../../../operations/diagnose/state";
+import type { DiagnosisFinding } from "../../../operations/diagnose/finding";
+import { adviseStateRecovery } from "../../../operations/diagnose/state";
 
 jest.mock("../../../operations/diagnose/diagnose", () => ({ awaitAddOns: jest.fn(), diagnoseEnvironment: jest.fn() }));
 jest.mock("../../../cli/commands/up/optional-parts", () => ({ reportFailedParts: jest.fn() }));
@@ -27,14 +27,18 @@ afterAll(() => {
 });
 
 /** Returns what `up` prints after Pulumi's output. */
-async function end(code: number, events: readonly object[], addOns: Finding = { status: "pass", summary: "" }) {
+async function end(
+  code: number,
+  events: readonly object[],
+  addOns: DiagnosisFinding = { status: "pass", summary: "" },
+) {
   jest.mocked(awaitAddOns).mockResolvedValue([{ check: "add-ons", ...addOns }]);
   jest.mocked(diagnoseEnvironment).mockResolvedValue([{ check: "network", status: "fail", summary: "no route" }]);
   const file = join(folder, "events.json");
   writeFileSync(file, `${events.map((event) => JSON.stringify(event)).join("\n")}\n{"cut`);
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
   try {
-    await reportOutcome(loaded, undefined, code, await readEventLog(file), []);
+    await reportUpOutcome(loaded, undefined, code, await readPulumiEventLog(file), []);
     return write.mock.calls
       .map(([text]) => text)
       .join("")
@@ -55,7 +59,7 @@ test("a failure is diagnosed, and its errors are kept without secrets until a ru
 
 test("switches of optional parts are offered only on a complete state", async () => {
   jest.mocked(reportFailedParts).mockClear();
-  const next = `Don't run up yet: ${adviseRecovery(environment)}`;
+  const next = `Don't run up yet: ${adviseStateRecovery(environment)}`;
   jest.mocked(diagnoseEnvironment).mockResolvedValueOnce([{ check: "state", status: "fail", summary: "", next }]);
   await end(255, [ERROR, UPDATE]);
   expect(reportFailedParts).not.toHaveBeenCalled();

@@ -6,16 +6,16 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { saveFailedRun } from "../../../cli/commands/diagnose/last-run";
 import { loadEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
-import { topicArn } from "../../../model/arns";
-import { awsProblem } from "../../../operations/aws-call";
-import type { CheckResult } from "../../../operations/diagnose/finding";
-import { unseen } from "../../../operations/reconcile/cluster-status";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { getAlarmTopicArn } from "../../../model/arns";
+import { toAwsStepError } from "../../../operations/aws-call";
+import type { DiagnosisCheckResult } from "../../../operations/diagnose/finding";
+import { toUnobservedStatus } from "../../../operations/reconcile/cluster-status";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
-import { run } from "../../support/cli/command";
-import { may } from "../../support/model/deploy-role/decision";
+import { runCliCommand } from "../../support/cli/command";
+import { simulateDeployRoleRequest } from "../../support/model/deploy-role/decision";
 import { AwsCli } from "../access/aws-cli";
-import { EnvironmentMock, type Facts, HEALTHY } from "./environment-mock";
+import { EnvironmentMock, HEALTHY, type MockEnvironmentState } from "./environment-mock";
 import { plantSecrets } from "./planted-secrets";
 
 /** Unique to this process, because the record of a failed run has its name. */
@@ -23,7 +23,7 @@ const environment = `d${process.pid}`;
 const folder = mkdtempSync(join(tmpdir(), "palisade-diagnose-"));
 const file = join(folder, "stack.yaml");
 const [inPatch, inValues, ciphertext] = [1, 2, 3].map(() => `w${randomBytes(5).toString("hex")}`);
-const stack = parseDocument(readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8"));
+const stack = parseDocument(readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8"));
 stack.setIn(["config", "palisade:talos", "patches"], [{ machine: { env: { LICENSE: inPatch } } }]);
 stack.setIn(["config", "palisade:addOns"], { falco: { values: { podAnnotations: { license: inValues } } } });
 stack.setIn(["config", "palisade:alarmWebhook"], { secure: `v1:${ciphertext}:${ciphertext}` });
@@ -52,9 +52,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function diagnose(facts: Partial<Facts>, ...options: readonly string[]) {
+async function diagnose(facts: Partial<MockEnvironmentState>, ...options: readonly string[]) {
   mock.facts = { ...HEALTHY, ...facts };
-  const ended = await run("diagnose", environment, "--config", file, ...options);
+  const ended = await runCliCommand("diagnose", environment, "--config", file, ...options);
   const [rows = "", problem = ""] = ended.stdout.split("First problem: ");
   const flatten = (text: string): string => text.replaceAll(/\n {2}\| {3}|\s+/g, " ");
   return { ...ended, rows: flatten(rows), problem: flatten(problem) };
@@ -67,7 +67,7 @@ function failWith(urn: string, message: string): void {
 
 test("a healthy environment passes, with calls that only read", async () => {
   const { code, stdout } = await diagnose({}, "--json");
-  const { results } = JSON.parse(stdout) as { readonly results: readonly CheckResult[] };
+  const { results } = JSON.parse(stdout) as { readonly results: readonly DiagnosisCheckResult[] };
   expect([code, results.length, results.filter(({ status }) => status !== "pass")]).toEqual([0, 12, []]);
   const others = mock.calls.filter((call) => !/:(?:GET$|Get|List|Describe|Lookup|Filter)/.test(call));
   expect(others).toEqual(['lambda:{"request":"look"}']);
@@ -77,10 +77,12 @@ test.each([
   ["cloudtrail:LookupEvents", "*", "us-east-1"],
   ["cloudwatch:GetMetricStatistics", "*"],
   ["autoscaling:DescribeScalingActivities", "*"],
-  ["sns:ListSubscriptionsByTopic", topicArn(loaded.config)],
+  ["sns:ListSubscriptionsByTopic", getAlarmTopicArn(loaded.config)],
   ["logs:FilterLogEvents", `arn:aws:logs:eu-central-1:111122223333:log-group:/palisade/${environment}/nodes`],
 ])("the deploy role may call %s", (action, resource, region = "eu-central-1") => {
-  expect(may({ action, resource, context: { "aws:RequestedRegion": region } }, loaded.config)).toBe("allowed");
+  expect(
+    simulateDeployRoleRequest({ action, resource, context: { "aws:RequestedRegion": region } }, loaded.config),
+  ).toBe("allowed");
 });
 
 test("in an empty account nothing of the environment passes", async () => {
@@ -296,8 +298,12 @@ describe("leads to the fix", () => {
   });
 
   test("for a function without a route", async () => {
-    const timeout = awsProblem("read-configuration", "a", "secretsmanager:GetSecretValue", { name: "TimeoutError" });
-    expect((await diagnose({ look: unseen(timeout) })).problem).toMatch(/Next: .*management subnets.*route/);
+    const timeout = toAwsStepError("read-configuration", "a", "secretsmanager:GetSecretValue", {
+      name: "TimeoutError",
+    });
+    expect((await diagnose({ look: toUnobservedStatus(timeout) })).problem).toMatch(
+      /Next: .*management subnets.*route/,
+    );
   });
 
   test.each([
@@ -315,7 +321,7 @@ test("an invalid key stops only the checks that need it", async () => {
   const [other, out] = [join(folder, "invalid.yaml"), join(folder, "invalid.json")];
   writeFileSync(other, String(invalid));
   mock.facts = { ...HEALTHY };
-  const { stdout, stderr } = await run("diagnose", environment, "--config", other, "--out", out);
+  const { stdout, stderr } = await runCliCommand("diagnose", environment, "--config", other, "--out", out);
   expect(stderr).toContain("palisade:tags.cost-center: must be a string");
   expect([stdout.match(/^pass/gm)?.length, stdout.match(/^unknown \S+/gm)]).toEqual([11, ["unknown add-ons"]]);
   expect(JSON.parse(readFileSync(out, "utf8")).settings).toEqual({ invalid: ["palisade:tags.cost-center"] });

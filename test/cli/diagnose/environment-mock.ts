@@ -5,13 +5,13 @@ import type { AddressInfo } from "node:net";
 import type { LoadedEnvironment } from "../../../cli/lib/environment";
 import { ADD_ON_WORKLOADS } from "../../../model/add-ons/catalog";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
-import { issuerUrl } from "../../../model/storage";
+import { getTokenIssuerUrl } from "../../../model/storage";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { AwsApi, type Call, nest, type Reply, reject } from "../../rigs/aws-api/aws-api";
-import { serverCertificate } from "../../support/cli/access/api-server";
+import { issueApiServerCertificate } from "../../support/cli/access/api-server";
 
-export interface Facts {
+export interface MockEnvironmentState {
   /** False for an empty account. */
   isDeployed: boolean;
   /** IAM's prefix of a service. */
@@ -38,7 +38,7 @@ export interface Facts {
 
 const OLD = new Date(Date.now() - 3_600_000).toISOString();
 
-export const HEALTHY: Readonly<Facts> = {
+export const HEALTHY: Readonly<MockEnvironmentState> = {
   isDeployed: true,
   denied: "",
   look: {},
@@ -59,7 +59,7 @@ const INSTANCES = { "control-plane": "127.0.0.3", worker: "127.0.0.4", bastion: 
 const MISSING = reject(404, "ResourceNotFoundException");
 
 export class EnvironmentMock {
-  facts: Facts = { ...HEALTHY };
+  facts: MockEnvironmentState = { ...HEALTHY };
   /** Such as "ec2:DescribeVpcs", "lambda:{...}" with the payload, and "kubernetes:GET". */
   readonly calls: string[] = [];
   awsUrl = "";
@@ -74,11 +74,11 @@ export class EnvironmentMock {
   }
 
   async start(): Promise<void> {
-    const bundle = await newBundle(new Date());
+    const bundle = await generateSecretsBundle(new Date());
     this.#bundle = renderBundle(bundle);
     this.#aws = await AwsApi.start({ "*": (call) => this.#answerAws(call) });
     this.awsUrl = this.#aws.url;
-    const own = await serverCertificate(bundle.certs.k8s, this.#loaded.plan.access.kubernetes.serverName);
+    const own = await issueApiServerCertificate(bundle.certs.k8s, this.#loaded.plan.access.kubernetes.serverName);
     const api = createTlsServer({ ...own, ca: bundle.certs.k8s.crt, requestCert: true }, (request, response) => {
       this.calls.push(`kubernetes:${request.method}`);
       const answer = this.#answerApi(request.url ?? "");
@@ -116,7 +116,7 @@ export class EnvironmentMock {
     const query = (path: string, inner: string) => nest(`Response ${action}Result ${path}`, inner);
     const json = (value: object) => (facts.isDeployed ? JSON.stringify(value) : MISSING);
     const available = Array<string>(20).fill(nest("state", "available"));
-    if (service === "anonymous") return json({ issuer: issuerUrl(config) });
+    if (service === "anonymous") return json({ issuer: getTokenIssuerUrl(config) });
     if (service === "s3") return this.#answerS3(call);
     if (service === "lambda") {
       const controlPlanes = [{ identity: "a", state: "voting", instance: "i-control-plane" }];

@@ -1,17 +1,17 @@
-import { redact, redactSettings } from "../../../cli/commands/diagnose/redact";
+import { redactSecrets, redactSettings } from "../../../cli/commands/diagnose/redact";
 import { plantSecrets } from "./planted-secrets";
 
 afterEach(() => jest.restoreAllMocks());
 
 test.each(Object.entries(plantSecrets()))("removes %s", (_, { text, parts }) => {
-  const redacted = redact(`before\n${text}\nafter`);
+  const redacted = redactSecrets(`before\n${text}\nafter`);
   expect(parts.filter((part) => redacted.includes(part))).toEqual([]);
   expect(redacted).toMatch(/^before\n.*\nafter$/s);
 });
 
 test("removes the values of this process' secret variables", () => {
   jest.replaceProperty(process, "env", { PULUMI_CONFIG_PASSPHRASE: "plain words" });
-  expect(redact("cannot use plain words here")).toBe("cannot use [secret] here");
+  expect(redactSecrets("cannot use plain words here")).toBe("cannot use [secret] here");
 });
 
 test.each([
@@ -26,7 +26,7 @@ test.each([
   "kube-system/aws-cloud-controller-manager-7d9f8c6b5-x2x4z: NetworkPluginNotReady",
   "aws:ec2/launchTemplate:LaunchTemplate and aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration",
 ])("keeps %s", (text) => {
-  expect(redact(text)).toBe(text);
+  expect(redactSecrets(text)).toBe(text);
 });
 
 test("leaves out settings of any form, and those with a secret's name", () => {

@@ -1,22 +1,26 @@
 /** What `doctor` says of an organization's boundary, and whether @cloud-copilot/iam-simulate agrees. */
 import { runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
 import fc from "fast-check";
-import { describeForeignBoundaries, listForeignBoundaries } from "../../../cli/commands/bootstrap/boundaries";
-import { type Document, type Statement, toDocument } from "../../../cli/commands/bootstrap/documents";
-import { compareBoundary } from "../../../cli/commands/doctor/boundaries";
-import { evaluateBoundary } from "../../../cli/commands/doctor/coverage";
+import { describeExternalBoundaries, listExternalBoundaries } from "../../../cli/commands/bootstrap/boundaries";
+import {
+  type IamPolicyJson,
+  type IamStatementJson,
+  toIamPolicyJson,
+} from "../../../cli/commands/bootstrap/iam-documents";
+import { checkBoundaryAllowsRoles } from "../../../cli/commands/doctor/boundaries";
+import { evaluateBoundaryCoverage } from "../../../cli/commands/doctor/boundary-coverage";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployPolicies } from "../../../model/deploy-role/policies";
-import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
-import { statementsOf } from "../../../policy/identity/iam";
-import { prod } from "../../support/model/environments";
+import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
+import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
+import { parseIamStatements } from "../../../policy/identity/iam";
+import { prodConfig } from "../../support/model/environments";
 
-const { id: ID, region: REGION } = prod.account;
+const { id: ID, region: REGION } = prodConfig.account;
 const COMPANY = `arn:aws:iam::${ID}:policy/org/Company`;
 const config: StackConfig = {
-  ...prod,
+  ...prodConfig,
   account: {
-    ...prod.account,
+    ...prodConfig.account,
     permissionsBoundaryArn: COMPANY,
     deployBoundaryArn: COMPANY,
     podBoundaryArn: `${COMPANY}Pods`,
@@ -24,7 +28,7 @@ const config: StackConfig = {
   },
 };
 const KEY = `arn:aws:kms:${REGION}:${ID}:key/1`;
-const policies = deployPolicies(config, Object.keys(TYPE_ACTIONS), {
+const policies = buildDeployRolePolicies(config, Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE), {
   bucket: "state",
   stateKeyArn: KEY,
   configKeyArn: KEY,
@@ -32,9 +36,11 @@ const policies = deployPolicies(config, Object.keys(TYPE_ACTIONS), {
 const ALLOW_ALL = { Effect: "Allow", Action: "*", Resource: "*" };
 
 function compare(name: string, ...statements: readonly object[]): readonly string[] {
-  return listForeignBoundaries(config, policies)
+  return listExternalBoundaries(config, policies)
     .filter(({ key }) => key === `account.${name}BoundaryArn`)
-    .flatMap((boundary) => compareBoundary(config, boundary, toDocument(statements as readonly Statement[])))
+    .flatMap((boundary) =>
+      checkBoundaryAllowsRoles(config, boundary, toIamPolicyJson(statements as readonly IamStatementJson[])),
+    )
     .map(({ status, message }) => `${status} ${message}`);
 }
 
@@ -51,13 +57,13 @@ describe("an organization's boundary", () => {
   });
 
   it.each(["permissions", "pod"])("passes as the example that bootstrap prints for %s", (name) => {
-    const printed = describeForeignBoundaries(config, policies) as readonly { key: string; example: Document }[];
+    const printed = describeExternalBoundaries(config, policies) as readonly { key: string; example: IamPolicyJson }[];
     const { example } = printed.find(({ key }) => key === `account.${name}BoundaryArn`) ?? {};
     expect(compare(name, ...(example?.Statement ?? []))).toEqual(PASSED);
   });
 
   it("passes with the actions that bootstrap prints for the deploy role, and fails without one of them", () => {
-    const { mustAllow } = describeForeignBoundaries(config, policies).at(-1) as { mustAllow: readonly string[] };
+    const { mustAllow } = describeExternalBoundaries(config, policies).at(-1) as { mustAllow: readonly string[] };
     expect(compare("deploy", { ...ALLOW_ALL, Action: mustAllow })).toEqual(PASSED);
     expect(compare("deploy", { ...ALLOW_ALL, Action: mustAllow.filter((one) => one !== "ec2:CreateVpc") })).toEqual([
       expect.stringContaining("fail account.deployBoundaryArn: Company denies palisade-prod-deploy: ec2:CreateVpc; "),
@@ -77,7 +83,7 @@ describe("an organization's boundary", () => {
       "other regions",
       deny({
         NotAction: ["iam:*", "route53:*"],
-        Condition: outside([REGION, "us-east-1", ...prod.account.backupRegions]),
+        Condition: outside([REGION, "us-east-1", ...prodConfig.account.backupRegions]),
       }),
     ],
     ["roles without a boundary", deny({ Action: "iam:CreateRole", Condition: unbounded(`${COMPANY}*`) })],
@@ -175,7 +181,7 @@ describe("the evaluation", () => {
     };
     const simulation = {
       request,
-      identityPolicies: [{ name: "identity", policy: toDocument([ALLOW_ALL]) }],
+      identityPolicies: [{ name: "identity", policy: toIamPolicyJson([ALLOW_ALL]) }],
       permissionBoundaryPolicies: [{ name: "boundary", policy }],
       serviceControlPolicies: [],
       resourceControlPolicies: [],
@@ -189,9 +195,14 @@ describe("the evaluation", () => {
     const context = { ...Object.fromEntries(entries), "aws:sourcevpc": [] };
     const seen = new Set<string>();
     const agrees = (statements: readonly object[]): void => {
-      const text = JSON.stringify(toDocument(statements as readonly Statement[]));
+      const text = JSON.stringify(toIamPolicyJson(statements as readonly IamStatementJson[]));
       for (const [action, resource, calls, arns] of NEEDS) {
-        const extent = evaluateBoundary(statementsOf(text) ?? [], { action, resource, conditions: [], context });
+        const extent = evaluateBoundaryCoverage(parseIamStatements(text) ?? [], {
+          action,
+          resource,
+          conditions: [],
+          context,
+        });
         seen.add(extent);
         if (extent === "some") {
           expect(`${action}${resource}`.includes("*") || /SourceVpce|::\$/.test(text)).toBe(true);

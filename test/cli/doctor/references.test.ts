@@ -1,9 +1,9 @@
 /** Every key of the stack file that can name something in AWS has a lookup in `doctor`. */
 import { z } from "zod";
-import { LOOKUPS } from "../../../cli/commands/doctor/references";
-import { shapeOf, unwrapped } from "../../../config/read/schema-walk";
-import { key, keyDoc } from "../../../config/schema/key";
-import { configSchema } from "../../../config/schema/schema";
+import { REFERENCE_CHECKS_BY_KEY } from "../../../cli/commands/doctor/references";
+import { getObjectShape, unwrapSchema } from "../../../config/read/schema-walk";
+import { defineKey, getKeyDocumentation } from "../../../config/schema/key-declaration";
+import { stackConfigSchema } from "../../../config/schema/schema";
 
 /** Keys that another check of `doctor` looks up, with that check's name. An entry covers the keys below it. */
 const CHECKED_ELSEWHERE: Readonly<Record<string, string>> = {
@@ -33,10 +33,12 @@ const VALUE = /"(?:arn:|alias\/|s3:\/\/|\d{12}\b|[a-z-]+-[0-9a-f]{8}(?:[0-9a-f]{
 
 /** The keys with text, each with whether its name or its example is that of an id, an ARN or a bucket. */
 function listKeys(schema: z.ZodType, path = "", example?: unknown): readonly (readonly [string, boolean])[] {
-  const inner = unwrapped(schema);
-  const own = keyDoc(schema)?.example ?? example;
+  const inner = unwrapSchema(schema);
+  const own = getKeyDocumentation(schema)?.example ?? example;
   if (inner instanceof z.ZodObject)
-    return [...shapeOf(inner)].flatMap(([name, child]) => listKeys(child, path === "" ? name : `${path}.${name}`));
+    return [...getObjectShape(inner)].flatMap(([name, child]) =>
+      listKeys(child, path === "" ? name : `${path}.${name}`),
+    );
   if (inner instanceof z.ZodUnion) return inner.options.flatMap((option) => listKeys(option as z.ZodType, path, own));
   if (inner instanceof z.ZodArray) return listKeys(inner.element as z.ZodType, `${path}[]`, own);
   if (inner instanceof z.ZodRecord) return listKeys(inner.valueType as z.ZodType, path, own);
@@ -46,24 +48,24 @@ function listKeys(schema: z.ZodType, path = "", example?: unknown): readonly (re
 const isBelow = (path: string, entry: string): boolean => path === entry || /^[.[]/.test(path.replace(entry, ""));
 
 function listForgotten(schema: z.ZodType): readonly string[] {
-  const entries = Object.keys({ ...LOOKUPS, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
+  const entries = Object.keys({ ...REFERENCE_CHECKS_BY_KEY, ...CHECKED_ELSEWHERE, ...NOT_IN_AWS });
   return listKeys(schema).flatMap(([path, isReference]) =>
     isReference && !entries.some((entry) => path.startsWith(entry) && isBelow(path, entry)) ? path : [],
   );
 }
 
 it("has an entry in cli/commands/doctor/references.ts for every id, ARN and bucket of the schema", () => {
-  expect(listForgotten(configSchema)).toEqual([]);
+  expect(listForgotten(stackConfigSchema)).toEqual([]);
 });
 
 it("would notice a new key, by its name or by its example", () => {
   const added = z.strictObject({
     prefixListIds: z.array(z.string()).optional(),
-    keys: z.array(z.strictObject({ logs: key(z.string(), { meaning: "", example: "arn:aws:kms:::key/1" }) })),
-    firewall: key(z.string(), { meaning: "", example: "vpce-0a1b2c3d" }),
-    comment: key(z.string(), { meaning: "", example: "any text" }),
+    keys: z.array(z.strictObject({ logs: defineKey(z.string(), { meaning: "", example: "arn:aws:kms:::key/1" }) })),
+    firewall: defineKey(z.string(), { meaning: "", example: "vpce-0a1b2c3d" }),
+    comment: defineKey(z.string(), { meaning: "", example: "any text" }),
   });
-  expect(listForgotten(configSchema.extend({ added }))).toEqual([
+  expect(listForgotten(stackConfigSchema.extend({ added }))).toEqual([
     "added.prefixListIds[]",
     "added.keys[].logs",
     "added.firewall",

@@ -1,7 +1,7 @@
 /** A wrong entry of `access.podRoleVpcArns` would deny every pod its role, so `doctor` looks for the endpoint. */
 import { checkStsEndpoint } from "../../../cli/commands/doctor/route-lookups";
 import { AwsApi, nest } from "../../rigs/aws-api/aws-api";
-import { prod } from "../../support/model/environments";
+import { prodConfig } from "../../support/model/environments";
 
 let aws: AwsApi;
 
@@ -18,11 +18,11 @@ beforeAll(async () => {
 afterAll(() => aws.stop());
 
 it.each([
-  [prod.account.id, "vpc-11111111", "pass"],
-  [prod.account.id, "vpc-22222222", "fail"],
+  [prodConfig.account.id, "vpc-11111111", "pass"],
+  [prodConfig.account.id, "vpc-22222222", "fail"],
   ["777788889999", "vpc-11111111", "warn"],
 ])("in account %s, %s gets the result %s", async (account, id, status) => {
-  const context = { config: prod } as Parameters<typeof checkStsEndpoint>[1];
+  const context = { config: prodConfig } as Parameters<typeof checkStsEndpoint>[1];
   const results = await checkStsEndpoint(`arn:aws:ec2:eu-central-1:${account}:vpc/${id}`, context);
   expect(results).toEqual([{ status, message: expect.stringContaining(id) }]);
 });

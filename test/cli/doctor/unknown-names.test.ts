@@ -1,8 +1,8 @@
 import { EC2Client } from "@aws-sdk/client-ec2";
-import { checkUnknownNames } from "../../../cli/commands/doctor/unknown-names";
+import { checkUnknownRegionsAndInstanceTypes } from "../../../cli/commands/doctor/unknown-names";
 import { checkConfig } from "../../../config/read/check";
-import { flat } from "../../support/config/arbitrary";
-import { type Edit, edited } from "../../support/config/sample";
+import { toFlatConfigMap } from "../../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample } from "../../support/config/sample";
 
 const describeType = (InstanceType: string, architecture: string, Hypervisor = "nitro"): object => ({
   InstanceType,
@@ -24,7 +24,7 @@ const ANSWER = {
 beforeEach(() => jest.spyOn(EC2Client.prototype, "send").mockResolvedValue(ANSWER as never));
 afterEach(() => jest.restoreAllMocks());
 
-it.each<[Edit, string, string]>([
+it.each<[ConfigEdit, string, string]>([
   [["account.backupRegions", ["nz-north-1"]], "pass", "AWS has the regions"],
   [["account.backupRegions", ["nz-south-1"]], "fail", "account.backupRegions[0]: nz-south-1 is not enabled"],
   [["account.backupRegions", ["eu-wets-1"]], "fail", "account.backupRegions[0]: AWS has no region eu-wets-1"],
@@ -33,6 +33,12 @@ it.each<[Edit, string, string]>([
   [["workers.0.instanceType", "p9.xlarge"], "fail", "is for arm64, but the node's image is for amd64"],
   [["workers.0.instanceType", "x9.xlarge"], "fail", "is not of a Nitro family"],
 ])("%j: %s, %s", async (edit, status, message) => {
-  const { config } = checkConfig({ environment: "staging", values: flat(edited([edit])), isSecret: () => false });
-  expect(await checkUnknownNames(config)).toEqual([{ status, message: expect.stringContaining(message) }]);
+  const { config } = checkConfig({
+    environment: "staging",
+    values: toFlatConfigMap(createEditedSample([edit])),
+    isSecret: () => false,
+  });
+  expect(await checkUnknownRegionsAndInstanceTypes(config)).toEqual([
+    { status, message: expect.stringContaining(message) },
+  ]);
 });

@@ -1,22 +1,22 @@
 /** Beside an earlier report, only what is new or worse fails; nothing that was there is lost or counted twice. */
 import fc from "fast-check";
-import { type Baseline, differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
-import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
-import { judge } from "../../../cli/evaluate/judge";
-import { talosApi } from "../../../policy/network/security-groups";
-import { describeEdited } from "../../support/model/change/sides";
-import { resource, stateOf } from "../../support/policy/fixture";
-import { accepted, one, reportOf, rule } from "./reports";
+import { type BaselineReport, compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { talosApiAdminsOnlyPolicy } from "../../../policy/network/security-groups";
+import { planEditedSample } from "../../support/model/change/edited-configs";
+import { createResource, createState } from "../../support/policy/fixture";
+import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf } from "./reports";
 
 /** As a file that was written and is read again. */
-function baseline(report: GateReport): Baseline {
-  const read = readBaseline(JSON.stringify(report), "test");
+function baseline(report: GateReport): BaselineReport {
+  const read = parseBaselineReport(JSON.stringify(report), "test");
   if ("wrong" in read) throw new Error(read.wrong);
   return read;
 }
 
 function names(report: GateReport, before: GateReport) {
-  const { fresh, worsened, known, fixed } = differenceOf(report, baseline(before));
+  const { fresh, worsened, known, fixed } = compareWithBaseline(report, baseline(before));
   const of = (findings: readonly { readonly urn: string }[]) => findings.map(({ urn }) => urn.split("::").at(-1));
   return { fresh: of(fresh), worsened: of(worsened), known: of(known), fixed: of(fixed) };
 }
@@ -24,20 +24,23 @@ function names(report: GateReport, before: GateReport) {
 const NONE = { fresh: [], worsened: [], known: [], fixed: [] };
 
 it("recognises findings that were there before", () => {
-  const before = reportOf([one("a", { fail: "one text" })]);
+  const before = reportOf([createScriptedResource("a", { fail: "one text" })]);
   expect(names(before, before)).toEqual({ ...NONE, known: ["a"] });
 });
 
 it("reports new and fixed findings", () => {
-  const before = reportOf([one("a", { fail: "x" }), one("b")]);
-  const now = reportOf([one("a"), one("b", { fail: "x" })]);
+  const before = reportOf([createScriptedResource("a", { fail: "x" }), createScriptedResource("b")]);
+  const now = reportOf([createScriptedResource("a"), createScriptedResource("b", { fail: "x" })]);
   expect(names(now, before)).toEqual({ ...NONE, fresh: ["b"], fixed: ["a"] });
-  expect(names(reportOf([one("b")]), before)).toEqual({ ...NONE, fixed: ["a"] });
+  expect(names(reportOf([createScriptedResource("b")]), before)).toEqual({ ...NONE, fixed: ["a"] });
 });
 
 it("counts another policy's finding on the same resource as new", () => {
-  const before = reportOf([one("a", { fail: "x" })]);
-  const now = reportOf([one("a", { fail: "x" })], [rule(), rule({ name: "another-must-be" })]);
+  const before = reportOf([createScriptedResource("a", { fail: "x" })]);
+  const now = reportOf(
+    [createScriptedResource("a", { fail: "x" })],
+    [createScriptedPolicy(), createScriptedPolicy({ name: "another-must-be" })],
+  );
   expect(names(now, before)).toEqual({ ...NONE, known: ["a"], fresh: ["a"] });
 });
 
@@ -46,8 +49,8 @@ it.each([
   ["more is wrong", { fail: "x" }, { fail: "x", inconclusive: "y" }, {}, {}],
   ["the rule became more severe", { fail: "x" }, { fail: "x" }, {}, { severity: "critical" }],
 ] as const)("counts a finding as worse if %s", (_, then, now, oldFacts, facts) => {
-  const before = reportOf([one("a", then)], [rule(oldFacts)]);
-  const after = reportOf([one("a", now)], [rule(facts)]);
+  const before = reportOf([createScriptedResource("a", then)], [createScriptedPolicy(oldFacts)]);
+  const after = reportOf([createScriptedResource("a", now)], [createScriptedPolicy(facts)]);
   const { worsened, fresh, known } = names(after, before);
   expect([new Set(worsened), fresh, known]).toEqual([new Set(["a"]), [], []]);
   expect(names(before, after)).toMatchObject({ worsened: [], fresh: [] });
@@ -56,8 +59,8 @@ it.each([
 it("counts it as worse if a rule now lets in everybody, or another rule lets in too many", () => {
   const opened = (...blocks: readonly string[]) => {
     const ingress = blocks.map((block) => ({ protocol: "tcp", fromPort: 50000, toPort: 50000, cidrBlocks: [block] }));
-    const state = stateOf(resource("aws:ec2/securityGroup:SecurityGroup", "nodes", { ingress }));
-    return gateReport("test", "Pulumi.test.yaml", state, judge(state, [talosApi]));
+    const state = createState(createResource("aws:ec2/securityGroup:SecurityGroup", "nodes", { ingress }));
+    return buildGateReport("test", "Pulumi.test.yaml", state, evaluateState(state, [talosApiAdminsOnlyPolicy]));
   };
   const before = opened("10.0.0.0/8");
   expect(names(opened("10.0.0.0/9"), before)).toEqual({ ...NONE, known: ["nodes"] });
@@ -66,57 +69,73 @@ it("counts it as worse if a rule now lets in everybody, or another rule lets in 
 });
 
 it("counts neither advice nor accepted findings", () => {
-  const wrong = [one("a", { fail: "x" })];
-  const clean = reportOf([one("a")]);
-  expect(names(reportOf(wrong, [rule({ level: "advisory" })]), clean)).toEqual(NONE);
-  expect(names(reportOf(wrong, [rule()], accepted("a")), clean)).toMatchObject({ fresh: [] });
+  const wrong = [createScriptedResource("a", { fail: "x" })];
+  const clean = reportOf([createScriptedResource("a")]);
+  expect(names(reportOf(wrong, [createScriptedPolicy({ level: "advisory" })]), clean)).toEqual(NONE);
+  expect(names(reportOf(wrong, [createScriptedPolicy()], createSuppressionFor("a")), clean)).toMatchObject({
+    fresh: [],
+  });
   // What was accepted and is not any more is new: nobody answers for it.
-  expect(names(reportOf(wrong), reportOf(wrong, [rule()], accepted("a")))).toMatchObject({ fresh: ["a"] });
+  expect(names(reportOf(wrong), reportOf(wrong, [createScriptedPolicy()], createSuppressionFor("a")))).toMatchObject({
+    fresh: ["a"],
+  });
 });
 
 describe("what a change gives up isn't counted as fixed", () => {
-  const broken = reportOf([one("a", { fail: "x" })]);
+  const broken = reportOf([createScriptedResource("a", { fail: "x" })]);
   const conceded = (now: GateReport, before: GateReport) => {
-    const { fresh, fixed, accepted: newly, lowered } = differenceOf(now, baseline(before));
+    const { fresh, fixed, accepted: newly, lowered } = compareWithBaseline(now, baseline(before));
     return { fresh, fixed, accepted: newly.map(({ urn }) => urn.split("::").at(-1)), lowered };
   };
   const nothing = { fresh: [], fixed: [], accepted: [], lowered: [] };
 
   it.each(["advisory", "disabled"] as const)("a policy that is %s now", (to) => {
     const levels = { policies: new Map([["backup-must-be", to]]) };
-    const now = reportOf([one("a", { fail: "x" })], [rule()], undefined, levels);
+    const now = reportOf([createScriptedResource("a", { fail: "x" })], [createScriptedPolicy()], undefined, levels);
     expect(conceded(now, broken)).toEqual({ ...nothing, lowered: [{ policy: "backup-must-be", to }] });
     expect(conceded(now, now)).toEqual(nothing);
     expect(conceded(broken, now)).toMatchObject({ lowered: [] });
   });
 
   it("a policy that is removed", () => {
-    const now = reportOf([one("a", { fail: "x" })], []);
+    const now = reportOf([createScriptedResource("a", { fail: "x" })], []);
     expect(conceded(now, broken)).toEqual({ ...nothing, lowered: [{ policy: "backup-must-be", to: "gone" }] });
   });
 
   it("a policy without anything left to judge, which neither passes nor fails", () => {
-    const rules = [rule(), rule({ name: "other-must-be", types: ["test:a/b:Other"] })];
+    const rules = [createScriptedPolicy(), createScriptedPolicy({ name: "other-must-be", types: ["test:a/b:Other"] })];
     const now = reportOf([], rules);
     const lowered = [{ policy: "backup-must-be", to: "without a subject" }];
-    expect(conceded(now, reportOf([one("a")], rules))).toEqual({ ...nothing, lowered });
+    expect(conceded(now, reportOf([createScriptedResource("a")], rules))).toEqual({ ...nothing, lowered });
     expect(conceded(now, now)).toEqual(nothing);
   });
 
   it("a finding that is accepted now, whether new or old", () => {
-    const now = reportOf([one("a", { fail: "x" })], [rule()], accepted("a"));
+    const now = reportOf(
+      [createScriptedResource("a", { fail: "x" })],
+      [createScriptedPolicy()],
+      createSuppressionFor("a"),
+    );
     expect(conceded(now, broken)).toEqual({ ...nothing, accepted: ["a"] });
-    expect(conceded(now, reportOf([one("a")]))).toEqual({ ...nothing, accepted: ["a"] });
+    expect(conceded(now, reportOf([createScriptedResource("a")]))).toEqual({ ...nothing, accepted: ["a"] });
     expect(conceded(now, now)).toEqual(nothing);
   });
 
   it("an accepted entry that covers more, or lasts longer", () => {
-    const before = reportOf([one("a", { fail: "x" })], [rule()], accepted("a"));
-    const more = reportOf([one("a", { fail: "y" })], [rule()], accepted("a"));
+    const before = reportOf(
+      [createScriptedResource("a", { fail: "x" })],
+      [createScriptedPolicy()],
+      createSuppressionFor("a"),
+    );
+    const more = reportOf(
+      [createScriptedResource("a", { fail: "y" })],
+      [createScriptedPolicy()],
+      createSuppressionFor("a"),
+    );
     expect(conceded(more, before)).toEqual({ ...nothing, accepted: ["a"] });
-    const { entries, problems } = accepted("a");
+    const { entries, problems } = createSuppressionFor("a");
     const longer = { entries: entries.map((entry) => ({ ...entry, expires: "2027-03-31" })), problems };
-    const renewed = reportOf([one("a", { fail: "x" })], [rule()], longer);
+    const renewed = reportOf([createScriptedResource("a", { fail: "x" })], [createScriptedPolicy()], longer);
     expect(conceded(renewed, before)).toEqual({ ...nothing, accepted: ["a"] });
     expect(conceded(before, renewed)).toEqual(nothing);
   });
@@ -124,7 +143,7 @@ describe("what a change gives up isn't counted as fixed", () => {
 
 it("never counts problems of the suppressions as known: an entry that has expired is expired in the target branch too", () => {
   const ended = { entries: [], problems: [{ line: 2, message: "expired on 2026-11-30" }] };
-  const report = reportOf([one("a", { fail: "x" })], [rule()], ended);
+  const report = reportOf([createScriptedResource("a", { fail: "x" })], [createScriptedPolicy()], ended);
   expect(names(report, report)).toEqual({ ...NONE, fresh: ["palisade-test"], known: ["a"] });
 });
 
@@ -133,18 +152,18 @@ it("reports which resources change, with the names of inputs and no values", () 
     fail: { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", plaintext },
   });
   const before = reportOf([
-    one("gone"),
-    one("same", { a: { x: 1, y: 2 } }),
-    one("other", { a: "old" }),
-    one("s", secret("1")),
+    createScriptedResource("gone"),
+    createScriptedResource("same", { a: { x: 1, y: 2 } }),
+    createScriptedResource("other", { a: "old" }),
+    createScriptedResource("s", secret("1")),
   ]);
   const now = reportOf([
-    one("same", { a: { y: 2, x: 1 } }),
-    one("other", { a: "new" }),
-    one("fresh"),
-    one("s", secret("2")),
+    createScriptedResource("same", { a: { y: 2, x: 1 } }),
+    createScriptedResource("other", { a: "new" }),
+    createScriptedResource("fresh"),
+    createScriptedResource("s", secret("2")),
   ]);
-  const { resources } = differenceOf(now, baseline(before));
+  const { resources } = compareWithBaseline(now, baseline(before));
   const last = (urns: readonly string[]) => urns.map((urn) => urn.split("::").at(-1));
   expect([last(resources.added), last(resources.changed), last(resources.removed)]).toEqual([
     ["fresh"],
@@ -156,10 +175,10 @@ it("reports which resources change, with the names of inputs and no values", () 
 
 it("reports a resource that is no longer protected, even if its inputs are the same", () => {
   const [before, now] = [true, false].map((protect) =>
-    reportOf([one("a", {}, { protect, ignoreChanges: protect ? [] : ["tags"] })]),
+    reportOf([createScriptedResource("a", {}, { protect, ignoreChanges: protect ? [] : ["tags"] })]),
   );
   if (before === undefined || now === undefined) throw new Error("two reports");
-  const { changed, properties } = differenceOf(now, baseline(before)).resources;
+  const { changed, properties } = compareWithBaseline(now, baseline(before)).resources;
   expect(changed.map((urn) => properties[urn])).toEqual([["option ignoreChanges", "option protect"]]);
 });
 
@@ -172,10 +191,10 @@ it("puts every failing finding in exactly one list, and loses no earlier one", (
   );
   const stack = fc
     .dictionary(fc.constantFrom("a", "b", "c", "d"), outcomes)
-    .map((all) => reportOf(Object.entries(all).map(([name, inputs]) => one(name, inputs))));
+    .map((all) => reportOf(Object.entries(all).map(([name, inputs]) => createScriptedResource(name, inputs))));
   fc.assert(
     fc.property(stack, stack, (before, now) => {
-      const { fresh, worsened, known, fixed } = differenceOf(now, baseline(before));
+      const { fresh, worsened, known, fixed } = compareWithBaseline(now, baseline(before));
       expect([...fresh, ...worsened, ...known]).toHaveLength(now.findings.length);
       const urns = (findings: readonly { readonly urn: string }[]) => new Set(findings.map(({ urn }) => urn));
       const [then, current] = [urns(before.findings), urns(now.findings)];
@@ -195,17 +214,24 @@ it.each([
   ],
   ["is the report of another stack", JSON.stringify({ ...reportOf([]), stack: "prod" })],
 ])("says what is wrong with a file: %s", (wrong, text) => {
-  expect(readBaseline(text, "test")).toEqual({ wrong: expect.stringContaining(wrong) as unknown });
+  expect(parseBaselineReport(text, "test")).toEqual({ wrong: expect.stringContaining(wrong) as unknown });
 });
 
 it("fails a chart whose strings change under the digest of a released version", () => {
   const withDigest = (digest: string): GateReport => {
-    const report = reportOf([one("a", { fail: "x" })], [rule()], accepted("a"));
+    const report = reportOf(
+      [createScriptedResource("a", { fail: "x" })],
+      [createScriptedPolicy()],
+      createSuppressionFor("a"),
+    );
     return { ...report, findings: report.findings.map((finding) => ({ ...finding, digest })) };
   };
-  const before = { ...baseline(withDigest("old")), configuration: describeEdited({}).configuration } as Baseline;
+  const before = {
+    ...baseline(withDigest("old")),
+    configuration: planEditedSample({}).configuration,
+  } as BaselineReport;
   const count = (digest: string, reviewed: string, earlier = before) =>
-    differenceOf(withDigest(digest), earlier, { reviewed: [reviewed] }).worsened.length;
+    compareWithBaseline(withDigest(digest), earlier, { reviewed: [reviewed] }).worsened.length;
   expect([count("new", "released"), count("old", "released"), count("new", "new")]).toEqual([1, 0, 0]);
   expect(count("new", "released", baseline(withDigest("released")))).toBe(0);
 });

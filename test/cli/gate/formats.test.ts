@@ -1,27 +1,30 @@
 /** The forms of a report: each with every finding, nothing that its reader would take for its own, and no value. */
-import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
-import { junitReport } from "../../../cli/commands/gate/junit";
-import { markdownComment, renderFailure } from "../../../cli/commands/gate/markdown";
+import { compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { renderJunitReport } from "../../../cli/commands/gate/junit";
+import { renderEvaluationErrorComment, renderPullRequestComment } from "../../../cli/commands/gate/markdown";
 import type { GateReport } from "../../../cli/commands/gate/report";
-import { sarifLog } from "../../../cli/commands/gate/sarif";
-import { accepted, one, reportOf, rule } from "./reports";
+import { buildSarifLog } from "../../../cli/commands/gate/sarif";
+import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf } from "./reports";
 
 const NASTY = "a<b>|`*@org\u0026'\"";
 const position = { sourcePosition: "project:///components/a%20b.ts#12,3" };
 
 const report = reportOf(
   [
-    one(NASTY, { fail: "it has <x> | y" }, position),
-    one("b", { inconclusive: "z is not known" }),
-    one("c", { fail: "x" }),
-    one("d"),
+    createScriptedResource(NASTY, { fail: "it has <x> | y" }, position),
+    createScriptedResource("b", { inconclusive: "z is not known" }),
+    createScriptedResource("c", { fail: "x" }),
+    createScriptedResource("d"),
   ],
-  [rule(), rule({ name: "advice-must-be", id: "K8S-01", level: "advisory", severity: "low" })],
-  accepted("c"),
+  [
+    createScriptedPolicy(),
+    createScriptedPolicy({ name: "advice-must-be", id: "K8S-01", level: "advisory", severity: "low" }),
+  ],
+  createSuppressionFor("c"),
 );
 
 describe("SARIF", () => {
-  const [run] = sarifLog(report, "1.2.3").runs;
+  const [run] = buildSarifLog(report, "1.2.3").runs;
   const results = run?.results ?? [];
   const about = (name: string) => results.filter(({ message }) => message.text?.startsWith(`${name}:`));
 
@@ -41,8 +44,11 @@ describe("SARIF", () => {
   });
 
   it("names the entry of the file if a suppression is invalid", () => {
-    const ended = reportOf([one("a")], [rule()], { entries: [], problems: [{ line: 12, message: "expired" }] });
-    expect(sarifLog(ended, "1.2.3").runs[0]?.results?.[0]?.locations?.[0]?.physicalLocation).toMatchObject({
+    const ended = reportOf([createScriptedResource("a")], [createScriptedPolicy()], {
+      entries: [],
+      problems: [{ line: 12, message: "expired" }],
+    });
+    expect(buildSarifLog(ended, "1.2.3").runs[0]?.results?.[0]?.locations?.[0]?.physicalLocation).toMatchObject({
       artifactLocation: { uri: "policy/suppressions.yaml" },
       region: { startLine: 12 },
     });
@@ -66,35 +72,48 @@ describe("SARIF", () => {
 });
 
 it("JUnit has a test for each rule: failed, or skipped if it is accepted or has nothing to judge", () => {
-  const xml = junitReport(report);
+  const xml = renderJunitReport(report);
   expect(xml).toContain('<testsuites name="Palisade: test" tests="4" failures="1" errors="0" skipped="1">');
   expect(xml).toMatch(/<failure message="[^"]*&lt;b>[^"]*: it has &lt;x> \| y/);
   expect(xml).toContain("b: could not be decided: z is not known");
-  expect(junitReport(reportOf([one("c", { fail: "x" })], [rule()], accepted("c")))).toContain("<skipped/>");
-  expect(junitReport(reportOf([], [rule()]))).toContain("<skipped/>");
-  expect(junitReport(reportOf([one("c", { fail: "x" })], [rule({ level: "advisory" })]))).not.toContain("<failure");
+  expect(
+    renderJunitReport(
+      reportOf([createScriptedResource("c", { fail: "x" })], [createScriptedPolicy()], createSuppressionFor("c")),
+    ),
+  ).toContain("<skipped/>");
+  expect(renderJunitReport(reportOf([], [createScriptedPolicy()]))).toContain("<skipped/>");
+  expect(
+    renderJunitReport(
+      reportOf([createScriptedResource("c", { fail: "x" })], [createScriptedPolicy({ level: "advisory" })]),
+    ),
+  ).not.toContain("<failure");
 });
 
 describe.each(["advisory", "disabled"] as const)("a policy that the environment has at %s", (level) => {
-  const lowered = reportOf([one("a", { fail: "x" })], [rule()], undefined, {
+  const lowered = reportOf([createScriptedResource("a", { fail: "x" })], [createScriptedPolicy()], undefined, {
     policies: new Map([["backup-must-be", level]]),
   });
 
   it("is neither a passed nor a failed test", () => {
-    expect(junitReport(lowered)).toContain("<skipped/>");
-    expect(junitReport(lowered)).not.toContain("<failure");
+    expect(renderJunitReport(lowered)).toContain("<skipped/>");
+    expect(renderJunitReport(lowered)).not.toContain("<failure");
   });
 
   it("is only counted as lowered", () => {
     const counted = "<summary>0 policies passed, 0 failed, 0 undecided, 1 lowered in this environment.";
-    expect(markdownComment(lowered, undefined, false)).toContain(counted);
+    expect(renderPullRequestComment(lowered, undefined, false)).toContain(counted);
   });
 });
 
 it("JSON doesn't count advice as failed, and has the same numbers as the other formats", () => {
-  const advised = reportOf([one("a", { fail: "x" })], [rule({ level: "advisory" }), rule({ name: "other-must-be" })]);
+  const advised = reportOf(
+    [createScriptedResource("a", { fail: "x" })],
+    [createScriptedPolicy({ level: "advisory" }), createScriptedPolicy({ name: "other-must-be" })],
+  );
   expect(advised.counts).toMatchObject({ rules: 2, fail: 1, advice: 1 });
-  expect(reportOf([one("a", { fail: "x" })], [rule({ level: "advisory" })])).toMatchObject({
+  expect(
+    reportOf([createScriptedResource("a", { fail: "x" })], [createScriptedPolicy({ level: "advisory" })]),
+  ).toMatchObject({
     passed: true,
     counts: { fail: 0, advice: 1 },
   });
@@ -102,27 +121,34 @@ it("JSON doesn't count advice as failed, and has the same numbers as the other f
 
 describe("Markdown", () => {
   const compare = (now: GateReport, before: GateReport, passed: boolean) => {
-    const baseline = readBaseline(JSON.stringify(before), "test");
+    const baseline = parseBaselineReport(JSON.stringify(before), "test");
     if ("wrong" in baseline) throw new Error(baseline.wrong);
-    return markdownComment(now, differenceOf(now, baseline), passed);
+    return renderPullRequestComment(now, compareWithBaseline(now, baseline), passed);
   };
   const listFindings = (text: string) => text.split("\n").filter((line) => /^- [A-Z]{3}-\d\d /.test(line));
 
   it("shows the findings unfolded, and says in its first line that nothing was compared", () => {
-    const [shown = ""] = markdownComment({ ...report, commit: "commit 1a2b3c4" }, undefined, false).split("<details>");
+    const [shown = ""] = renderPullRequestComment({ ...report, commit: "commit 1a2b3c4" }, undefined, false).split(
+      "<details>",
+    );
     expect(shown).toMatch(/^### Palisade: test \*\*failed\*\*, not compared with a baseline: .* \(commit 1a2b3c4\)\n/);
     expect(shown).toContain("- BCK-01 `backup-must-be` `b`: could not be decided: z is not known. Mend it.");
     expect(shown).not.toContain("`c`");
   });
 
   it("escapes texts from the stack, so that they are neither markup nor mentions", () => {
-    const text = markdownComment(report, undefined, false);
+    const text = renderPullRequestComment(report, undefined, false);
     expect(text).toContain("`a<b>|'*@org&'\"`: it has \\<x\\> \\| y (components/a b.ts:12). Mend it.");
-    expect(renderFailure("dev", "a\n### b\r@org", undefined)).toMatch(/\n\n {4}a\n {4}### b\n {4}@org\n$/);
+    expect(renderEvaluationErrorComment("dev", "a\n### b\r@org", undefined)).toMatch(
+      /\n\n {4}a\n {4}### b\n {4}@org\n$/,
+    );
   });
 
   it("folds what was known, and the list of resources", () => {
-    const before = reportOf([one("b", { inconclusive: "z is not known", size: 1 }), one("old")]);
+    const before = reportOf([
+      createScriptedResource("b", { inconclusive: "z is not known", size: 1 }),
+      createScriptedResource("old"),
+    ]);
     const [shown = "", folded] = compare(report, before, false).split("<details>");
     expect(shown).not.toContain("`backup-must-be` `b`");
     expect(folded).toContain("**Known findings**\n- BCK-01 `backup-must-be` `b`");
@@ -131,11 +157,11 @@ describe("Markdown", () => {
   });
 
   it("lists what the change itself accepts or lowers", () => {
-    const two = [rule(), rule({ name: "other-must-be" })];
+    const two = [createScriptedPolicy(), createScriptedPolicy({ name: "other-must-be" })];
     const levels = { policies: new Map([["other-must-be", "disabled"]] as const) };
     const text = compare(
-      reportOf([one("c", { fail: "x" })], two, accepted("c"), levels),
-      reportOf([one("c")], two),
+      reportOf([createScriptedResource("c", { fail: "x" })], two, createSuppressionFor("c"), levels),
+      reportOf([createScriptedResource("c")], two),
       true,
     );
     expect(text).toContain("### Palisade: test passed with 1 new suppression and 1 lowered policy");
@@ -147,14 +173,14 @@ describe("Markdown", () => {
   it("reports a problem of several resources once", () => {
     const made = (line: number) => ({ sourcePosition: `project:///a.ts#${line},1` });
     const same = reportOf([
-      one("a", { fail: "x" }, made(1)),
-      one("b", { fail: "x" }, made(1)),
-      one("c", { fail: "x" }, made(2)),
-      one("d", { fail: "y" }),
-      one("e", { inconclusive: "x" }),
-      one("f", { fail: "worker-a: y" }),
+      createScriptedResource("a", { fail: "x" }, made(1)),
+      createScriptedResource("b", { fail: "x" }, made(1)),
+      createScriptedResource("c", { fail: "x" }, made(2)),
+      createScriptedResource("d", { fail: "y" }),
+      createScriptedResource("e", { inconclusive: "x" }),
+      createScriptedResource("f", { fail: "worker-a: y" }),
     ]);
-    expect(listFindings(markdownComment(same, undefined, false))).toEqual([
+    expect(listFindings(renderPullRequestComment(same, undefined, false))).toEqual([
       "- BCK-01 `backup-must-be` `a`, `b`, `c`: x (a.ts:1, a.ts:2). Mend it.",
       "- BCK-01 `backup-must-be` `d`, `f: worker-a`: y. Mend it.",
       "- BCK-01 `backup-must-be` `e`: could not be decided: x. Mend it.",
@@ -162,9 +188,13 @@ describe("Markdown", () => {
   });
 
   it("begins with the worst findings, after problems of the suppressions file that may cause the rest", () => {
-    const rules = [rule(), rule({ name: "critical-must-be", severity: "critical" })];
+    const rules = [createScriptedPolicy(), createScriptedPolicy({ name: "critical-must-be", severity: "critical" })];
     const unread = { entries: [], problems: [{ line: 3, message: "is not YAML" }] };
-    const text = markdownComment(reportOf([one("a", { fail: "x" })], rules, unread), undefined, false);
+    const text = renderPullRequestComment(
+      reportOf([createScriptedResource("a", { fail: "x" })], rules, unread),
+      undefined,
+      false,
+    );
     expect(text.match(/^- [^`]+`[^`]+`/gm)).toEqual([
       "- CMP-04 `suppressions-must-be-current`",
       "- BCK-01 `critical-must-be`",
@@ -174,8 +204,10 @@ describe("Markdown", () => {
 
   it("folds the findings beyond the tenth, and counts resources beyond the fifth", () => {
     const comment = (messageOf: (place: number) => string) => {
-      const resources = Array.from({ length: 25 }, (_, place) => one(`r${place}`, { fail: messageOf(place) }));
-      return markdownComment(reportOf(resources), undefined, false);
+      const resources = Array.from({ length: 25 }, (_, place) =>
+        createScriptedResource(`r${place}`, { fail: messageOf(place) }),
+      );
+      return renderPullRequestComment(reportOf(resources), undefined, false);
     };
     expect(
       comment(String)

@@ -1,5 +1,5 @@
 /** Each form of the front door passes the policies, whose reachability analysis compares it with the port matrix. */
-import { evaluateSubject } from "../../../cli/commands/gate/gate";
+import { evaluateStackForGate } from "../../../cli/commands/gate/gate";
 import { NO_SUPPRESSIONS } from "../../../policy/suppressions";
 import { type Commit, openPullRequest, record } from "./pull-request";
 
@@ -14,7 +14,7 @@ const both = {
 
 async function deploy(applications: object, { keys, ...rest }: Commit = {}) {
   const subject = await record({ keys: { applications, ...keys }, ...rest });
-  const { passed, report } = evaluateSubject(subject, NO_SUPPRESSIONS, undefined);
+  const { passed, report } = evaluateStackForGate(subject, NO_SUPPRESSIONS, undefined);
   expect(passed || report.findings).toBe(true);
   const resources = subject.state.deployment.resources ?? [];
   const select = (type: string, name = "") =>

@@ -2,45 +2,57 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
-import { assessImpact } from "../../../cli/commands/gate/impact";
-import { createLocator } from "../../../cli/commands/gate/locations";
-import { stabilizeInputs } from "../../../cli/commands/gate/stable-inputs";
-import { summarize } from "../../../cli/commands/gate/summary";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../../cli/offline/deployment";
-import { type Inputs, resource } from "../../support/policy/fixture";
-import { one, reportOf } from "./reports";
+import { compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { assessChangeImpact } from "../../../cli/commands/gate/impact";
+import { createFindingLocator } from "../../../cli/commands/gate/locations";
+import { normalizeInputsForDigest } from "../../../cli/commands/gate/stable-inputs";
+import { summarizeGateReport } from "../../../cli/commands/gate/summary";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
+import { createResource, type FixtureProperties } from "../../support/policy/fixture";
+import { createScriptedResource, reportOf } from "./reports";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-impact-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function compare(before: readonly StateResource[], now: readonly StateResource[], title: string): readonly string[] {
-  const baseline = readBaseline(JSON.stringify(reportOf(before)), "test");
+function compare(
+  before: readonly UntypedStateResource[],
+  now: readonly UntypedStateResource[],
+  title: string,
+): readonly string[] {
+  const baseline = parseBaselineReport(JSON.stringify(reportOf(before)), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
   const report = reportOf(now);
-  const { sections } = summarize(report, differenceOf(report, baseline), { code: String, text: String });
+  const { sections } = summarizeGateReport(report, compareWithBaseline(report, baseline), {
+    code: String,
+    text: String,
+  });
   return sections.find((section) => section.title.startsWith(title))?.lines ?? [];
 }
 
-const create = (type: string, name: string, inputs: Inputs = {}, options: object = {}): StateResource => ({
-  ...resource(type, name, inputs),
+const create = (
+  type: string,
+  name: string,
+  inputs: FixtureProperties = {},
+  options: object = {},
+): UntypedStateResource => ({
+  ...createResource(type, name, inputs),
   custom: true,
   ...options,
 });
-const database = (inputs: Inputs = {}, options: object = {}) =>
+const database = (inputs: FixtureProperties = {}, options: object = {}) =>
   create(
     "aws:rds/instance:Instance",
     "orders",
     { engine: "postgres", instanceClass: "db.t4g.small", ...inputs },
     options,
   );
-const claim = (metadata: Inputs) =>
+const createPvc = (metadata: FixtureProperties) =>
   create("kubernetes:core/v1:PersistentVolumeClaim", "data", { metadata: { name: "data", ...metadata } });
 const volume = (storage: string) =>
   create("kubernetes:core/v1:PersistentVolumeClaim", "data", { spec: { resources: { requests: { storage } } } });
-const unknown = (inputs: Inputs = {}) => create("aws:qldb/ledger:Ledger", "books", inputs);
-const logs = (inputs: Inputs) => create("aws:cloudwatch/logGroup:LogGroup", "shop", inputs);
+const unknown = (inputs: FixtureProperties = {}) => create("aws:qldb/ledger:Ledger", "books", inputs);
+const logs = (inputs: FixtureProperties) => create("aws:cloudwatch/logGroup:LogGroup", "shop", inputs);
 const BUCKET = "aws:s3/bucket:Bucket";
 const ORDERS = "rds.Instance orders";
 
@@ -48,7 +60,7 @@ describe("data", () => {
   const kept = { backupRetentionPeriod: 7 };
   const ignoring = { ignoreChanges: ["dbName"] };
 
-  it.each<[string, StateResource, StateResource | undefined, string | undefined]>([
+  it.each<[string, UntypedStateResource, UntypedStateResource | undefined, string | undefined]>([
     ["a removed database", database(), undefined, `${ORDERS}: deleted, with all data`],
     [
       "an encrypted database",
@@ -91,11 +103,11 @@ describe("data", () => {
       create(BUCKET, "new"),
       "s3.Bucket old: deleted, with all data. If it is renamed, add an alias",
     ],
-    ["a new label of a PVC", claim({}), claim({ labels: { a: "b" } }), undefined],
+    ["a new label of a PVC", createPvc({}), createPvc({ labels: { a: "b" } }), undefined],
     [
       "a PVC in another namespace",
-      claim({}),
-      claim({ namespace: "shop" }),
+      createPvc({}),
+      createPvc({ namespace: "shop" }),
       "PersistentVolumeClaim data (metadata.namespace): replaced, without the data",
     ],
     [
@@ -114,7 +126,7 @@ describe("data", () => {
     ["only its tags", unknown(), unknown({ tags: { a: "b" } }), undefined],
     [
       "a chart that the provider expands",
-      resource("kubernetes:helm.sh/v4:Chart", "redis"),
+      createResource("kubernetes:helm.sh/v4:Chart", "redis"),
       undefined,
       "Chart redis: deleted; may hold data",
     ],
@@ -186,7 +198,7 @@ describe("data", () => {
     expect(compare([database()], [database({}, renamed)], "Data")).toEqual([]);
     expect(compare([database()], [database({ storageEncrypted: true }, renamed)], "Data")).toHaveLength(1);
     const family = (name: string, aliases: readonly string[]) => {
-      const parent = { ...resource("shop:index:Store", name), aliases };
+      const parent = { ...createResource("shop:index:Store", name), aliases };
       return [parent, { ...create(`shop:index:Store$${BUCKET}`, `${name}-files`), type: BUCKET, parent: parent.urn }];
     };
     const before = family("old", []);
@@ -197,7 +209,7 @@ describe("data", () => {
   });
 });
 
-it.each<[string, StateResource, StateResource | undefined, boolean]>([
+it.each<[string, UntypedStateResource, UntypedStateResource | undefined, boolean]>([
   [
     "a protected resource of any type is removed",
     create("aws:rds/subnetGroup:SubnetGroup", "a", {}, { protect: true }),
@@ -246,7 +258,7 @@ it.each<[string, StateResource, StateResource | undefined, boolean]>([
 });
 
 it("names what interrupts a team's application", () => {
-  const web = (spec: Inputs) =>
+  const web = (spec: FixtureProperties) =>
     create("kubernetes:apps/v1:Deployment", "web", { spec: { selector: { app: "web" }, ...spec } });
   const quota = (cpu: string) =>
     create("kubernetes:core/v1:ResourceQuota", "shop", { spec: { hard: { "requests.cpu": cpu } } });
@@ -270,7 +282,7 @@ it.each([
 });
 
 it("scales a StatefulSet without a loss, unless its policy deletes PVCs", () => {
-  const scale = (spec: Inputs) => {
+  const scale = (spec: FixtureProperties) => {
     const [three, two] = [3, 2].map((replicas) => [
       create("kubernetes:apps/v1:StatefulSet", "a", { spec: { ...spec, replicas } }),
     ]);
@@ -286,15 +298,15 @@ it.each([
 ])("compares the stack's encryption with %j", (encryption, kind) => {
   const before = { resources: {}, encryption: { secretsprovider: "a", encryptedkey: "1" } };
   const resources = { added: [], changed: [], removed: [], properties: {} };
-  expect(assessImpact({ resources: {}, encryption }, before, { resources }).effects).toMatchObject([{ kind }]);
-  expect(assessImpact({ resources: {}, encryption }, { resources: {}, encryption: {} }, { resources }).effects).toEqual(
-    [],
-  );
+  expect(assessChangeImpact({ resources: {}, encryption }, before, { resources }).effects).toMatchObject([{ kind }]);
+  expect(
+    assessChangeImpact({ resources: {}, encryption }, { resources: {}, encryption: {} }, { resources }).effects,
+  ).toEqual([]);
 });
 
 it("says that no data is deleted only if none of the team's resources changes", () => {
-  const keepsData = (before: readonly StateResource[], now: readonly StateResource[]) =>
-    differenceOf(reportOf(now), JSON.parse(JSON.stringify(reportOf(before)))).impact.keepsData;
+  const keepsData = (before: readonly UntypedStateResource[], now: readonly UntypedStateResource[]) =>
+    compareWithBaseline(reportOf(now), JSON.parse(JSON.stringify(reportOf(before)))).impact.keepsData;
   const tagged = (tag: string) => [
     create("pulumi:providers:aws", "aws", { defaultTags: { tags: { tag } } }),
     database(),
@@ -312,7 +324,7 @@ it("says that no data is deleted only if none of the team's resources changes", 
 });
 
 describe("a replacement", () => {
-  const group = (family: string, more: Inputs = {}) => [
+  const group = (family: string, more: FixtureProperties = {}) => [
     create("aws:rds/parameterGroup:ParameterGroup", "a", { family, ...more }),
   ];
   const cache = (engine: string) => [
@@ -333,7 +345,9 @@ describe("a replacement", () => {
   });
 
   it("is only possible if a value is unknown", () => {
-    expect(compare(group("pg16"), group(UNKNOWN), "Other")).toEqual(["rds.ParameterGroup a (family): may be replaced"]);
+    expect(compare(group("pg16"), group(UNKNOWN_VALUE_MARKER), "Other")).toEqual([
+      "rds.ParameterGroup a (family): may be replaced",
+    ]);
   });
 });
 
@@ -368,7 +382,10 @@ describe("values", () => {
   });
 
   it("are never secrets or free text", () => {
-    const hide = (value: string | number) => ({ [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: JSON.stringify(value) });
+    const hide = (value: string | number) => ({
+      [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE,
+      plaintext: JSON.stringify(value),
+    });
     const inputs = { name: hide("hunter2"), port: hide(987654321), password: 987654321, description: "hunter2" };
     const report = reportOf([...role("a"), database({ ...inputs, values: { a: 987654321 } })]);
     expect(JSON.stringify(report)).not.toMatch(/hunter2|987654321/);
@@ -376,7 +393,7 @@ describe("values", () => {
 
   it("are not called unset if an earlier release didn't keep them", () => {
     const baseline = { ...reportOf([database({ iops: 1 })]), release: undefined, lifecycles: {} };
-    const { impact } = differenceOf(reportOf([database({ iops: 2 })]), JSON.parse(JSON.stringify(baseline)));
+    const { impact } = compareWithBaseline(reportOf([database({ iops: 2 })]), JSON.parse(JSON.stringify(baseline)));
     expect(impact.effects).toMatchObject([{ inputs: ["iops"], causes: [] }]);
   });
 });
@@ -402,18 +419,20 @@ it("sees a change in the file that a manifest names", () => {
   const file = join(folder, "objects.yaml");
   const write = (text: string) => {
     writeFileSync(file, text);
-    return reportOf([resource("kubernetes:yaml/v2:ConfigFile", "a", { file })]);
+    return reportOf([createResource("kubernetes:yaml/v2:ConfigFile", "a", { file })]);
   };
   const baseline = JSON.parse(JSON.stringify(write("a")));
-  expect(differenceOf(write("a"), baseline).impact.effects).toEqual([]);
-  expect(differenceOf(write("b"), baseline).impact.effects).toMatchObject([{ kind: "data", inputs: ["local files"] }]);
+  expect(compareWithBaseline(write("a"), baseline).impact.effects).toEqual([]);
+  expect(compareWithBaseline(write("b"), baseline).impact.effects).toMatchObject([
+    { kind: "data", inputs: ["local files"] },
+  ]);
 });
 
 it("rejects a renamed project once", () => {
   const report = reportOf([database({}, { protect: true })]);
-  const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");
+  const baseline = parseBaselineReport(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  expect(differenceOf(report, baseline).impact.effects).toMatchObject([{ kind: "rejected", key: "name" }]);
+  expect(compareWithBaseline(report, baseline).impact.effects).toMatchObject([{ kind: "rejected", key: "name" }]);
 });
 
 it("names lost protections", () => {
@@ -431,7 +450,7 @@ it("never calls the cost unchanged if the change adds something without a price"
 it("names a node that the program changes without a key", () => {
   const type = "aws:ec2/instance:Instance";
   const node = (ami: string) => ({
-    ...resource(`palisade:index:Environment$palisade:aws:ControlPlane$${type}`, "control-plane-a", { ami }),
+    ...createResource(`palisade:index:Environment$palisade:aws:ControlPlane$${type}`, "control-plane-a", { ami }),
     type,
   });
   expect(compare([node("ami-1")], [node("ami-2")], "Nodes")).toEqual([
@@ -453,7 +472,7 @@ it.each([
     flows: [...flows.removed, "a to c: tcp 22", "a to internet: tcp 8443 for 0.0.0.0/0"],
   };
   const resources = { added: [], changed: [], removed: [], properties: {} };
-  const { opened } = assessImpact({ resources: {} }, before, { resources, flows });
+  const { opened } = assessChangeImpact({ resources: {} }, before, { resources, flows });
   expect(opened).toEqual(isOpened ? flows.added : []);
 });
 
@@ -461,7 +480,9 @@ it("compares an asset by its content, wherever it is", () => {
   const archive = (name: string, code: string) => {
     mkdirSync(join(folder, name, "lib"), { recursive: true });
     writeFileSync(join(folder, name, "lib", "index.js"), code);
-    return stabilizeInputs({ code: { [SIGNATURE_KEY]: "0def7320c3a5731c473e5ecbe6d01bc7", path: join(folder, name) } });
+    return normalizeInputsForDigest({
+      code: { [PULUMI_SIGNATURE_KEY]: "0def7320c3a5731c473e5ecbe6d01bc7", path: join(folder, name) },
+    });
   };
   expect(archive("head", "1")).toEqual(archive("base", "1"));
   expect(archive("head", "1")).not.toEqual(archive("head", "2"));
@@ -471,9 +492,9 @@ it("locates findings in the stack file or the program, from the repository's roo
   const project = join(folder, "infra");
   for (const made of [join(folder, ".git"), project]) mkdirSync(made);
   writeFileSync(join(project, "Pulumi.test.yaml"), "\uFEFFconfig:\r\n  palisade:logs:\r\n    retentionDays: 1\r\n");
-  const locate = (made: StateResource, remediation: string) =>
-    reportOf([made]).findings.map((finding) => createLocator("test", project)({ ...finding, remediation }));
-  const at = (file: string) => one("a", { fail: "x" }, { sourcePosition: `project:///${file}#7,1` });
+  const locate = (made: UntypedStateResource, remediation: string) =>
+    reportOf([made]).findings.map((finding) => createFindingLocator("test", project)({ ...finding, remediation }));
+  const at = (file: string) => createScriptedResource("a", { fail: "x" }, { sourcePosition: `project:///${file}#7,1` });
   const ours = { ...at("index.ts"), urn: "urn:pulumi:test::palisade::palisade:index:Environment$test:a/b:C::a" };
   expect(locate(ours, "Set logs.retentionDays to 365.")).toEqual([{ file: "infra/Pulumi.test.yaml", line: 3 }]);
   expect(locate(ours, "Set logs.alarmEmails.")).toEqual([{ file: "infra/Pulumi.test.yaml", line: 2 }]);
@@ -485,7 +506,7 @@ it("locates findings in the stack file or the program, from the repository's roo
 });
 
 it("lists files that it cannot follow as not evaluated", () => {
-  const group = [resource("kubernetes:yaml/v2:ConfigGroup", "a", { files: ["k8s/*.yaml"] })];
+  const group = [createResource("kubernetes:yaml/v2:ConfigGroup", "a", { files: ["k8s/*.yaml"] })];
   expect(compare(group, group, "Not evaluated").join()).toContain("files of a");
 });
 

@@ -1,26 +1,26 @@
 /** When a mocked read takes the all-clears away. */
-import { assessImpact, type ReportSide } from "../../../cli/commands/gate/impact";
-import { resourceDifference } from "../../../cli/commands/gate/resource-changes";
+import { assessChangeImpact, type ComparedReport } from "../../../cli/commands/gate/impact";
+import { compareResourceDigests } from "../../../cli/commands/gate/resource-changes";
 
 const READ = "organization/dns/prod";
 const RECORD = "urn:pulumi:prod::palisade::aws:route53/record:Record::status";
-const BEFORE: ReportSide = {
+const BEFORE: ComparedReport = {
   resources: { [RECORD]: "a" },
   properties: { [RECORD]: { zoneId: "a" } },
   notEvaluated: { values: [`${READ} (mocked)`] },
   mocked: { program: "a", mocks: { [READ]: "a" } },
 };
 
-function assess(change: Partial<ReportSide>) {
+function assess(change: Partial<ComparedReport>) {
   const now = { ...BEFORE, ...change };
-  return assessImpact(now, BEFORE, { resources: resourceDifference(now, BEFORE) });
+  return assessChangeImpact(now, BEFORE, { resources: compareResourceDigests(now, BEFORE) });
 }
 
 test("a mocked read is not unknown while the program, its mocks and its resources stay the same", () => {
   expect(assess({}).unknown).toEqual([]);
 });
 
-test.each<Partial<ReportSide>>([
+test.each<Partial<ComparedReport>>([
   { mocked: { program: "b", mocks: { [READ]: "a" } } },
   { mocked: { program: "a", mocks: { [READ]: "b" } } },
   { mocked: undefined },

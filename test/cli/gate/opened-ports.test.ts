@@ -1,4 +1,4 @@
-import { findOpened } from "../../../cli/commands/gate/opened-ports";
+import { findNewlyOpenedFlows } from "../../../cli/commands/gate/opened-ports";
 
 const INSIDE = ["worker to web: tcp 443", "worker to control-plane: tcp 6443"];
 const from = (name: string, addresses: string, target = "web: tcp 443") =>
@@ -29,5 +29,5 @@ test.each<[string, string, readonly string[], boolean]>([
   ["another port", from("internet", "0.0.0.0/0", "web: tcp 80"), [EVERYBODY], true],
   ["the other direction", "web to internet: tcp 443 by internet gateway for 0.0.0.0/0", [EVERYBODY], true],
 ])("%s", (_, added, before, isOpened) => {
-  expect(findOpened([added], [...INSIDE, ...before])).toEqual(isOpened ? [added] : []);
+  expect(findNewlyOpenedFlows([added], [...INSIDE, ...before])).toEqual(isOpened ? [added] : []);
 });

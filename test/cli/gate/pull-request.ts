@@ -2,16 +2,16 @@
 import type * as awsSdk from "@pulumi/aws";
 import type * as kubernetesSdk from "@pulumi/kubernetes";
 import { parseDocument } from "yaml";
-import { readBaseline } from "../../../cli/commands/gate/baseline";
-import { formOf } from "../../../cli/commands/gate/forms";
-import { evaluateSubject } from "../../../cli/commands/gate/gate";
-import { checkedEnvironment } from "../../../cli/lib/environment";
+import { parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { evaluateStackForGate } from "../../../cli/commands/gate/gate";
+import { renderGateReport } from "../../../cli/commands/gate/report-formats";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { parseStackFile } from "../../../config/read/stack-file";
-import type { Level } from "../../../policy/levels";
+import type { PolicyEnforcementLevel } from "../../../policy/levels";
 import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
 import type * as palisadeSdk from "../../../program/deploy";
-import { KeptKeys } from "../../support/stack/kept-keys";
-import { ownStackFile } from "../../support/stack/own-environments";
+import { CachedThrowAwayKeys } from "../../support/stack/cached-keys";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 export interface Program {
   readonly cluster: palisadeSdk.Cluster;
@@ -24,14 +24,14 @@ export interface Commit {
   /** Edits of the stack file by path, such as "workers.0.max". `undefined` removes the key. */
   readonly keys?: Readonly<Record<string, unknown>>;
   readonly program?: (program: Program) => void;
-  readonly levels?: Readonly<Record<string, Level>>;
+  readonly levels?: Readonly<Record<string, PolicyEnforcementLevel>>;
   readonly suppressions?: Suppressions;
 }
 
-const throwAwayKeys = new KeptKeys();
+const throwAwayKeys = new CachedThrowAwayKeys();
 
 function editStackFile(keys: Commit["keys"] = {}) {
-  const { values, secretKeys } = ownStackFile("prod");
+  const { values, secretKeys } = readTestStackFile("prod");
   const plain = Object.entries(values).filter(([key]) => !secretKeys.includes(key));
   const file = parseDocument(`{config: {${plain.map(([key, json]) => `"${key}": ${json}`).join()}}}`);
   for (const [path, value] of Object.entries(keys)) {
@@ -43,14 +43,14 @@ function editStackFile(keys: Commit["keys"] = {}) {
 }
 
 export async function record({ keys, program, levels = {} }: Commit) {
-  const loaded = checkedEnvironment(editStackFile(keys));
+  const loaded = validateAndPlanEnvironment(editStackFile(keys));
   jest.resetModules();
-  const { withReadableBundle } =
+  const { replaceImportedSecretsBundle } =
     require("../../../cli/evaluate/program") as typeof import("../../../cli/evaluate/program");
   const recorder = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
-  const { values, secretKeys } = await withReadableBundle(loaded.stackFile);
+  const { values, secretKeys } = await replaceImportedSecretsBundle(loaded.stackFile);
   const options = { project: "palisade", stack: "prod", config: values, secretKeys, keys: throwAwayKeys };
-  const { judged, deployment } = await recorder.record(options, async () => {
+  const { withSecrets: judged, deployment } = await recorder.recordResources(options, async () => {
     const palisade = require("../../../program/deploy") as typeof palisadeSdk;
     const cluster = await palisade.deploy();
     program?.({ cluster, palisade, aws: require("@pulumi/aws"), k8s: require("@pulumi/kubernetes") });
@@ -68,7 +68,7 @@ export function writeBaseline(base: Commit = UNCHANGED): Promise<string> {
   const json =
     baselines.get(base) ??
     record(base).then((subject) =>
-      formOf("json", evaluateSubject(subject, base.suppressions ?? NO_SUPPRESSIONS, undefined)),
+      renderGateReport("json", evaluateStackForGate(subject, base.suppressions ?? NO_SUPPRESSIONS, undefined)),
     );
   baselines.set(base, json);
   return json;
@@ -76,11 +76,11 @@ export function writeBaseline(base: Commit = UNCHANGED): Promise<string> {
 
 /** `change` is applied on top of `base`. `shown` is the comment up to its details. */
 export async function openPullRequest(change: Commit, base: Commit = UNCHANGED, editBaseline = (json: string) => json) {
-  const baseline = readBaseline(editBaseline(await writeBaseline(base)), "prod");
+  const baseline = parseBaselineReport(editBaseline(await writeBaseline(base)), "prod");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
   const head = { ...base, ...change, keys: { ...base.keys, ...change.keys } };
-  const judged = evaluateSubject(await record(head), head.suppressions ?? NO_SUPPRESSIONS, baseline);
-  const [shown = ""] = formOf("markdown", judged).split("<details>");
+  const judged = evaluateStackForGate(await record(head), head.suppressions ?? NO_SUPPRESSIONS, baseline);
+  const [shown = ""] = renderGateReport("markdown", judged).split("<details>");
   const section = (title: string) => shown.split("\n\n").find((part) => part.startsWith(`**${title}`)) ?? "";
   return { judged, passed: judged.passed, shown, section };
 }

@@ -1,5 +1,5 @@
 /** What the gate answers to pull requests, and what a reviewer sees without opening the details. */
-import { formOf } from "../../../cli/commands/gate/forms";
+import { renderGateReport } from "../../../cli/commands/gate/report-formats";
 import { type Commit, openPullRequest, type Program, record } from "./pull-request";
 
 const NO_DATA = /no data is deleted/i;
@@ -116,7 +116,7 @@ describe("a change that cannot be deployed", () => {
     expect(section("Cannot be deployed")).toContain(`- ${cause}`);
     expect(shown).not.toMatch(/no (?:data|node) is/i);
     for (const format of ["sarif", "junit"] as const)
-      expect(formOf(format, judged)).toContain("change-must-be-deployable");
+      expect(renderGateReport(format, judged)).toContain("change-must-be-deployable");
   });
 
   it("passes once if the pull request gives a reason", async () => {
@@ -245,7 +245,7 @@ it("sees a new value in a Kubernetes Secret, and none in a generated one", async
   });
   const { section, judged } = await openPullRequest(withSecret("the-new-mode"), withSecret("old"));
   expect(section("Data").split("\n").slice(1)).toEqual([expect.stringContaining("Secret `settings` (`stringData`)")]);
-  expect(formOf("json", judged)).not.toContain("the-new-mode");
+  expect(renderGateReport("json", judged)).not.toContain("the-new-mode");
 });
 
 it("names the workers whose group a transform changes", async () => {
@@ -334,7 +334,7 @@ it("gives no all-clear beside the baseline of an earlier release", async () => {
   expect(shown).toMatch(/may replace .*control-plane-a/);
   expect(shown).toMatch(/moves Palisade from .*bootstrap first/);
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
-  expect(JSON.parse(formOf("json", judged)).difference.impact).toMatchObject({
+  expect(JSON.parse(renderGateReport("json", judged)).difference.impact).toMatchObject({
     nodes: [
       {
         action: "replaced",

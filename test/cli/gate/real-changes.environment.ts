@@ -1,12 +1,12 @@
 /** The details of a comment, for recorded resources without their configuration. pull-requests.environment.ts has the summary. */
-import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
-import { contentsOf } from "../../../cli/commands/gate/contents";
-import { markdownComment } from "../../../cli/commands/gate/markdown";
-import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
-import { judge, type State } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { ownStackFile } from "../../support/stack/own-environments";
-import { recordedEnvironment, recordedStack } from "../../support/stack/recorded-environment";
+import { compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { collectComparisonData } from "../../../cli/commands/gate/comparison-data";
+import { renderPullRequestComment } from "../../../cli/commands/gate/markdown";
+import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
+import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { getRecordedEnvironment, recordStackFile } from "../../support/stack/recorded-environment";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 const CONFIGS = "palisade:talos:MachineConfigs";
 
@@ -18,30 +18,39 @@ async function recorded(
   environment: string,
   change: (values: Readonly<Record<string, string>>) => Readonly<Record<string, string>>,
 ) {
-  const stackFile = ownStackFile(environment);
-  return (await recordedStack({ ...stackFile, values: change(stackFile.values) })).deployment;
+  const stackFile = readTestStackFile(environment);
+  return (await recordStackFile({ ...stackFile, values: change(stackFile.values) })).deployment;
 }
 
-function reportOf(state: State, secrets: "kept" | "throw-away" = "throw-away"): GateReport {
-  return gateReport("prod", "Pulumi.prod.yaml", state, judge(state), contentsOf(state, secrets));
+function reportOf(state: EvaluatedState, secrets: "kept" | "throw-away" = "throw-away"): GateReport {
+  return buildGateReport(
+    "prod",
+    "Pulumi.prod.yaml",
+    state,
+    evaluateState(state),
+    collectComparisonData(state, secrets),
+  );
 }
 
 /** The lines that are not folded, and all of them. */
 function comment(now: GateReport, before: GateReport): { readonly shown: readonly string[]; readonly text: string } {
-  const baseline = readBaseline(JSON.stringify(before), "prod");
+  const baseline = parseBaselineReport(JSON.stringify(before), "prod");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  const text = markdownComment(now, differenceOf(now, baseline), true);
+  const text = renderPullRequestComment(now, compareWithBaseline(now, baseline), true);
   return { shown: (text.split("<details>")[0] ?? "").trim().split("\n"), text };
 }
 
-function edited(state: State, change: (resource: StateResource) => StateResource): State {
+function edited(
+  state: EvaluatedState,
+  change: (resource: UntypedStateResource) => UntypedStateResource,
+): EvaluatedState {
   return { deployment: { resources: state.deployment.resources.map(change) } };
 }
 
-let before: State;
-let unchanged: State;
+let before: EvaluatedState;
+let unchanged: EvaluatedState;
 beforeAll(async () => {
-  before = (await recordedEnvironment("prod")).deployment;
+  before = (await getRecordedEnvironment("prod")).deployment;
   unchanged = await prod((values) => values);
 });
 
@@ -53,7 +62,7 @@ it("nothing, if only the secrets of each run change", () => {
 
 it("a wider network of administrators, with its addresses before and after", async () => {
   const [narrow, wide] = ["10.200.10.0/24", "10.201.0.0/16"];
-  const former = (await recordedEnvironment("staging")).deployment;
+  const former = (await getRecordedEnvironment("staging")).deployment;
   const after = await recorded("staging", (values) => {
     const access = values["palisade:access"] ?? "";
     expect(access).toContain(narrow);
@@ -83,7 +92,7 @@ it("another retention of logs, by the name of the input", async () => {
 });
 
 /** `change`: of each node's configuration. */
-function reconfigured(state: State, change: (yaml: string) => string): State {
+function reconfigured(state: EvaluatedState, change: (yaml: string) => string): EvaluatedState {
   return edited(state, (resource) => {
     if (resource.type !== CONFIGS) return resource;
     const documents = resource.outputs["documents"] as Readonly<Record<string, string>>;
@@ -109,7 +118,7 @@ it("a new or removed document of the machine configurations, once", () => {
   const more = reconfigured(before, (yaml) =>
     [yaml.trimEnd(), "---", ...rule, "  ports: [9100]", "  protocol: tcp", ""].join("\n"),
   );
-  const row = (now: State, then: State) =>
+  const row = (now: EvaluatedState, then: EvaluatedState) =>
     comment(reportOf(now), reportOf(then)).text.match(/Machine configurations\*\*\n(.*)\n\n/)?.[1];
   expect(row(more, before)).toBe("- `new NetworkRuleConfig node-exporter` on 5 nodes");
   expect(row(before, more)).toBe("- `gone NetworkRuleConfig node-exporter` on 5 nodes");

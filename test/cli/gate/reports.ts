@@ -1,16 +1,16 @@
 /** A report as a gate makes it, of a small stack. */
-import { contentsOf } from "../../../cli/commands/gate/contents";
-import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
-import { judge } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { type Levels, OWN_LEVELS } from "../../../policy/levels";
-import { fail, inconclusive, judged, type ResourceRule } from "../../../policy/rule";
+import { collectComparisonData } from "../../../cli/commands/gate/comparison-data";
+import { buildGateReport, type GateReport } from "../../../cli/commands/gate/report";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { fail, type ResourceScopedPolicy, toPolicyResults, undecided } from "../../../policy/definition";
+import { DEFAULT_ENFORCEMENT_LEVELS, type EnforcementLevels } from "../../../policy/levels";
 import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
-import { type Inputs, resource, stateOf } from "../../support/policy/fixture";
+import { createResource, createState, type FixtureProperties } from "../../support/policy/fixture";
 
 export const TYPE = "test:a/b:C";
 
-const FACTS = {
+const POLICY_METADATA = {
   since: "0.2.0",
   statement: "A holds",
   level: "mandatory",
@@ -21,17 +21,17 @@ const FACTS = {
   types: [TYPE],
 } as const;
 
-const CHECKS = { fail, inconclusive };
+const CHECKS = { fail, inconclusive: undecided };
 
 /** Says of each resource what its inputs tell it to: `fail: "text"`, `inconclusive: "text"`. */
-export function rule(facts: Partial<ResourceRule> = {}): ResourceRule {
+export function createScriptedPolicy(facts: Partial<ResourceScopedPolicy> = {}): ResourceScopedPolicy {
   return {
-    ...FACTS,
+    ...POLICY_METADATA,
     id: "BCK-01",
     name: "backup-must-be",
     ...facts,
-    judge: ({ urn, props }) =>
-      judged(
+    evaluate: ({ urn, props }) =>
+      toPolicyResults(
         urn,
         (["fail", "inconclusive"] as const).flatMap((outcome) => {
           const message = props[outcome];
@@ -41,30 +41,34 @@ export function rule(facts: Partial<ResourceRule> = {}): ResourceRule {
   };
 }
 
-export const STACK = resource("pulumi:pulumi:Stack", "palisade-test", {}, { id: null });
+export const STACK = createResource("pulumi:pulumi:Stack", "palisade-test", {}, { id: null });
 
-export function one(name: string, inputs: Inputs = {}, more: Readonly<Record<string, unknown>> = {}): StateResource {
-  return { ...resource(TYPE, name, inputs), ...more };
+export function createScriptedResource(
+  name: string,
+  inputs: FixtureProperties = {},
+  more: Readonly<Record<string, unknown>> = {},
+): UntypedStateResource {
+  return { ...createResource(TYPE, name, inputs), ...more };
 }
 
 export function reportOf(
-  resources: readonly StateResource[],
-  rules: readonly ResourceRule[] = [rule()],
+  resources: readonly UntypedStateResource[],
+  rules: readonly ResourceScopedPolicy[] = [createScriptedPolicy()],
   suppressions: Suppressions = NO_SUPPRESSIONS,
-  levels: Levels = OWN_LEVELS,
+  levels: EnforcementLevels = DEFAULT_ENFORCEMENT_LEVELS,
 ): GateReport {
-  const state = stateOf(STACK, ...resources);
-  return gateReport(
+  const state = createState(STACK, ...resources);
+  return buildGateReport(
     "test",
     "Pulumi.test.yaml",
     state,
-    judge(state, rules, suppressions, levels),
-    contentsOf(state, "kept"),
+    evaluateState(state, rules, suppressions, levels),
+    collectComparisonData(state, "kept"),
   );
 }
 
 /** One entry that answers for a resource of that name. */
-export function accepted(name: string): Suppressions {
+export function createSuppressionFor(name: string): Suppressions {
   const entry = {
     id: "BCK-01",
     urn: `urn:pulumi:test::palisade::${TYPE}::${name}`,

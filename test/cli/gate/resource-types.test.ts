@@ -1,5 +1,10 @@
-import { EXPIRES_DATA, findReplacing, isStateless, isStore } from "../../../cli/commands/gate/resource-types";
-import { ENVIRONMENT } from "../../../policy/stack/environment";
+import {
+  DATA_EXPIRY_TYPE_PATTERN,
+  findReplacingInputs,
+  isDataStore,
+  isStatelessType,
+} from "../../../cli/commands/gate/resource-types";
+import { ENVIRONMENT_COMPONENT_TYPE } from "../../../policy/stack/environment";
 import { listStoreTypes } from "../../rigs/providers/bridge-names";
 
 const createUrn = (type: string): string => `urn:pulumi:prod::shop::${type}::orders`;
@@ -14,7 +19,7 @@ test.each([
   "kubernetes:core/v1:ConfigMapPatch",
   "kubernetes:monitoring.coreos.com/v1:ServiceMonitor",
 ])("%s holds no data", (type) => {
-  expect(isStateless(type)).toBe(true);
+  expect(isStatelessType(type)).toBe(true);
 });
 
 test.each([
@@ -31,7 +36,7 @@ test.each([
   "random:index/randomPassword:RandomPassword",
   "other:iam/role:Role",
 ])("%s may hold data", (type) => {
-  expect(isStateless(type)).toBe(false);
+  expect(isStatelessType(type)).toBe(false);
 });
 
 test.each([
@@ -41,7 +46,7 @@ test.each([
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration",
   "aws:s3/bucketVersioningV2:BucketVersioningV2",
 ])("%s can expire the data of another resource", (type) => {
-  expect(type).toMatch(EXPIRES_DATA);
+  expect(type).toMatch(DATA_EXPIRY_TYPE_PATTERN);
 });
 
 test.each([
@@ -52,19 +57,25 @@ test.each([
   ["kubernetes:batch/v1:Job", "spec.template"],
   ["kubernetes:postgresql.cnpg.io/v1:Cluster", "metadata.name"],
 ])("%s is replaced by %s", (type, input) => {
-  expect(findReplacing(type).always).toContain(input);
+  expect(findReplacingInputs(type).always).toContain(input);
 });
 
 test("any input may replace a resource of another provider", () => {
-  expect(findReplacing("other:iam/role:Role")).toEqual({ always: [], sometimes: ["*"] });
+  expect(findReplacingInputs("other:iam/role:Role")).toEqual({ always: [], sometimes: ["*"] });
 });
 
 test("each store is in the table, and none is listed as holding no data", () => {
-  expect(listStoreTypes().filter((type) => isStateless(type) || findReplacing(type).always.length === 0)).toEqual([]);
+  expect(
+    listStoreTypes().filter((type) => isStatelessType(type) || findReplacingInputs(type).always.length === 0),
+  ).toEqual([]);
 });
 
 test("Palisade's own instances and secrets are no stores, and its buckets are", () => {
   const types = ["aws:s3/bucket:Bucket", "aws:ec2/instance:Instance", "aws:secretsmanager/secret:Secret"];
-  expect(types.map((type) => isStore(createUrn(`${ENVIRONMENT}$${type}`)))).toEqual([true, false, false]);
-  expect(types.map(createUrn).every(isStore)).toBe(true);
+  expect(types.map((type) => isDataStore(createUrn(`${ENVIRONMENT_COMPONENT_TYPE}$${type}`)))).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  expect(types.map(createUrn).every(isDataStore)).toBe(true);
 });

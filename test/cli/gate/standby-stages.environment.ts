@@ -1,5 +1,5 @@
 /** Each stage of a standby passes the policies, and deploys only what is due. */
-import { evaluateSubject } from "../../../cli/commands/gate/gate";
+import { evaluateStackForGate } from "../../../cli/commands/gate/gate";
 import { NO_SUPPRESSIONS } from "../../../policy/suppressions";
 import { record } from "./pull-request";
 
@@ -21,7 +21,7 @@ it.each([
   ["active", undefined, [{ name: "*.example.com", allowOverwrite: true }]],
 ])("at the stage %s", async (stage, suspend, records) => {
   const subject = await record({ keys: { ...keys, standby: { of: "old", region: "eu-west-2", stage } } });
-  const { passed, report } = evaluateSubject(subject, NO_SUPPRESSIONS, undefined);
+  const { passed, report } = evaluateStackForGate(subject, NO_SUPPRESSIONS, undefined);
   expect(passed || report.findings).toBe(true);
   const select = (type: string, name = "") =>
     (subject.state.deployment.resources ?? [])

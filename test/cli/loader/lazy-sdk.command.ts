@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 const PROGRAM = `
 require("./cli/offline/lazy-sdk").loadSdk();
@@ -11,7 +11,7 @@ runtime.serializeFunction(() => captured).then(({ text }) => console.log(JSON.st
 `;
 
 test("the SDK starts without TypeScript, npm, gRPC and the Automation API, which still work", () => {
-  const printed = execFileSync(process.execPath, ["-r", "./cli/loader.cjs", "-e", PROGRAM], { cwd: ROOT });
+  const printed = execFileSync(process.execPath, ["-r", "./cli/loader.cjs", "-e", PROGRAM], { cwd: PALISADE_ROOT });
   expect(JSON.parse(String(printed))).toEqual({
     loaded: [],
     names: ["LocalWorkspace", "Server"],

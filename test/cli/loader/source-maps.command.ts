@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-maps-")));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -18,7 +18,7 @@ function placeIn(checkout: string): string {
   );
   const { stdout } = spawnSync(
     process.execPath,
-    ["--enable-source-maps", "--require", join(ROOT, "cli", "loader.cjs"), file],
+    ["--enable-source-maps", "--require", join(PALISADE_ROOT, "cli", "loader.cjs"), file],
     { encoding: "utf8" },
   );
   return stdout;

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as random from "@pulumi/random";
 import * as tls from "@pulumi/tls";
-import { type RecordedStack, type RecordOptions, record } from "../../../cli/offline/recorder";
-import { inClear } from "../../../cli/offline/secret-marks";
+import { type RecordedStack, type RecordingOptions, recordResources } from "../../../cli/offline/recorder";
+import { unwrapSecrets } from "../../../cli/offline/secret-marks";
 import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 
@@ -59,7 +59,7 @@ let stack: RecordedStack;
 let folder: string;
 
 beforeAll(async () => {
-  stack = await record({ project: "palisade", stack: "test" }, program);
+  stack = await recordResources({ project: "palisade", stack: "test" }, program);
   folder = mkdtempSync(join(tmpdir(), "palisade-keys-"));
 });
 
@@ -68,9 +68,9 @@ afterAll(() => {
 });
 
 function outputs(type: string, name: string, from = stack): PropertyMap {
-  const found = from.judged.deployment.resources.find(({ urn }) => urn.endsWith(`:${type}::${name}`));
+  const found = from.withSecrets.deployment.resources.find(({ urn }) => urn.endsWith(`:${type}::${name}`));
   if (found === undefined) throw new Error(`no ${type} named ${name}`);
-  return inClear(found.outputs) as PropertyMap;
+  return unwrapSecrets(found.outputs) as PropertyMap;
 }
 
 const keyOf = (name: string, from = stack) => String(outputs("PrivateKey", name, from)["privateKeyPem"]);
@@ -208,7 +208,7 @@ describe("certificates", () => {
 
   it("are refused for an unknown use", async () => {
     await expect(
-      record({ project: "palisade", stack: "test" }, () => {
+      recordResources({ project: "palisade", stack: "test" }, () => {
         const key = new tls.PrivateKey("a", { algorithm: "ED25519" });
         const args = { privateKeyPem: key.privateKeyPem, validityPeriodHours: 1, allowedUses: ["crl_signing"] };
         new tls.SelfSignedCert("a", args);
@@ -233,8 +233,8 @@ describe("random values", () => {
 });
 
 describe("throw-away keys", () => {
-  const small = (options: Partial<RecordOptions>) =>
-    record({ project: "palisade", stack: "test", ...options }, () => {
+  const small = (options: Partial<RecordingOptions>) =>
+    recordResources({ project: "palisade", stack: "test", ...options }, () => {
       new tls.PrivateKey("first", { algorithm: "ECDSA", ecdsaCurve: "P256" });
     });
 

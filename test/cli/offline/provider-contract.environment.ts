@@ -1,27 +1,27 @@
 /** The mocks echo inputs. These tests hold them to what real providers returned in `npm run test:providers`. */
-import { judge } from "../../../cli/evaluate/judge";
-import { RULES } from "../../../policy/catalogue";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { POLICIES } from "../../../policy/catalogue";
 import { COMPUTED, readBehavior, replayBehavior } from "../../e2e/providers/provider-behavior";
-import { recorded } from "../../support/policy/recorded";
+import { getRecordedState } from "../../support/policy/recorded-states";
 
 test.each([
   ["preview", "unknown"],
   ["create", "recorded"],
 ] as const)("the pack has the same results on the mocks' outputs as on those of a real %s", async (phase, ids) => {
-  const state = await recorded("prod", ids);
+  const state = await getRecordedState("prod", ids);
   const replayed = replayBehavior(state, readBehavior(phase));
   const changed = replayed.deployment.resources.filter(
     ({ outputs }, index) => outputs !== state.deployment.resources[index]?.outputs,
   );
   expect(changed.length).toBeGreaterThan(100);
-  const [mocked, real] = [judge(state, RULES), judge(replayed, RULES)];
+  const [mocked, real] = [evaluateState(state, POLICIES), evaluateState(replayed, POLICIES)];
   expect(real.findings).toEqual(mocked.findings);
   expect(real.rules).toEqual(mocked.rules);
 });
 
 test("every output that the AWS mock adds is one that the real provider computes, or has its default", async () => {
   const behavior = readBehavior("preview");
-  const { resources } = (await recorded("prod", "recorded")).deployment;
+  const { resources } = (await getRecordedState("prod", "recorded")).deployment;
   const invented = resources
     .filter(({ type }) => type.startsWith("aws:") && type in behavior)
     .flatMap(({ type, inputs, outputs }) =>

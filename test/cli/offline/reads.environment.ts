@@ -9,18 +9,18 @@ import { Bucket } from "@pulumi/aws/s3/bucket";
 import { ServiceAccount } from "@pulumi/kubernetes/core/v1/serviceAccount";
 import * as pulumi from "@pulumi/pulumi";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
-import { judgedState } from "../../../cli/lib/exported-state";
-import { ACCOUNT_FUNCTIONS } from "../../../cli/offline/account-functions";
-import { listResultFields } from "../../../cli/offline/declared-outputs";
-import { UNKNOWN } from "../../../cli/offline/deployment";
-import { record } from "../../../cli/offline/recorder";
-import type { Mock } from "../../../config/read/mock-file";
+import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
+import { MOCK_PROVIDER_FUNCTIONS } from "../../../cli/offline/account-functions";
+import { listFunctionResultFields } from "../../../cli/offline/declared-outputs";
+import { UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
+import { recordResources } from "../../../cli/offline/recorder";
+import type { OfflineMock } from "../../../config/read/mock-file";
 
 const [NETWORK, ZONE, BUCKET] = ["organization/network/dev", "aws:route53/getZone:getZone", "aws:s3/bucket:Bucket"];
 const [AMI, PREFIX_LIST] = ["aws:ec2/getAmi:getAmi", "aws:ec2/getPrefixList:getPrefixList"];
 const reference = () => new pulumi.StackReference(NETWORK);
 
-class Thing extends pulumi.CustomResource {
+class TestResource extends pulumi.CustomResource {
   constructor(name: string, value: unknown, options?: pulumi.CustomResourceOptions) {
     super("test:index:Thing", name, { value }, options);
   }
@@ -34,9 +34,9 @@ class Remote extends pulumi.ComponentResource {
 }
 
 /** Passes the value to a resource, and returns the recorded input. */
-async function evaluate(compute: () => unknown, mocks: readonly Mock[] = []) {
-  const { judged } = await record({ project: "shop", stack: "dev", mocks }, async () => {
-    new Thing("user", await compute());
+async function evaluate(compute: () => unknown, mocks: readonly OfflineMock[] = []) {
+  const { withSecrets: judged } = await recordResources({ project: "shop", stack: "dev", mocks }, async () => {
+    new TestResource("user", await compute());
   });
   const { resources } = judged.deployment;
   const user = resources.find(({ urn }) => urn.endsWith("::user"));
@@ -52,7 +52,7 @@ it("answers every call of the SDK's resource monitor", async () => {
   expect(value).toEqual(["supportsFeature"]);
 });
 
-describe.each<[string, string, () => unknown, Mock["outputs"]]>([
+describe.each<[string, string, () => unknown, OfflineMock["outputs"]]>([
   ["getOutput", NETWORK, () => reference().getOutput("vpcId"), { vpcId: "x" }],
   ["requireOutput", NETWORK, () => reference().requireOutput("vpcId"), { vpcId: "x" }],
   ["getOutputDetails", NETWORK, async () => (await reference().getOutputDetails("vpcId")).value, { vpcId: "x" }],
@@ -72,7 +72,7 @@ describe.each<[string, string, () => unknown, Mock["outputs"]]>([
   ["exists", BUCKET, () => pulumi.runtime.existsResource(BUCKET, "logs").apply((is) => is && "x"), {}],
 ])("%s", (_, read, compute, outputs) => {
   it("is unknown and listed", async () => {
-    expect(await evaluate(compute)).toEqual({ value: UNKNOWN, reads: [read] });
+    expect(await evaluate(compute)).toEqual({ value: UNKNOWN_VALUE_MARKER, reads: [read] });
   });
   it("gets its mock, and is still listed", async () => {
     expect(await evaluate(compute, [{ read, outputs }])).toEqual({ value: "x", reads: [`${read} (mocked)`] });
@@ -82,13 +82,16 @@ describe.each<[string, string, () => unknown, Mock["outputs"]]>([
 it("selects a mock by its arguments", async () => {
   const mocks = ["a", "b"].map((name) => ({ read: ZONE, args: { name }, outputs: { zoneId: name } }));
   const lookUp = () => ["b", "c"].map((name) => getZoneOutput({ name, privateZone: true }).zoneId);
-  expect(await evaluate(lookUp, mocks)).toEqual({ value: ["b", UNKNOWN], reads: [ZONE, `${ZONE} (mocked)`] });
+  expect(await evaluate(lookUp, mocks)).toEqual({
+    value: ["b", UNKNOWN_VALUE_MARKER],
+    reads: [ZONE, `${ZONE} (mocked)`],
+  });
 });
 
 it("takes an output that a stack's mock lacks for unknown, not for unset", async () => {
   const read = () => ["vpcId", "cidr", "none"].map((name) => reference().getOutput(name));
   const { value } = await evaluate(read, [{ read: NETWORK, outputs: { vpcId: "x", none: null } }]);
-  expect(value).toEqual(["x", UNKNOWN, null]);
+  expect(value).toEqual(["x", UNKNOWN_VALUE_MARKER, null]);
 });
 
 it("passes an unknown value on from one awaited function to the next", async () => {
@@ -96,13 +99,19 @@ it("passes an unknown value on from one awaited function to the next", async () 
     const { arn, zoneId } = await getZone({ name: (await getAvailabilityZones({})).id });
     return [zoneId, (await getPolicyDocument({ statements: [{ resources: [arn] }] })).json];
   };
-  expect(await evaluate(chain)).toEqual({ value: [UNKNOWN, UNKNOWN], reads: [expect.any(String), ZONE] });
+  expect(await evaluate(chain)).toEqual({
+    value: [UNKNOWN_VALUE_MARKER, UNKNOWN_VALUE_MARKER],
+    reads: [expect.any(String), ZONE],
+  });
 });
 
 it("evaluates the same resources of a deployed state: its own, and stack references", () => {
   const own = { urn: "own", type: BUCKET, custom: true };
   const reads = [BUCKET, "pulumi:pulumi:StackReference"].map((type) => ({ ...own, urn: type, type, external: true }));
-  const { resources } = judgedState({ version: 3, deployment: { resources: [own, ...reads] } }).deployment;
+  const { resources } = selectResourcesForPolicies({
+    version: 3,
+    deployment: { resources: [own, ...reads] },
+  }).deployment;
   expect(resources.map(({ urn }) => urn)).toEqual(["own", "pulumi:pulumi:StackReference"]);
 });
 
@@ -115,7 +124,7 @@ it("lists a read whose only use is an apply that doesn't run", async () => {
 it("lists a resource of the program whose unknown output keeps an apply from running", async () => {
   const compute = (use: (certificate: Certificate) => unknown) => evaluate(() => use(new Certificate("web")));
   expect(await compute(({ domainValidationOptions }) => domainValidationOptions.apply(() => 1))).toEqual({
-    value: UNKNOWN,
+    value: UNKNOWN_VALUE_MARKER,
     reads: ["outputs of aws:acm/certificate:Certificate"],
   });
   // Neither can hide a resource.
@@ -130,7 +139,7 @@ it("takes an element or a field of an awaited unknown for unknown, not for unset
     const output = await reference().requireOutputValue("office");
     return [output[0], output.network.cidr, (await getZone({})).nameServers[0]];
   };
-  expect((await evaluate(read)).value).toEqual([UNKNOWN, UNKNOWN, UNKNOWN]);
+  expect((await evaluate(read)).value).toEqual([UNKNOWN_VALUE_MARKER, UNKNOWN_VALUE_MARKER, UNKNOWN_VALUE_MARKER]);
 });
 
 it("completes a built-in answer with the project's mock", async () => {
@@ -172,10 +181,10 @@ it("lists no lookup of Palisade's components, but one whose parent is the enviro
   expect((await evaluate(lookUp("palisade:index:Environment"))).reads).toEqual([AMI]);
 });
 
-it.each(Object.keys(ACCOUNT_FUNCTIONS).filter((token) => token.startsWith("aws:")))(
+it.each(Object.keys(MOCK_PROVIDER_FUNCTIONS).filter((token) => token.startsWith("aws:")))(
   "answers %s with every field that its type requires",
   async (token) => {
-    const fields = listResultFields(token);
+    const fields = listFunctionResultFields(token);
     const args = token.includes(":iam/") ? { policyId: "one", statements: [{ actions: ["s3:GetObject"] }] } : {};
     const { value, reads } = await evaluate(() => pulumi.runtime.invoke(token, args));
     const optional = fields.filter((field) => /^(?:source|override)/.test(field));
@@ -206,14 +215,14 @@ it("applies invoke transforms", async () => {
 
 it("fails with a transform's error", async () => {
   const transforms = [() => Promise.reject(new Error("no owner"))];
-  await expect(evaluate(() => new Thing("one", 1, { transforms }).id)).rejects.toThrow(/^one: .*no owner/);
+  await expect(evaluate(() => new TestResource("one", 1, { transforms }).id)).rejects.toThrow(/^one: .*no owner/);
 });
 
 it("accepts hooks, and runs none", async () => {
   const run = jest.fn();
   await evaluate(() => {
     const beforeCreate = [new pulumi.ResourceHook("before", run, { onDryRun: true })];
-    return new Thing("one", 1, { hooks: { beforeCreate, onError: [new pulumi.ErrorHook("error", run)] } }).id;
+    return new TestResource("one", 1, { hooks: { beforeCreate, onError: [new pulumi.ErrorHook("error", run)] } }).id;
   });
   expect(run).not.toHaveBeenCalled();
 });

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
-import { ROOT } from "../../../cli/lib/root";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
-import { REDACTED_SECRET, SECRET_SIGNATURE, SIGNATURE_KEY } from "../../../cli/offline/deployment";
-import { type RecordedStack, type RecordOptions, record } from "../../../cli/offline/recorder";
-import { type KeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import type { RecordedResource } from "../../../cli/offline/deployment";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, REDACTED_SECRET } from "../../../cli/offline/deployment";
+import { type RecordedStack, type RecordingOptions, recordResources } from "../../../cli/offline/recorder";
+import { type PrivateKeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
 
-const options: RecordOptions = { project: "palisade", stack: "test" };
+const options: RecordingOptions = { project: "palisade", stack: "test" };
 
 class Outer extends pulumi.ComponentResource {
   constructor() {
@@ -32,7 +32,7 @@ class Inner extends pulumi.ComponentResource {
   }
 }
 
-function find(stack: RecordedStack, name: string): DeploymentResource {
+function find(stack: RecordedStack, name: string): RecordedResource {
   const found = stack.deployment.deployment.resources.find((resource) => resource.urn.endsWith(`::${name}`));
   if (found === undefined) throw new Error(`no resource named ${name}`);
   return found;
@@ -40,7 +40,7 @@ function find(stack: RecordedStack, name: string): DeploymentResource {
 
 describe("record", () => {
   it("builds URNs from the types of all ancestors below the stack", async () => {
-    const stack = await record(options, () => {
+    const stack = await recordResources(options, () => {
       new Outer();
     });
     expect(find(stack, "inner-vpc").urn).toBe(
@@ -50,7 +50,7 @@ describe("record", () => {
   });
 
   it("records protect, dependencies and property dependencies, which mocks hide", async () => {
-    const stack = await record(options, () => {
+    const stack = await recordResources(options, () => {
       new Outer();
     });
     const vpc = find(stack, "inner-vpc");
@@ -63,25 +63,25 @@ describe("record", () => {
   });
 
   it("shows user data in the file, because anyone who may describe an instance can read it", async () => {
-    const stack = await record(options, () => {
+    const stack = await recordResources(options, () => {
       new ec2.LaunchTemplate("template", { userData: pulumi.secret("dXNlciBkYXRh") });
     });
-    const shown = { [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: JSON.stringify("dXNlciBkYXRh") };
+    const shown = { [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, plaintext: JSON.stringify("dXNlciBkYXRh") };
     expect(find(stack, "template").inputs["userData"]).toEqual(shown);
     expect(find(stack, "template").outputs["userData"]).toEqual(shown);
   });
 
   it("keeps the mark of a secret and removes its value, in inputs and component outputs, except for policies", async () => {
-    const stack = await record(options, () => {
+    const stack = await recordResources(options, () => {
       new Outer();
       return { exported: pulumi.secret("value-of-a-secret") };
     });
     expect(find(stack, "inner-subnet").inputs["availabilityZone"]).toEqual(REDACTED_SECRET);
     expect(find(stack, "outer").outputs).toEqual({ answer: 42, hidden: REDACTED_SECRET });
     expect(stack.outputs).toEqual({ exported: REDACTED_SECRET });
-    const { judged, ...written } = stack;
+    const { withSecrets: judged, ...written } = stack;
     expect(JSON.stringify(written)).not.toContain("value-of-a-secret");
-    const marked = { [SIGNATURE_KEY]: SECRET_SIGNATURE, value: "value-of-a-secret" };
+    const marked = { [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, value: "value-of-a-secret" };
     const [, outer, , , subnet] = judged.deployment.resources;
     expect(outer?.outputs).toEqual({ answer: 42, hidden: marked });
     expect([subnet?.inputs["availabilityZone"], subnet?.outputs["availabilityZone"]]).toEqual([marked, marked]);
@@ -92,7 +92,7 @@ describe("record", () => {
   });
 
   it("can leave ids unknown, and still knows property dependencies", async () => {
-    const stack = await record({ ...options, ids: "unknown" }, () => {
+    const stack = await recordResources({ ...options, ids: "unknown" }, () => {
       new Outer();
     });
     const subnet = find(stack, "inner-subnet");
@@ -103,7 +103,7 @@ describe("record", () => {
 
   it("rejects with the program's own error", async () => {
     await expect(
-      record(options, () => {
+      recordResources(options, () => {
         throw new Error("thrown by the program");
       }),
     ).rejects.toThrow("thrown by the program");
@@ -111,7 +111,7 @@ describe("record", () => {
 
   it("refuses two resources with one URN", async () => {
     await expect(
-      record(options, () => {
+      recordResources(options, () => {
         new ec2.Vpc("twice", { cidrBlock: "10.0.0.0/16" });
         new ec2.Vpc("twice", { cidrBlock: "10.1.0.0/16" });
       }),
@@ -119,7 +119,7 @@ describe("record", () => {
   });
 
   it("passes configuration as the engine does", async () => {
-    const stack = await record(
+    const stack = await recordResources(
       {
         ...options,
         config: { "palisade:plain": "x", "palisade:hidden": "value-of-a-secret" },
@@ -145,7 +145,7 @@ describe("keys", () => {
       this.delays = [...delays];
     }
 
-    override async privateKey(urn: string, request: KeyRequest): Promise<string> {
+    override async privateKey(urn: string, request: PrivateKeyRequest): Promise<string> {
       this.asked.push(urn);
       const delay = this.delays.shift() ?? 0;
       await new Promise((resolve) => setTimeout(resolve, delay));
@@ -166,7 +166,7 @@ describe("keys", () => {
 
   it("do not change the order of resources, however long each takes", async () => {
     const order = async (delays: readonly number[]) =>
-      (await record({ ...options, keys: new SlowKeys(delays) }, program)).deployment.deployment.resources.map(
+      (await recordResources({ ...options, keys: new SlowKeys(delays) }, program)).deployment.deployment.resources.map(
         ({ type, urn }) => `${type.split(":").at(-1)} ${urn.slice(urn.lastIndexOf("::") + 2)}`,
       );
     const first = await order([60, 30, 0]);
@@ -177,7 +177,7 @@ describe("keys", () => {
 
   it("are not made if nothing is known yet, and the resources that need them are still registered", async () => {
     const keys = new SlowKeys([]);
-    const stack = await record({ ...options, keys, ids: "unknown" }, program);
+    const stack = await recordResources({ ...options, keys, ids: "unknown" }, program);
     expect(keys.asked).toEqual([]);
     const certificates = stack.deployment.deployment.resources.filter(({ type }) => type.endsWith("SelfSignedCert"));
     expect(certificates.map(({ inputs }) => inputs["privateKeyPem"])).toEqual(NAMES.map(() => REDACTED_SECRET));
@@ -186,7 +186,7 @@ describe("keys", () => {
 
   it("that cannot be made fail the program", async () => {
     await expect(
-      record(options, () => {
+      recordResources(options, () => {
         new tls.PrivateKey("a", { algorithm: "ECDSA", ecdsaCurve: "P1" });
       }),
     ).rejects.toThrow("no such curve: P1");
@@ -195,7 +195,7 @@ describe("keys", () => {
 
 /** In a process of its own, because Jest handles the rejections of its own process. */
 it("a value that fails is one error of the program, together with everything that depends on it", () => {
-  const recorder = JSON.stringify(join(ROOT, "cli", "offline", "recorder.ts"));
+  const recorder = JSON.stringify(join(PALISADE_ROOT, "cli", "offline", "recorder.ts"));
   const script = `
     const pulumi = require("@pulumi/pulumi");
     const aws = require("@pulumi/aws");
@@ -213,7 +213,7 @@ it("a value that fails is one error of the program, together with everything tha
     const unawaited = () => { Promise.reject(new Error("awaited by nobody")); };
     told(program).then(() => told(unawaited)).then(() => told(() => ({ a: 1 })));`;
   const ended = spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", script], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
     encoding: "utf8",
   });
   expect(ended).toMatchObject({ status: 0, stdout: "thrown by an apply 0\nawaited by nobody 0\n", stderr: "" });

@@ -1,25 +1,34 @@
 /** Everything that can flow, as a list. */
-import { reachableFlows } from "../../../cli/evaluate/flows";
-import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
+import { listReachableFlows } from "../../../cli/evaluate/flows";
+import { toResourceOutputsView, type UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { StackView } from "../../../policy/stack/stack";
-import { idOf, resource } from "../../support/policy/fixture";
-import { associate, instance, NETWORK, subnet } from "../../support/policy/network-fixture";
-import { GROUP } from "../../support/policy/openings";
+import { createResource, toResourceId } from "../../support/policy/fixture";
+import {
+  createInstanceResource,
+  createSubnetResource,
+  createTableAssociation,
+  TEST_VPC_RESOURCES,
+} from "../../support/policy/network-fixture";
+import { SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
 
 const https = { protocol: "tcp", fromPort: 443, toPort: 443 };
 const ssh = { protocol: "tcp", fromPort: 22, toPort: 22 };
 
 /** What reaches a public instance with these rules: "22: 203.0.113.0/24". */
-function callers(ingress: readonly object[], ...more: readonly StateResource[]): readonly string[] {
+function callers(ingress: readonly object[], ...more: readonly UntypedStateResource[]): readonly string[] {
   const resources = [
-    ...NETWORK,
-    subnet("web", { cidrBlock: "10.0.0.0/24" }),
-    associate("web", idOf("outside")),
+    ...TEST_VPC_RESOURCES,
+    createSubnetResource("web", { cidrBlock: "10.0.0.0/24" }),
+    createTableAssociation("web", toResourceId("outside")),
     ...more,
-    resource(GROUP, "web", { vpcId: idOf("vpc"), ingress }),
-    instance({ subnetId: idOf("web"), vpcSecurityGroupIds: [idOf("web")], associatePublicIpAddress: true }),
+    createResource(SECURITY_GROUP_TOKEN, "web", { vpcId: toResourceId("vpc"), ingress }),
+    createInstanceResource({
+      subnetId: toResourceId("web"),
+      vpcSecurityGroupIds: [toResourceId("web")],
+      associatePublicIpAddress: true,
+    }),
   ];
-  return reachableFlows(new StackView(resources.map((one) => outputsView(one))))
+  return listReachableFlows(new StackView(resources.map((one) => toResourceOutputsView(one))))
     .filter(({ from }) => from === "internet")
     .map(({ ports, addresses }) => `${ports}: ${addresses.join(", ")}`);
 }
@@ -36,9 +45,9 @@ test("lists for each port the outside addresses that reach it", () => {
 test("shows what an ACL excludes from a wider block", () => {
   const every = { protocol: "-1", fromPort: 0, toPort: 0 };
   const entry = (ruleNo: number, action: string, cidrBlock: string) => ({ ...every, ruleNo, action, cidrBlock });
-  const acl = resource("aws:ec2/networkAcl:NetworkAcl", "acl", {
-    vpcId: idOf("vpc"),
-    subnetIds: [idOf("web")],
+  const acl = createResource("aws:ec2/networkAcl:NetworkAcl", "acl", {
+    vpcId: toResourceId("vpc"),
+    subnetIds: [toResourceId("web")],
     ingress: [entry(1, "allow", "203.0.113.7/32"), entry(2, "deny", "203.0.113.0/24"), entry(3, "allow", "0.0.0.0/0")],
     egress: [entry(1, "allow", "0.0.0.0/0")],
   });

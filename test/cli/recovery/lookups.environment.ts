@@ -1,11 +1,11 @@
 /** How interrupted creations are found, for every type that both environments create. */
 
-import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
-import { identityText } from "../../../cli/commands/recovery/pending";
-import { type Place, placeOf } from "../../../cli/offline/aws-resource-model";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
-import { AWS_TYPES } from "../../../model/aws/services";
-import { ENVIRONMENTS, recordedEnvironment } from "../../support/stack/recorded-environment";
+import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups";
+import { toResourceIdentityKey } from "../../../cli/commands/recovery/pending";
+import { type AccountAndRegion, readProviderAccountAndRegion } from "../../../cli/offline/aws-resource-model";
+import type { RecordedResource } from "../../../cli/offline/deployment";
+import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
+import { getRecordedEnvironment, TEST_ENVIRONMENT_NAMES } from "../../support/stack/recorded-environment";
 
 /** Types whose importer takes another text than the id that it stores. */
 const KEPT_AS: Readonly<Record<string, RegExp>> = {
@@ -22,7 +22,7 @@ const KEPT_AS: Readonly<Record<string, RegExp>> = {
 };
 
 /** Types whose id AWS assigns. No input has it, so a command has to find it. */
-const GIVEN: Readonly<Record<string, RegExp>> = {
+const AWS_ASSIGNED_ID_PATTERNS: Readonly<Record<string, RegExp>> = {
   "aws:ec2/defaultRouteTable:DefaultRouteTable": /^rtb-[0-9a-f]{17}$/,
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": /^cvpn-assoc-[0-9a-f]{17}$/,
   "aws:lb/listener:Listener":
@@ -38,30 +38,35 @@ const IMPORTED_AS_ANOTHER: ReadonlySet<string> = new Set([
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation",
 ]);
 
-describe.each(ENVIRONMENTS)("%s", (environment) => {
+describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
   /** The resources with the values of secrets, and as written to files. */
-  let resources: readonly DeploymentResource[];
-  let written: readonly DeploymentResource[];
-  let where: Place;
+  let resources: readonly RecordedResource[];
+  let written: readonly RecordedResource[];
+  let where: AccountAndRegion;
   beforeAll(async () => {
-    const { judged, deployment } = await recordedEnvironment(environment);
+    const { withSecrets: judged, deployment } = await getRecordedEnvironment(environment);
     resources = judged.deployment.resources.filter(({ type }) => type.startsWith("aws:"));
     written = deployment.deployment.resources;
-    where = placeOf(written.find(({ type }) => type === "pulumi:providers:aws")?.inputs ?? {});
+    where = readProviderAccountAndRegion(written.find(({ type }) => type === "pulumi:providers:aws")?.inputs ?? {});
   });
 
   it("every AWS type has a lookup", () => {
     const types = [...new Set(resources.map(({ type }) => type))];
     expect(types.length).toBeGreaterThan(40);
     // A call leaves nothing that could be found.
-    expect(types.filter((type) => LOOKUPS[type] === undefined)).toEqual(["aws:lambda/invocation:Invocation"]);
+    expect(types.filter((type) => RESOURCE_LOOKUPS_BY_TYPE[type] === undefined)).toEqual([
+      "aws:lambda/invocation:Invocation",
+    ]);
   });
 
   it("each resource of a type has a unique identity", () => {
     // An invocation leaves nothing in AWS, so `recover` never looks one up.
     const texts = resources
       .filter(({ type }) => type !== "aws:lambda/invocation:Invocation")
-      .map(({ type, inputs }) => `${type} ${identityText(inputs, LOOKUPS[type]?.identity ?? [])}`);
+      .map(
+        ({ type, inputs }) =>
+          `${type} ${toResourceIdentityKey(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? [])}`,
+      );
     expect(texts.filter((text, index) => texts.indexOf(text) !== index)).toEqual([]);
   });
 
@@ -70,15 +75,17 @@ describe.each(ENVIRONMENTS)("%s", (environment) => {
     const empty = types.filter((type) =>
       resources
         .filter((resource) => resource.type === type)
-        .every(({ inputs }) => /^\[[^,]*(?:,null)+\]$/.test(identityText(inputs, LOOKUPS[type]?.identity ?? []))),
+        .every(({ inputs }) =>
+          /^\[[^,]*(?:,null)+\]$/.test(toResourceIdentityKey(inputs, RESOURCE_LOOKUPS_BY_TYPE[type]?.identity ?? [])),
+        ),
     );
     expect(empty).toEqual([]);
   });
 
   it("an id that follows from the inputs is the recorded one, or has the importer's form", () => {
     const wrong = resources.filter(({ type, inputs, id = "" }) => {
-      const imported = LOOKUPS[type]?.id?.(inputs, where);
-      if (imported === undefined) return GIVEN[type]?.test(id) === false;
+      const imported = RESOURCE_LOOKUPS_BY_TYPE[type]?.id?.(inputs, where);
+      if (imported === undefined) return AWS_ASSIGNED_ID_PATTERNS[type]?.test(id) === false;
       const kept = KEPT_AS[type];
       return kept === undefined ? imported !== id : imported === id || !kept.test(id);
     });
@@ -86,11 +93,13 @@ describe.each(ENVIRONMENTS)("%s", (environment) => {
   });
 
   it("an id that AWS assigns has the form that answers must have", () => {
-    const given = resources.filter(({ type }) => AWS_TYPES[type]?.form !== undefined && !IMPORTED_AS_ANOTHER.has(type));
-    expect(given.length).toBeGreaterThan(20);
-    expect(given.filter(({ type, id = "" }) => !AWS_TYPES[type]?.form?.form.test(id)).map(({ urn }) => urn)).toEqual(
-      [],
+    const given = resources.filter(
+      ({ type }) => AWS_RESOURCE_TYPES[type]?.form !== undefined && !IMPORTED_AS_ANOTHER.has(type),
     );
+    expect(given.length).toBeGreaterThan(20);
+    expect(
+      given.filter(({ type, id = "" }) => !AWS_RESOURCE_TYPES[type]?.form?.form.test(id)).map(({ urn }) => urn),
+    ).toEqual([]);
   });
 
   it("no recorded id is a generic one", () => {
@@ -99,7 +108,7 @@ describe.each(ENVIRONMENTS)("%s", (environment) => {
 
   it("commands name the region, print one id a line, and contain no secret", () => {
     for (const { type, inputs } of written) {
-      const command = LOOKUPS[type]?.command(inputs, where) ?? [];
+      const command = RESOURCE_LOOKUPS_BY_TYPE[type]?.command(inputs, where) ?? [];
       if (command.length === 0) continue;
       const region = typeof inputs["region"] === "string" ? inputs["region"] : where.region;
       expect(command.slice(command.indexOf("--region"))).toEqual([
@@ -122,15 +131,20 @@ it("the command does not contain a webhook's URL", () => {
     endpoint: { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", plaintext: '"https://hidden"' },
   };
   const place = { region: "eu-central-1", account: "123456789012" };
-  const command = LOOKUPS["aws:sns/topicSubscription:TopicSubscription"]?.command(inputs, place).join(" ");
+  const command = RESOURCE_LOOKUPS_BY_TYPE["aws:sns/topicSubscription:TopicSubscription"]
+    ?.command(inputs, place)
+    .join(" ");
   expect(command).toContain("Protocol=='https'");
   expect(command).not.toMatch(/hidden|Endpoint/);
 });
 
 it("a name with quotes and commas is a single value", () => {
   const place = { region: "eu-central-1", account: "123456789012" };
-  const vpc = LOOKUPS["aws:ec2/vpc:Vpc"]?.command({ cidrBlock: "10.0.0.0/16", tags: { Name: 'a,"b' } }, place);
+  const vpc = RESOURCE_LOOKUPS_BY_TYPE["aws:ec2/vpc:Vpc"]?.command(
+    { cidrBlock: "10.0.0.0/16", tags: { Name: 'a,"b' } },
+    place,
+  );
   expect(vpc).toContain('Name=tag:Name,Values="a,\\"b"');
-  const role = LOOKUPS["aws:iam/role:Role"]?.command({ name: "it's" }, place);
+  const role = RESOURCE_LOOKUPS_BY_TYPE["aws:iam/role:Role"]?.command({ name: "it's" }, place);
   expect(role).toContain("Roles[?RoleName=='it\\'s'].[RoleName]");
 });

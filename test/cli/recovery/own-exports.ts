@@ -2,14 +2,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
+import type { RecordedResource } from "../../../cli/offline/deployment";
 
 export interface OwnExports {
   /** Path of a file in the folder, or of the folder itself. */
   readonly at: (name?: string) => string;
   /** Writes a state with these pending operations to "before.json", and returns its path. Pending resources are left out of the state, except replacements. */
   readonly exported: (
-    resources: readonly DeploymentResource[],
+    resources: readonly RecordedResource[],
     pending: readonly Pending[],
     replacements?: readonly Pending[],
   ) => string;

@@ -1,16 +1,16 @@
 /** The --query of every lookup, evaluated: it prints the import id where the resource is there, and nothing where it is not. */
 import { search } from "jmespath";
-import { printedId } from "../../../cli/commands/recovery/id-forms";
-import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
+import { parseFoundResourceId } from "../../../cli/commands/recovery/found-ids";
+import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups";
 import type { PendingOperation } from "../../../cli/commands/recovery/pending";
-import { AWS_TYPES } from "../../../model/aws/services";
+import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
 import { ACCOUNT_ANSWERS } from "./account-answers";
 import { ACCOUNT, type CannedAnswer, REGION } from "./canned-answer";
 import { MACHINE_ANSWERS } from "./machine-answers";
 import { NETWORK_ANSWERS } from "./network-answers";
 import { STORAGE_ANSWERS } from "./storage-answers";
 
-const PLACE = { region: REGION, account: ACCOUNT };
+const ACCOUNT_AND_REGION = { region: REGION, account: ACCOUNT };
 const ANSWERS: Readonly<Record<string, CannedAnswer>> = {
   ...NETWORK_ANSWERS,
   ...MACHINE_ANSWERS,
@@ -30,21 +30,21 @@ function printedLines(answer: object, command: readonly string[]): readonly stri
 }
 
 it("every type with a lookup has an answer here", () => {
-  expect(Object.keys(ANSWERS).sort()).toEqual(Object.keys(LOOKUPS).sort());
+  expect(Object.keys(ANSWERS).sort()).toEqual(Object.keys(RESOURCE_LOOKUPS_BY_TYPE).sort());
 });
 
 it.each(["it's", "DOMAIN\\operators", "a`b", '\\`"', "ends in \\"])("a name is compared literally: %s", (name) => {
-  const command = LOOKUPS["aws:iam/role:Role"]?.command({ name }, PLACE) ?? [];
+  const command = RESOURCE_LOOKUPS_BY_TYPE["aws:iam/role:Role"]?.command({ name }, ACCOUNT_AND_REGION) ?? [];
   const roles = [{ RoleName: name }, { RoleName: "b" }];
   expect(printedLines({ Roles: roles }, command)).toEqual([name]);
 });
 
 describe.each(Object.entries(ANSWERS))("%s", (type, { inputs, id, there, gone }) => {
-  const lookup = LOOKUPS[type];
-  const command = () => lookup?.command(inputs, PLACE) ?? [];
+  const lookup = RESOURCE_LOOKUPS_BY_TYPE[type];
+  const command = () => lookup?.command(inputs, ACCOUNT_AND_REGION) ?? [];
 
   it("prints what is taken in as exactly the import id", () => {
-    const expected = lookup?.id?.(inputs, PLACE);
+    const expected = lookup?.id?.(inputs, ACCOUNT_AND_REGION);
     const operation: PendingOperation = {
       urn: "urn",
       type,
@@ -54,7 +54,7 @@ describe.each(Object.entries(ANSWERS))("%s", (type, { inputs, id, there, gone })
       known: [],
       ...(expected === undefined ? {} : { id: expected }),
     };
-    expect(printedLines(there, command()).map((line) => printedId(operation, line))).toEqual([id]);
+    expect(printedLines(there, command()).map((line) => parseFoundResourceId(operation, line))).toEqual([id]);
   });
 
   it("prints nothing if it does not exist", () => {
@@ -62,15 +62,15 @@ describe.each(Object.entries(ANSWERS))("%s", (type, { inputs, id, there, gone })
   });
 
   it("has a form for its ids, or an id that follows from its inputs", () => {
-    expect(AWS_TYPES[type]?.form === undefined).toBe(lookup?.id !== undefined);
+    expect(AWS_RESOURCE_TYPES[type]?.form === undefined).toBe(lookup?.id !== undefined);
   });
 });
 
 it("expects the IDs of GovCloud in its partition", () => {
-  const place = { ...PLACE, region: "us-gov-west-1" };
+  const place = { ...ACCOUNT_AND_REGION, region: "us-gov-west-1" };
   const ids = Object.entries(ANSWERS).map(([type, { inputs }]) => {
     const moved = JSON.parse(JSON.stringify(inputs).replaceAll("arn:aws:", "arn:aws-us-gov:"));
-    return LOOKUPS[type]?.id?.(moved, place) ?? "";
+    return RESOURCE_LOOKUPS_BY_TYPE[type]?.id?.(moved, place) ?? "";
   });
   expect([...new Set(ids.flatMap((id) => id.match(/^arn:[^:]+/) ?? []))]).toEqual(["arn:aws-us-gov"]);
 });

@@ -1,7 +1,7 @@
 /** Repairs a state in which one resource was being replaced by another. */
 
-import { type PendingOperation, pendingOperations } from "../../../cli/commands/recovery/pending";
-import { repaired } from "../../../cli/commands/recovery/repair";
+import { listPendingOperations, type PendingOperation } from "../../../cli/commands/recovery/pending";
+import { repairState } from "../../../cli/commands/recovery/repair";
 import type { ExportedState, StateResource } from "../../../model/state";
 
 const URN = "urn:pulumi:test::palisade::aws:ec2/instance:Instance::control-plane-b";
@@ -38,13 +38,13 @@ const target: StateResource = {
 function interrupted(left: StateResource | undefined): { state: ExportedState; pending: readonly PendingOperation[] } {
   const resources = [provider, ...(left === undefined ? [] : [left]), target];
   const state = { version: 3, deployment: { resources, pending_operations: [{ type: "creating", resource: begun }] } };
-  return { state, pending: pendingOperations(state) };
+  return { state, pending: listPendingOperations(state) };
 }
 
 function taken(left: StateResource | undefined, found: readonly (readonly [string, string])[]) {
   const { state, pending } = interrupted(left);
   const absent = found.length === 0 ? [LABEL] : [];
-  const repair = repaired(state, pending, { found: new Map(found), absent }, (_type, id) => id);
+  const repair = repairState(state, pending, { found: new Map(found), absent }, (_type, id) => id);
   expect(repair.state.deployment.pending_operations).toBeUndefined();
   const resources = repair.state.deployment.resources ?? [];
   return { ...repair, resources, instances: resources.filter(({ urn }) => urn === URN) };

@@ -1,22 +1,22 @@
 /** `npm run recover -- ... -o FILE`: which answers are accepted, and the resulting state. */
 import { spawnSync } from "node:child_process";
 import { rmSync, statSync, writeFileSync } from "node:fs";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
-import { run } from "../../support/cli/command";
-import { recordedResources } from "../../support/stack/recorded-environment";
+import type { RecordedResource } from "../../../cli/offline/deployment";
+import { runCliCommand } from "../../support/cli/command";
+import { getRedactedResources } from "../../support/stack/recorded-environment";
 import { begun, FOUND_VPC, interrupted, labelled, resourcesOf, VPC } from "./interrupted-state";
 import { ownExports } from "./own-exports";
 
 const { at, exported } = ownExports();
-let staging: readonly DeploymentResource[];
+let staging: readonly RecordedResource[];
 
 beforeAll(async () => {
-  staging = await recordedResources("staging");
+  staging = await getRedactedResources("staging");
 });
 
 describe("a repaired state", () => {
   const repair = async (file: string, ...answers: readonly string[]) =>
-    await run("recover", "staging", "--state", file, "-o", at("repaired.json"), ...answers);
+    await runCliCommand("recover", "staging", "--state", file, "-o", at("repaired.json"), ...answers);
 
   it("has the found and the created resources, and no pending operations", async () => {
     const file = exported(staging, interrupted(staging));
@@ -124,10 +124,12 @@ describe("a repaired state", () => {
         [],
         [begun(gone)],
       );
-      expect((await run("recover", "staging", "--state", file)).stdout.includes(`not ${gone.id},`)).toBe(code !== 0);
+      expect((await runCliCommand("recover", "staging", "--state", file)).stdout.includes(`not ${gone.id},`)).toBe(
+        code !== 0,
+      );
       const output = ["-o", at(`${code}.json`)];
       expect(
-        await run("recover", "staging", "--state", file, ...output, "--found", `${label}=${gone.id}`),
+        await runCliCommand("recover", "staging", "--state", file, ...output, "--found", `${label}=${gone.id}`),
       ).toMatchObject({
         code,
         stderr: code === 0 ? "" : expect.stringContaining(`must not have the id of ${gone.urn}`),

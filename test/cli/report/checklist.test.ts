@@ -1,18 +1,20 @@
 /** Every item of the checklist is decided somehow, once, and nothing decides an item that there is not. */
-import { RULES } from "../../../policy/catalogue";
+import { POLICIES } from "../../../policy/catalogue";
 import {
   CHECKLIST,
   CHECKLIST_ITEMS,
-  ESSENTIAL_POLICIES,
-  type ItemId,
-  UNSUPPORTED,
+  type ChecklistItemId,
+  POLICIES_REQUIRED_FOR_ITEM_PASS,
+  UNSUPPORTED_CHECKLIST_ITEMS,
 } from "../../../policy/checklist/checklist";
-import { EVIDENCE } from "../../../policy/checklist/evidence";
-import { NO_SUPPRESSIONS, suppressionRule } from "../../../policy/suppressions";
-import { ACCEPTED } from "../../support/policy/accepted";
+import { EVIDENCE_REQUIREMENTS } from "../../../policy/checklist/evidence";
+import { createSuppressionsFilePolicy, NO_SUPPRESSIONS } from "../../../policy/suppressions";
+import { PROJECT_SUPPRESSIONS } from "../../support/policy/suppressed-evaluation";
 
-const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
-const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));
+const byRule = new Set<ChecklistItemId>(
+  [...POLICIES, createSuppressionsFilePolicy(NO_SUPPRESSIONS)].map(({ id }) => id),
+);
+const byEvidence = new Set<ChecklistItemId>(EVIDENCE_REQUIREMENTS.map(({ id }) => id));
 
 it("has 112 items in seven groups", () => {
   expect(CHECKLIST.map(({ id, items }) => [id, items.length])).toEqual([
@@ -30,7 +32,7 @@ it("has 112 items in seven groups", () => {
 
 it("decides every item by a rule or by evidence, unless it is not supported", () => {
   const open = CHECKLIST_ITEMS.map(({ id }) => id).filter((id) => !byRule.has(id) && !byEvidence.has(id));
-  expect(open).toEqual(Object.keys(UNSUPPORTED));
+  expect(open).toEqual(Object.keys(UNSUPPORTED_CHECKLIST_ITEMS));
 });
 
 it("lets no policy speak for an item that needs evidence", () => {
@@ -38,11 +40,13 @@ it("lets no policy speak for an item that needs evidence", () => {
 });
 
 it("has only essential policies that exist", () => {
-  expect(RULES.filter(({ name }) => ESSENTIAL_POLICIES.has(name))).toHaveLength(ESSENTIAL_POLICIES.size);
+  expect(POLICIES.filter(({ name }) => POLICIES_REQUIRED_FOR_ITEM_PASS.has(name))).toHaveLength(
+    POLICIES_REQUIRED_FOR_ITEM_PASS.size,
+  );
 });
 
 it("needs no suppression in the samples", () => {
-  expect(ACCEPTED.entries).toEqual([]);
+  expect(PROJECT_SUPPRESSIONS.entries).toEqual([]);
 });
 
 it("has no rule or evidence for an item that doesn't exist", () => {
@@ -51,7 +55,7 @@ it("has no rule or evidence for an item that doesn't exist", () => {
 });
 
 it("says what each piece of evidence is and how old it may be", () => {
-  for (const { kind, what, command, longestDays } of EVIDENCE) {
+  for (const { kind, what, command, longestDays } of EVIDENCE_REQUIREMENTS) {
     expect(what).toMatch(/^[a-z].{30,}[^.]$/);
     expect(longestDays).toBeGreaterThan(0);
     expect(longestDays).toBeLessThanOrEqual(365);

@@ -1,9 +1,9 @@
 /** Every colour of the page that carries text can be read on what is behind it, in light and in dark (WCAG 2, 4.5 to 1). */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
-const style = readFileSync(join(ROOT, "cli", "commands", "report", "page.css"), "utf8");
+const style = readFileSync(join(PALISADE_ROOT, "cli", "commands", "report", "page.css"), "utf8");
 const [light = "", dark = ""] = [...style.matchAll(/:root \{([^}]+)\}/g)].map(([, body = ""]) => body);
 
 function coloursOf(body: string): Readonly<Record<string, string>> {

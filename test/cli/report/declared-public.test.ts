@@ -1,10 +1,10 @@
 /** A suppression without an expiry is shown as permanent, and its item is not satisfied. */
-import { assessmentResults } from "../../../cli/commands/report/oscal";
-import { reportPage } from "../../../cli/commands/report/page";
-import { one, reportOf } from "../gate/reports";
+import { buildOscalAssessmentResults } from "../../../cli/commands/report/oscal";
+import { renderReportPage } from "../../../cli/commands/report/page";
+import { createScriptedResource, reportOf } from "../gate/reports";
 
-const made = new Date("2026-12-17T08:00:00Z");
-const failing = reportOf([one("site", { fail: "has an endpoint on the internet" })]);
+const createdAt = new Date("2026-12-17T08:00:00Z");
+const failing = reportOf([createScriptedResource("site", { fail: "has an endpoint on the internet" })]);
 const suppression = { reason: "serves the shop to its customers", owner: "shop team" };
 const report = {
   ...failing,
@@ -13,13 +13,13 @@ const report = {
 };
 
 it("the page says who declared the resource public, and why", () => {
-  const page = reportPage({ report, made });
+  const page = renderReportPage({ report, made: createdAt });
   expect(page.includes("Declared public by shop team: serves the shop to its customers")).toBe(true);
   expect(page.includes("permanent: declared public")).toBe(true);
 });
 
 it("OSCAL has an approved deviation without a deadline", () => {
-  const [result] = assessmentResults({ report, made }, "1.2.3")["assessment-results"].results;
+  const [result] = buildOscalAssessmentResults({ report, made: createdAt }, "1.2.3")["assessment-results"].results;
   expect(result).toMatchObject({ risks: [{ status: "deviation-approved", description: suppression.reason }] });
   expect(JSON.stringify(result)).not.toMatch(/deadline|undefined/);
   expect(result?.findings.find(({ title }) => title === "BCK-01")?.target.status.state).toBe("not-satisfied");

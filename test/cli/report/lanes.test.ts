@@ -1,26 +1,26 @@
 /** The picture says what the port matrix says: nothing more, nothing less. */
-import { lanesOf, portText } from "../../../cli/commands/report/lanes";
-import { networkPicture } from "../../../cli/commands/report/network-picture";
-import { rowsOf } from "../../../cli/commands/report/network-rows";
-import { ownEnvironment } from "../../support/stack/own-environments";
+import { formatFlowPorts, groupFlowsIntoLanes } from "../../../cli/commands/report/lanes";
+import { drawNetworkDiagram } from "../../../cli/commands/report/network-diagram";
+import { listNetworkDiagramRows } from "../../../cli/commands/report/network-rows";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
 
 describe.each(["staging", "prod"])("%s", (environment) => {
-  const { plan } = ownEnvironment(environment);
-  const lanes = lanesOf(plan.flows);
+  const { plan } = loadTestEnvironment(environment);
+  const lanes = groupFlowsIntoLanes(plan.flows);
 
   it("has every flow in exactly one lane", () => {
     const joined = lanes.flatMap(({ from, to, services }) =>
       from.flatMap((source) =>
-        to.flatMap((target) => services.map((own) => `${source} ${target} ${own.service} ${portText(own)}`)),
+        to.flatMap((target) => services.map((own) => `${source} ${target} ${own.service} ${formatFlowPorts(own)}`)),
       ),
     );
-    const flows = plan.flows.map((flow) => `${flow.from} ${flow.to} ${flow.service} ${portText(flow)}`);
+    const flows = plan.flows.map((flow) => `${flow.from} ${flow.to} ${flow.service} ${formatFlowPorts(flow)}`);
     expect(joined.toSorted()).toEqual(flows.toSorted());
     expect(lanes.length).toBeLessThan(14);
   });
 
   it("has a row for each peer, and for people", () => {
-    const rows = rowsOf(plan).map(({ key }) => key);
+    const rows = listNetworkDiagramRows(plan).map(({ key }) => key);
     expect(rows).toEqual(
       expect.arrayContaining(["people", ...new Set(plan.flows.flatMap(({ from, to }) => [from, to]))]),
     );
@@ -28,7 +28,7 @@ describe.each(["staging", "prod"])("%s", (environment) => {
   });
 
   it("draws every mark within the picture, in both layouts", () => {
-    const pictures = networkPicture(plan).text.split("<svg ").slice(1);
+    const pictures = drawNetworkDiagram(plan).text.split("<svg ").slice(1);
     const [wide = "", ...narrow] = pictures;
     const dots = (text: string) => text.match(/<circle /g)?.length ?? 0;
     const people = [plan.access.bastion, plan.access.clientVpn].filter((way) => way !== undefined).length;

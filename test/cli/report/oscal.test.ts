@@ -1,20 +1,20 @@
 /** OSCAL assessment results. That the real schema takes them was seen with compliance-trestle 3.12.4 (OSCAL 1.1.3) and 5.2.0. */
-import { assessmentResults } from "../../../cli/commands/report/oscal";
-import { accepted, one, reportOf, rule } from "../gate/reports";
+import { buildOscalAssessmentResults } from "../../../cli/commands/report/oscal";
+import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf } from "../gate/reports";
 
-const made = new Date("2026-12-17T08:00:00Z");
+const createdAt = new Date("2026-12-17T08:00:00Z");
 const later = new Date("2026-12-18T08:00:00Z");
 const report = reportOf(
-  [one("a\nb", { fail: "x" }), one("c", { inconclusive: "y" })],
+  [createScriptedResource("a\nb", { fail: "x" }), createScriptedResource("c", { inconclusive: "y" })],
   [
-    rule(),
-    rule({ id: "K8S-01", name: "advice-must-be", level: "advisory" }),
-    rule({ id: "INF-01", name: "clean-must-be", types: ["pulumi:pulumi:Stack"] }),
+    createScriptedPolicy(),
+    createScriptedPolicy({ id: "K8S-01", name: "advice-must-be", level: "advisory" }),
+    createScriptedPolicy({ id: "INF-01", name: "clean-must-be", types: ["pulumi:pulumi:Stack"] }),
   ],
-  accepted("a\nb"),
+  createSuppressionFor("a\nb"),
 );
-const resultsAt = (time: Date) => assessmentResults({ report, made: time }, "1.2.3")["assessment-results"];
-const results = resultsAt(made);
+const resultsAt = (time: Date) => buildOscalAssessmentResults({ report, made: time }, "1.2.3")["assessment-results"];
+const results = resultsAt(createdAt);
 const [result] = results.results;
 
 it("is satisfied only if an item has passed, and otherwise says why not", () => {
@@ -38,8 +38,10 @@ it("is satisfied only if an item has passed, and otherwise says why not", () => 
 });
 
 it("does not attest that environments share no account, whatever the policies of one stack say", () => {
-  const passing = reportOf([one("a")], [rule({ id: "ACC-11" })]);
-  const [{ findings = [] } = {}] = assessmentResults({ report: passing, made }, "1.2.3")["assessment-results"].results;
+  const passing = reportOf([createScriptedResource("a")], [createScriptedPolicy({ id: "ACC-11" })]);
+  const [{ findings = [] } = {}] = buildOscalAssessmentResults({ report: passing, made: createdAt }, "1.2.3")[
+    "assessment-results"
+  ].results;
   const sharing = findings.filter(({ description }) => /share no account/.test(description));
   expect(sharing.map(({ target }) => target.status)).toEqual([
     { state: "not-satisfied", reason: "other", remarks: expect.stringContaining("list of all environments") },
@@ -66,7 +68,7 @@ it("has stable and unique UUIDs of version 5", () => {
     own.filter((uuid) => !/^[0-9a-f]{8}-[0-9a-f]{4}-5[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/.test(uuid ?? "")),
   ).toEqual([]);
   expect(new Set(own).size).toBe(own.length);
-  expect(JSON.stringify(resultsAt(made))).toBe(text);
+  expect(JSON.stringify(resultsAt(createdAt))).toBe(text);
   const next = resultsAt(later);
   expect([next.uuid, next.results[0]?.findings.map(({ uuid }) => uuid)]).toEqual([
     results.uuid,

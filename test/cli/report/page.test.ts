@@ -1,23 +1,26 @@
 /** The page is whole by itself, and nothing of the stack can become a part of it. */
-import { reportPage } from "../../../cli/commands/report/page";
-import { ownEnvironment } from "../../support/stack/own-environments";
-import { accepted, one, reportOf, rule } from "../gate/reports";
+import { renderReportPage } from "../../../cli/commands/report/page";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
+import { createScriptedPolicy, createScriptedResource, createSuppressionFor, reportOf } from "../gate/reports";
 
 const NASTY = `"><script>alert(1)</script><img src=x onerror='x'>`;
-const made = new Date("2026-12-17T08:00:00Z");
-const { plan } = ownEnvironment("prod");
+const createdAt = new Date("2026-12-17T08:00:00Z");
+const { plan } = loadTestEnvironment("prod");
 
 const report = reportOf(
   [
-    one(NASTY, { fail: `it has ${NASTY}` }),
-    one("b", { inconclusive: "z is not known" }),
-    one("c", { fail: "x" }),
-    one("d"),
+    createScriptedResource(NASTY, { fail: `it has ${NASTY}` }),
+    createScriptedResource("b", { inconclusive: "z is not known" }),
+    createScriptedResource("c", { fail: "x" }),
+    createScriptedResource("d"),
   ],
-  [rule(), rule({ name: "missing-must-be", id: "K8S-01", types: ["test:a/b:Missing"] })],
-  accepted("c"),
+  [
+    createScriptedPolicy(),
+    createScriptedPolicy({ name: "missing-must-be", id: "K8S-01", types: ["test:a/b:Missing"] }),
+  ],
+  createSuppressionFor("c"),
 );
-const page = reportPage({ report: { ...report, stack: NASTY, from: NASTY }, plan, made });
+const page = renderReportPage({ report: { ...report, stack: NASTY, from: NASTY }, plan, made: createdAt });
 
 /** Those of the texts that a page lacks: a failure must not print the page. */
 const lacking = (text: string, parts: readonly string[]) => parts.filter((part) => !text.includes(part));
@@ -66,19 +69,23 @@ it("shows who accepted an open finding and until when, what is undecided, and wh
 
 it("counts a policy that the environment lowers among the rules", () => {
   const levels = { policies: new Map([["backup-must-be", "advisory"]] as const) };
-  const lowered = reportOf([one("a")], [rule()], undefined, levels);
-  expect(lacking(reportPage({ report: lowered, made }), ["0 undecided, 1 lowered in this environment."])).toEqual([]);
+  const lowered = reportOf([createScriptedResource("a")], [createScriptedPolicy()], undefined, levels);
+  expect(
+    lacking(renderReportPage({ report: lowered, made: createdAt }), ["0 undecided, 1 lowered in this environment."]),
+  ).toEqual([]);
 });
 
 it("has the picture, the ports and the machine configurations only for an environment", () => {
   const sections = (text: string) => [...text.matchAll(/<section id="([a-z-]+)"/g)].map(([, id]) => id);
   expect(sections(page)).toEqual(["checklist", "network", "ports", "hardening", "kube-bench", "proof"]);
-  expect(sections(reportPage({ report, made }))).toEqual(["checklist", "proof"]);
+  expect(sections(renderReportPage({ report, made: createdAt }))).toEqual(["checklist", "proof"]);
 });
 
 it("shows the first findings of a rule, and counts the rest", () => {
-  const many = reportOf(Array.from({ length: 25 }, (_, place) => one(`r${place}`, { fail: `x${place}` })));
-  const text = reportPage({ report: many, made });
+  const many = reportOf(
+    Array.from({ length: 25 }, (_, place) => createScriptedResource(`r${place}`, { fail: `x${place}` })),
+  );
+  const text = renderReportPage({ report: many, made: createdAt });
   expect(lacking(text, ["<li>and 5 more</li>"])).toEqual([]);
   expect(text.match(/<b>r\d+<\/b>/g)).toHaveLength(20);
 });

@@ -1,39 +1,39 @@
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
-import { AddOns, stampValues } from "../../../components/kubernetes/add-ons";
-import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
+import type { RecordedResource } from "../../../cli/offline/deployment";
+import { AddOns, addDigestToChartValues } from "../../../components/kubernetes/add-ons";
+import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
 import { planNetwork } from "../../../model/network/network";
-import { Recording } from "../../support/components/recording";
-import { stackConfig } from "../../support/model/stack-config";
+import { ProgramRecording } from "../../support/components/recording";
+import { createStackConfig } from "../../support/model/stack-config";
 
 const RELEASE = "kubernetes:helm.sh/v3:Release";
 const DEPLOYMENT = "kubernetes:apps/v1:Deployment";
-const config = { ...stackConfig(), kubernetes: { ...stackConfig().kubernetes, dnsReplicas: 3 } };
+const config = { ...createStackConfig(), kubernetes: { ...createStackConfig().kubernetes, dnsReplicas: 3 } };
 const addOns = planAddOns(config, planNetwork(config));
 
 let component: AddOns;
-let made: Recording;
-let own: readonly DeploymentResource[];
+let recordedAddOns: ProgramRecording;
+let own: readonly RecordedResource[];
 
 beforeAll(async () => {
-  made = await Recording.of(() => {
+  recordedAddOns = await ProgramRecording.of(() => {
     const nodes = new pulumi.ComponentResource("palisade:test:Nodes", "nodes");
     const provider = new Provider("kubernetes", { kubeconfig: "{}" });
     component = new AddOns("add-ons", { addOns, provider, nodes });
   });
-  own = made.stack.deployment.deployment.resources.filter(({ type }) => type.startsWith("kubernetes:"));
+  own = recordedAddOns.stack.deployment.deployment.resources.filter(({ type }) => type.startsWith("kubernetes:"));
 });
 
 const nameOf = (urn = "") => urn.slice(urn.lastIndexOf("::") + 2);
-const dependencies = (type: string, name: string) => made.one(type, name).dependencies.map(nameOf);
+const dependencies = (type: string, name: string) => recordedAddOns.one(type, name).dependencies.map(nameOf);
 
 it("uses the given provider, and is deleted with the nodes", () => {
-  expect(own.length).toBeGreaterThan(releasesOf(addOns).length);
+  expect(own.length).toBeGreaterThan(listHelmReleases(addOns).length);
   for (const { urn, provider, deletedWith } of own) {
     expect([urn, provider?.split("::").at(-2), nameOf(deletedWith)]).toEqual([urn, "kubernetes", "nodes"]);
   }
-  expect(made.orphans().filter((urn) => urn.includes("$kubernetes:"))).toEqual([]);
+  expect(recordedAddOns.orphans().filter((urn) => urn.includes("$kubernetes:"))).toEqual([]);
 });
 
 it("starts the add-ons on the host network first, and metrics-server after them", () => {
@@ -52,7 +52,7 @@ it("patches Talos' CoreDNS once Cilium runs, and doesn't own it", () => {
     "add-ons-cilium",
     "kubelet-csr-approver",
   ]);
-  expect(made.inputs(`${DEPLOYMENT}Patch`, "add-ons-cluster-dns-coredns")["kind"]).toBe("Deployment");
+  expect(recordedAddOns.inputs(`${DEPLOYMENT}Patch`, "add-ons-cluster-dns-coredns")["kind"]).toBe("Deployment");
 });
 
 it("retains the patch of CoreDNS' replicas, whose deletion would leave one pod", () => {
@@ -63,25 +63,29 @@ it("retains the patch of CoreDNS' replicas, whose deletion would leave one pod",
 });
 
 it("installs each chart in its exact version, from the file with its digest in the name", () => {
-  for (const { name, namespace, chart, values } of releasesOf(addOns)) {
-    const inputs = made.inputs(RELEASE, `add-ons-${name}`);
+  for (const { name, namespace, chart, values } of listHelmReleases(addOns)) {
+    const inputs = recordedAddOns.inputs(RELEASE, `add-ons-${name}`);
     expect(inputs).toMatchObject({ name, namespace, version: chart.version, values });
     expect(inputs["chart"]).toContain(chart.digest);
   }
 });
 
 it("gives each release a value that changes when another one is added, so that a refresh sees a restore", () => {
-  for (const release of releasesOf(addOns)) {
-    const { global } = made.inputs(RELEASE, `add-ons-${release.name}`)["values"] as { readonly global?: object };
+  for (const release of listHelmReleases(addOns)) {
+    const { global } = recordedAddOns.inputs(RELEASE, `add-ons-${release.name}`)["values"] as {
+      readonly global?: object;
+    };
     expect(global).toHaveProperty("palisadeDigest");
-    expect(stampValues(release)["global"]).toEqual(global);
-    expect(stampValues({ ...release, values: { ...release.values, added: true } })["global"]).not.toEqual(global);
+    expect(addDigestToChartValues(release)["global"]).toEqual(global);
+    expect(addDigestToChartValues({ ...release, values: { ...release.values, added: true } })["global"]).not.toEqual(
+      global,
+    );
   }
 });
 
 it("runs the approver before there is a pod network, with rights to approve only kubelet certificates", () => {
   const { name } = addOns.certificateApprover;
-  expect(made.inputs(DEPLOYMENT, name)).toMatchObject({
+  expect(recordedAddOns.inputs(DEPLOYMENT, name)).toMatchObject({
     spec: {
       template: {
         spec: {
@@ -96,7 +100,7 @@ it("runs the approver before there is a pod network, with rights to approve only
       },
     },
   });
-  const { rules } = made.inputs("kubernetes:rbac.authorization.k8s.io/v1:ClusterRole", name);
+  const { rules } = recordedAddOns.inputs("kubernetes:rbac.authorization.k8s.io/v1:ClusterRole", name);
   expect(rules).toContainEqual({
     apiGroups: ["certificates.k8s.io"],
     resources: ["signers"],
@@ -138,7 +142,7 @@ it("makes objects after their namespace, and as the kinds that the SDK knows", a
     { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata: { name: "palisade:sre" }, rules: [] },
   ];
   const parts = [{ name: "one", after: [], objects }];
-  const recording = await Recording.of(() => {
+  const recording = await ProgramRecording.of(() => {
     const nodes = new pulumi.ComponentResource("palisade:test:Nodes", "nodes");
     const provider = new Provider("kubernetes", { kubeconfig: "{}" });
     new AddOns("add-ons", { addOns: { ...addOns, parts }, provider, nodes });

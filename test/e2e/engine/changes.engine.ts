@@ -1,9 +1,9 @@
 /** The engine does what the change model predicts. PALISADE_PAIRS selects the pairs of stack files. */
 import { compareConfigurations } from "../../../model/change/compare";
 import type { DeployedResource } from "../../../model/change/deployed";
-import type { Effect } from "../../../model/change/effect";
-import { BASES } from "../../support/model/change/bases";
-import { describeEdited, type Edits } from "../../support/model/change/sides";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { BASE_STACK_FILES } from "../../support/model/change/base-stack-files";
+import { planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 import { removeStacks } from "./engine-run";
 import { KeptStacks } from "./kept-stacks";
 import { selectPairs } from "./pairs";
@@ -26,13 +26,17 @@ afterAll(() => {
   process.stderr.write(`Compared ${ran.preview} previews and ${ran.up} updates with their predictions.\n`);
 });
 
-function predict(before: Edits, after: Edits, types: readonly (readonly string[])[] = []): readonly Effect[] {
-  const [old, now] = [describeEdited(before, types[0]), describeEdited(after, types[1])];
+function predict(
+  before: StackFileEdits,
+  after: StackFileEdits,
+  types: readonly (readonly string[])[] = [],
+): readonly ChangeEffect[] {
+  const [old, now] = [planEditedSample(before, types[0]), planEditedSample(after, types[1])];
   return compareConfigurations(old.configuration, now.configuration);
 }
 
 /** A preview holds no node back, and doesn't change the only node in place. */
-function needsUpdate(effects: readonly Effect[]): boolean {
+function needsUpdate(effects: readonly ChangeEffect[]): boolean {
   const rejected = listRejectedKeys(effects);
   if (rejected.length > 0) return rejected.every((key) => KNOWN_BY_CLUSTER.test(key));
   return effects.some(
@@ -43,7 +47,7 @@ function needsUpdate(effects: readonly Effect[]): boolean {
 }
 
 /** From the current state. Returns the disagreements, and whether `after` is now deployed. */
-async function compare(before: Edits, after: Edits, isSample = false) {
+async function compare(before: StackFileEdits, after: StackFileEdits, isSample = false) {
   const expected = predict(before, after);
   const rejected = listRejectedKeys(expected);
   const operation = isSample || needsUpdate(expected) ? "up" : "preview";
@@ -70,7 +74,7 @@ async function compare(before: Edits, after: Edits, isSample = false) {
 it.each(selectPairs(process.env["PALISADE_PAIRS"]).map((pair) => [`${pair.index} ${pair.base} ${pair.keys}`, pair]))(
   "%s",
   async (_, { index, base, change }) => {
-    const [before, after] = [BASES[base], { ...BASES[base], ...change }];
+    const [before, after] = [BASE_STACK_FILES[base], { ...BASE_STACK_FILES[base], ...change }];
     await stacks.restore(base);
     const forward = await compare(before, after, index % SAMPLE === SAMPLE - 1);
     expect(forward.disagreements).toEqual([]);

@@ -1,24 +1,33 @@
 /** In an existing VPC and with central egress, the engine with the compiled pack says what the offline gate says. */
-import { CENTRAL_EGRESS, EXISTING_VPC, OPENINGS, record, VPC_CHANGES } from "../../support/policy/company-networks";
-import { asInFirstPreview, Draft, IDS } from "../../support/policy/recorded";
+import {
+  CENTRAL_EGRESS_STACK_FILE,
+  EXISTING_VPC_STACK_FILE,
+  recordStackFileState,
+  VIOLATING_ACCESS_CHANGES,
+  VIOLATING_VPC_CHANGES,
+} from "../../support/policy/company-networks";
+import { EditableState, ID_RECORDING_MODES, toFirstPreviewState } from "../../support/policy/recorded-states";
 import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 
 const engine = engineOfGroup();
 
-test.each(IDS)("central egress passes with ids %s", async (ids) => {
-  const { engine: said, offline } = await compare(engine(), await record(CENTRAL_EGRESS, ids));
+test.each(ID_RECORDING_MODES)("central egress passes with ids %s", async (ids) => {
+  const { engine: said, offline } = await compare(engine(), await recordStackFileState(CENTRAL_EGRESS_STACK_FILE, ids));
   expect(said).toEqual({ ...offline, stops: false });
 });
 
-test.each(IDS)("an existing VPC with ids %s passes, and fails after changes", async (ids) => {
-  const recorded = await record(EXISTING_VPC, ids);
-  const state = ids === "unknown" ? asInFirstPreview(recorded) : recorded;
+test.each(ID_RECORDING_MODES)("an existing VPC with ids %s passes, and fails after changes", async (ids) => {
+  const recorded = await recordStackFileState(EXISTING_VPC_STACK_FILE, ids);
+  const state = ids === "unknown" ? toFirstPreviewState(recorded) : recorded;
   const before = await compare(engine(), state);
   expect(before.engine).toEqual({ ...before.offline, stops: false });
-  const draft = new Draft(state);
-  const changes = [...OPENINGS.filter(({ change }) => /hosts|bastion/.test(change)), ...VPC_CHANGES.slice(0, 1)];
+  const draft = new EditableState(state);
+  const changes = [
+    ...VIOLATING_ACCESS_CHANGES.filter(({ change }) => /hosts|bastion/.test(change)),
+    ...VIOLATING_VPC_CHANGES.slice(0, 1),
+  ];
   for (const { apply } of changes) apply(draft);
   const after = await compare(engine(), withOrigins(draft.state));
   expect(after.engine).toEqual({ ...after.offline, stops: true });

@@ -1,7 +1,7 @@
 /** What the offline preview recorded, beside what the engine has in its state or tells in its events: differences as text. */
 
-import { type DeploymentResource, SECRET_SIGNATURE, SIGNATURE_KEY } from "../../../cli/offline/deployment";
-import { withoutPublicKeys } from "../../../cli/offline/new-in-each-run";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY, type RecordedResource } from "../../../cli/offline/deployment";
+import { maskCertificatesAndPublicKeys } from "../../../cli/offline/key-placeholders";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
 
 /** A resource as either side has it. */
@@ -26,13 +26,13 @@ export interface Compared {
 export const isDefaultProvider = ({ urn }: Pick<Compared, "urn">) => /::pulumi:providers:\w+::default/.test(urn);
 
 /** What an engine's event of a preview tells of a resource. */
-export const TOLD_BY_EVENTS = ["type", "custom", "parent", "protect", "provider", "inputs"] as const;
+export const FIELDS_IN_PREVIEW_EVENTS = ["type", "custom", "parent", "protect", "provider", "inputs"] as const;
 
 /**
  * Each difference as "<type> <name> <property>: <offline> / <engine>", values shortened; empty where both agree. `told`: what the engine's side has at all.
  */
 export function differences(
-  offline: readonly DeploymentResource[],
+  offline: readonly RecordedResource[],
   engine: readonly Compared[],
   told?: readonly string[],
 ): readonly string[] {
@@ -41,7 +41,7 @@ export function differences(
     const other = byUrn.get(resource.urn);
     byUrn.delete(resource.urn);
     if (other === undefined) return [`${nameOf(resource.urn)}: the engine has no such resource`];
-    const [ours, theirs] = [facts(resource), facts(other)];
+    const [ours, theirs] = [serializeFields(resource), serializeFields(other)];
     return Object.keys(ours)
       .filter((key) => (told === undefined || told.includes(key)) && ours[key] !== theirs[key])
       .map((key) => `${nameOf(resource.urn)} ${key}: ${short(ours[key])} / ${short(theirs[key])}`);
@@ -50,7 +50,7 @@ export function differences(
 }
 
 /** Each as one text, in an order of its own. */
-function facts(resource: Compared): Readonly<Record<string, string>> {
+function serializeFields(resource: Compared): Readonly<Record<string, string>> {
   const { dependencies = [], propertyDependencies = {}, inputs = {}, provider } = resource;
   return {
     type: resource.type,
@@ -89,9 +89,9 @@ function plain(value: PropertyValue): PropertyValue {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== "object" || value === null) return value;
   const map = value as PropertyMap;
-  if (map[SIGNATURE_KEY] === SECRET_SIGNATURE) return "[secret]";
+  if (map[PULUMI_SIGNATURE_KEY] === PULUMI_SECRET_SIGNATURE) return "[secret]";
   // Of an asset or an archive the engine keeps a digest, and its program runs in another folder.
-  const own = map[SIGNATURE_KEY] === undefined ? [] : ["hash", "path", "__pulumiArchive", "__pulumiAsset"];
+  const own = map[PULUMI_SIGNATURE_KEY] === undefined ? [] : ["hash", "path", "__pulumiArchive", "__pulumiAsset"];
   return Object.fromEntries(
     Object.keys(map)
       .filter((key) => !own.includes(key))
@@ -102,7 +102,7 @@ function plain(value: PropertyValue): PropertyValue {
 
 function withoutKeys(value: string): string {
   return (
-    withoutPublicKeys(value)
+    maskCertificatesAndPublicKeys(value)
       // In a set of public keys.
       .replace(/"(kid|n)":"[\w-]+"/g, '"$1"')
       .replace(/(secret:hmac-sha256|certificate:sha256):[0-9a-f]{32}/g, "[$1]")
@@ -124,7 +124,7 @@ export function secretPaths(resource: Pick<Compared, "inputs" | "outputs">): rea
   const found: string[] = [];
   const walk = (value: PropertyValue | undefined, path: string): void => {
     if (typeof value !== "object" || value === null) return;
-    if (!Array.isArray(value) && (value as PropertyMap)[SIGNATURE_KEY] === SECRET_SIGNATURE) {
+    if (!Array.isArray(value) && (value as PropertyMap)[PULUMI_SIGNATURE_KEY] === PULUMI_SECRET_SIGNATURE) {
       found.push(path);
       return;
     }

@@ -3,13 +3,13 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { engineVariables, forgetUsersSettings } from "../../rigs/engine/engine-variables";
+import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
-import { writeStandIns } from "../../rigs/engine/stand-ins";
 
-const locate = (path: string): string => JSON.stringify(join(ROOT, path));
+const locate = (path: string): string => JSON.stringify(join(PALISADE_ROOT, path));
 const PROGRAM = `
   require(${locate("cli/loader.cjs")});
   const pulumi = require("@pulumi/pulumi");
@@ -31,7 +31,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 /** Returns the project's folder. */
 function createProject(files: Readonly<Record<string, string>>): string {
   folder = mkdtempSync(join(tmpdir(), "palisade-configuration-"));
-  writeStandIns(join(folder, "bin"), cli);
+  writeMockPlugins(join(folder, "bin"), cli);
   writeFileSync(join(folder, "passphrase"), "test");
   for (const name of ["backend", "project"]) mkdirSync(join(folder, name));
   for (const [name, text] of Object.entries({ "index.js": PROGRAM, ...files })) {
@@ -43,7 +43,7 @@ function createProject(files: Readonly<Record<string, string>>): string {
 }
 
 function runPulumi(command: string, variables: NodeJS.ProcessEnv = {}): string {
-  const own = { PULUMI_HOME: join(folder, "home"), NODE_PATH: join(ROOT, "node_modules") };
+  const own = { PULUMI_HOME: join(folder, "home"), NODE_PATH: join(PALISADE_ROOT, "node_modules") };
   const { status, stdout, stderr } = spawnSync(cli, [...command.split(" "), "--non-interactive"], {
     cwd: join(folder, "project"),
     env: { ...process.env, ...engineVariables(folder), ...own, ...variables },

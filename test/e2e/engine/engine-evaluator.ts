@@ -4,12 +4,12 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
-import type { State } from "../../../cli/evaluate/judge";
-import { ROOT } from "../../../cli/lib/root";
-import { writeStandIns } from "../../rigs/engine/stand-ins";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { exportedState } from "./exported-state";
 
-const PROGRAM = join(ROOT, ".palisade", "tools", "engine-evaluator");
+const PROGRAM = join(PALISADE_ROOT, ".palisade", "tools", "engine-evaluator");
 
 export interface Violation {
   readonly policy: string;
@@ -26,7 +26,7 @@ export interface Answer {
 }
 
 /** One process with one runner, for any number of states; `close` ends it. */
-export class EngineJudge {
+export class EngineEvaluator {
   private readonly folder: string;
   private readonly child: ChildProcessWithoutNullStreams;
   private readonly answers: AsyncIterator<string>;
@@ -42,8 +42,8 @@ export class EngineJudge {
     }
     this.folder = mkdtempSync(join(tmpdir(), "palisade-engine-"));
     const standIns = join(this.folder, "stand-ins");
-    writeStandIns(standIns, PROGRAM);
-    this.child = spawn(PROGRAM, [join(ROOT, "policy"), ...(levels === undefined ? [] : [levels])], {
+    writeMockPlugins(standIns, PROGRAM);
+    this.child = spawn(PROGRAM, [join(PALISADE_ROOT, "policy"), ...(levels === undefined ? [] : [levels])], {
       env: {
         ...process.env,
         PATH: [standIns, process.env["PATH"]].join(delimiter),
@@ -65,7 +65,7 @@ export class EngineJudge {
   }
 
   /** One state at a time: the next answer is this state's. Throws where the engine could not analyse it. */
-  async analyze(state: State): Promise<Answer> {
+  async analyze(state: EvaluatedState): Promise<Answer> {
     this.child.stdin.write(`${JSON.stringify(exportedState(state))}\n`);
     const { done, value } = await this.answers.next();
     if (done === true) {
@@ -85,10 +85,10 @@ export class EngineJudge {
 }
 
 /** An engine for all tests of the group that calls this. */
-export function engineOfGroup(): () => EngineJudge {
-  let engine: EngineJudge | undefined;
+export function engineOfGroup(): () => EngineEvaluator {
+  let engine: EngineEvaluator | undefined;
   beforeAll(() => {
-    engine = new EngineJudge();
+    engine = new EngineEvaluator();
   });
   afterAll(async () => {
     await engine?.close();

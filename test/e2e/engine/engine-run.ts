@@ -2,42 +2,42 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
 import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { reportsHeldChanges } from "../../rigs/engine/operations";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
 import type { ProviderChoice } from "../../rigs/providers/plugins";
-import { ownStackFile } from "../../support/stack/own-environments";
-import type { EnvironmentName } from "../../support/stack/recorded-environment";
+import type { TestEnvironmentName } from "../../support/stack/recorded-environment";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 export interface OnEngine {
   readonly stack: EngineStack;
   readonly loaded: LoadedEnvironment;
 }
 
-const made: EngineStack[] = [];
+const createdStacks: EngineStack[] = [];
 
 export async function onEngine(
-  environment: EnvironmentName | StackFile,
+  environment: TestEnvironmentName | StackFile,
   providers?: ProviderChoice,
 ): Promise<OnEngine> {
-  const stackFile = typeof environment === "string" ? ownStackFile(environment) : environment;
+  const stackFile = typeof environment === "string" ? readTestStackFile(environment) : environment;
   const stack = await EngineStack.create(
     mkdtempSync(join(tmpdir(), `palisade-${stackFile.environment}-`)),
     await findPulumi("tools"),
     stackFile,
     providers,
   );
-  made.push(stack);
+  createdStacks.push(stack);
   // The CLI's own log takes half of the engine's time, and no test reads it. Without its folder, the CLI writes none.
   rmSync(join(stack.folder, "home", "logs"), { recursive: true, force: true });
   writeFileSync(join(stack.folder, "home", "logs"), "");
-  return { stack, loaded: checkedEnvironment(stackFile) };
+  return { stack, loaded: validateAndPlanEnvironment(stackFile) };
 }
 
 export function removeStacks(): void {
-  for (const stack of made.splice(0)) stack.remove();
+  for (const stack of createdStacks.splice(0)) stack.remove();
 }
 
 /** Fails with what the engine said. */

@@ -1,11 +1,11 @@
 /** States of the tests in the form that the engine reads. */
-import type { State } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { SECRET_SIGNATURE, SIGNATURE_KEY } from "../../../cli/offline/deployment";
-import { resource, UNKNOWN } from "../../support/policy/fixture";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../../cli/offline/deployment";
+import { createResource, UNKNOWN_STRING } from "../../support/policy/fixture";
 
 /** As `pulumi stack export --show-secrets` writes it, with what a resource of the tests leaves out. */
-export function exportedState({ deployment }: State) {
+export function exportedState({ deployment }: EvaluatedState) {
   return {
     version: 3,
     deployment: {
@@ -27,29 +27,33 @@ function exportedValue(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(exportedValue);
   const entries = value as Readonly<Record<string, unknown>>;
-  if (entries[SIGNATURE_KEY] === SECRET_SIGNATURE && "value" in entries) {
-    return { [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: JSON.stringify(exportedValue(entries["value"])) };
+  if (entries[PULUMI_SIGNATURE_KEY] === PULUMI_SECRET_SIGNATURE && "value" in entries) {
+    return {
+      [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE,
+      plaintext: JSON.stringify(exportedValue(entries["value"])),
+    };
   }
   return Object.fromEntries(Object.entries(entries).map(([key, child]) => [key, exportedValue(child)]));
 }
 
-const ORIGIN = resource("random:index/randomId:RandomId", "origin");
+const ORIGIN = createResource("random:index/randomId:RandomId", "origin");
 
 /**
  * With a resource that every input comes from that is not known and of which the state does not say where it comes from. In a program it is
  * always some resource's, and the SDK says whose; small states of tests leave it out.
  */
-export function withOrigins(state: State): State {
+export function withOrigins(state: EvaluatedState): EvaluatedState {
   const given = state.deployment.resources;
   const resources = given.map(withOrigin);
   const same = resources.every((made, index) => made === given[index]);
   return same ? state : { deployment: { resources: [...resources, ORIGIN] } };
 }
 
-function withOrigin(made: StateResource): StateResource {
+function withOrigin(made: UntypedStateResource): UntypedStateResource {
   const given = made.propertyDependencies ?? {};
   const without = Object.entries(made.inputs).filter(
-    ([property, value]) => (given[property] ?? []).length === 0 && JSON.stringify(value ?? null).includes(UNKNOWN),
+    ([property, value]) =>
+      (given[property] ?? []).length === 0 && JSON.stringify(value ?? null).includes(UNKNOWN_STRING),
   );
   if (without.length === 0) return made;
   const origins = Object.fromEntries(without.map(([property]) => [property, [ORIGIN.urn]]));

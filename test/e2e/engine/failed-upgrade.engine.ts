@@ -2,7 +2,7 @@
 
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { UNBOOTABLE_AMI } from "../../rigs/mock-cloud/cluster-model";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { readReleasedStack } from "../released/projects";
 import { expectHeldBack, onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -20,9 +20,9 @@ function listChanged({ log }: EngineRun): readonly string[] {
 afterAll(removeStacks);
 
 test("a failed upgrade of five nodes costs one, and reaches no worker, add-on or other stored configuration", async () => {
-  const five = changed(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 5 });
-  const old = changed(five, "kubernetes", { version: "1.35.4" });
-  const bad = changed(five, "talos", { image: { id: UNBOOTABLE_AMI } });
+  const five = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 5 });
+  const old = changeStackFileSection(five, "kubernetes", { version: "1.35.4" });
+  const bad = changeStackFileSection(five, "talos", { image: { id: UNBOOTABLE_AMI } });
   const { stack } = await onEngine(old);
   const up = () => stack.up({ policies: false });
   const read = (name: string) => stack.cloud().resources.find(({ urn }) => urn.endsWith(`:${name}`))?.inputs;
@@ -55,7 +55,7 @@ test("a failed upgrade of five nodes costs one, and reaches no worker, add-on or
   expect(listChanged(healthy)).toEqual([]);
 
   // The new nodes come first, so a bad AMI costs no member. A good one changes everything in one run.
-  await stack.configure(changed(old, "controlPlane", { count: 3 }));
+  await stack.configure(changeStackFileSection(old, "controlPlane", { count: 3 }));
   succeeded(await up());
   await stack.configure(five);
   const instances = listChanged(succeeded(await up())).filter((name) => name.startsWith("Instance"));

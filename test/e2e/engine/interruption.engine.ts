@@ -5,7 +5,7 @@
 import { writeSync } from "node:fs";
 import { recover } from "../../rigs/lifecycle/recovery";
 import type { Interruption } from "../../rigs/mock-cloud/interruption";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { expectHeldBack, type OnEngine, onEngine, removeStacks, succeeded } from "./engine-run";
 
 const EACH_TYPE = process.env["PALISADE_KILLS"] === "types";
@@ -45,7 +45,7 @@ async function killedInTurn(operation: "up" | "destroy", kills: number): Promise
  */
 async function killedAtTypes(
   operation: "up" | "destroy",
-  order: readonly Made[],
+  order: readonly JournaledResource[],
   moment: Interruption["moment"],
   left: Set<string>,
 ): Promise<void> {
@@ -62,13 +62,13 @@ async function killedAtTypes(
   }
 }
 
-interface Made {
+interface JournaledResource {
   readonly urn: string;
   readonly type: string;
 }
 
 /** In the order in which the cloud did it. */
-function journaled(operation: "create" | "delete"): readonly Made[] {
+function journaled(operation: "create" | "delete"): readonly JournaledResource[] {
   return environment.stack
     .cloud()
     .journal()
@@ -95,7 +95,7 @@ it.each(["before", "after"] as const)(
   async (moment) => {
     const { stack, loaded } = environment;
     const image = { id: `ami-0000000000000000${moment === "before" ? 3 : 4}` };
-    await stack.configure(changed(loaded.stackFile, "talos", { image }));
+    await stack.configure(changeStackFileSection(loaded.stackFile, "talos", { image }));
     const urn = stack.cloud().resources.find((one) => one.urn.endsWith("Instance::control-plane-b"))?.urn ?? "";
     const count = stack.cloud().resources.length;
     for (const operation of ["delete", "create"] as const) {
@@ -112,7 +112,9 @@ it.each(["before", "after"] as const)(
 
 it("destroys the environment even if it is killed meanwhile", async () => {
   const { stack, loaded } = environment;
-  await stack.configure(changed(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }));
+  await stack.configure(
+    changeStackFileSection(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }),
+  );
   succeeded(await stack.up({ policies: false }));
   await killedInTurn("destroy", 2);
   succeeded(await stack.destroy());
@@ -124,7 +126,7 @@ if (EACH_TYPE) {
     const { stack } = environment;
     const made = journaled("create");
     const gone = journaled("delete");
-    const types = (list: readonly Made[]) => new Set(list.map(({ type }) => type));
+    const types = (list: readonly JournaledResource[]) => new Set(list.map(({ type }) => type));
     for (const moment of ["before", "after"] as const) {
       const [making, destroying] = [types(made), types(gone)];
       for (let round = 0; round < ROUNDS && making.size + destroying.size > 0; round++) {

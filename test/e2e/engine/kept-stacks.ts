@@ -1,29 +1,33 @@
 /** One stack on the engine that returns to the state and the cloud of any base stack file, each deployed only once. */
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { encryptFor, newIdentity } from "../../../pki/age";
+import { encryptTextWithAge, generateAgeIdentity } from "../../../pki/age";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { ResidentEngine } from "../../rigs/engine/resident";
 import { TALOS_VERSIONS } from "../../rigs/mock-cloud/cluster-model";
-import { BASES, type Base, IMAGES } from "../../support/model/change/bases";
-import { describeEdited, type Edits } from "../../support/model/change/sides";
+import {
+  AMI_BY_TALOS_VERSION,
+  BASE_STACK_FILES,
+  type BaseStackFileName,
+} from "../../support/model/change/base-stack-files";
+import { planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 import { onEngine, succeeded } from "./engine-run";
 
 const PARTS = ["backend", "cloud"];
-type Kept = Base | "empty";
+type Kept = BaseStackFileName | "empty";
 
 /** Real values, by the key and the word that stands for its ciphertext in an edit. */
 async function createSecrets(): Promise<Readonly<Record<string, string>>> {
-  const [bundle, other] = [await newBundle(new Date()), await newBundle(new Date())];
+  const [bundle, other] = [await generateSecretsBundle(new Date()), await generateSecretsBundle(new Date())];
   const secrets: Record<string, string> = {
     "secretsBundle plain": renderBundle(bundle),
     "talosAuthority first": other.certs.os.crt + other.certs.os.key,
   };
   for (const word of ["first", "second"]) {
-    const { file, recipient } = await newIdentity();
-    secrets[`secretsBundle ${word}`] = await encryptFor(renderBundle(bundle), [recipient]);
+    const { file, recipient } = await generateAgeIdentity();
+    secrets[`secretsBundle ${word}`] = await encryptTextWithAge(renderBundle(bundle), [recipient]);
     secrets[`secretsBundleIdentity ${word}`] = file;
     secrets[`alarmWebhook ${word}`] = `https://alarms.example.com/${word}`;
     secrets[`registryPasswords ${word}`] = JSON.stringify({ "docker.io": word });
@@ -41,13 +45,13 @@ export class KeptStacks {
   private constructor(stack: EngineStack) {
     this.stack = stack;
     this.resident = new ResidentEngine(stack.folder, "prod");
-    const versions = Object.fromEntries(Object.entries(IMAGES).map(([version, ami]) => [ami, version]));
+    const versions = Object.fromEntries(Object.entries(AMI_BY_TALOS_VERSION).map(([version, ami]) => [ami, version]));
     writeFileSync(join(stack.folder, "cloud", TALOS_VERSIONS), JSON.stringify(versions));
     this.keep("empty");
   }
 
   static async create(): Promise<KeptStacks> {
-    const { stack } = await onEngine({ environment: "prod", values: describeEdited({}).values, secretKeys: [] });
+    const { stack } = await onEngine({ environment: "prod", values: planEditedSample({}).values, secretKeys: [] });
     return new KeptStacks(stack);
   }
 
@@ -56,7 +60,7 @@ export class KeptStacks {
     if (this.current === name) return;
     if (name !== "empty" && !existsSync(join(folder, "kept", name))) {
       await this.restore("empty");
-      await this.configure(BASES[name]);
+      await this.configure(BASE_STACK_FILES[name]);
       succeeded(await this.run("up"));
       this.keep(name);
       return;
@@ -68,8 +72,8 @@ export class KeptStacks {
     this.current = parts === PARTS ? name : undefined;
   }
 
-  async configure(edits: Edits): Promise<void> {
-    const { values, secrets } = describeEdited(edits);
+  async configure(edits: StackFileEdits): Promise<void> {
+    const { values, secrets } = planEditedSample(edits);
     const readable: Record<string, string> = {};
     for (const [key, word] of Object.entries(secrets)) {
       this.secrets ??= createSecrets();

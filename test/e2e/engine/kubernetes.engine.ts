@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalWorkspace, Stack, type UpResult } from "@pulumi/pulumi/automation";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { engineVariables } from "../../rigs/engine/engine-variables";
+import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { EngineLog, netChanges } from "../../rigs/engine/operations";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
-import { writeStandIns } from "../../rigs/engine/stand-ins";
 import { Cloud } from "../../rigs/mock-cloud/cloud";
 
 /** Labels and data come from the configuration: a run with others is a change. */
@@ -35,8 +35,8 @@ beforeAll(async () => {
   writeFileSync(join(project, "index.js"), PROGRAM);
   writeFileSync(join(project, "package.json"), '{"name":"objects","main":"index.js"}');
   writeFileSync(join(project, "Pulumi.yaml"), "name: objects\nruntime: nodejs\nmain: index.js\n");
-  symlinkSync(join(ROOT, "node_modules"), join(project, "node_modules"), "dir");
-  writeStandIns(join(folder, "bin"), pulumi.command.command);
+  symlinkSync(join(PALISADE_ROOT, "node_modules"), join(project, "node_modules"), "dir");
+  writeMockPlugins(join(folder, "bin"), pulumi.command.command);
   writeFileSync(join(folder, "passphrase"), "of no use to anybody");
   const workspace = await LocalWorkspace.create({
     workDir: project,

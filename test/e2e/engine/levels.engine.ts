@@ -2,19 +2,19 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RULES } from "../../../policy/catalogue";
-import { readLevels } from "../../../policy/levels";
-import { resource, stateOf } from "../../support/policy/fixture";
-import { EngineJudge } from "./engine-evaluator";
-import { compare, type Said } from "./parity";
+import { POLICIES } from "../../../policy/catalogue";
+import { parseEnforcementLevels } from "../../../policy/levels";
+import { createResource, createState } from "../../support/policy/fixture";
+import { EngineEvaluator } from "./engine-evaluator";
+import { compare, type ViolationSummary } from "./parity";
 
-const CRITICAL = RULES.filter(({ severity }) => severity === "critical").map(({ name }) => [name, "mandatory"]);
+const CRITICAL = POLICIES.filter(({ severity }) => severity === "critical").map(({ name }) => [name, "mandatory"]);
 
 // Each resource violates several policies, one of them critical.
-const state = stateOf(
-  resource("aws:ec2/vpc:Vpc", "vpc"),
-  resource("aws:ec2/instance:Instance", "instance", { associatePublicIpAddress: true }),
-  resource("aws:kms/key:Key", "key"),
+const state = createState(
+  createResource("aws:ec2/vpc:Vpc", "vpc"),
+  createResource("aws:ec2/instance:Instance", "instance", { associatePublicIpAddress: true }),
+  createResource("aws:kms/key:Key", "key"),
 );
 
 let folder = "";
@@ -23,12 +23,12 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-async function said(text: string): Promise<Said> {
+async function evaluateWithLevels(text: string): Promise<ViolationSummary> {
   const file = join(folder, "levels.json");
   writeFileSync(file, text);
-  const levels = readLevels(text, RULES);
+  const levels = parseEnforcementLevels(text, POLICIES);
   if ("problems" in levels) throw new Error(levels.problems.join("\n"));
-  const engine = new EngineJudge(file);
+  const engine = new EngineEvaluator(file);
   try {
     const { engine: answer, offline } = await compare(engine, state, levels);
     expect(answer).toEqual(offline);
@@ -45,7 +45,7 @@ test.each([
   ["of all, and of critical ones by name", JSON.stringify({ all: "advisory", ...Object.fromEntries(CRITICAL) })],
   ["of all but one", '{"all": "mandatory", "keys-must-rotate-and-be-slow-to-delete": "disabled"}'],
 ])("levels %s", async (_, text) => {
-  const { stops, violations } = await said(text);
+  const { stops, violations } = await evaluateWithLevels(text);
   expect(stops).toBe(true);
   expect(violations.length).toBeGreaterThan(3);
 });

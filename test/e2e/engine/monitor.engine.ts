@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { LocalWorkspace, Stack } from "@pulumi/pulumi/automation";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { judgedState } from "../../../cli/lib/exported-state";
-import { ROOT } from "../../../cli/lib/root";
-import { record } from "../../../cli/offline/recorder";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { recordResources } from "../../../cli/offline/recorder";
 import { engineVariables } from "../../rigs/engine/engine-variables";
+import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
-import { writeStandIns } from "../../rigs/engine/stand-ins";
 
 /** Each transform notes its turn, and which values it got as outputs. */
 const PROGRAM = `
@@ -47,7 +47,7 @@ new (require("@pulumi/policy").PolicyPack)("seen", { policies: [
 const folder = mkdtempSync(join(tmpdir(), "palisade-monitor-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function summarize(resources: readonly StateResource[]) {
+function summarize(resources: readonly UntypedStateResource[]) {
   return resources
     .filter(({ type }) => !type.startsWith("pulumi:"))
     .map(({ urn, inputs, protect, retainOnDelete, ignoreChanges }) => ({
@@ -68,12 +68,12 @@ it("records what the engine deploys", async () => {
   );
   writeFileSync(join(workDir, "package.json"), '{"name":"shop","main":"index.js"}');
   writeFileSync(join(workDir, "Pulumi.yaml"), "name: shop\nruntime: nodejs\nmain: index.js\n");
-  symlinkSync(join(ROOT, "node_modules"), join(workDir, "node_modules"), "dir");
+  symlinkSync(join(PALISADE_ROOT, "node_modules"), join(workDir, "node_modules"), "dir");
   const pack = join(workDir, "policy");
   writeFileSync(join(pack, "index.js"), PACK);
   writeFileSync(join(pack, "package.json"), '{"name":"seen","version":"1.0.0","main":"index.js"}');
-  writeFileSync(join(pack, "PulumiPolicy.yaml"), readFileSync(join(ROOT, "policy/PulumiPolicy.yaml")));
-  writeStandIns(join(folder, "bin"), command.command);
+  writeFileSync(join(pack, "PulumiPolicy.yaml"), readFileSync(join(PALISADE_ROOT, "policy/PulumiPolicy.yaml")));
+  writeMockPlugins(join(folder, "bin"), command.command);
   writeFileSync(join(folder, "passphrase"), "of no use to anybody");
   const workspace = await LocalWorkspace.create({
     workDir,
@@ -87,13 +87,13 @@ it("records what the engine deploys", async () => {
   await stack.up({ policyPacks: [pack] });
   const exported = await stack.exportStack();
   expect(JSON.stringify(exported)).toContain("Vpc::shared");
-  const { resources } = judgedState({ ...exported, version: 3 }).deployment;
+  const { resources } = selectResourcesForPolicies({ ...exported, version: 3 }).deployment;
   expect(new Set(readFileSync(join(pack, "seen"), "utf8").trim().split("\n"))).toEqual(
     new Set(resources.filter(({ type }) => type !== "pulumi:pulumi:StackReference").map(({ urn }) => urn)),
   );
   const deployed = summarize(resources);
   const mocks = [{ read: "organization/shop/network", outputs: { vpcId: outputs["vpcId"]?.value } }];
-  const { deployment } = await record({ project: "shop", stack: "dev", mocks }, () =>
+  const { deployment } = await recordResources({ project: "shop", stack: "dev", mocks }, () =>
     new Function("pulumi", PROGRAM)(pulumi),
   );
   expect(summarize(deployment.deployment.resources)).toEqual(deployed);

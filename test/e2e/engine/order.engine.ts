@@ -1,16 +1,16 @@
 /** The order in which the engine changes an environment, from its events, in changes that are worse than those of a rehearsal. */
 import { netChanges } from "../../rigs/engine/operations";
 import { changedTogether, orderOfControlPlanes } from "../../rigs/lifecycle/order";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { type OnEngine, onEngine, removeStacks, succeeded } from "./engine-run";
 
 let environment: OnEngine;
-let made: readonly string[];
+let createdUrns: readonly string[];
 
 beforeAll(async () => {
   environment = await onEngine("staging");
   const up = succeeded(await environment.stack.up({ policies: false }));
-  made = up.log.changes.map(({ urn }) => urn);
+  createdUrns = up.log.changes.map(({ urn }) => urn);
 });
 afterAll(removeStacks);
 
@@ -33,7 +33,7 @@ function needs(urn: string): ReadonlySet<string> {
   return found;
 }
 
-const instances = () => made.filter((urn) => typeOf(urn) === "aws:ec2/instance:Instance");
+const instances = () => createdUrns.filter((urn) => typeOf(urn) === "aws:ec2/instance:Instance");
 const nodes = () => instances().filter((urn) => nameOf(urn).startsWith("control-plane-"));
 
 it("lets no node wait for a load balancer or the API's name", () => {
@@ -45,7 +45,7 @@ it("lets no node wait for a load balancer or the API's name", () => {
 });
 
 it("lets workers wait for every control plane", () => {
-  const groups = made.filter((urn) => typeOf(urn) === "aws:autoscaling/group:Group");
+  const groups = createdUrns.filter((urn) => typeOf(urn) === "aws:autoscaling/group:Group");
   expect(groups.length).toBeGreaterThan(0);
   for (const group of groups) for (const node of nodes()) expect(needs(group)).toContain(node);
 });
@@ -54,7 +54,9 @@ it("moves all control planes to other zones one after the other, each with its i
   const { stack, loaded } = environment;
   const before = stack.cloud().resources.filter(({ urn }) => nodes().includes(urn));
   await stack.configure(
-    changed(loaded.stackFile, "controlPlane", { placement: ["eu-central-1b", "eu-central-1a", "eu-central-1b"] }),
+    changeStackFileSection(loaded.stackFile, "controlPlane", {
+      placement: ["eu-central-1b", "eu-central-1a", "eu-central-1b"],
+    }),
   );
   const run = succeeded(await stack.up({ policies: false }));
   const replaced = netChanges(run.log.changes)
@@ -73,7 +75,7 @@ it("moves all control planes to other zones one after the other, each with its i
 
 it("changes the settings of control planes one after the other, too", async () => {
   const { stack, loaded } = environment;
-  await stack.configure(changed(loaded.stackFile, "controlPlane", { instanceType: "m7i.xlarge" }));
+  await stack.configure(changeStackFileSection(loaded.stackFile, "controlPlane", { instanceType: "m7i.xlarge" }));
   const run = succeeded(await stack.up({ policies: false }));
   expect(run.log.changes.filter(({ urn }) => nodes().includes(urn)).length).toBeGreaterThanOrEqual(3);
   expect(changedTogether(run.log.changes)).toEqual([]);
@@ -87,7 +89,9 @@ it("refuses to destroy protected resources before it deletes anything, and other
   expect(refused.log.errors.join(" ")).toMatch(/destroy-guard" cannot be deleted\s+because it is protected/);
   expect(stack.cloud().resources).toHaveLength(before);
 
-  await stack.configure(changed(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }));
+  await stack.configure(
+    changeStackFileSection(loaded.stackFile, "protection", { deletionProtection: false, disposable: true }),
+  );
   succeeded(await stack.up({ policies: false }));
   const destroyed = succeeded(await stack.destroy());
   expect(stack.cloud().outsideCluster).toEqual([]);

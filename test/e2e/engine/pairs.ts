@@ -2,20 +2,20 @@
 import fc from "fast-check";
 import { ConfigError } from "../../../config/error";
 import { CATALOG, type CatalogEdit } from "../../model/change/catalog";
-import { BASES, type Base } from "../../support/model/change/bases";
-import { describeEdited, type Edits } from "../../support/model/change/sides";
+import { BASE_STACK_FILES, type BaseStackFileName } from "../../support/model/change/base-stack-files";
+import { planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
 export interface Pair {
   /** Its place among all pairs of this seed. */
   readonly index: number;
-  readonly base: Base;
+  readonly base: BaseStackFileName;
   readonly keys: readonly string[];
-  readonly change: Edits;
+  readonly change: StackFileEdits;
 }
 
 const COMBINATIONS = 30;
 /** The bases of the combinations, in turn. */
-const COMBINED: readonly Base[] = ["small", "older", "small", "featured", "small", "single"];
+const COMBINED: readonly BaseStackFileName[] = ["small", "older", "small", "featured", "small", "single"];
 const QUICK_KEYS = ["network.vpcCidr", "talos.architecture", "workers[].name", "logs.trail.mode"];
 
 /** A run holds the node that is the only one before or after it. */
@@ -27,13 +27,13 @@ const WITH_COUNT = (
   ] as const
 ).map(([base, change]) => ({ base, keys: Object.keys(change), change }));
 
-function combine(edits: readonly CatalogEdit[], base: Base): Omit<Pair, "index"> {
+function combine(edits: readonly CatalogEdit[], base: BaseStackFileName): Omit<Pair, "index"> {
   return { base, keys: edits.map(({ key }) => key), change: Object.assign({}, ...edits.map(({ change }) => change)) };
 }
 
 function isValid({ base, change }: Omit<Pair, "index">): boolean {
   try {
-    describeEdited({ ...BASES[base], ...change });
+    planEditedSample({ ...BASE_STACK_FILES[base], ...change });
     return true;
   } catch (error) {
     if (error instanceof ConfigError) return false;

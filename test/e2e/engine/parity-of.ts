@@ -1,24 +1,24 @@
 /** The same questions for each environment; a file of tests for each, since one run of the program costs seconds. */
 import { gunzipSync } from "node:zlib";
-import type { State } from "../../../cli/evaluate/judge";
-import type { Finding } from "../../../cli/evaluate/verdict";
-import { judgedState } from "../../../cli/lib/exported-state";
-import type { Deployment, DeploymentResource } from "../../../cli/offline/deployment";
+import type { EvaluationFinding } from "../../../cli/evaluate/evaluation";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
+import type { RecordedResource, StackExport } from "../../../cli/offline/deployment";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
-import { judgeAccepted } from "../../support/policy/accepted";
-import { secretIn } from "../../support/secret-scan/secret-text";
-import { type EnvironmentName, recordedEnvironment } from "../../support/stack/recorded-environment";
-import { type Compared, differences, secretPaths, TOLD_BY_EVENTS } from "./comparison";
+import { evaluateWithSuppressions } from "../../support/policy/suppressed-evaluation";
+import { detectSecretKind } from "../../support/secret-scan/secret-text";
+import { getRecordedEnvironment, type TestEnvironmentName } from "../../support/stack/recorded-environment";
+import { type Compared, differences, FIELDS_IN_PREVIEW_EVENTS, secretPaths } from "./comparison";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
-interface Seen {
+interface EngineObservations {
   readonly preview: EngineRun;
   readonly up: EngineRun;
   /** As `pulumi stack export`. */
   readonly state: readonly Compared[];
   readonly stateText: string;
   /** As `npm run gate -- --state` reads it, its secrets encrypted or shown. */
-  readonly exported: Readonly<Record<"encrypted" | "shown", State>>;
+  readonly exported: Readonly<Record<"encrypted" | "shown", EvaluatedState>>;
   /** Texts in the inputs of what the stand-in of AWS has made. */
   readonly cloud: readonly string[];
 }
@@ -27,7 +27,7 @@ interface Seen {
 function packedSecrets(texts: readonly string[]): readonly string[] {
   return texts
     .filter((text) => text.startsWith("H4sI"))
-    .flatMap((text) => secretIn(gunzipSync(Buffer.from(text, "base64")).toString("utf8")) ?? []);
+    .flatMap((text) => detectSecretKind(gunzipSync(Buffer.from(text, "base64")).toString("utf8")) ?? []);
 }
 
 function exportedTexts(value: unknown): readonly string[] {
@@ -35,10 +35,10 @@ function exportedTexts(value: unknown): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(exportedTexts) : [];
 }
 
-export function parityOf(environment: EnvironmentName): void {
+export function parityOf(environment: TestEnvironmentName): void {
   describe(`${environment}, offline and on the engine`, () => {
-    let seen: Seen;
-    const offline = new Map<string, { readonly deployment: Deployment; readonly judged: Deployment }>();
+    let seen: EngineObservations;
+    const offline = new Map<string, { readonly deployment: StackExport; readonly withSecrets: StackExport }>();
 
     beforeAll(async () => {
       const { stack } = await onEngine(environment);
@@ -50,19 +50,23 @@ export function parityOf(environment: EnvironmentName): void {
         up,
         state: (exported.deployment.resources ?? []) as readonly Compared[],
         stateText: JSON.stringify(exported),
-        exported: { encrypted: judgedState(exported), shown: judgedState(await stack.exportedInClear()) },
+        exported: {
+          encrypted: selectResourcesForPolicies(exported),
+          shown: selectResourcesForPolicies(await stack.exportedInClear()),
+        },
         cloud: exportedTexts(stack.cloud().resources.map(({ inputs }) => inputs)),
       };
-      for (const ids of ["recorded", "unknown"] as const) offline.set(ids, await recordedEnvironment(environment, ids));
+      for (const ids of ["recorded", "unknown"] as const)
+        offline.set(ids, await getRecordedEnvironment(environment, ids));
     });
     afterAll(removeStacks);
 
-    const recorded = (ids: "recorded" | "unknown"): readonly DeploymentResource[] =>
+    const recorded = (ids: "recorded" | "unknown"): readonly RecordedResource[] =>
       offline.get(ids)?.deployment.deployment.resources ?? [];
-    const verdict = (ids: "recorded" | "unknown") => {
-      const judged = offline.get(ids)?.judged;
-      if (judged === undefined) throw new Error("nothing was recorded");
-      return judgeAccepted(judged as State);
+    const evaluateOffline = (ids: "recorded" | "unknown") => {
+      const recorded = offline.get(ids)?.withSecrets;
+      if (recorded === undefined) throw new Error("nothing was recorded");
+      return evaluateWithSuppressions(recorded as EvaluatedState);
     };
 
     it("has the same resources in the engine's state: URNs, parents, inputs, protection, dependencies, providers", () => {
@@ -71,9 +75,9 @@ export function parityOf(environment: EnvironmentName): void {
     });
 
     it("has the same inputs in the engine's first preview, known and unknown alike", () => {
-      expect(differences(recorded("unknown"), seen.preview.log.asked as readonly Compared[], TOLD_BY_EVENTS)).toEqual(
-        [],
-      );
+      expect(
+        differences(recorded("unknown"), seen.preview.log.asked as readonly Compared[], FIELDS_IN_PREVIEW_EVENTS),
+      ).toEqual([]);
     });
 
     it("finds an existing difference", () => {
@@ -93,7 +97,7 @@ export function parityOf(environment: EnvironmentName): void {
       ["preview", "unknown"],
       ["up", "recorded"],
     ] as const)("has the same outcome of each policy in %s", (operation, ids) => {
-      const findings = verdict(ids)
+      const findings = evaluateOffline(ids)
         .findings.map(({ policy, urn, level }) => `${level} ${policy} ${urn}`)
         .sort();
       const violations = seen[operation].log.violations.map(({ policy, urn, level }) => `${level} ${policy} ${urn}`);
@@ -102,12 +106,14 @@ export function parityOf(environment: EnvironmentName): void {
     });
 
     it("gets the same verdict from its export; if that is encrypted, only user data is unknown", () => {
-      const told = (findings: readonly Finding[]) =>
+      const formatFindings = (findings: readonly EvaluationFinding[]) =>
         findings.map(({ policy, urn, message }) => `${policy} ${urn}: ${message}`).sort();
-      const program = told(verdict("recorded").findings);
-      expect(judgeAccepted(seen.exported.shown).passed).toBe(true);
-      expect(told(judgeAccepted(seen.exported.shown).findings)).toEqual(program);
-      const more = told(judgeAccepted(seen.exported.encrypted).findings).filter((one) => !program.includes(one));
+      const program = formatFindings(evaluateOffline("recorded").findings);
+      expect(evaluateWithSuppressions(seen.exported.shown).passed).toBe(true);
+      expect(formatFindings(evaluateWithSuppressions(seen.exported.shown).findings)).toEqual(program);
+      const more = formatFindings(evaluateWithSuppressions(seen.exported.encrypted).findings).filter(
+        (one) => !program.includes(one),
+      );
       expect(more.length).toBeGreaterThan(0);
       for (const one of more)
         expect(one).toMatch(/^private-key-must-not-be-in-\w+ .*LaunchTemplate::.*userData is a hidden secret/);
@@ -126,12 +132,12 @@ export function parityOf(environment: EnvironmentName): void {
     });
 
     it("has no key material in plain text in the exported state, nor in what the engine printed", () => {
-      expect(secretIn(seen.stateText)).toBeUndefined();
+      expect(detectSecretKind(seen.stateText)).toBeUndefined();
       expect(packedSecrets(exportedTexts(seen.state))).toEqual([]);
       // User data is in the cloud as the nodes get it: what is looked for can be found.
       expect(packedSecrets(seen.cloud)).toContain("a token");
-      expect(secretIn(seen.up.printed)).toBeUndefined();
-      expect(secretIn(JSON.stringify(seen.up.log.asked))).toBeUndefined();
+      expect(detectSecretKind(seen.up.printed)).toBeUndefined();
+      expect(detectSecretKind(JSON.stringify(seen.up.log.asked))).toBeUndefined();
     });
   });
 }

@@ -1,8 +1,8 @@
 /** An expired suppression on the real engine, with the variables that `palisade up` gives Pulumi and without them. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { prepareExpiredSuppressions } from "../../../cli/commands/up/expired-suppressions";
-import { dayOf, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import { writeFindingsForExpiredSuppressions } from "../../../cli/commands/up/expired-suppressions";
+import { formatUtcDay, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { netChanges } from "../../rigs/engine/operations";
@@ -18,7 +18,7 @@ const addFileSystem = (name: string) => ({
   replace: `new (require("@pulumi/aws/efs/fileSystem").FileSystem)("${name}", {}, { provider: cluster.aws, protect: true });
   ${END}`,
 });
-const daysAgo = (days: number): string => dayOf(new Date(Date.now() - days * 86_400_000));
+const daysAgo = (days: number): string => formatUtcDay(new Date(Date.now() - days * 86_400_000));
 const listStopping = ({ log }: EngineRun): readonly string[] =>
   log.violations
     .filter(({ level }) => level === "mandatory")
@@ -44,7 +44,12 @@ test("it fails a plain preview, lets up repair what is deployed, and accepts no 
   expect(listStopping(plain)).toContain("data-must-be-encrypted-at-rest images");
 
   const env = { ...process.env, ...engineVariables(stack.folder), PULUMI_HOME: join(stack.folder, "home") };
-  const variables = await prepareExpiredSuppressions({ environment: "staging", env, folder: stack.folder, project });
+  const variables = await writeFindingsForExpiredSuppressions({
+    environment: "staging",
+    env,
+    folder: stack.folder,
+    project,
+  });
   const options = { policiesOf: project, variables: variables as Record<string, string> };
   const flags = { replace: ["**aws:ec2/instance:Instance::control-plane-b"] };
   const repair = succeeded(await stack.up({ ...options, flags }));

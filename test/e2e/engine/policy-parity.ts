@@ -1,20 +1,20 @@
 /** Suite of one environment: so that two run at a time, each with an engine of its own. */
-import type { State } from "../../../cli/evaluate/judge";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
 import type { RecordedStack } from "../../../cli/offline/recorder";
 import { type ViolatingState, violatingStates } from "../../policy/violating-states";
-import { UNKNOWN } from "../../support/policy/fixture";
-import { asInFirstPreview, Draft, IDS } from "../../support/policy/recorded";
-import { type EnvironmentName, recordedEnvironment } from "../../support/stack/recorded-environment";
+import { UNKNOWN_STRING } from "../../support/policy/fixture";
+import { EditableState, ID_RECORDING_MODES, toFirstPreviewState } from "../../support/policy/recorded-states";
+import { getRecordedEnvironment, type TestEnvironmentName } from "../../support/stack/recorded-environment";
 import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 
 /** `least`: states that there are at least, so that a list that lost its entries fails. */
-export function describePolicyParity(environment: EnvironmentName, least: number): void {
+export function describePolicyParity(environment: TestEnvironmentName, least: number): void {
   const engine = engineOfGroup();
   const compared = new Set<string>();
 
-  async function expectParity(name: string, state: State): Promise<void> {
+  async function expectParity(name: string, state: EvaluatedState): Promise<void> {
     const { engine: said, offline } = await compare(engine(), state);
     compared.add(name);
     expect(said).toEqual(offline);
@@ -22,22 +22,22 @@ export function describePolicyParity(environment: EnvironmentName, least: number
 
   let listed = 0;
 
-  describe.each(IDS)(`${environment} with ids %s`, (ids) => {
+  describe.each(ID_RECORDING_MODES)(`${environment} with ids %s`, (ids) => {
     let stack: RecordedStack | undefined;
     const recording = (): RecordedStack => {
       if (stack === undefined) throw new Error(`${environment}: is not recorded`);
       return stack;
     };
-    const state = (): State => recording().judged;
+    const state = (): EvaluatedState => recording().withSecrets;
 
     beforeAll(async () => {
-      stack = await recordedEnvironment(environment, ids);
+      stack = await getRecordedEnvironment(environment, ids);
     });
 
     const cases: readonly ViolatingState[] = [
       { change: "as it is", make: state },
       { change: "as the file that a preview writes", make: () => recording().deployment },
-      { change: "as in its first preview", make: () => asInFirstPreview(state()) },
+      { change: "as in its first preview", make: () => toFirstPreviewState(state()) },
       ...violatingStates(environment, ids, state).map(({ change, make }) => ({
         change,
         make: () => withOrigins(make()),
@@ -63,9 +63,9 @@ export function describePolicyParity(environment: EnvironmentName, least: number
   });
 }
 
-function rootless(state: State): State {
-  const draft = new Draft(asInFirstPreview(state));
+function rootless(state: EvaluatedState): EvaluatedState {
+  const draft = new EditableState(toFirstPreviewState(state));
   const instance = draft.first("aws:ec2/instance:Instance", { "palisade:role": "control-plane" });
-  draft.change(instance, { userDataBase64: UNKNOWN }, { propertyDependencies: {} });
+  draft.change(instance, { userDataBase64: UNKNOWN_STRING }, { propertyDependencies: {} });
   return draft.state;
 }

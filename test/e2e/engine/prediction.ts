@@ -1,7 +1,11 @@
 /** Compares the effects that the change model predicts with the steps that the engine took. */
-import { GENERATED_KEYS, nameRegionalKey, SIGNING_KEY } from "../../../model/change/configuration";
+import {
+  formatRegionalKmsKeyLabel,
+  GENERATED_CLUSTER_KEYS_LABEL,
+  SIGNING_KEY_LABEL,
+} from "../../../model/change/config-snapshot";
 import type { DeployedResource } from "../../../model/change/deployed";
-import type { Effect } from "../../../model/change/effect";
+import type { ChangeEffect } from "../../../model/change/effect";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
 import { isHeldBack } from "./engine-run";
@@ -52,11 +56,11 @@ function readName(urn: string): string {
 }
 
 function nameResource(urn: string, inputs: Readonly<Record<string, string>>): string {
-  if (urn.includes("talos:Secrets$")) return GENERATED_KEYS;
-  if (urn.includes("TalosAccess$aws:kms")) return SIGNING_KEY;
+  if (urn.includes("talos:Secrets$")) return GENERATED_CLUSTER_KEYS_LABEL;
+  if (urn.includes("TalosAccess$aws:kms")) return SIGNING_KEY_LABEL;
   if (/:(?:Instance|Group)::/.test(urn)) return readName(urn);
   const copies = urn.includes("BackupReplica") ? "backups" : "volume snapshots";
-  return inputs["bucket"] ?? inputs["name"] ?? nameRegionalKey(copies, String(inputs["region"]));
+  return inputs["bucket"] ?? inputs["name"] ?? formatRegionalKmsKeyLabel(copies, String(inputs["region"]));
 }
 
 /** In the model's words, such as "replaced control-plane-a". */
@@ -81,7 +85,7 @@ function listEngineSteps({ log, printed }: EngineRun, state: readonly DeployedRe
   return [...lost, ...updated, ...rebooted];
 }
 
-function compareSteps(effects: readonly Effect[], run: EngineRun, state: readonly DeployedResource[]): string[] {
+function compareSteps(effects: readonly ChangeEffect[], run: EngineRun, state: readonly DeployedResource[]): string[] {
   // A failed run deletes nothing.
   const skipped = run.succeeded ? ["deferred"] : ["deferred", "removed"];
   const steps = effects.flatMap(({ steps = [] }) => steps).filter(({ action }) => !skipped.includes(action));
@@ -98,7 +102,7 @@ function compareSteps(effects: readonly Effect[], run: EngineRun, state: readonl
   ];
 }
 
-function listUnannounced(effects: readonly Effect[], { log }: EngineRun): readonly string[] {
+function listUnannounced(effects: readonly ChangeEffect[], { log }: EngineRun): readonly string[] {
   const changes = netChanges(log.steps);
   // A zone's own NAT gateway goes with the zone. One that moves changes the address of the other zones too.
   const losesZonalNat =
@@ -115,7 +119,7 @@ function listUnannounced(effects: readonly Effect[], { log }: EngineRun): readon
 }
 
 /** A namespace's deletion has no step in the model. */
-function listKeptNamespaces(effects: readonly Effect[], { log }: EngineRun): readonly string[] {
+function listKeptNamespaces(effects: readonly ChangeEffect[], { log }: EngineRun): readonly string[] {
   const predicted = effects.filter(({ text }) => text.startsWith("deletes the namespace")).length;
   const deleted = log.changes.filter(({ kind, urn }) => kind === "delete" && REPOSITORY_NAMESPACE.test(urn)).length;
   return predicted > deleted ? ["only predicted: the deletion of a namespace"] : [];
@@ -136,13 +140,13 @@ function compareRejections(keys: readonly string[], run: EngineRun, isUpdate: bo
   ];
 }
 
-export function listRejectedKeys(effects: readonly Effect[]): readonly string[] {
+export function listRejectedKeys(effects: readonly ChangeEffect[]): readonly string[] {
   return effects.flatMap(({ kind, key = "" }) => (kind === "rejected" ? [key] : []));
 }
 
 /** `state`: before the run. */
 export function listDisagreements(
-  effects: readonly Effect[],
+  effects: readonly ChangeEffect[],
   run: EngineRun,
   state: readonly DeployedResource[],
   isUpdate: boolean,

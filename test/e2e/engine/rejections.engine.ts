@@ -2,14 +2,19 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { ACCEPT_CHANGES } from "../../../components/run/deployed-state";
+import { ACCEPT_CHANGES_VARIABLE } from "../../../components/run/deployed-state";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { netChanges } from "../../rigs/engine/operations";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
-import { BASES, type Base, OTHER_TRAIL, ZONES } from "../../support/model/change/bases";
-import type { Edits } from "../../support/model/change/sides";
-import { secretIn } from "../../support/secret-scan/secret-text";
+import {
+  BASE_STACK_FILES,
+  type BaseStackFileName,
+  EXISTING_TRAIL_SETTINGS,
+  ZONES,
+} from "../../support/model/change/base-stack-files";
+import type { StackFileEdits } from "../../support/model/change/edited-configs";
+import { detectSecretKind } from "../../support/secret-scan/secret-text";
 import { expectHeldBack, expectRejection, removeStacks, succeeded } from "./engine-run";
 import { KeptStacks } from "./kept-stacks";
 
@@ -49,7 +54,7 @@ it("rejects new networks after an upgrade that failed, and accepts its revert", 
   await stacks.restore("small");
   const node = findResource("Instance::control-plane-b");
   stacks.stack.cloud().put({ ...node, inputs: { ...node.inputs, disableApiTermination: true } });
-  const upgrade = { ...BASES.small, "kubernetes.version": "1.37.0" };
+  const upgrade = { ...BASE_STACK_FILES.small, "kubernetes.version": "1.37.0" };
   await stacks.configure(upgrade);
   const failed = await stacks.runAlone("up");
   expect(failed.printed).toContain("OperationNotPermitted");
@@ -59,7 +64,7 @@ it("rejects new networks after an upgrade that failed, and accepts its revert", 
   expectRejection(await stacks.runAlone("up"), Object.keys(NETWORKS));
 
   stacks.stack.cloud().put(node);
-  await stacks.configure(BASES.small);
+  await stacks.configure(BASE_STACK_FILES.small);
   // The second node has left etcd, so the first run lets it join again, and keeps the others.
   expect(expectHeldBack(await stacks.runAlone("up")).printed).toContain("not changed in this run");
   expect(listLosses(succeeded(await stacks.run("up")))).toContain("replace Instance::control-plane-a");
@@ -67,7 +72,7 @@ it("rejects new networks after an upgrade that failed, and accepts its revert", 
 
 it("warns of the AMIs that a new Talos version leaves behind", async () => {
   await stacks.restore("small");
-  await stacks.configure({ ...BASES.small, "talos.version": "v1.14.2" });
+  await stacks.configure({ ...BASE_STACK_FILES.small, "talos.version": "v1.14.2" });
   expect(succeeded(await stacks.runAlone("preview")).printed).toMatch(
     /from v1.14.1 to v1.14.2 keeps the AMI of the control plane and pool general/,
   );
@@ -75,7 +80,7 @@ it("warns of the AMIs that a new Talos version leaves behind", async () => {
 
 it("reads the state while the engine holds its lock, and shows no secret", async () => {
   await stacks.restore("small");
-  await stacks.configure({ ...BASES.small, ...NETWORKS });
+  await stacks.configure({ ...BASE_STACK_FILES.small, ...NETWORKS });
   const seen: { readonly locks: number; readonly state: string }[] = [];
   const onStep = (): void => {
     const folder = join(stacks.stack.folder, "backend", ".pulumi", "locks");
@@ -86,7 +91,7 @@ it("reads the state while the engine holds its lock, and shows no secret", async
   const run = await stacks.runAlone("up", { onStep });
   expectRejection(run, Object.keys(NETWORKS));
   expect(seen.map(({ locks, state }) => [locks, state.includes('"ciphertext"')])).toEqual([[1, true]]);
-  expect([secretIn(seen[0]?.state ?? ""), secretIn(run.printed)]).toEqual([undefined, undefined]);
+  expect([detectSecretKind(seen[0]?.state ?? ""), detectSecretKind(run.printed)]).toEqual([undefined, undefined]);
 });
 
 it("lets an environment whose cluster never formed change what is fixed later", async () => {
@@ -94,20 +99,20 @@ it("lets an environment whose cluster never formed change what is fixed later", 
   const obstacle = findResource("function:Function::reconcile");
   await stacks.restore("empty");
   stacks.stack.cloud().put(obstacle);
-  await stacks.configure(BASES.small);
+  await stacks.configure(BASE_STACK_FILES.small);
   expect((await stacks.runAlone("up")).printed).toContain("AlreadyExists");
 
   stacks.stack.cloud().remove(obstacle);
   const fixed = { "network.podCidr": "10.240.0.0/16", "network.dnsZone": "prod.example.internal" };
-  await stacks.configure({ ...BASES.small, ...NETWORKS, ...fixed });
+  await stacks.configure({ ...BASE_STACK_FILES.small, ...NETWORKS, ...fixed });
   expect(listLosses(succeeded(await stacks.run("preview")))).toContain("replace Vpc::network");
-  await stacks.configure({ ...BASES.small, ...fixed });
+  await stacks.configure({ ...BASE_STACK_FILES.small, ...fixed });
   succeeded(await stacks.run("up"));
 });
 
 it("removes a protected resource as the manual says", async () => {
   await stacks.restore("protected");
-  await stacks.configure({ ...BASES.protected, "account.backupRegions": [] });
+  await stacks.configure({ ...BASE_STACK_FILES.protected, "account.backupRegions": [] });
   const unprotect = (pattern: RegExp): void => {
     const { resources = [] } = stacks.stack.exported().deployment;
     const urns = resources.map(({ urn }) => urn).filter((urn) => pattern.test(urn));
@@ -123,14 +128,19 @@ it("removes a protected resource as the manual says", async () => {
   expect(listLosses(succeeded(await stacks.run("up")))).toEqual(expect.arrayContaining(deleted));
 });
 
-describe(`with ${ACCEPT_CHANGES}`, () => {
-  async function force(operation: "preview" | "up", base: Base, key: string, change: Edits): Promise<EngineRun> {
+describe(`with ${ACCEPT_CHANGES_VARIABLE}`, () => {
+  async function force(
+    operation: "preview" | "up",
+    base: BaseStackFileName,
+    key: string,
+    change: StackFileEdits,
+  ): Promise<EngineRun> {
     await stacks.restore(base);
-    await stacks.configure({ ...BASES[base], ...change });
-    return await stacks.runAlone(operation, { variables: { [ACCEPT_CHANGES]: key } });
+    await stacks.configure({ ...BASE_STACK_FILES[base], ...change });
+    return await stacks.runAlone(operation, { variables: { [ACCEPT_CHANGES_VARIABLE]: key } });
   }
 
-  it.each<[Base, string, Edits, readonly string[]]>([
+  it.each<[BaseStackFileName, string, StackFileEdits, readonly string[]]>([
     ["small", "network.vpcCidr", { "network.vpcCidr": "10.21.0.0/16" }, ["Vpc::network", "Instance::control-plane-a"]],
     ["small", "network.dnsZone", { "network.dnsZone": "prod.example.internal" }, ["Zone::dns"]],
     [
@@ -144,10 +154,15 @@ describe(`with ${ACCEPT_CHANGES}`, () => {
     expect(losses).toEqual(expect.arrayContaining(replaced.map((name) => `replace ${name}`)));
   });
 
-  it.each<[Base, string, Edits, RegExp]>([
+  it.each<[BaseStackFileName, string, StackFileEdits, RegExp]>([
     ["imported", "protection.deletionProtection", { "talos.hostDns": true }, /disableApiTermination is set/],
     ["protected", "account.zones", { "account.zones": ZONES.slice(1) }, /enableDeletionProtection is set/],
-    ["protected", "logs.trail.mode", { "logs.trail": OTHER_TRAIL }, /cannot be deleted\s+because it is protected/],
+    [
+      "protected",
+      "logs.trail.mode",
+      { "logs.trail": EXISTING_TRAIL_SETTINGS },
+      /cannot be deleted\s+because it is protected/,
+    ],
   ])("an update of %s fails for %s", async (base, key, change, error) => {
     const run = await force("up", base, key, change);
     expect([run.succeeded, run.log.errors.join("\n")]).toEqual([false, expect.stringMatching(error)]);

@@ -2,16 +2,16 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import type { StackFile } from "../../../config/read/stack-file";
-import { ISOLATED_TAG } from "../../../model/control-plane/cluster-target";
+import { ISOLATED_NODE_TAG } from "../../../model/control-plane/cluster-target";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
 import { netChanges } from "../../rigs/engine/operations";
 import { copyProgram, type SourceEdit } from "../../rigs/engine/project";
 import type { CloudResource } from "../../rigs/mock-cloud/cloud";
 import { ClusterModel } from "../../rigs/mock-cloud/cluster-model";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import {
   addBackups,
   type ReleasedProject,
@@ -39,11 +39,16 @@ const OWN_SUBJECT: SourceEdit = {
 function installRelease(stack: EngineStack, project: ReleasedProject): void {
   const [commit = ""] = project.split("-");
   const folder = join(stack.folder, "project");
-  const tree = spawnSync("git", ["ls-tree", "--name-only", commit, ...SOURCES], { cwd: ROOT, encoding: "utf8" });
+  const tree = spawnSync("git", ["ls-tree", "--name-only", commit, ...SOURCES], {
+    cwd: PALISADE_ROOT,
+    encoding: "utf8",
+  });
   if (tree.status !== 0) throw new Error(`this checkout lacks commit ${commit}; run git fetch --unshallow`);
   for (const name of SOURCES) rmSync(join(folder, name), { recursive: true, force: true });
   const archive = join(stack.folder, "release.tar");
-  execFileSync("git", ["archive", "--output", archive, commit, ...tree.stdout.trim().split("\n")], { cwd: ROOT });
+  execFileSync("git", ["archive", "--output", archive, commit, ...tree.stdout.trim().split("\n")], {
+    cwd: PALISADE_ROOT,
+  });
   execFileSync("tar", ["-xf", archive, "-C", folder]);
   writeFileSync(join(folder, "index.ts"), readReleasedProgram(project));
 }
@@ -82,7 +87,9 @@ async function deleteFunction(stack: EngineStack): Promise<void> {
 
 /** The first run of the current code on the release's state. */
 async function expectNetworksRejected(stack: EngineStack, stackFile: StackFile): Promise<void> {
-  await stack.configure(changed(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }));
+  await stack.configure(
+    changeStackFileSection(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }),
+  );
   expectRejection(await stack.up(NO_POLICIES), ["network.vpcCidr", "network.podCidr"]);
   await stack.configure(stackFile);
 }
@@ -98,7 +105,7 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
   installCurrent(stack, "27369fb");
   await deleteFunction(stack);
   const node = findResource(stack, "Instance::control-plane-b");
-  const tags = { ...(node.inputs["tags"] as object), [ISOLATED_TAG]: "true" };
+  const tags = { ...(node.inputs["tags"] as object), [ISOLATED_NODE_TAG]: "true" };
   stack.cloud().put({ ...node, inputs: { ...node.inputs, tags } });
   const rejected = await stack.up(NO_POLICIES);
   expect(rejected.succeeded).toBe(false);
@@ -116,7 +123,7 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
   const pools = JSON.parse(stackFile.values["palisade:workers"] ?? "") as readonly object[];
   const workers = JSON.stringify(pools.map((pool) => ({ ...pool, max: 12 })));
   const larger = { ...stackFile, values: { ...stackFile.values, "palisade:workers": workers } };
-  await stack.configure(changed(larger, "applications", { images: ["registry.example.com/"] }));
+  await stack.configure(changeStackFileSection(larger, "applications", { images: ["registry.example.com/"] }));
   const degraded = await stack.up(NO_POLICIES);
   expect(degraded.succeeded).toBe(false);
   expect(degraded.log.errors).toEqual([expect.stringContaining("control plane node b: is still down")]);
@@ -143,7 +150,7 @@ test("production of 27aa7bf is adopted with its nodes, which a Talos upgrade the
   await expectNetworksRejected(stack, addBackups(stackFile));
   expect(listLosses(await stack.up(NO_POLICIES), expectHeldBack)).toEqual([]);
   const talos = { version: "v1.13.9", image: { id: "ami-0123456789abcdef0" } };
-  await stack.configure(changed(addBackups(stackFile), "talos", talos));
+  await stack.configure(changeStackFileSection(addBackups(stackFile), "talos", talos));
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([...ROLLED, ...CLIENT_DELETED]);
 });
 
@@ -187,12 +194,14 @@ test("a single-node cluster of 27369fb keeps its node through updates, and rejec
   expect(listLosses(await stack.up())).toEqual([]);
   expect(netChanges(succeeded(await stack.up(NO_POLICIES)).log.steps)).toEqual([]);
 
-  const resized = changed(readReleasedStack("27369fb-init", "dev"), "controlPlane", { instanceType: "m7i.large" });
-  await stack.configure(changed(resized, "talos", { image: { id: "ami-0123456789abcdef0" } }));
+  const resized = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", {
+    instanceType: "m7i.large",
+  });
+  await stack.configure(changeStackFileSection(resized, "talos", { image: { id: "ami-0123456789abcdef0" } }));
   const rejected = await stack.up(NO_POLICIES);
   expectRejection(rejected, ["talos.image"]);
 
-  await stack.configure(changed(resized, "kubernetes", { version: "1.36.3" }));
+  await stack.configure(changeStackFileSection(resized, "kubernetes", { version: "1.36.3" }));
   const upgraded = await stack.up(NO_POLICIES);
   expect(listLosses(upgraded)).toEqual([]);
   expect(upgraded.printed).toMatch(/backing up etcd.*applying the machine configuration/s);

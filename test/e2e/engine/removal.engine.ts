@@ -1,7 +1,7 @@
 /** The real engine calls the function before it deletes a control plane instance, and stops if that call fails. */
 import type { EngineRun, EngineStack, RunOptions } from "../../rigs/engine/engine-stack";
-import { nameOf } from "../../rigs/lifecycle/step";
-import { changed } from "../../support/stack/changed-settings";
+import { nameOf } from "../../rigs/lifecycle/step-result";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { readReleasedStack } from "../released/projects";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -16,8 +16,10 @@ function findNode(identity: string) {
 }
 
 beforeAll(async () => {
-  const small = changed(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 3 });
-  ({ stack } = await onEngine(changed(small, "protection", { deletionProtection: false, disposable: true })));
+  const small = changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "controlPlane", { count: 3 });
+  ({ stack } = await onEngine(
+    changeStackFileSection(small, "protection", { deletionProtection: false, disposable: true }),
+  ));
   succeeded(await up());
 });
 afterAll(removeStacks);

@@ -1,15 +1,15 @@
 /** The engine with the compiled pack says of every small stack in the tests of the rules what the offline evaluator says of it. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { State } from "../../../cli/evaluate/judge";
-import type { told } from "../../support/policy/fixture";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { getPolicyReport } from "../../support/policy/fixture";
 import { engineOfGroup } from "./engine-evaluator";
 import { withOrigins } from "./exported-state";
 import { compare } from "./parity";
 
 interface Case {
   readonly test: string | undefined;
-  readonly state: State;
+  readonly state: EvaluatedState;
 }
 
 const mockCases: Case[] = [];
@@ -17,17 +17,17 @@ const mockCases: Case[] = [];
 // The stacks that the tests below evaluate are kept, because every test of a policy evaluates through this function.
 jest.mock("../../support/policy/fixture", () => {
   const actual = jest.requireActual<typeof import("../../support/policy/fixture")>("../../support/policy/fixture");
-  const keeping: typeof told = (rule, ...resources) => {
-    mockCases.push({ test: expect.getState().currentTestName, state: actual.stateOf(...resources) });
-    return actual.told(rule, ...resources);
+  const keeping: typeof getPolicyReport = (rule, ...resources) => {
+    mockCases.push({ test: expect.getState().currentTestName, state: actual.createState(...resources) });
+    return actual.getPolicyReport(rule, ...resources);
   };
-  return { ...actual, told: keeping };
+  return { ...actual, getPolicyReport: keeping };
 });
 
 const TESTS = join(__dirname, "../../policy");
 for (const file of readdirSync(TESTS, { recursive: true, encoding: "utf8" })) {
   // In a folder of a subject: its tests become tests of this file.
-  if (/\/.*\.test\.ts$/.test(file) && readFileSync(join(TESTS, file), "utf8").includes("told("))
+  if (/\/.*\.test\.ts$/.test(file) && readFileSync(join(TESTS, file), "utf8").includes("getPolicyReport("))
     require(join(TESTS, file));
 }
 

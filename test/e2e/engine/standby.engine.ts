@@ -1,9 +1,9 @@
 /** The real engine deploys a waiting standby without the program's own resources, and deletes none that exist. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describeWaiting } from "../../../model/standby";
+import { describeIdleStandby } from "../../../model/standby";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { readReleasedStack } from "../released/projects";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -17,12 +17,13 @@ export = async () => {
 `;
 let stack: EngineStack;
 
-const atStage = (stage: string) => changed(readReleasedStack("27369fb-init", "dev"), "standby", { of: "prod", stage });
+const atStage = (stage: string) =>
+  changeStackFileSection(readReleasedStack("27369fb-init", "dev"), "standby", { of: "prod", stage });
 const hasResource = (name: RegExp): boolean => stack.cloud().resources.some(({ urn }) => name.test(urn));
 
 function expectWaiting({ log, succeeded }: EngineRun): void {
   const errors = log.errors.filter((error) => !/update failed/.test(error));
-  expect([succeeded, errors]).toEqual([false, [expect.stringContaining(describeWaiting("dev"))]]);
+  expect([succeeded, errors]).toEqual([false, [expect.stringContaining(describeIdleStandby("dev"))]]);
 }
 
 beforeAll(async () => {

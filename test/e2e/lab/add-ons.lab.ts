@@ -5,8 +5,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
-import type { Row } from "../../../operations/verify/verify";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
+import type { VerifyResultRow } from "../../../operations/verify/verify";
 import { Site } from "../../rigs/drills/site";
 import { capture } from "../../rigs/lab/capture";
 import { readState, writeState } from "../../rigs/lab/lab-state";
@@ -127,7 +127,7 @@ describe("a new cluster", () => {
       hook: { from: "kubernetes-api", to: { app: "hook" }, ports: [9443] },
     } as const;
     const open = { apiVersion: "v1", kind: "Namespace", metadata: { name: "open" } };
-    await lab.apply(open, ...namespaceObjects({ name: "shop", reachable: true, allow }, {}));
+    await lab.apply(open, ...buildNamespaceObjects({ name: "shop", reachable: true, allow }, {}));
     const request = "req -x509 -noenc -subj /CN=hook -addext subjectAltName=DNS:hook.shop.svc,DNS:hook-cp.shop.svc";
     await readOutput(
       capture("openssl", [...request.split(" "), "-keyout", findFile("tls.key"), "-out", findFile("tls.crt")]),
@@ -324,10 +324,10 @@ describe("traffic", () => {
 });
 
 test("verify names a namespace without default deny, and passes once that is gone", async () => {
-  const verify = async (): Promise<Row | undefined> => {
+  const verify = async (): Promise<VerifyResultRow | undefined> => {
     const { stdout, said } = await site.command(["verify", "--json"]);
     if (stdout === "") throw new Error(said);
-    return (JSON.parse(stdout) as readonly Row[]).find(({ id }) => id === "INF-20");
+    return (JSON.parse(stdout) as readonly VerifyResultRow[]).find(({ id }) => id === "INF-20");
   };
   // No log forwarder runs, and the check of audit lines would wait for one.
   site.fault = ({ action }) =>

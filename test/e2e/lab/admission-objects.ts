@@ -123,7 +123,7 @@ const service = fc
   })
   .map((spec) => ({ apiVersion: "v1", kind: "Service", spec }));
 
-const claim = fc.constantFrom("100Mi", "1Gi", "50Gi", "200Gi", "201Gi").map((storage) => ({
+const pvcArbitrary = fc.constantFrom("100Mi", "1Gi", "50Gi", "200Gi", "201Gi").map((storage) => ({
   apiVersion: "v1",
   kind: "PersistentVolumeClaim",
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } },
@@ -210,7 +210,7 @@ export const generatedObject = usually(fc.constantFrom(...NAMESPACES), fc.consta
         { weight: 4, arbitrary: generateRoute("HTTPRoute", namespace) },
         { weight: 2, arbitrary: generateRoute("GRPCRoute", namespace) },
         { weight: 2, arbitrary: service },
-        claim,
+        pvcArbitrary,
         networkPolicy,
         certificate,
       )

@@ -6,29 +6,29 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { parse } from "yaml";
-import { stackOf } from "../../../cli/evaluate/judge";
-import { isRelease } from "../../../model/add-ons/plan";
-import { confineHelm } from "../../../model/kubernetes/helm-admission";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import { getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import { isHelmRelease } from "../../../model/add-ons/plan";
+import { planHelmAdmissionPolicies } from "../../../model/kubernetes/helm-admission";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { evaluateAdmission } from "../../../policy/admission/admission";
-import { describeServiceAccount, type User } from "../../../policy/admission/answer";
-import { nameResource } from "../../../policy/admission/requests";
-import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
-import { NEWEST_PIN } from "../../../policy/requirements";
+import { type AdmissionUser, toServiceAccountUser } from "../../../policy/admission/objection";
+import { toPluralResourceName } from "../../../policy/admission/requests";
+import { collectKubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
+import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 import { BareApiServer, installApiServer } from "../../rigs/lab/bare-api-server";
 import { builtProgram, moduleSources } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
-import { resource, stateOf } from "../../support/policy/fixture";
-import { deployment, typeOf } from "../../support/policy/kubernetes-fixture";
+import { createResource, createState } from "../../support/policy/fixture";
+import { createDeploymentResource, toPulumiType } from "../../support/policy/kubernetes-fixture";
 import { generatedObject } from "./admission-objects";
 import { stagingPlan } from "./staging";
 
 /** Of the oldest minor version that a stack file may name. */
 const OLDEST = "1.31.4";
 const OBJECTS = 600;
-const CONTROLLER = describeServiceAccount("kube-system", "replicaset-controller");
-const SURROUNDINGS = { requirements: NEWEST_PIN };
+const CONTROLLER = toServiceAccountUser("kube-system", "replicaset-controller");
+const NAMESPACE_CONTEXT = { requirements: NEWEST_REQUIREMENTS_PIN };
 
 const plan = stagingPlan(1, {
   applications: {
@@ -99,24 +99,26 @@ const WITH_REPLICAS = [
 ] as const;
 
 const CLUSTER = [
-  ...plan.addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects)),
-  ...confineHelm(),
-  ...namespaceObjects({ name: "agents", podSecurity: "privileged", nodePorts: 2 }, SURROUNDINGS),
-  ...WITH_REPLICAS.flatMap((_, index) => namespaceObjects({ name: `replicas-${index}` }, SURROUNDINGS)),
+  ...plan.addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects)),
+  ...planHelmAdmissionPolicies(),
+  ...buildNamespaceObjects({ name: "agents", podSecurity: "privileged", nodePorts: 2 }, NAMESPACE_CONTEXT),
+  ...WITH_REPLICAS.flatMap((_, index) => buildNamespaceObjects({ name: `replicas-${index}` }, NAMESPACE_CONTEXT)),
   ...["default", "kube-system"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
   ...BOUNDED,
   ...TEAM_POLICY,
 ].filter(({ kind }) => /^(?:Namespace|LimitRange|ResourceQuota|ValidatingAdmissionPolicy.*)$/.test(kind));
 
 function toPackObjects(objects: readonly KubernetesObject[]) {
-  const resources = objects.map((one, index) => resource(typeOf(one.apiVersion, one.kind), `object-${index}`, one));
-  return kubernetesObjects(stackOf(stateOf(...resources))).objects;
+  const resources = objects.map((one, index) =>
+    createResource(toPulumiType(one.apiVersion, one.kind), `object-${index}`, one),
+  );
+  return collectKubernetesObjects(getStackViewOfState(createState(...resources))).objects;
 }
 
 const packCluster = toPackObjects(CLUSTER);
 
 /** Returns "denied", "warned", "undecided" or "admitted", and the sources of the denials. */
-function askPack(object: KubernetesObject, user: User) {
+function askPack(object: KubernetesObject, user: AdmissionUser) {
   const subjects = toPackObjects([object]);
   const objections = [...evaluateAdmission([...packCluster, ...subjects], subjects, user).values()].flat();
   const has = (wanted: string) => objections.some(({ action }) => action === wanted);
@@ -126,7 +128,7 @@ function askPack(object: KubernetesObject, user: User) {
 
 function locate({ apiVersion, kind, metadata }: KubernetesObject): string {
   const namespace = metadata.namespace === undefined ? "" : `/namespaces/${metadata.namespace}`;
-  return `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}${namespace}/${nameResource({ kind })}`;
+  return `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}${namespace}/${toPluralResourceName({ kind })}`;
 }
 
 function describePod({ spec, metadata }: KubernetesObject, name = "one"): KubernetesObject | undefined {
@@ -142,7 +144,7 @@ describe.each([
   const server = new BareApiServer();
   const created: string[] = [];
 
-  async function askServer(object: KubernetesObject, user: User) {
+  async function askServer(object: KubernetesObject, user: AdmissionUser) {
     const pod = describePod(object);
     const answers = [
       await server.send("POST", `${locate(object)}?dryRun=All`, object, user),
@@ -198,7 +200,7 @@ describe.each([
     const differences = [];
     const seen = new Map<string, number>();
     for (const object of fc.sample(generatedObject, OBJECTS)) {
-      const user = describeServiceAccount(object.metadata.namespace, "flux");
+      const user = toServiceAccountUser(object.metadata.namespace, "flux");
       const [pack, real] = [askPack(object, user), await askServer(object, user)];
       if (pack.verdict !== real.verdict) differences.push(JSON.stringify({ real, pack, object }));
       // The server names only its first reason, which must be among the pack's.
@@ -219,7 +221,7 @@ describe.each([
   test.each(WITH_REPLICAS.map((row, index) => [...row, index] as const))(
     "and the pack agree whether %d replicas of %s exceed the quota (%s)",
     async (replicas, memory, isDenied, index) => {
-      const { inputs } = deployment();
+      const { inputs } = createDeploymentResource();
       const object = JSON.parse(
         JSON.stringify({ ...inputs, metadata: { name: "web", namespace: `replicas-${index}` } }),
       );

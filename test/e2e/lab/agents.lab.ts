@@ -13,11 +13,11 @@ import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
 import { createServer, type Server } from "node:tls";
 import { parse, stringify } from "yaml";
-import { isRelease } from "../../../model/add-ons/plan";
-import { certificateAuthority } from "../../../pki/certificate-authority";
+import { isHelmRelease } from "../../../model/add-ons/plan";
+import { createSelfSignedCa } from "../../../pki/certificate-authority";
 import { Site } from "../../rigs/drills/site";
 import { until } from "../../rigs/lab/until";
-import { serverCertificate } from "../../support/operations/certificates";
+import { issueTestServerCertificate } from "../../support/operations/certificates";
 
 const AGENTS = process.env["PALISADE_AGENTS"] ?? "";
 
@@ -38,7 +38,7 @@ const logFile = (path: string) => site.file(`nodes/control-plane-a/disk/var/log/
 const arrives = (name: string, text: string) => until(() => linesOf(name).some((line) => line.includes(text)), 60, 0.5);
 
 function planned(kind: string, name: string) {
-  const objects = site.plan.addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+  const objects = site.plan.addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
   return JSON.parse(JSON.stringify(objects.find((one) => one.kind === kind && one.metadata.name === name)));
 }
 
@@ -74,11 +74,11 @@ async function stopForwarder(signal: NodeJS.Signals): Promise<void> {
 }
 
 beforeAll(async () => {
-  const authority = await certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: new Date() });
+  const authority = await createSelfSignedCa({ algorithm: "Ed25519", organization: "talos", now: new Date() });
   const siem = { endpoint: "tls://siem.example.com:6514", cidrs: ["198.51.100.0/28"], certificates: authority.crt };
   site = await Site.start("agents", { "controlPlane.count": 1, protection: { disposable: true }, "logs.siem": siem });
   await site.form();
-  const { crt: cert, key } = await serverCertificate("localhost", authority);
+  const { crt: cert, key } = await issueTestServerCertificate("localhost", authority);
   servers = [
     createHttps({ cert, key }, async (request, response) => {
       const { logGroupName = "", logEvents = [] } = (await json(request).catch(() => ({}))) as {

@@ -4,8 +4,8 @@ import { request } from "node:https";
 import { join } from "node:path";
 import { connect, type SecureVersion } from "node:tls";
 import { parseAllDocuments } from "yaml";
-import { issuerConfiguration } from "../../../model/iam/pod-identity";
-import { jsonWebKeys } from "../../../pki/json-web-keys";
+import { renderOidcDiscoveryDocument } from "../../../model/iam/pod-identity";
+import { renderJsonWebKeySet } from "../../../pki/json-web-keys";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { until } from "../../rigs/lab/until";
@@ -184,9 +184,9 @@ describe("a service account's token", () => {
 test("the token issuer's two public files say what the API server says", async () => {
   const { stdout: configuration } = await kubectl("get", "--raw", "/.well-known/openid-configuration");
   const { issuerURL, privateKey } = tokenIssuer();
-  expect(JSON.parse(issuerConfiguration(issuerURL))).toEqual(JSON.parse(configuration));
+  expect(JSON.parse(renderOidcDiscoveryDocument(issuerURL))).toEqual(JSON.parse(configuration));
   const { stdout: keys } = await kubectl("get", "--raw", "/openid/v1/jwks");
-  expect(JSON.parse(jsonWebKeys(privateKey))).toEqual(JSON.parse(keys));
+  expect(JSON.parse(renderJsonWebKeySet(privateKey))).toEqual(JSON.parse(keys));
 });
 
 test("a pod on a control plane reaches the API server of its node", async () => {

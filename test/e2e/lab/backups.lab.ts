@@ -1,7 +1,7 @@
 /** Backups of a real etcd by the real bundle and commands, with faults. moto stands in for S3 and KMS. */
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { type Backup, keyOf } from "../../../operations/backup/store";
+import { type Backup, toBackupObjectKey } from "../../../operations/backup/store";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import type { AwsCall } from "../../rigs/drills/moto";
 import { Site } from "../../rigs/drills/site";
@@ -40,7 +40,7 @@ afterEach(() => {
 });
 afterAll(() => site?.stop());
 
-async function whole(): Promise<readonly Backup[]> {
+async function listCompleteBackups(): Promise<readonly Backup[]> {
   return (JSON.parse((await site.command(["backups", "--json"])).stdout) as Backup[]).filter(({ isWhole }) => isWhole);
 }
 
@@ -77,7 +77,7 @@ test.each(["snapshot.db", "secrets.yaml", "manifest.json"])(
       end = kill;
     });
     expect(error?.message).toContain("SIGKILL");
-    expect(await whole()).toEqual([]);
+    expect(await listCompleteBackups()).toEqual([]);
   },
 );
 
@@ -87,16 +87,16 @@ test.each([
 ])("if S3 refuses %s, it fails and leaves no open upload", async (part, file) => {
   site.fault = ({ url }) => (url.includes(part) ? DENIED : undefined);
   expect((await site.call("etcd-backup")).error?.message).toContain(`AWS denied s3:PutObject of ${file}`);
-  expect(await whole()).toEqual([]);
+  expect(await listCompleteBackups()).toEqual([]);
   expect((await site.account.s3.listMultipartUploads({ Bucket })).Uploads ?? []).toEqual([]);
 });
 
 test("the next run writes the month's backup, and a scratch etcd restores it", async () => {
   const { code, said } = await site.command(["backups", "--now", "--test"]);
   expect({ code, said }).toEqual({ code: 0, said: expect.stringMatching(/restores: \d{3} objects/) });
-  [first] = (await whole()) as [Backup];
+  [first] = (await listCompleteBackups()) as [Backup];
   expect(first.generation).toBe("monthly");
-  expect((await stored(keyOf(first, "snapshot"))).includes("/registry/")).toBe(false);
+  expect((await stored(toBackupObjectKey(first, "snapshot"))).includes("/registry/")).toBe(false);
 });
 
 test("a person gets a private file that etcdutl accepts, and the age program gets the same", async () => {
@@ -106,7 +106,7 @@ test("a person gets a private file that etcdutl accepts, and the age program get
   expect(
     (await lab.run(builtProgram("etcdutl"), ["snapshot", "status", site.file("one.db"), "-w", "json"])).stdout,
   ).toContain("totalKey");
-  writeFileSync(site.file("one.age"), await stored(keyOf(first, "snapshot")));
+  writeFileSync(site.file("one.age"), await stored(toBackupObjectKey(first, "snapshot")));
   await lab.run(builtProgram("age"), [
     "-d",
     "-i",
@@ -146,7 +146,9 @@ test("a download that is always cut leaves no file, and doesn't count as damage"
 });
 
 test("the copy is read without a call to the first region, also below an overwrite and a delete marker", async () => {
-  for (const Key of (["manifest", "signature", "secrets", "snapshot"] as const).map((file) => keyOf(first, file))) {
+  for (const Key of (["manifest", "signature", "secrets", "snapshot"] as const).map((file) =>
+    toBackupObjectKey(first, file),
+  )) {
     const object = { Bucket: site.plan.storage.replicas[0]?.bucket.name, Key };
     await site.account.s3.putObject({ ...object, Body: await stored(Key) });
     await site.account.s3.putObject({ ...object, Body: "overwritten" });
@@ -161,7 +163,7 @@ test("a corrupt newest snapshot fails the restore test, and rebuild takes the on
   await kubectl("delete", "secret", "kept");
   const newest = (await site.call("etcd-backup")).answer as Backup;
   expect(newest.generation).toBe("recent");
-  const Key = keyOf(newest, "snapshot");
+  const Key = toBackupObjectKey(newest, "snapshot");
   await site.account.s3.putObject({ Bucket, Key, Body: (await stored(Key)).fill(0, 5_000_000, 5_000_016) });
   const VersionId = (await site.account.s3.listObjectVersions({ Bucket, Prefix: Key })).Versions?.at(-1)?.VersionId;
   await site.account.s3.deleteObject({ Bucket, Key, VersionId });

@@ -3,19 +3,23 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
-import { CLUSTER_TARGET_VARIABLE, parseClusterStatus } from "../../../model/control-plane/cluster-target";
-import { SYSCTLS } from "../../../model/machine/host";
+import { CLUSTER_TARGET_ENV_VARIABLE, parseClusterStatus } from "../../../model/control-plane/cluster-target";
+import { HARDENED_SYSCTLS } from "../../../model/machine/host";
 import type { Plan } from "../../../model/plan";
-import { functionsBundle } from "../../../operations/bundle";
+import { buildLambdaBundle } from "../../../operations/bundle";
 import type { LogEntry } from "../../../operations/log";
-import { used } from "../../../operations/reconcile/session";
+import { withTalosClient } from "../../../operations/reconcile/session";
 import { TALOS_PORT, TalosClient } from "../../../operations/talos/client";
-import { fingerprintOf, lastFingerprint, peerCertificate } from "../../../operations/talos/peer";
-import { clientCertificate } from "../../../pki/client-certificate";
-import { newBundle } from "../../../pki/new-bundle";
+import {
+  computeTalosFingerprint,
+  fetchServerCertificate,
+  findLastConsoleFingerprint,
+} from "../../../operations/talos/peer";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { answerFrom } from "../../rigs/aws-api/answers";
 import { AwsApi } from "../../rigs/aws-api/aws-api";
 import { runFunction } from "../../rigs/aws-api/function-run";
@@ -25,7 +29,7 @@ import { until } from "../../rigs/lab/until";
 import { checkHost } from "../../rigs/vm/boot-files";
 import { Instance } from "../../rigs/vm/instance";
 import { createMirrorKeys, MIRROR_HOST, type MirrorKeys } from "../../rigs/vm/mirror";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 
 /** For each step. It only ends a hang: emulation on a busy machine is many times slower than on an idle one. */
 const LIMIT_MINUTES = 30;
@@ -43,7 +47,7 @@ afterAll(async () => {
 
 /** Changes only keys of the stack file that an isolated environment would set too. The signer is a certificate. */
 function planProduction({ server, signer }: MirrorKeys): Plan {
-  const stackFile = changed(readStackFile(ROOT, "prod"), "access", { singleSignOn: undefined });
+  const stackFile = changeStackFileSection(readStackFile(PALISADE_ROOT, "prod"), "access", { singleSignOn: undefined });
   const talos = {
     ...(JSON.parse(stackFile.values["palisade:talos"] ?? "{}") as object),
     trustedRoots: [{ name: "mirror", certificates: server.cert }],
@@ -57,7 +61,7 @@ function planProduction({ server, signer }: MirrorKeys): Plan {
     endpoint: `https://${MIRROR_HOST}/v2/${registry}`,
   }));
   const changes = { "palisade:talos": JSON.stringify(talos), "palisade:registryMirrors": JSON.stringify(mirrors) };
-  return checkedEnvironment({ ...stackFile, values: { ...stackFile.values, ...changes } }).plan;
+  return validateAndPlanEnvironment({ ...stackFile, values: { ...stackFile.values, ...changes } }).plan;
 }
 
 function report(text: string): void {
@@ -87,7 +91,7 @@ async function waitFor<T>(what: string, check: () => Promise<T>): Promise<T> {
 /** Returns a function that calls the real bundle of `reconcile`, and adds the steps that it completes to `steps`. */
 async function startFunction({ target, configs }: PlannedCluster, steps: string[]): Promise<() => Promise<void>> {
   const [bundle, socket] = [join(lab.folder, "reconcile.js"), join(lab.folder, "aws")];
-  writeFileSync(bundle, functionsBundle());
+  writeFileSync(bundle, buildLambdaBundle());
   const objects = new Map<string, string>();
   const tags = { "palisade:environment": "prod", "palisade:role": "control-plane", "palisade:identity": "a" };
   const { id, address, launched } = instance;
@@ -106,7 +110,7 @@ async function startFunction({ target, configs }: PlannedCluster, steps: string[
     const { answer, error } = await runFunction({
       bundle,
       payload: { request: "reconcile", seconds: 10 },
-      variables: { [CLUSTER_TARGET_VARIABLE]: JSON.stringify(target) },
+      variables: { [CLUSTER_TARGET_ENV_VARIABLE]: JSON.stringify(target) },
       aws: socket,
       timeout: 120,
       inside: (program, args) => lab.inside(program, args),
@@ -148,7 +152,7 @@ test(
     report("preparing the images, the kernel and the disk");
     const keys = createMirrorKeys();
     const plan = planProduction(keys);
-    const secrets = await newBundle(new Date());
+    const secrets = await generateSecretsBundle(new Date());
     const planned = plannedCluster(plan, secrets);
     const [node] = planned.nodes;
     if (node === undefined) throw new Error("the plan has no node");
@@ -159,9 +163,9 @@ test(
     await instance.powerOn();
 
     await waitFor("maintenance mode, and its fingerprint on the console", async () => {
-      const certificate = await peerCertificate(api, 10_000);
-      expect(certificate === undefined ? "no answer" : fingerprintOf(certificate)).toBe(
-        lastFingerprint(instance.console),
+      const certificate = await fetchServerCertificate(api, 10_000);
+      expect(certificate === undefined ? "no answer" : computeTalosFingerprint(certificate)).toBe(
+        findLastConsoleFingerprint(instance.console),
       );
     });
     expect(instance.console).toMatch(/nftables chains updated.*ingress/);
@@ -175,9 +179,9 @@ test(
 
     const authority = secrets.certs.os;
     const subject = { commonName: "lab", organizations: ["os:admin"] };
-    const client = await clientCertificate({ authority, ...subject, now: new Date(), hours: 24 });
+    const client = await issueClientCertificateAndKey({ authority, ...subject, now: new Date(), hours: 24 });
     const withTalos = <T>(use: (talos: TalosClient) => Promise<T>): Promise<T> =>
-      used(TalosClient.configured(api, instance.address, authority.crt, client), use);
+      withTalosClient(TalosClient.configured(api, instance.address, authority.crt, client), use);
     const inspect = () =>
       withTalos(async (talos) => {
         const healthy = (await talos.services()).filter(({ state, health }) => state === "Running" && health?.healthy);
@@ -186,7 +190,7 @@ test(
         for (const name of VOLUMES)
           volumes.push(await talos.resource("runtime", "VolumeStatuses.block.talos.dev", name));
         const sysctls: Record<string, string> = {};
-        for (const name of Object.keys(SYSCTLS))
+        for (const name of Object.keys(HARDENED_SYSCTLS))
           sysctls[name] = await readText(talos, `/proc/sys/${name.replaceAll(".", "/")}`);
         return {
           volumes,
@@ -199,7 +203,7 @@ test(
       });
     const expected = {
       volumes: VOLUMES.map(() => ({ phase: "ready", encryptionProvider: "luks2" })),
-      sysctls: SYSCTLS,
+      sysctls: HARDENED_SYSCTLS,
       name: { nodename: instance.hostname },
       platform: { providerId: `aws:///${zone}/${instance.id}` },
       members: [{ isLearner: false, peerUrls: [`https://${instance.address}:2380`] }],

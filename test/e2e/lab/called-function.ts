@@ -2,12 +2,12 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  CLUSTER_TARGET_VARIABLE,
+  CLUSTER_TARGET_ENV_VARIABLE,
   type ClusterStatus,
   type ClusterTarget,
   parseClusterStatus,
 } from "../../../model/control-plane/cluster-target";
-import { functionsBundle } from "../../../operations/bundle";
+import { buildLambdaBundle } from "../../../operations/bundle";
 import { answerFrom } from "../../rigs/aws-api/answers";
 import { AwsApi } from "../../rigs/aws-api/aws-api";
 import type { CloudFacts, InstanceFacts } from "../../rigs/aws-api/cloud-facts";
@@ -42,7 +42,7 @@ export class CalledFunction {
 
   static async of(cluster: LabCluster, planned: string): Promise<CalledFunction> {
     const called = new CalledFunction(cluster, planned);
-    writeFileSync(called.#bundle, functionsBundle());
+    writeFileSync(called.#bundle, buildLambdaBundle());
     called.#aws = await AwsApi.start(answerFrom(called.#facts()), called.#socket);
     return called;
   }
@@ -62,7 +62,7 @@ export class CalledFunction {
     return await runFunction({
       bundle: this.#bundle,
       payload,
-      variables: { [CLUSTER_TARGET_VARIABLE]: JSON.stringify(this.target) },
+      variables: { [CLUSTER_TARGET_ENV_VARIABLE]: JSON.stringify(this.target) },
       aws: this.#socket,
       timeout: 60,
       inside: (program, args) => this.cluster.lab.inside(program, args),
@@ -115,7 +115,7 @@ export class CalledFunction {
   }
 }
 
-export function isWhole({ cluster }: ClusterStatus): boolean {
+export function isHealthyStatus({ cluster }: ClusterStatus): boolean {
   return cluster === "whole";
 }
 

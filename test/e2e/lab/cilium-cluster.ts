@@ -2,12 +2,12 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  ON_CONTROL_PLANES,
-  RESTRICTED_CONTAINER,
-  RESTRICTED_POD,
-  TOLERATES_CONTROL_PLANES,
+  CONTROL_PLANE_NODE_SELECTOR,
+  CONTROL_PLANE_TOLERATIONS,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
 } from "../../../model/add-ons/placement";
-import { isRelease } from "../../../model/add-ons/plan";
+import { isHelmRelease } from "../../../model/add-ons/plan";
 import type { DestinationPlan } from "../../../model/network/destinations";
 import type { Plan } from "../../../model/plan";
 import { PROBE } from "../../rigs/lab/add-on-images";
@@ -75,7 +75,7 @@ export class CiliumCluster {
   install(name: string): Promise<string> {
     const part = this.plan.addOns.parts.find((one) => one.name === name);
     if (part === undefined) throw new Error(`the plan has no add-on ${name}`);
-    if (!isRelease(part)) return this.apply(...part.objects);
+    if (!isHelmRelease(part)) return this.apply(...part.objects);
     const { lab } = this.cluster;
     const release = [name, prepareCharts(lab)[part.chart.name] ?? "", `--namespace=${part.namespace}`, "--values=-"];
     const args = [
@@ -150,15 +150,17 @@ export function buildProbe(pod: string, ports: readonly number[] = [8080, 5432],
     args: ["serve", ...ports.map(String)],
     readinessProbe: { httpGet: { port: ports[0] }, timeoutSeconds: 5 },
     resources: { requests: { cpu: "1m" } },
-    securityContext: RESTRICTED_CONTAINER,
+    securityContext: RESTRICTED_CONTAINER_SECURITY_CONTEXT,
     volumeMounts: [{ name: "tls", mountPath: "/tls" }],
   };
   const spec = {
     containers: [container],
     volumes: [{ name: "tls", secret: { secretName: "hook", optional: true } }],
-    securityContext: RESTRICTED_POD,
+    securityContext: RESTRICTED_POD_SECURITY_CONTEXT,
     terminationGracePeriodSeconds: 1,
-    ...(name.endsWith("-cp") ? { nodeSelector: ON_CONTROL_PLANES, tolerations: TOLERATES_CONTROL_PLANES } : {}),
+    ...(name.endsWith("-cp")
+      ? { nodeSelector: CONTROL_PLANE_NODE_SELECTOR, tolerations: CONTROL_PLANE_TOLERATIONS }
+      : {}),
     ...more,
   };
   const service = { selector: { pod: name }, ports: ports.map((port) => ({ name: `tcp-${port}`, port })) };

@@ -1,11 +1,11 @@
 /** `diagnose` on real nodes with planted faults. The real reconcile function looks at them, and moto is AWS. */
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { type Settings, Site } from "../../rigs/drills/site";
 import { readState, writeState } from "../../rigs/lab/lab-state";
 import { KUBERNETES } from "../../rigs/lab/programs";
-import { serverCertificate } from "../../support/cli/access/api-server";
+import { issueApiServerCertificate } from "../../support/cli/access/api-server";
 import { recordDiagnosis } from "../../support/cli/diagnose/transcript";
 import { runNft } from "./cilium-cluster";
 
@@ -18,23 +18,25 @@ const REGISTRY = `
   require("node:https").createServer(require(file), (_, response) => response.writeHead(404).end()).listen(443, host);`;
 
 let site: Site;
-let authorities: Readonly<Record<"right" | "wrong", string>>;
+let caCertificates: Readonly<Record<"right" | "wrong", string>>;
 
 async function start(name: string): Promise<void> {
-  const { k8s: right, etcd: wrong } = (await newBundle(new Date())).certs;
-  authorities = { right: right.crt, wrong: wrong.crt };
+  const { k8s: right, etcd: wrong } = (await generateSecretsBundle(new Date())).certs;
+  caCertificates = { right: right.crt, wrong: wrong.crt };
   site = await Site.start(name, { "controlPlane.count": 1, "protection.disposable": true });
   const { lab } = site.cluster;
   const state = readState(lab.folder);
   writeState(lab.folder, { ...state, names: { ...state.names, [MIRROR]: state.management } });
-  writeFileSync(site.file("mirror.json"), JSON.stringify(await serverCertificate(right, MIRROR)), { mode: 0o600 });
+  writeFileSync(site.file("mirror.json"), JSON.stringify(await issueApiServerCertificate(right, MIRROR)), {
+    mode: 0o600,
+  });
   lab.startService("mirror", process.execPath, ["--eval", REGISTRY, state.management, site.file("mirror.json")]);
 }
 
-function useMirror(authority: keyof typeof authorities, more: Settings = {}): Promise<void> {
+function useMirror(authority: keyof typeof caCertificates, more: Settings = {}): Promise<void> {
   return site.configure({
     registryMirrors: ["ghcr.io", "registry.k8s.io"].map((registry) => ({ registry, endpoint: `https://${MIRROR}` })),
-    "talos.trustedRoots": [{ name: "mirror", certificates: authorities[authority] }],
+    "talos.trustedRoots": [{ name: "mirror", certificates: caCertificates[authority] }],
     ...more,
   });
 }

@@ -1,5 +1,5 @@
 /** A worker whose group is about to terminate it: a real node, with a real pod on it. */
-import { DRAINING_SINCE } from "../../../operations/kubernetes/drain";
+import { DRAINING_SINCE_ANNOTATION } from "../../../operations/kubernetes/drain";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { until } from "../../rigs/lab/until";
@@ -21,24 +21,26 @@ afterAll(async () => {
   await cluster?.lab.stop();
 });
 
-interface Seen {
+interface ListedObject {
   readonly metadata: { readonly name: string };
   readonly spec: { readonly nodeName?: string; readonly unschedulable?: boolean };
   readonly status: { readonly phase?: string };
 }
 
-async function seen(...args: readonly string[]): Promise<readonly Seen[]> {
+async function listWithKubectl(...args: readonly string[]): Promise<readonly ListedObject[]> {
   const { stdout } = await cluster.kubectl(["get", ...args, "--output=json"]);
-  return (JSON.parse(stdout) as { readonly items: readonly Seen[] }).items;
+  return (JSON.parse(stdout) as { readonly items: readonly ListedObject[] }).items;
 }
 
-async function worker(): Promise<Seen | undefined> {
-  return (await seen("nodes", "--selector=!node-role.kubernetes.io/control-plane"))[0];
+async function worker(): Promise<ListedObject | undefined> {
+  return (await listWithKubectl("nodes", "--selector=!node-role.kubernetes.io/control-plane"))[0];
 }
 
 async function hasPod(): Promise<boolean> {
   const name = (await worker())?.metadata.name;
-  return (await seen("pods")).some(({ spec, status }) => spec.nodeName === name && status.phase === "Running");
+  return (await listWithKubectl("pods")).some(
+    ({ spec, status }) => spec.nodeName === name && status.phase === "Running",
+  );
 }
 
 beforeAll(async () => {
@@ -71,7 +73,7 @@ test("stays, with a longer hook, while a disruption budget needs its pod", async
   expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
   expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat"]);
   expect(await worker()).toMatchObject({
-    metadata: { annotations: { [DRAINING_SINCE]: expect.any(String) } },
+    metadata: { annotations: { [DRAINING_SINCE_ANNOTATION]: expect.any(String) } },
     spec: { unschedulable: true },
   });
 });
@@ -79,7 +81,7 @@ test("stays, with a longer hook, while a disruption budget needs its pod", async
 test("after 30 minutes the refresh is cancelled and the alarm fires, and the pod still runs", async () => {
   const since = new Date(Date.now() - 31 * 60_000).toISOString();
   const name = (await worker())?.metadata.name ?? "";
-  await cluster.kubectl(["annotate", "node", name, "--overwrite", `${DRAINING_SINCE}=${since}`]);
+  await cluster.kubectl(["annotate", "node", name, "--overwrite", `${DRAINING_SINCE_ANNOTATION}=${since}`]);
   expect(await pass()).toMatchObject({ BlockedDrains: 1, errors: [expect.stringContaining("the pods default/one-")] });
   expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat", "CancelInstanceRefresh"]);
   expect(await hasPod()).toBe(true);

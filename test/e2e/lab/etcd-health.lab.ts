@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../../../operations/backup/restore-test";
-import type { Observation } from "../../../operations/reconcile/observation";
-import { decideRemoval } from "../../../operations/reconcile/removal-decision";
-import { describeEtcdAlarms } from "../../../operations/reconcile/stuck";
+import { findFreePort } from "../../../operations/backup/restore-test";
+import type { ControlPlaneObservation } from "../../../operations/reconcile/observation";
+import { describeEtcdAlarms } from "../../../operations/reconcile/persistent-problems";
+import { decideMemberRemoval } from "../../../operations/reconcile/removal-decision";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
 import { createObservation } from "../../support/operations/observations";
@@ -90,7 +90,7 @@ async function compact(): Promise<void> {
   await retry("a", "kv/compaction", { revision: header?.revision, physical: true });
 }
 
-async function observe(): Promise<Observation> {
+async function observe(): Promise<ControlPlaneObservation> {
   const seen = createObservation([..."abc"].map((name) => (running.has(name) ? "voter" : "stopped")).join(" "));
   const { members = [] } = await retry("a", "cluster/member/list");
   const nodes = seen.nodes.map(async (node) => {
@@ -107,7 +107,7 @@ async function observe(): Promise<Observation> {
 
 async function decideAll(): Promise<string> {
   const seen = await observe();
-  return seen.nodes.map(({ target }) => decideRemoval(seen, target.address).do).join(" ");
+  return seen.nodes.map(({ target }) => decideMemberRemoval(seen, target.address).do).join(" ");
 }
 
 /** As Talos does it: the new member joins as a learner. */
@@ -125,7 +125,7 @@ async function replaceB(): Promise<void> {
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "palisade-etcd-"));
-  ports = { client: await freePort(), peer: await freePort() };
+  ports = { client: await findFreePort(), peer: await findFreePort() };
   for (const name of "abc") start(name, "new");
   await retry("a", "kv/put", { ...KEY, value: btoa("good value") });
   damaged = (await retry("b", "maintenance/status")).header?.member_id ?? "";

@@ -3,13 +3,13 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { GatewayKind } from "../../../config/schema/gateways";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { GatewayPool } from "../../rigs/drills/gateway-pool";
 import { Site } from "../../rigs/drills/site";
 import { PROBE } from "../../rigs/lab/add-on-images";
-import { findAuthority, issueServerCertificate } from "../../rigs/lab/authority";
+import { getOrCreateLabCa, issueServerCertificate } from "../../rigs/lab/lab-ca";
 import type { LoadResult, LoadSettings } from "../../rigs/lab/load-client";
 import { freeAddress } from "../../rigs/lab/planned-cluster";
 import { startAwsMock } from "../../rigs/lab/real-add-ons";
@@ -95,7 +95,7 @@ export async function sendRequest(
   ...more: readonly string[]
 ): Promise<{ readonly status: number; readonly head: string; readonly body: string }> {
   const route = ["--noproxy", "*", "--interface", CLIENT, "--connect-to", `::${findBalancer(gateways, kind)}:`];
-  const options = ["-sS", "--dump-header", "-", "--max-time", "10", "--cacert", findAuthority().certificate];
+  const options = ["-sS", "--dump-header", "-", "--max-time", "10", "--cacert", getOrCreateLabCa().certificate];
   const answer = await readOutput(gateways.site.cluster.lab.run("curl", [...route, ...options, ...more, url]));
   const [head = "", body = ""] = answer.split("\r\n\r\n");
   return { status: Number(head.split(" ")[1]), head, body };
@@ -108,8 +108,12 @@ export async function sendLoad(
   work?: () => Promise<unknown>,
 ): Promise<LoadResult> {
   const pid = node === undefined ? "1" : readFileSync(join(cluster.lab.folder, "nodes", node, "pid"), "utf8");
-  const program = ["--require", join(ROOT, "cli/loader.cjs"), join(ROOT, "test/rigs/lab/load-client.ts")];
-  const input = JSON.stringify({ ...settings, caFile: findAuthority().certificate });
+  const program = [
+    "--require",
+    join(PALISADE_ROOT, "cli/loader.cjs"),
+    join(PALISADE_ROOT, "test/rigs/lab/load-client.ts"),
+  ];
+  const input = JSON.stringify({ ...settings, caFile: getOrCreateLabCa().certificate });
   const command = cluster.lab.inside("nsenter", ["--net", `--target=${pid}`, process.execPath, ...program, input]);
   // Linux shares CPU time between sessions, and in this one the client would wait while a new node's disk is copied.
   const client = spawn(...command, { detached: true });

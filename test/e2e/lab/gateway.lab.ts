@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GatewayKind } from "../../../config/schema/gateways";
-import { HEALTH_PATH } from "../../../model/applications";
-import { type NamespaceOptions, namespaceObjects } from "../../../model/kubernetes/namespace";
+import { GATEWAY_HEALTH_CHECK_PATH } from "../../../model/applications";
+import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import type { LoadResult } from "../../rigs/lab/load-client";
 import { buildProbe, type CiliumCluster, retry } from "./cilium-cluster";
 import {
@@ -129,7 +129,7 @@ test("the shop answers through both gateways, on their domains and an apex", asy
     { name: "news", reachable: true },
     { name: "monitoring" },
   ];
-  await lab.apply(...namespaces.flatMap((options) => namespaceObjects(options, { gateways: lab.plan.gateways })));
+  await lab.apply(...namespaces.flatMap((options) => buildNamespaceObjects(options, { gateways: lab.plan.gateways })));
   const objects = [
     ...listShopObjects(),
     ...["blog/web", "wiki/web"].flatMap((pod) => buildProbe(pod)),
@@ -301,10 +301,14 @@ describe("another team's routes", () => {
 
   test("can't take the health check, even without host names, which a pin below 0.4.0 allows", async () => {
     await lab.kubectl("delete validatingadmissionpolicybinding routes-use-reserved-hostnames");
-    const rules = [{ matches: [{ path: { type: "Exact", value: HEALTH_PATH }, method: "GET" }] }];
+    const rules = [{ matches: [{ path: { type: "Exact", value: GATEWAY_HEALTH_CHECK_PATH }, method: "GET" }] }];
     await retry(() => lab.apply(buildRoute("news/health", [], { rules })));
-    await expectStatus("public", `https://news.apps.example.com${HEALTH_PATH}`, 500);
-    const check = await request("public", `https://${findBalancer(gateways, "public")}${HEALTH_PATH}`, "--insecure");
+    await expectStatus("public", `https://news.apps.example.com${GATEWAY_HEALTH_CHECK_PATH}`, 500);
+    const check = await request(
+      "public",
+      `https://${findBalancer(gateways, "public")}${GATEWAY_HEALTH_CHECK_PATH}`,
+      "--insecure",
+    );
     await lab.kubectl("delete httproute health --namespace=news");
     await lab.install("team-isolation");
     expect(check).toMatchObject({ status: 302 });

@@ -1,12 +1,12 @@
 /** The health check on a real node, with an etcd quota that is quick to fill. */
 import { statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ROOT } from "../../../cli/lib/root";
-import { surveyNodes } from "../../../operations/kubernetes/agents";
-import { listWaitingKubelets } from "../../../operations/kubernetes/waiting-kubelets";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { summarizeNodeHealth } from "../../../operations/kubernetes/agents";
+import { listKubeletsAwaitingCertificates } from "../../../operations/kubernetes/waiting-kubelets";
 import type { LogEntry } from "../../../operations/log";
-import type { Health } from "../../../operations/reconcile/health";
-import { type Dependencies, Session } from "../../../operations/reconcile/session";
+import type { HealthCheckResult } from "../../../operations/reconcile/health";
+import { ClusterSession, type ReconcileDependencies } from "../../../operations/reconcile/session";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { builtProgram, KUBERNETES, TALOS } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -30,8 +30,8 @@ afterAll(async () => {
   await cluster?.lab.stop();
 });
 
-async function check(): Promise<Health> {
-  return (await called.run({ request: "health" })).answer as Health;
+async function check(): Promise<HealthCheckResult> {
+  return (await called.run({ request: "health" })).answer as HealthCheckResult;
 }
 
 async function runTalosctl(...args: readonly string[]): Promise<void> {
@@ -56,7 +56,7 @@ test("a new cluster breaches nothing", async () => {
 });
 
 test("the disk is the one that holds the lab's files, and the CAs have years left", async () => {
-  const { blocks, bavail } = statfsSync(ROOT);
+  const { blocks, bavail } = statfsSync(PALISADE_ROOT);
   const { metrics, readings } = await check();
   expect(Math.abs(Number(metrics.DiskUsedPercent) - 100 * (1 - bavail / blocks))).toBeLessThan(2);
   expect(readings?.ExpiringCertificates).toEqual({ value: 0, detail: expect.stringMatching(/CA expires on 20/) });
@@ -73,7 +73,7 @@ test("both controllers renew their Leases, and the kubelet has its certificates"
   const api = await (await openSession()).kubernetes(address);
   const isIssued = async () => /kubelet-serving.*Issued/.test((await cluster.kubectl(["get", "csr"])).stdout);
   expect(await until(isIssued, 120, 2)).toBe(true);
-  expect(await listWaitingKubelets(api, new Date(Date.now() + 16 * 60_000))).toEqual([]);
+  expect(await listKubeletsAwaitingCertificates(api, new Date(Date.now() + 16 * 60_000))).toEqual([]);
 });
 
 test("Talos lists the node's pods with the UIDs that Kubernetes has for them", async () => {
@@ -86,16 +86,16 @@ test("Talos lists the node's pods with the UIDs that Kubernetes has for them", a
   expect(stdout.split(" ")).toContain(pods.find(({ name }) => name.startsWith("kube-system/kube-apiserver-"))?.uid);
 });
 
-function openSession(): Promise<Session> {
-  return Session.open(called.target, {
+function openSession(): Promise<ClusterSession> {
+  return ClusterSession.open(called.target, {
     cloud: { secret: async (arn, _node) => cluster.secret(arn) },
     reach: (host, port) => cluster.lab.reach(host, port),
-  } as Dependencies);
+  } as ReconcileDependencies);
 }
 
 test("a day later, its node lacks both agents", async () => {
   const session = await openSession();
-  const survey = async () => surveyNodes(await session.kubernetes(address), new Date(Date.now() + 86_400_000));
+  const survey = async () => summarizeNodeHealth(await session.kubernetes(address), new Date(Date.now() + 86_400_000));
   await until(async () => (await survey()).count > 0, 120, 1);
   expect(await survey()).toMatchObject({
     isNewCluster: false,

@@ -8,21 +8,25 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { parse } from "protobufjs";
-import { admission } from "../../../model/kubernetes/admission";
-import { signOperator } from "../../../operations/access/operator";
-import { ask, type KubernetesApi, nodePath } from "../../../operations/kubernetes/api";
-import { CLIENT_SIGNER, SERVING_SIGNER } from "../../../operations/reconcile/csr-decision";
-import { used } from "../../../operations/reconcile/session";
+import { planAdmissionPolicies } from "../../../model/kubernetes/admission";
+import { signOperatorCertificate } from "../../../operations/access/operator";
+import {
+  getNodeApiPath,
+  type KubernetesApiConnection,
+  sendKubernetesRequest,
+} from "../../../operations/kubernetes/api";
+import { KUBELET_CLIENT_SIGNER, KUBELET_SERVING_SIGNER } from "../../../operations/reconcile/csr-decision";
+import { withTalosClient } from "../../../operations/reconcile/session";
 import { TalosClient } from "../../../operations/talos/client";
-import { readAuthority } from "../../../pki/authority-text";
 import type { CertificateAndKey } from "../../../pki/bundle";
-import { clientCertificate } from "../../../pki/client-certificate";
-import { deriveControlPlaneToken, parseJoinTokens } from "../../../pki/join-tokens";
+import { parseCaText } from "../../../pki/ca-text";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
+import { deriveControlPlaneJoinToken, parseJoinTokens } from "../../../pki/join-tokens";
 import { Site } from "../../rigs/drills/site";
 import type { Captured } from "../../rigs/lab/capture";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
-import { staging } from "../../support/model/environments";
+import { stagingConfig } from "../../support/model/environments";
 import { createCsr } from "../../support/operations/csr";
 
 const [CONTROL_PLANE, WORKER] = ["control-plane-a", "worker-general"];
@@ -30,7 +34,7 @@ const ROLE = "node-role.kubernetes.io/control-plane";
 const DONE = { code: 0, said: expect.stringContaining("Done.") };
 
 let site: Site;
-let api: Omit<KubernetesApi, "client">;
+let api: Omit<KubernetesApiConnection, "client">;
 let old: Site["secrets"];
 let operator: CertificateAndKey;
 
@@ -103,7 +107,7 @@ function runWithToken(token: string, args: readonly string[], input = ""): Promi
 }
 
 async function describeCsr(node: string, signerName: string): Promise<object> {
-  const isServing = signerName === SERVING_SIGNER;
+  const isServing = signerName === KUBELET_SERVING_SIGNER;
   const { pem } = await createCsr(
     `O=system:nodes, CN=system:node:${node}`,
     isServing ? getAddress(CONTROL_PLANE) : undefined,
@@ -117,7 +121,7 @@ async function describeCsr(node: string, signerName: string): Promise<object> {
 }
 
 /** Returns the CSR's name. */
-async function submit(token: string, node: string, signer = CLIENT_SIGNER): Promise<string> {
+async function submit(token: string, node: string, signer = KUBELET_CLIENT_SIGNER): Promise<string> {
   const csr = JSON.stringify(await describeCsr(node, signer));
   const { stdout, stderr } = await runWithToken(
     token,
@@ -135,7 +139,7 @@ async function expectIssued(csr: string): Promise<void> {
 /** A later CSR that is issued shows that kube-controller-manager has seen these. */
 async function expectPending(csrs: readonly string[]): Promise<void> {
   await tick();
-  await expectIssued(await submit(deriveControlPlaneToken(site.secrets), getName(CONTROL_PLANE)));
+  await expectIssued(await submit(deriveControlPlaneJoinToken(site.secrets), getName(CONTROL_PLANE)));
   for (const csr of csrs) expect(await kubectl("get", "csr", csr)).toContain("Pending");
 }
 
@@ -169,27 +173,27 @@ async function callTrustd(token: string): Promise<CertificateAndKey> {
 }
 
 async function readSecrets(client: CertificateAndKey): Promise<number> {
-  return (await ask({ ...api, client }, "GET", "/api/v1/secrets")).status;
+  return (await sendKubernetesRequest({ ...api, client }, "GET", "/api/v1/secrets")).status;
 }
 
 test("the reconcile function admits a new worker, and a control plane node's serving certificate", async () => {
   for (const node of [CONTROL_PLANE, WORKER]) await waitForKubelet(node);
   await tick();
-  const path = `${nodePath(getName(CONTROL_PLANE))}/proxy/healthz`;
+  const path = `${getNodeApiPath(getName(CONTROL_PLANE))}/proxy/healthz`;
   expect(await until(async () => (await kubectl("get", "--raw", path)) === "ok", 60, 2)).toBe(true);
 });
 
 test("the workers' token gets no certificate of a control plane node, a joined worker or an unknown node", async () => {
   const names = [getName(CONTROL_PLANE), getName(WORKER), "unknown"];
   const csrs = await Promise.all(names.map((name) => submit(old.bootstrapToken, name)));
-  await expectPending([...csrs, await submit(old.bootstrapToken, getName(CONTROL_PLANE), SERVING_SIGNER)]);
+  await expectPending([...csrs, await submit(old.bootstrapToken, getName(CONTROL_PLANE), KUBELET_SERVING_SIGNER)]);
   expect((await runWithToken(old.bootstrapToken, ["get", "secrets", "-n", "kube-system"])).stderr).toContain(
     "Forbidden",
   );
 });
 
 test("a worker's kubelet gets no control plane label, certificate or Secret", async () => {
-  const client = await clientCertificate({
+  const client = await issueClientCertificateAndKey({
     authority: old.certs.k8s,
     commonName: `system:node:${getName(WORKER)}`,
     organizations: ["system:nodes"],
@@ -198,23 +202,26 @@ test("a worker's kubelet gets no control plane label, certificate or Secret", as
   });
   const label = async (key: string): Promise<number> => {
     const body = { type: "application/merge-patch+json", content: { metadata: { labels: { [key]: "" } } } };
-    return (await ask({ ...api, client }, "PATCH", nodePath(getName(WORKER)), body)).status;
+    return (await sendKubernetesRequest({ ...api, client }, "PATCH", getNodeApiPath(getName(WORKER)), body)).status;
   };
   expect([await label("harmless"), await label(ROLE)]).toEqual([200, 403]);
-  const post = async (node: string, signer: string): ReturnType<typeof ask> =>
-    ask({ ...api, client }, "POST", "/apis/certificates.k8s.io/v1/certificatesigningrequests", {
+  const post = async (node: string, signer: string): ReturnType<typeof sendKubernetesRequest> =>
+    sendKubernetesRequest({ ...api, client }, "POST", "/apis/certificates.k8s.io/v1/certificatesigningrequests", {
       type: "application/json",
       content: await describeCsr(getName(node), signer),
     });
-  for (const signer of [CLIENT_SIGNER, SERVING_SIGNER]) expect((await post(CONTROL_PLANE, signer)).status).toBe(403);
-  await expectPending([JSON.parse((await post(WORKER, SERVING_SIGNER)).text).metadata.name]);
+  for (const signer of [KUBELET_CLIENT_SIGNER, KUBELET_SERVING_SIGNER])
+    expect((await post(CONTROL_PLANE, signer)).status).toBe(403);
+  await expectPending([JSON.parse((await post(WORKER, KUBELET_SERVING_SIGNER)).text).metadata.name]);
   // Its own renewal still needs no Lambda function.
-  await expectIssued(JSON.parse((await post(WORKER, CLIENT_SIGNER)).text).metadata.name);
+  await expectIssued(JSON.parse((await post(WORKER, KUBELET_CLIENT_SIGNER)).text).metadata.name);
   expect(await readSecrets(client)).toBe(403);
 });
 
 test("a permission to patch nodes does not add the control plane label", async () => {
-  const items = admission(staging).objects.filter(({ metadata }) => metadata.name.startsWith("only-administrators"));
+  const items = planAdmissionPolicies(stagingConfig).objects.filter(({ metadata }) =>
+    metadata.name.startsWith("only-administrators"),
+  );
   await site.cluster.kubectl(["create", "--validate=false", "-f", "-"], {
     input: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
   });
@@ -245,7 +252,7 @@ test("the trustd token gets no certificate that the Talos API accepts from a cli
   const address = getAddress(CONTROL_PLANE);
   const server = await site.cluster.lab.reach(address, 50000);
   const call = (client: CertificateAndKey): Promise<unknown> =>
-    used(TalosClient.configured(server, address, old.certs.os.crt, client), (talos) => talos.version());
+    withTalosClient(TalosClient.configured(server, address, old.certs.os.crt, client), (talos) => talos.version());
   const issued = await callTrustd(old.trustdToken);
   // The limit in docs/design/threat-model.md: Talos signs a server certificate for any address.
   expect(new X509Certificate(issued.crt)).toMatchObject({
@@ -254,7 +261,7 @@ test("the trustd token gets no certificate that the Talos API accepts from a cli
   });
   await expect(call(issued)).rejects.toThrow("UNAVAILABLE");
   await call(
-    await clientCertificate({
+    await issueClientCertificateAndKey({
       authority: old.certs.os,
       commonName: "test",
       organizations: ["os:reader"],
@@ -286,11 +293,13 @@ test("the token that all nodes of an older cluster shared loses its automatic ap
 
 test("operators are system:masters only until the admission policies exist", async () => {
   const sign = async (): Promise<string> => {
-    operator = await signOperator(old, api, new Date());
+    operator = await signOperatorCertificate(old, api, new Date());
     return new X509Certificate(operator.crt).subject;
   };
   expect(await sign()).toContain("system:masters");
-  const items = admission(staging).objects.filter(({ metadata }) => metadata.name.startsWith("what-palisade"));
+  const items = planAdmissionPolicies(stagingConfig).objects.filter(({ metadata }) =>
+    metadata.name.startsWith("what-palisade"),
+  );
   const quota = { apiVersion: "v1", kind: "ResourceQuota", metadata: { ...items[0]?.metadata, name: "own" } };
   const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: [...items, quota] });
   expect((await site.cluster.kubectl(["create", "--validate=false", "-f", "-"], { input })).stderr).toBe("");
@@ -301,7 +310,13 @@ test("operators are system:masters only until the admission policies exist", asy
     );
   expect(await until(isEnforced, 30, 1)).toBe(true);
   expect(
-    (await ask({ ...api, client: operator }, "DELETE", "/api/v1/namespaces/default/resourcequotas/own")).status,
+    (
+      await sendKubernetesRequest(
+        { ...api, client: operator },
+        "DELETE",
+        "/api/v1/namespaces/default/resourcequotas/own",
+      )
+    ).status,
   ).toBe(200);
   expect(await readSecrets(operator)).toBe(200);
 });
@@ -339,12 +354,13 @@ test("revoke closes open connections to the Talos API", async () => {
 test("after revoke, the old join tokens and kubectl certificates are rejected", async () => {
   // What pulumi up does with this value.
   const { stdout } = await site.command(["revoke", "--print-authority"]);
-  Object.assign(site.secrets, parseJoinTokens(stdout), { certs: { ...old.certs, os: readAuthority(stdout) } });
-  for (const token of [old.bootstrapToken, deriveControlPlaneToken(old)]) await expectIdentity(token, "Unauthorized");
+  Object.assign(site.secrets, parseJoinTokens(stdout), { certs: { ...old.certs, os: parseCaText(stdout) } });
+  for (const token of [old.bootstrapToken, deriveControlPlaneJoinToken(old)])
+    await expectIdentity(token, "Unauthorized");
   await expect(callTrustd(old.trustdToken)).rejects.toThrow(/unauthenticated/i);
   await callTrustd(site.secrets.trustdToken);
   expect(await readSecrets(operator)).toBe(403);
-  const next = await signOperator(site.secrets, api, new Date());
+  const next = await signOperatorCertificate(site.secrets, api, new Date());
   expect(new X509Certificate(next.crt).subject).not.toContain("system:masters");
   await waitForKubelet(WORKER);
 });

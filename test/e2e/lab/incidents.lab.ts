@@ -1,12 +1,12 @@
 /** The commands for incidents on real nodes, killed at each step. moto stands in for AWS. Each test continues from the one before. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { tagOf } from "../../../operations/aws-call";
-import { used } from "../../../operations/reconcile/session";
+import { getEc2Tag } from "../../../operations/aws-call";
+import { withTalosClient } from "../../../operations/reconcile/session";
 import { TalosClient } from "../../../operations/talos/client";
-import { readAuthority } from "../../../pki/authority-text";
 import type { CertificateAndKey } from "../../../pki/bundle";
-import { clientCertificate } from "../../../pki/client-certificate";
+import { parseCaText } from "../../../pki/ca-text";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { Site } from "../../rigs/drills/site";
 import { until } from "../../rigs/lab/until";
 
@@ -46,7 +46,7 @@ async function killedAt(words: readonly string[], ...moments: readonly (string |
 async function answering(trusted: string, client: CertificateAndKey): Promise<number> {
   const answers = Object.values(site.cluster.lab.nodes).map(async (node) => {
     const [address = ""] = node.address.split("/");
-    return await used(
+    return await withTalosClient(
       TalosClient.configured(await site.cluster.lab.reach(address, 50000), address, trusted, client),
       (talos) => talos.version(),
     );
@@ -82,7 +82,7 @@ test("without consent, or with a wrong node, nothing changes", async () => {
 
 test("revoke ends a leaked talosconfig on every node, and functions work throughout", async () => {
   const { os } = site.secrets.certs;
-  const leaked = await clientCertificate({
+  const leaked = await issueClientCertificateAndKey({
     authority: os,
     commonName: "leaked",
     organizations: ["os:admin"],
@@ -108,7 +108,7 @@ test("revoke ends a leaked talosconfig on every node, and functions work through
   ];
   expect(await answering(atob(ca), { crt: atob(crt), key: atob(key) })).toBe(4);
   expect(await answering(os.crt + atob(ca), leaked)).toBe(0);
-  expect(readAuthority((await site.command(["revoke", "--print-authority"])).stdout)?.crt).toBe(atob(ca));
+  expect(parseCaText((await site.command(["revoke", "--print-authority"])).stdout)?.crt).toBe(atob(ca));
   expect((await site.command(["revoke"])).said).not.toContain("interrupted");
 });
 
@@ -177,7 +177,7 @@ test("isolate takes a control plane out of etcd, and refuses a second one", asyn
   expect(Reservations?.[0]?.Instances?.[0]?.SecurityGroups).toMatchObject([{ GroupId: SecurityGroups?.[0]?.GroupId }]);
   expect(await denials()).toBe(site.plan.networkAcls.length - 1);
   const { Snapshots = [] } = await ec2.describeSnapshots(tagged("evidence*"));
-  expect(Snapshots.map((one) => [tagOf(one, "palisade:role"), one.KmsKeyId])).toEqual([
+  expect(Snapshots.map((one) => [getEc2Tag(one, "palisade:role"), one.KmsKeyId])).toEqual([
     ["evidence", "alias/palisade-drill-forensics"],
   ]);
 

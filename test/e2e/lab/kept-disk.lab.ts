@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { moduleSources, unpackPackages } from "../../rigs/lab/programs";
 
 const cwd = mkdtempSync(join(tmpdir(), "palisade-luks-"));
@@ -51,7 +51,7 @@ test("the documented commands unlock STATE and EPHEMERAL, and only with the righ
     });
   }
   const [, commands = ""] =
-    /```sh\n([^`]*cryptsetup[^`]*)```/.exec(readFileSync(join(ROOT, "docs/runbooks/README.md"), "utf8")) ?? [];
+    /```sh\n([^`]*cryptsetup[^`]*)```/.exec(readFileSync(join(PALISADE_ROOT, "docs/runbooks/README.md"), "utf8")) ?? [];
   // Mapping and mounting would need privileges.
   const script = commands
     .replaceAll("--readonly", "--test-passphrase")

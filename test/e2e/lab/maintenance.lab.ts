@@ -1,15 +1,15 @@
 /** The boot firewall on a real node. The lab has no security groups, so nothing else blocks these connections. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { addressAt } from "../../../model/network/cidr";
-import { segmentOf } from "../../../model/network/network";
-import { newBundle } from "../../../pki/new-bundle";
+import { getAddressAtOffset } from "../../../model/network/cidr";
+import { getTierPlan } from "../../../model/network/network";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { capture } from "../../rigs/lab/capture";
 import { addHost } from "../../rigs/lab/host";
 import { Lab } from "../../rigs/lab/lab";
 import { freeAddress, plannedCluster } from "../../rigs/lab/planned-cluster";
 import { until } from "../../rigs/lab/until";
-import { ownEnvironment } from "../../support/stack/own-environments";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
 
 /** Connects to the Talos API of each address every 20 ms until a file exists, and prints those that accepted. */
 const CLIENT = `
@@ -27,17 +27,17 @@ let lab: Lab;
 afterAll(() => lab?.stop());
 
 test("a node in maintenance mode answers only the reconcile function's subnets", async () => {
-  const { plan } = ownEnvironment("staging");
-  const { network, nodes } = plannedCluster(plan, await newBundle(new Date()));
+  const { plan } = loadTestEnvironment("staging");
+  const { network, nodes } = plannedCluster(plan, await generateSecretsBundle(new Date()));
   const [node, control] = nodes;
   if (node === undefined || control === undefined) throw new Error("the plan has fewer than two nodes");
   const targets = network.api.targets.slice(0, 2);
   const sources = {
-    function: addressAt(plan.network.provisioning.subnets.at(-1)?.cidr ?? "", 9),
+    function: getAddressAtOffset(plan.network.provisioning.subnets.at(-1)?.cidr ?? "", 9),
     bastion: freeAddress(plan, "management", 0),
-    vpn: addressAt(segmentOf(plan.network, "management").subnets.at(-1)?.cidr ?? "", 9),
+    vpn: getAddressAtOffset(getTierPlan(plan.network, "management").subnets.at(-1)?.cidr ?? "", 9),
     worker: freeAddress(plan, "worker", 0),
-    pod: addressAt(network.podCidr, 9000),
+    pod: getAddressAtOffset(network.podCidr, 9000),
   };
   lab = await Lab.start("maintenance", network);
   const stop = join(lab.folder, "stop");

@@ -5,14 +5,14 @@ import { Provider as Aws } from "@pulumi/aws/provider";
 import { Provider } from "@pulumi/kubernetes/provider";
 import { CertificateApprover } from "../../../components/kubernetes/certificate-approver";
 import { PodRole } from "../../../components/kubernetes/pod-role";
-import { isRelease } from "../../../model/add-ons/plan";
-import { podIdentityFor } from "../../../model/kubernetes/aws-identity";
+import { isHelmRelease } from "../../../model/add-ons/plan";
+import { buildPodAwsIdentity } from "../../../model/kubernetes/aws-identity";
 import type { Plan } from "../../../model/plan";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { moduleSources } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
-import { Recording } from "../../support/components/recording";
+import { ProgramRecording } from "../../support/components/recording";
 import { stagingCluster, stagingPlan } from "./staging";
 
 const SETTINGS = {
@@ -49,7 +49,7 @@ const planPinned = (version: string) => stagingPlan(1, { ...SETTINGS, requiremen
 /** The definitions of Flux' kinds are only in its chart. */
 const listObjects = ({ addOns }: Plan) =>
   addOns.parts
-    .flatMap((part) => (isRelease(part) ? [] : part.objects))
+    .flatMap((part) => (isHelmRelease(part) ? [] : part.objects))
     .filter(({ apiVersion }) => !apiVersion.includes(".fluxcd.io"));
 /** One test raises the pin. */
 const plan = planPinned("0.3.0");
@@ -145,7 +145,7 @@ test("the API server takes every object, and a second time changes nothing", asy
 });
 
 test("it takes the objects of the certificate approver too, twice", async () => {
-  const { stack } = await Recording.of(
+  const { stack } = await ProgramRecording.of(
     () => void new CertificateApprover("approver", { plan: plan.addOns.certificateApprover, options: {} }),
   );
   const own = stack.deployment.deployment.resources
@@ -339,7 +339,7 @@ describe("admission", () => {
 
   describe("a pod whose service account is of a PodRole", () => {
     const [roleArn, region] = ["arn:aws:iam::111122223333:role/uploads", "eu-central-1"];
-    const { env, volumes, volumeMounts } = podIdentityFor(roleArn, region);
+    const { env, volumes, volumeMounts } = buildPodAwsIdentity(roleArn, region);
 
     /** The pod's specification as the API server would store it, or the error. */
     async function admit(spec: object = {}, container: object = {}): Promise<unknown> {
@@ -354,7 +354,7 @@ describe("admission", () => {
     }
 
     beforeAll(async () => {
-      const { stack } = await Recording.of(() => {
+      const { stack } = await ProgramRecording.of(() => {
         const aws = new Aws("aws", { region: "eu-central-1" });
         const kubernetes = { provider: new Provider("kubernetes", { kubeconfig: "{}" }), deletedWith: aws };
         const applications = {
@@ -554,7 +554,7 @@ describe("admission", () => {
 });
 
 /** What each group may do (yes) and may not (no), in the namespace `gateway`. */
-const RIGHTS: Readonly<Record<string, Readonly<Record<"yes" | "no", readonly string[]>>>> = {
+const PERMISSIONS: Readonly<Record<string, Readonly<Record<"yes" | "no", readonly string[]>>>> = {
   administrators: { yes: ["delete nodes", "get secrets", "create clusterrolebindings"], no: [] },
   sre: {
     yes: ["get pods", "get pods/log", "delete pods", "patch nodes", "create pods/eviction", "patch deployments/scale"],
@@ -581,7 +581,7 @@ const RIGHTS: Readonly<Record<string, Readonly<Record<"yes" | "no", readonly str
   },
 };
 
-test.each(Object.entries(RIGHTS))("the group %s can do its table, and no more", async (group, { yes, no }) => {
+test.each(Object.entries(PERMISSIONS))("the group %s can do its table, and no more", async (group, { yes, no }) => {
   for (const [expected, questions] of Object.entries({ yes, no })) {
     for (const question of questions) {
       const as = ["--as=somebody", `--as-group=palisade:${group}`, "--namespace=gateway"];

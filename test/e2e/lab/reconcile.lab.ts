@@ -1,12 +1,12 @@
 /** The life of a cluster, with the function's real bundle and real Talos nodes. Each test continues from the one before. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { LabCluster } from "../../rigs/lab/lab-cluster";
 import { until } from "../../rigs/lab/until";
 import { ApiClient } from "../../rigs/lifecycle/nodes/api-client";
 import { Writer } from "../../rigs/lifecycle/nodes/writer";
-import { CalledFunction, isReady, isWhole } from "./called-function";
+import { CalledFunction, isHealthyStatus, isReady } from "./called-function";
 import { stagingPlan } from "./staging";
 
 let cluster: LabCluster;
@@ -15,7 +15,7 @@ let api: ApiClient;
 const writers: Writer[] = [];
 
 beforeAll(async () => {
-  const secrets = await newBundle(new Date());
+  const secrets = await generateSecretsBundle(new Date());
   cluster = await LabCluster.start("reconcile", stagingPlan(5), secrets);
   api = await ApiClient.signedBy(secrets.certs.k8s, cluster.lab, cluster.planned.network);
   called = await CalledFunction.of(cluster, "a");
@@ -90,7 +90,7 @@ test.each([
   await launch("a");
   const { error } = await called.run({ request: "reconcile", seconds: 50 }, step);
   expect(error?.message).toContain("SIGKILL");
-  const { extraMembers } = await called.until(isWhole);
+  const { extraMembers } = await called.until(isHealthyStatus);
   expect(extraMembers).toEqual([]);
   expect(bootstraps()).toBe(1);
 });
@@ -130,7 +130,7 @@ test.each(["remove-member begins", "remove-member done", "delete-node done", "co
 test("it grows to five and shrinks to three one by one, while a client writes and a call is killed", async () => {
   called.planned = "abcde";
   await launch("de");
-  await called.until(isWhole);
+  await called.until(isHealthyStatus);
   const writer = startWriter();
   called.planned = "abc";
   await called.run({ request: "reconcile", seconds: 50, scaleDown: true }, "leave begins");

@@ -6,30 +6,30 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { S3 } from "@aws-sdk/client-s3";
 import { buildSync } from "esbuild";
-import { ROOT } from "../../../cli/lib/root";
-import { type BackupWork, saveBackup } from "../../../operations/backup/backup";
-import { freePort, type RestoreResult, testRestore } from "../../../operations/backup/restore-test";
-import { storeOf } from "../../../operations/backup/source";
-import { newIdentity } from "../../../pki/age";
-import { deriveSigner } from "../../../pki/backup-signature";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { type BackupContext, saveBackup } from "../../../operations/backup/backup";
+import { findFreePort, type RestoreTestResult, runRestoreTest } from "../../../operations/backup/restore-test";
+import { createBackupStore } from "../../../operations/backup/source";
+import { generateAgeIdentity } from "../../../pki/age";
+import { deriveBackupSigner } from "../../../pki/backup-signature";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { type Moto, startMoto } from "../../rigs/drills/moto";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
-import { run } from "../../support/cli/command";
-import { ownEnvironment } from "../../support/stack/own-environments";
+import { runCliCommand } from "../../support/cli/command";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
 
 const RELEASE = "27369fb";
 const keyArn = "arn:aws:kms:eu-north-1:777788889999:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const folder = mkdtempSync(join(tmpdir(), "palisade-restore-"));
 const file = (name: string): string => join(folder, name);
-const { config } = ownEnvironment("staging");
+const { config } = loadTestEnvironment("staging");
 let moto: Moto;
 let etcd: ChildProcess;
 let url: string;
-let work: BackupWork;
+let work: BackupContext;
 let snapshot: Buffer;
 let minutesAgo = 10;
 
@@ -46,15 +46,15 @@ async function save(write = saveBackup, store = work.store): Promise<string> {
   return (await write({ ...work, store }, new Date(Date.now() - minutesAgo-- * 60_000))).id;
 }
 
-function runTest(quotaBytes = 2 ** 31): Promise<RestoreResult> {
+function runTest(quotaBytes = 2 ** 31): Promise<RestoreTestResult> {
   const programs = dirname(builtProgram("etcd"));
-  return testRestore({ ...work, environment: "staging", quotaBytes, programs, scratch: file("scratch") });
+  return runRestoreTest({ ...work, environment: "staging", quotaBytes, programs, scratch: file("scratch") });
 }
 
 async function restore(...more: readonly string[]): Promise<Buffer> {
   rmSync(file("out"), { force: true });
   const words = ["--config", file("stack.yaml"), "--identity", file("identity"), "-o", file("out"), ...more];
-  expect(await run("restore", "staging", ...words)).toMatchObject({ code: 0 });
+  expect(await runCliCommand("restore", "staging", ...words)).toMatchObject({ code: 0 });
   return readFileSync(file("out"));
 }
 
@@ -65,16 +65,16 @@ async function createBucket(Bucket: string): Promise<void> {
 beforeAll(async () => {
   moto = await startMoto(config.account, undefined, () => undefined);
   Object.assign(process.env, awsVariables(moto.address));
-  const identity = await newIdentity();
+  const identity = await generateAgeIdentity();
   writeFileSync(file("identity"), identity.file, { mode: 0o600 });
-  const stack = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
+  const stack = readFileSync(join(PALISADE_ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
   writeFileSync(
     file("stack.yaml"),
     stack.replace(/palisade:backups:.*/, `$&\n    secondAccount: { keyArn: "${keyArn}" }`),
   );
   work = {
     about: { environment: "staging", talos: "v1.14.1", kubernetes: "1.36.2" },
-    bundle: await newBundle(new Date()),
+    bundle: await generateSecretsBundle(new Date()),
     recipients: [identity.recipient],
     secretsRecipients: [identity.recipient],
     signers: [],
@@ -82,11 +82,11 @@ beforeAll(async () => {
     raftIndexOf: async () => 1,
     snapshotOf: () => Readable.from(snapshot),
     testKey: { kind: "test", wrap: async (key) => key, unwrap: async (key) => key },
-    store: storeOf(config, {}),
+    store: createBackupStore(config, {}),
     log: () => {},
   };
   await createBucket(work.store.bucket);
-  url = `http://127.0.0.1:${await freePort()}`;
+  url = `http://127.0.0.1:${await findFreePort()}`;
   const urls = [
     `--listen-client-urls=${url}`,
     `--advertise-client-urls=${url}`,
@@ -104,7 +104,7 @@ afterAll(() => {
 
 test(`a backup that ${RELEASE} wrote still restores`, async () => {
   execFileSync("git", ["archive", "--output", file("release.tar"), RELEASE, "config", "functions", "model", "pki"], {
-    cwd: ROOT,
+    cwd: PALISADE_ROOT,
   });
   execFileSync("tar", ["-xf", "release.tar"], { cwd: folder });
   const { outputFiles } = buildSync({
@@ -124,7 +124,7 @@ test(`a backup that ${RELEASE} wrote still restores`, async () => {
     new released.exports.BackupStore(work.store.bucket, config.account),
   );
   expect((await restore()).equals(snapshot)).toBe(true);
-  const bundle = await restore("--secrets", "--signer", deriveSigner(work.bundle), "--backup", id);
+  const bundle = await restore("--secrets", "--signer", deriveBackupSigner(work.bundle), "--backup", id);
   expect(String(bundle) === renderBundle(work.bundle)).toBe(true);
   expect(await work.store.readTestRecord()).toBeUndefined();
   expect(await runTest()).toMatchObject({ id, objects: 1 });
@@ -146,9 +146,9 @@ test("a snapshot with NOSPACE fails, although the quota has room", async () => {
 
 test("the second account's copy restores with the stack file, an identity and the signer", async () => {
   const backups = config.backups && { ...config.backups, secondAccount: { keyArn } };
-  const copy = storeOf({ ...config, backups }, { secondAccount: true });
+  const copy = createBackupStore({ ...config, backups }, { secondAccount: true });
   await createBucket(copy.bucket);
   await fetch(`${url}/v3/kv/deleterange`, { method: "POST", body: JSON.stringify({ key: btoa("/filler") }) });
   await save(saveBackup, copy);
-  expect((await restore("--second-account", "--signer", deriveSigner(work.bundle))).equals(snapshot)).toBe(true);
+  expect((await restore("--second-account", "--signer", deriveBackupSigner(work.bundle))).equals(snapshot)).toBe(true);
 });

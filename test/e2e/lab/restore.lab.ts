@@ -1,6 +1,6 @@
 /** Restores from files, and of one namespace, on a real node. Each test continues from the one before. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type Backup, keyOf } from "../../../operations/backup/store";
+import { type Backup, toBackupObjectKey } from "../../../operations/backup/store";
 import { type CommandResult, Site } from "../../rigs/drills/site";
 import { builtProgram } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -90,7 +90,7 @@ test("restore-namespace brings back a deleted namespace, and rolls nothing back"
 test("rebuild accepts a snapshot and a downloaded backup, and rejects damaged and foreign files", async () => {
   const { Body } = await site.account.s3.getObject({
     Bucket: site.plan.reconcile.target.markerBucket,
-    Key: keyOf(backup, "snapshot"),
+    Key: toBackupObjectKey(backup, "snapshot"),
   });
   const encrypted = Buffer.from((await Body?.transformToByteArray()) ?? []);
   const plain = readFileSync(site.file("plain.db"));

@@ -2,9 +2,9 @@
 import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { Deployment } from "../../../cli/offline/deployment";
+import type { StackExport } from "../../../cli/offline/deployment";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
-import { copyExample, PALISADE } from "../../../dev/example-project";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { addBusyBox, findLibraries } from "../../rigs/lab/add-on-images";
 import { capture } from "../../rigs/lab/capture";
@@ -21,10 +21,10 @@ const LIBRARIES = "usr/lib/x86_64-linux-gnu";
 
 /** The example's stack file, and what its program adds to the cluster, as its preview records it. */
 export function recordShop(): { readonly stackFile: StackFile; readonly objects: readonly KubernetesObject[] } {
-  const project = copyExample("shop");
+  const project = copyExampleProject("shop");
   try {
-    execFileSync(process.execPath, [...PALISADE, "preview", "staging"], { cwd: project });
-    const state = JSON.parse(readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8")) as Deployment;
+    execFileSync(process.execPath, [...PALISADE_NODE_ARGS, "preview", "staging"], { cwd: project });
+    const state = JSON.parse(readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8")) as StackExport;
     const objects = state.deployment.resources
       .filter(({ type, urn }) => type.startsWith("kubernetes:") && !urn.includes("palisade:index:Environment"))
       .map(({ inputs }) => inputs as unknown as KubernetesObject)

@@ -1,7 +1,7 @@
 /** The function's steps for a change in place, on a real node and with faults. The drill single-node adds the engine. */
 
-import { nodeReportSchema } from "../../../model/control-plane/single-node";
-import { type Backup, keyOf, type Manifest } from "../../../operations/backup/store";
+import { singleNodeReportSchema } from "../../../model/control-plane/single-node";
+import { type Backup, type BackupManifest, toBackupObjectKey } from "../../../operations/backup/store";
 import { Site } from "../../rigs/drills/site";
 import { PREVIOUS_KUBERNETES } from "../../rigs/lab/images";
 import { builtProgram, KUBERNETES, TALOS } from "../../rigs/lab/programs";
@@ -53,9 +53,9 @@ test("the backup before an upgrade records the running versions", async () => {
   const [backup] = JSON.parse((await site.command(["backups", "--json"])).stdout) as [Backup];
   const { Body } = await site.account.s3.getObject({
     Bucket: site.plan.reconcile.target.markerBucket,
-    Key: keyOf(backup, "manifest"),
+    Key: toBackupObjectKey(backup, "manifest"),
   });
-  expect(JSON.parse((await Body?.transformToString()) ?? "") as Manifest).toMatchObject({
+  expect(JSON.parse((await Body?.transformToString()) ?? "") as BackupManifest).toMatchObject({
     talos: TALOS,
     kubernetes: PREVIOUS_KUBERNETES.slice(1),
   });
@@ -72,7 +72,7 @@ test("a change that is staged but not booted stays pending, even if it is revert
 test("after the reboot the node has its data, the new images and etcd's new quota", async () => {
   await site.configure(CHANGES);
   expect(await take("apply")).toMatchObject({ configuration: "outdated" });
-  await until(async () => nodeReportSchema.safeParse(await take("inspect")).data?.apiReady === true, 240, 5);
+  await until(async () => singleNodeReportSchema.safeParse(await take("inspect")).data?.apiReady === true, 240, 5);
   expect(await take("inspect")).toMatchObject({ configuration: "current", apiReady: true });
   expect(await site.cluster.kubectl(["get", "configmap", "kept"])).toMatchObject({ code: 0 });
   // containerd reports an image's first tag, so the pod's spec has to tell.

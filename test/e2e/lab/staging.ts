@@ -1,15 +1,15 @@
 /** Staging's cluster in the lab, in the size that a suite needs. */
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import type { Plan } from "../../../model/plan";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { LabCluster } from "../../rigs/lab/lab-cluster";
 import { reconcile } from "../../rigs/lab/lab-function";
 
 /** `changes`: sections of the stack file, as values. */
 export function stagingPlan(controlPlanes: 1 | 3 | 5, changes: Readonly<Record<string, object>> = {}): Plan {
-  const stackFile = readStackFile(ROOT, "staging");
+  const stackFile = readStackFile(PALISADE_ROOT, "staging");
   const controlPlane = JSON.parse(stackFile.values["palisade:controlPlane"] ?? "{}") as object;
   const values = {
     ...stackFile.values,
@@ -18,7 +18,7 @@ export function stagingPlan(controlPlanes: 1 | 3 | 5, changes: Readonly<Record<s
     // Only a disposable environment may have a single control plane.
     "palisade:protection": JSON.stringify({ disposable: true, deletionProtection: false }),
   };
-  return checkedEnvironment({ ...stackFile, values }).plan;
+  return validateAndPlanEnvironment({ ...stackFile, values }).plan;
 }
 
 /** Starts a cluster of `controlPlanes`, and waits until all vote and the API answers. `name` must be unique to the suite. */
@@ -27,7 +27,7 @@ export async function stagingCluster(
   controlPlanes: 1 | 3,
   plan: Plan = stagingPlan(controlPlanes),
 ): Promise<LabCluster> {
-  const cluster = await LabCluster.start(name, plan, await newBundle(new Date()));
+  const cluster = await LabCluster.start(name, plan, await generateSecretsBundle(new Date()));
   await Promise.all(cluster.planned.target.controlPlanes.map((node) => cluster.launch(node.name)));
   cluster.startAddOns();
   const status = await reconcile(cluster, 8, () => {});

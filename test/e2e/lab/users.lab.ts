@@ -5,17 +5,17 @@
 
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { locateFile } from "../../../cli/commands/access/log";
+import { locateClusterAccessFile } from "../../../cli/commands/access/log";
 import { loadEnvironment } from "../../../cli/lib/environment";
-import { boundaryPolicy } from "../../../model/deploy-role/boundary";
+import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
 import { buildPodBoundary } from "../../../model/deploy-role/pod-boundary";
-import { peoplesRights } from "../../../model/kubernetes/people";
+import { planUserPermissions } from "../../../model/kubernetes/user-permissions";
 import { TALOS_ROLE_NAMES, type TalosRole } from "../../../model/talos-roles";
-import { ask } from "../../../operations/kubernetes/api";
+import { sendKubernetesRequest } from "../../../operations/kubernetes/api";
 import type { StatusRow } from "../../../operations/status";
-import type { Row } from "../../../operations/verify/verify";
-import { certificateAuthority } from "../../../pki/certificate-authority";
-import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../../pki/issuer";
+import type { VerifyResultRow } from "../../../operations/verify/verify";
+import { createSelfSignedCa } from "../../../pki/certificate-authority";
+import { createIntermediateCaCertificate, extractCaPublicData, getCaFingerprints } from "../../../pki/issuer";
 import { Audit } from "../../iam/audit";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import type { AwsCall, Observer, Reply } from "../../rigs/drills/moto";
@@ -85,14 +85,14 @@ beforeAll(async () => {
   site.cluster.startAddOns();
   await site.reconcile();
   const { config, plan } = loadEnvironment({ environment: site.plan.environment, file: site.file("stack.yaml") });
-  const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: peoplesRights(config).objects });
+  const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: planUserPermissions(config).objects });
   expect((await site.cluster.kubectl(["create", "--validate=false", "-f", "-"], { input })).stderr).toBe("");
   await until(async () => (await site.cluster.kubectl(["get", "nodes"])).stdout.includes(" Ready"), 180, 2);
   await site.call("reconcile", { request: "health" });
   expect((await site.call("etcd-backup")).error).toBeUndefined();
   audit = new Audit({
     plan,
-    documents: { policies: [], boundary: boundaryPolicy(config), podBoundary: buildPodBoundary(config) },
+    documents: { policies: [], boundary: buildPermissionsBoundary(config), podBoundary: buildPodBoundary(config) },
   });
   for (const { alias, policy } of plan.keys) {
     const Name = alias.replace("alias/", "");
@@ -104,7 +104,7 @@ beforeAll(async () => {
   site.fault = intercept;
 });
 afterAll(async () => {
-  for (const role of TALOS_ROLE_NAMES) rmSync(locateFile("drill", role, "refusal"), { force: true });
+  for (const role of TALOS_ROLE_NAMES) rmSync(locateClusterAccessFile("drill", role, "refusal"), { force: true });
   await site?.stop();
 });
 
@@ -146,7 +146,7 @@ test("a reader runs status", async () => {
 
 test("an administrator runs verify, which finds only that the lab's network ignores policies", async () => {
   const { stdout, said } = await site.command(["verify", "--role", "admin", "--image", BUSYBOX, "--json"]);
-  expect((JSON.parse(stdout || said) as Row[]).filter(({ result }) => result !== "pass")).toMatchObject([
+  expect((JSON.parse(stdout || said) as VerifyResultRow[]).filter(({ result }) => result !== "pass")).toMatchObject([
     { id: "INF-20", seen: "a pod connects in spite of it" },
   ]);
   expectAllowed("admin", "logs:FilterLogEvents", "ec2:DescribeInstances", "ec2:DescribeNetworkInterfaces");
@@ -158,16 +158,16 @@ test("the daily check accepts nodes that still have the former CAs", async () =>
   const signer = await site.account.signingKey();
   // Any other subject than that of the former CAs.
   const next = { organization: "etcd", now: new Date() } as const;
-  const os = await certificateAuthority({ ...next, algorithm: "Ed25519" });
-  const k8s = await certificateAuthority({ ...next, algorithm: "ECDSA-P256" });
-  const authorities = authoritiesOf({ ...secrets, certs: { ...secrets.certs, os, k8s }, accepted: secrets });
+  const os = await createSelfSignedCa({ ...next, algorithm: "Ed25519" });
+  const k8s = await createSelfSignedCa({ ...next, algorithm: "ECDSA-P256" });
+  const authorities = extractCaPublicData({ ...secrets, certs: { ...secrets.certs, os, k8s }, accepted: secrets });
   const variables = {
     ...talosAccess.monitor.variables,
     SIGNER_ARN: signer.arn,
     // This node doesn't accept the new CA for clients.
-    ISSUER: await issuerCertificate(secrets.certs.os, signer.publicKey),
+    ISSUER: await createIntermediateCaCertificate(secrets.certs.os, signer.publicKey),
     AUTHORITIES: JSON.stringify(authorities),
-    CA_FINGERPRINTS: Object.values(fingerprintsOf(authorities)).join(),
+    CA_FINGERPRINTS: Object.values(getCaFingerprints(authorities)).join(),
   };
   // Lambda's limit is 4 KB. An imported Kubernetes CA with RSA 4096 adds 612 characters.
   expect(JSON.stringify(variables).length + 612).toBeLessThan(4096);
@@ -196,7 +196,9 @@ test("revoke ends the certificates of all roles, and the next kubectl works", as
   const tryAll = () =>
     Promise.all(
       clients.flatMap((client) =>
-        ["pods", "nodes"].map(async (kind) => (await ask({ ...api, client }, "GET", `/api/v1/${kind}`)).status),
+        ["pods", "nodes"].map(
+          async (kind) => (await sendKubernetesRequest({ ...api, client }, "GET", `/api/v1/${kind}`)).status,
+        ),
       ),
     );
   expect(await tryAll()).toEqual(Array(6).fill(200));

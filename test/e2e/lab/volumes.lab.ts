@@ -6,13 +6,13 @@ import { execFileSync } from "node:child_process";
 import { rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EC2, type Tag } from "@aws-sdk/client-ec2";
-import { ROOT } from "../../../cli/lib/root";
-import { isRelease } from "../../../model/add-ons/plan";
-import { tagOf } from "../../../operations/aws-call";
-import { filters } from "../../../operations/incidents/machines";
-import { Cluster } from "../../../operations/kubernetes/objects";
-import { createGuard, deleteGuard } from "../../../operations/volumes/claim-guard";
-import { clientCertificate } from "../../../pki/client-certificate";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { isHelmRelease } from "../../../model/add-ons/plan";
+import { getEc2Tag } from "../../../operations/aws-call";
+import { toEc2Filters } from "../../../operations/incidents/machines";
+import { KubernetesObjectClient } from "../../../operations/kubernetes/objects";
+import { createEmptyPvcGuard, deleteEmptyPvcGuard } from "../../../operations/volumes/pvc-guard";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { type CommandResult, planOf, Site } from "../../rigs/drills/site";
 import { moduleSources } from "../../rigs/lab/programs";
 import { until } from "../../rigs/lab/until";
@@ -48,13 +48,16 @@ const restore = (...words: string[]): Promise<CommandResult> =>
 const rejection = (text: string): object => ({ code: 2, said: expect.stringContaining(text) });
 
 /** Connects as the commands do, with an administrator's certificate. */
-async function openCluster(): Promise<Cluster> {
+async function openCluster(): Promise<KubernetesObjectClient> {
   const { k8s } = site.secrets.certs;
   const { address, port, name } = site.cluster.planned.network.api;
   const request = { authority: k8s, commonName: "test", organizations: ["system:masters"], now: new Date(), hours: 1 };
   const server = await site.cluster.lab.reach(address, port);
-  const api = { server, name, authority: k8s.crt, client: await clientCertificate(request) };
-  return new Cluster({ session: async () => ({ readyKubernetes: async () => api }), config: {} } as never);
+  const api = { server, name, authority: k8s.crt, client: await issueClientCertificateAndKey(request) };
+  return new KubernetesObjectClient({
+    session: async () => ({ readyKubernetes: async () => api }),
+    config: {},
+  } as never);
 }
 
 async function readHandle(pvc: string): Promise<string> {
@@ -91,7 +94,7 @@ beforeAll(async () => {
   const crds = join(moduleSources("kinds", "github.com/kubernetes-csi/external-snapshotter/client/v8"), "config/crd");
   await kubectl(`apply --server-side -k ${crds}`);
   await until(() => kubectl("wait --for=condition=Established crd --all").then(Boolean, () => false), 60, 1);
-  const objects = site.plan.addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+  const objects = site.plan.addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
   await kubectl(
     "apply --server-side -f -",
     ...objects.filter(({ apiVersion }) => /admissionregistration|storage/.test(apiVersion)),
@@ -162,7 +165,7 @@ test("restores the copy of a lost environment from another region, and copies it
     await kubectl("delete -n shop pvc far --ignore-not-found");
     expect(await restore(...words, "--profile", "admin")).toMatchObject(DONE);
   }
-  expect((await ec2.describeSnapshots(filters({ "tag:palisade:copy-of": lost }))).Snapshots).toMatchObject([
+  expect((await ec2.describeSnapshots(toEc2Filters({ "tag:palisade:copy-of": lost }))).Snapshots).toMatchObject([
     { SnapshotId: await readHandle("far"), KmsKeyId: "alias/palisade-drill-volumes" },
   ]);
 });
@@ -232,7 +235,11 @@ test("restores a namespace with its volume in one run", async () => {
 
 test("the guard of a failover rejects a PVC that would be empty, and no other", async () => {
   const cluster = await openCluster();
-  await createGuard(cluster, { name: "guard", claims: { except: ["shop/shared"] }, message: "it would be empty" });
+  await createEmptyPvcGuard(cluster, {
+    name: "guard",
+    claims: { except: ["shop/shared"] },
+    message: "it would be empty",
+  });
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   const create = (metadata: object) =>
     kubectl("create -n shop --dry-run=server -f -", {
@@ -244,14 +251,14 @@ test("the guard of a failover rejects a PVC that would be empty, and no other", 
   await expect(create({ name: "new" })).rejects.toThrow("it would be empty");
   await create({ name: "shared" });
   await create({ name: "scratch", ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "web", uid: "1" }] });
-  await deleteGuard(cluster, "guard");
+  await deleteEmptyPvcGuard(cluster, "guard");
 });
 
 test("a standby gives pods its own registry, role and region", async () => {
   const registry = (region: string) => `111122223333.dkr.ecr.${region}.amazonaws.com/shop/`;
   const standby = { of: "lost", region: "eu-north-1", stage: "active" } as const;
   const { addOns } = planOf({ standby, "applications.images": [registry("eu-north-1"), registry("eu-central-1")] });
-  const objects = addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+  const objects = addOns.parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
   await kubectl(
     "apply --server-side -f -",
     ...objects.filter(({ metadata }) => metadata.name === "pods-leave-the-primary"),
@@ -285,13 +292,15 @@ test("isolate tags the evidence with the machine's UUID", async () => {
   site.fault = ({ action }) => (action === "ec2:ModifyInstanceAttribute" ? { text: "<Response/>" } : undefined);
   const uuid = await read("nodes", ".items[0].status.nodeInfo.systemUUID");
   expect(await site.command(["isolate", "a", "--lose-quorum", "--yes"])).toMatchObject(DONE);
-  const { Snapshots = [] } = await site.account.ec2.describeSnapshots(filters({ "tag:palisade:role": "evidence" }));
-  expect(Snapshots.map((one) => tagOf(one, "palisade:machine-uuid"))).toEqual([uuid]);
+  const { Snapshots = [] } = await site.account.ec2.describeSnapshots(
+    toEc2Filters({ "tag:palisade:role": "evidence" }),
+  );
+  expect(Snapshots.map((one) => getEc2Tag(one, "palisade:machine-uuid"))).toEqual([uuid]);
 });
 
 test("with a TPM key, isolate copies files, and --end keeps a node whose files it lacks", async () => {
   await site.configure({ "encryption.diskKey": "tpm" });
-  const folder = join(ROOT, ".palisade", "evidence", site.instances.get(NODE) ?? "none");
+  const folder = join(PALISADE_ROOT, ".palisade", "evidence", site.instances.get(NODE) ?? "none");
   // Talos can't archive a socket.
   const cwd = join(site.cluster.lab.folder, "nodes", NODE, "disk/var/lib/etcd");
   execFileSync("python3", ["-c", "import socket; socket.socket(socket.AF_UNIX).bind('socket')"], { cwd });

@@ -5,13 +5,13 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type Document, parse, parseAllDocuments } from "yaml";
-import { used } from "../../../operations/reconcile/session";
+import { withTalosClient } from "../../../operations/reconcile/session";
 import { TalosClient } from "../../../operations/talos/client";
-import type { Row } from "../../../operations/verify/verify";
-import { encryptFor } from "../../../pki/age";
+import type { VerifyResultRow } from "../../../operations/verify/verify";
+import { encryptTextWithAge } from "../../../pki/age";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { certificateAuthority } from "../../../pki/certificate-authority";
-import { clientCertificate } from "../../../pki/client-certificate";
+import { createSelfSignedCa } from "../../../pki/certificate-authority";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 import { Site } from "../../rigs/drills/site";
 import { BUSYBOX } from "../../rigs/lab/images";
 import { builtProgram } from "../../rigs/lab/programs";
@@ -91,7 +91,7 @@ describe("a talosconfig", () => {
 
   test("comes from the encrypted bundle while AWS is down", async () => {
     const recipient = site.plan.backups?.backup.variables["SECRETS_RECIPIENTS"] ?? "";
-    writeFileSync(site.file("bundle.age"), await encryptFor(renderBundle(site.secrets), [recipient]));
+    writeFileSync(site.file("bundle.age"), await encryptTextWithAge(renderBundle(site.secrets), [recipient]));
     site.fault = () => ({ status: 503, text: "" });
     const glass = ["--role", "os:admin", "--secrets", site.file("bundle.age"), "--identity"];
     expect(await exec("talosctl get machineconfig", ...glass, site.file("secrets.txt"))).toMatchObject({ code: 0 });
@@ -114,7 +114,7 @@ async function verified(seconds: number) {
     String(seconds),
     "--json",
   ]);
-  const rows = JSON.parse(stdout || said) as Row[];
+  const rows = JSON.parse(stdout || said) as VerifyResultRow[];
   return { code, rows, failed: rows.filter(({ result }) => result === "FAIL").map(({ id }) => id) };
 }
 
@@ -162,7 +162,7 @@ test("verify passes, and deletes its namespace", async () => {
 /** Four settings of the API server at once, because each restart takes a while. */
 async function weakenApiServer(): Promise<void> {
   const { os } = site.secrets.certs;
-  const client = await clientCertificate({
+  const client = await issueClientCertificateAndKey({
     authority: os,
     commonName: "test",
     organizations: ["os:admin"],
@@ -170,7 +170,7 @@ async function weakenApiServer(): Promise<void> {
     hours: 1,
   });
   const address = addressOf(NODE);
-  await used(
+  await withTalosClient(
     TalosClient.configured(await site.cluster.lab.reach(address, 50000), address, os.crt, client),
     async (talos) => {
       const documents = parseAllDocuments(await talos.configuration()) as Document[];
@@ -201,7 +201,7 @@ test("a network that ignores policies, missing audit lines and a CA near its end
   site.fault = NO_LINES;
   const now = new Date(Date.now() - 3290 * 86_400_000);
   Object.assign(site.secrets.certs, {
-    etcd: await certificateAuthority({ algorithm: "ECDSA-P256", organization: "etcd", now }),
+    etcd: await createSelfSignedCa({ algorithm: "ECDSA-P256", organization: "etcd", now }),
   });
   await site.configure({});
   expect(await verified(30)).toMatchObject({ code: 1, failed: ["INF-20", "MON-05", "CRT-07"] });

@@ -6,22 +6,22 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
-import { ROOT } from "../../../cli/lib/root";
-import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { AMAZON_LINUX_OWNER_ACCOUNT_ID, TALOS_AMI_OWNER_ACCOUNT_ID } from "../../../config/schema/contracts";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../../rigs/drills/moto";
 
 export const ID = "123456789012";
 export const REGION = "eu-west-1";
-export const PULUMI = join(ROOT, ".palisade", "tools", "pulumi");
+export const PULUMI = join(PALISADE_ROOT, ".palisade", "tools", "pulumi");
 export const NEWEST_BASTION = "al2023-ami-2023.12.20261201.0-kernel-6.18-x86_64";
 
 /** Test data, oldest first. The last two must never be chosen. */
 const IMAGES = [
-  ...[REGION, "ap-northeast-1"].map((region) => [TALOS_IMAGE_OWNER, `talos-v1.14.1-${region}-amd64`]),
-  [AMAZON_LINUX_OWNER, "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64"],
-  [AMAZON_LINUX_OWNER, NEWEST_BASTION],
-  [AMAZON_LINUX_OWNER, "al2023-ami-minimal-2023.12.20261202.0-kernel-6.18-x86_64"],
+  ...[REGION, "ap-northeast-1"].map((region) => [TALOS_AMI_OWNER_ACCOUNT_ID, `talos-v1.14.1-${region}-amd64`]),
+  [AMAZON_LINUX_OWNER_ACCOUNT_ID, "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64"],
+  [AMAZON_LINUX_OWNER_ACCOUNT_ID, NEWEST_BASTION],
+  [AMAZON_LINUX_OWNER_ACCOUNT_ID, "al2023-ami-minimal-2023.12.20261202.0-kernel-6.18-x86_64"],
   ["999988887777", "al2023-ami-2023.12.20261203.0-kernel-6.18-x86_64"],
 ].map(([owner_id, name], index) => ({
   ami_id: `ami-0000000${index}`,

@@ -7,10 +7,14 @@ import { GuardDuty } from "@aws-sdk/client-guardduty";
 import { IAM } from "@aws-sdk/client-iam";
 import { KMS } from "@aws-sdk/client-kms";
 import { S3 } from "@aws-sdk/client-s3";
-import { type ManagedPolicy, parseDocument, toDocument } from "../../../cli/commands/bootstrap/documents";
-import { chooseInstanceType, INSTANCE_TYPES } from "../../../cli/commands/init/defaults";
-import { ROOT } from "../../../cli/lib/root";
-import { arnPartition, REGIONS } from "../../../config/schema/regions";
+import {
+  type ManagedIamPolicy,
+  parseIamPolicyJson,
+  toIamPolicyJson,
+} from "../../../cli/commands/bootstrap/iam-documents";
+import { chooseInstanceType, INSTANCE_TYPE_CANDIDATES } from "../../../cli/commands/init/defaults";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { getArnPartition, KNOWN_AWS_REGIONS } from "../../../config/schema/regions";
 import { Account, type Ended, expectEnd, ID, NEWEST_BASTION, REGION, reject } from "./account";
 
 const account = new Account();
@@ -20,7 +24,12 @@ let kms: KMS;
 let s3: S3;
 
 function palisade(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
-  const start = [process.execPath, "--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+  const start = [
+    process.execPath,
+    "--require",
+    join(PALISADE_ROOT, "cli", "loader.cjs"),
+    join(PALISADE_ROOT, "cli", "main.ts"),
+  ];
   return account.run([...start, ...line.split(" ")], {
     NODE_COMPILE_CACHE: join(account.folder, "cache"),
     ...variables,
@@ -37,7 +46,9 @@ beforeAll(async () => {
   [iam, kms, s3] = [new IAM(settings), new KMS(settings), new S3(settings)];
   writeFileSync(join(account.project, "package.json"), "{}");
   await init("dev");
-  account.edit("index.ts", (text) => text.replace('"palisade"', JSON.stringify(join(ROOT, "program", "deploy"))));
+  account.edit("index.ts", (text) =>
+    text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
+  );
 });
 afterEach(() => {
   account.intercept = undefined;
@@ -47,8 +58,8 @@ afterAll(() => account.stop());
 it("init's instance types are offered in every region of which moto has recorded AWS' offerings", async () => {
   const missing: string[] = [];
   let recorded = 0;
-  for (const region of REGIONS.filter((name) => arnPartition(name) === "aws")) {
-    const Filters = [{ Name: "instance-type", Values: Object.values(INSTANCE_TYPES).flat() }];
+  for (const region of KNOWN_AWS_REGIONS.filter((name) => getArnPartition(name) === "aws")) {
+    const Filters = [{ Name: "instance-type", Values: Object.values(INSTANCE_TYPE_CANDIDATES).flat() }];
     const { InstanceTypeOfferings = [] } = await new EC2({
       ...account.moto.settings,
       region,
@@ -138,7 +149,7 @@ describe("production, written without credentials", () => {
     const printed = await palisade("bootstrap prod --print");
     expectEnd(printed, 0, "AWSReservedSSO_Admin_????????????????");
     expect(account.listWrites()).toEqual([]);
-    const { policies } = JSON.parse(printed.stdout) as { readonly policies: readonly ManagedPolicy[] };
+    const { policies } = JSON.parse(printed.stdout) as { readonly policies: readonly ManagedIamPolicy[] };
     expect(policies.filter(({ isBoundary }) => isBoundary)).toHaveLength(2);
     expect(printed.stdout).not.toContain("XXXX");
     account.intercept = (call) => (call.action === "sts:AssumeRole" ? reject(call, "AccessDenied") : undefined);
@@ -183,7 +194,9 @@ describe("bootstrap", () => {
 
   it("updates a policy that has five versions, after doctor has noticed it", async () => {
     const PolicyArn = `arn:aws:iam::${ID}:policy/palisade-dev-deploy-nodes`;
-    const PolicyDocument = JSON.stringify(toDocument([{ Effect: "Allow", Action: "sqs:ListQueues", Resource: "*" }]));
+    const PolicyDocument = JSON.stringify(
+      toIamPolicyJson([{ Effect: "Allow", Action: "sqs:ListQueues", Resource: "*" }]),
+    );
     for (let more = 0; more < 4; more++)
       await iam.createPolicyVersion({ PolicyArn, PolicyDocument, SetAsDefault: true });
     expectEnd(await palisade("doctor dev"), 1, "fail deploy role left to do: Update the policy", "1 failed, 0 unknown");
@@ -207,7 +220,7 @@ describe("bootstrap", () => {
       Action: "sts:AssumeRole",
       Principal: { AWS: `arn:aws:iam::${ID}:role/pipeline` },
     };
-    const AssumeRolePolicyDocument = JSON.stringify(toDocument([pipeline]));
+    const AssumeRolePolicyDocument = JSON.stringify(toIamPolicyJson([pipeline]));
     for (const name of ["deploy", "control-plane"])
       await iam.createRole({ RoleName: `palisade-old-${name}`, AssumeRolePolicyDocument });
     const provider = `awskms://alias/palisade-old-config?region=${REGION}&context_stack=old`;
@@ -226,7 +239,7 @@ describe("bootstrap", () => {
       "iam:AttachRolePolicy",
     ]);
     const { Role } = await iam.getRole({ RoleName: "palisade-old-deploy" });
-    expect(parseDocument(Role?.AssumeRolePolicyDocument).Statement).toMatchObject([
+    expect(parseIamPolicyJson(Role?.AssumeRolePolicyDocument).Statement).toMatchObject([
       pipeline,
       { Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } },
     ]);

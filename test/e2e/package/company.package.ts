@@ -9,13 +9,13 @@ import { IAM } from "@aws-sdk/client-iam";
 import { KMS } from "@aws-sdk/client-kms";
 import { type ResourceRecordSet, Route53 } from "@aws-sdk/client-route-53";
 import { S3 } from "@aws-sdk/client-s3";
-import { toDocument } from "../../../cli/commands/bootstrap/documents";
-import { checkDns } from "../../../cli/commands/doctor/dns";
-import { checkReferences } from "../../../cli/commands/doctor/references";
-import { ROOT } from "../../../cli/lib/root";
-import { configSchema, type StackConfig } from "../../../config/schema/schema";
+import { toIamPolicyJson } from "../../../cli/commands/bootstrap/iam-documents";
+import { checkDnsConflicts } from "../../../cli/commands/doctor/dns";
+import { checkAwsReferences } from "../../../cli/commands/doctor/references";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { type StackConfig, stackConfigSchema } from "../../../config/schema/schema";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
-import { type Edit, edited } from "../../support/config/sample";
+import { type ConfigEdit, createEditedSample } from "../../support/config/sample";
 import { Account, type Ended, expectEnd, ID, REGION, reject } from "./account";
 
 const account = new Account();
@@ -51,22 +51,22 @@ async function createVpc(CidrBlock: string): Promise<string> {
 describe("references", () => {
   /** The results for the first edit's section. `managed`: the ids in the stack's state. */
   async function check(
-    edits: readonly Edit[],
+    edits: readonly ConfigEdit[],
     managed: readonly string[] = [],
-    run = checkReferences,
+    run = checkAwsReferences,
   ): Promise<string> {
-    const home: readonly Edit[] = [
+    const home: readonly ConfigEdit[] = [
       ["account", { id: ID, region: REGION }],
       ["environment", "dev"],
       ["network.vpcCidr", undefined],
       ["registryMirrors", []],
     ];
-    const config = edited([...home, ...edits]) as unknown as StackConfig;
+    const config = createEditedSample([...home, ...edits]) as unknown as StackConfig;
     const results = await run({ config, getManaged: async () => new Set(managed) });
     return results.map(({ status, message }) => `${status} ${message}`).join("\n");
   }
 
-  const MISSING: readonly (readonly [...Edit, expected: string])[] = [
+  const MISSING: readonly (readonly [...ConfigEdit, expected: string])[] = [
     ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718", "fail access.transitGatewayId: the account has no tgw-"],
     ["network.destinations", [{}, { peeringConnectionId: "pcx-0a1b2c3d" }], "fail network.destinations[1].peering"],
     ["applications.hostedZoneId", "Z0123456789", "fail applications.hostedZoneId: the account has no hosted zone"],
@@ -98,7 +98,7 @@ describe("references", () => {
 
   it("tells another VPC in the same range from the stack's own", async () => {
     const vpc = await createVpc("10.40.128.0/20");
-    const range: Edit = ["network.vpcCidr", "10.40.0.0/16"];
+    const range: ConfigEdit = ["network.vpcCidr", "10.40.0.0/16"];
     expect(await check([range])).toContain(`warn network.vpcCidr: 10.40.0.0/16 overlaps ${vpc} (10.40.128.0/20)`);
     expect(await check([range], [vpc])).toMatch(/^pass/);
     expect(await check([range, ["network.vpcId", vpc]])).toBe("");
@@ -108,7 +108,7 @@ describe("references", () => {
     const Options = { DefaultRouteTableAssociation: "disable" } as const;
     const [usual, manual] = await Promise.all([{}, { Options }].map((input) => ec2.createTransitGateway(input)));
     const TransitGatewayId = manual?.TransitGateway?.TransitGatewayId;
-    const edit: Edit = ["access.transitGatewayId", TransitGatewayId];
+    const edit: ConfigEdit = ["access.transitGatewayId", TransitGatewayId];
     expect(await check([["access.transitGatewayId", usual?.TransitGateway?.TransitGatewayId]])).toMatch(/^pass/);
     expect(await check([edit])).toMatch(/^warn .* adds no routes[^\n]*$/);
     expect(await check([edit, ["account.id", "444455556666"]])).toContain("does not accept attachments automatically");
@@ -122,7 +122,7 @@ describe("references", () => {
     const [VpcId, PeerVpcId] = [await createVpc("10.42.0.0/16"), await createVpc("10.50.0.0/16")];
     const created = await ec2.createVpcPeeringConnection({ VpcId, PeerVpcId });
     const peeringConnectionId = created.VpcPeeringConnection?.VpcPeeringConnectionId;
-    const lead = (cidr: string): Edit[] => [["network.destinations", [{ peeringConnectionId, cidrs: [cidr] }]]];
+    const lead = (cidr: string): ConfigEdit[] => [["network.destinations", [{ peeringConnectionId, cidrs: [cidr] }]]];
     expect(await check(lead("10.50.0.0/24"), [VpcId])).toMatch(/^fail .* pending-acceptance/);
     await ec2.acceptVpcPeeringConnection({ VpcPeeringConnectionId: peeringConnectionId });
     expect(await check(lead("10.50.0.0/24"), [VpcId])).toMatch(/^pass/);
@@ -173,7 +173,7 @@ describe("references", () => {
     };
     const run = (network: object, gateway?: object, managed: readonly string[] = []) => {
       const applications = gateway ? { exposure: "internet", ...gateway } : { exposure: "none" };
-      return check(Object.entries({ network, applications }), managed, checkDns);
+      return check(Object.entries({ network, applications }), managed, checkDnsConflicts);
     };
 
     it("names what dnsZone would hide", async () => {
@@ -224,9 +224,9 @@ describe("references", () => {
       (await ec2.createManagedPrefixList({ PrefixListName: "offices", AddressFamily, MaxEntries: 40 })).PrefixList
         ?.PrefixListId;
     // This lookup plans the flows, which needs the stack file's defaults.
-    const checkWithDefaults: typeof checkReferences = ({ config: { account, applications }, getManaged }) => {
-      const parsed = configSchema.parse(edited([["applications", applications]]));
-      return checkReferences({ config: { ...parsed, account, environment: "dev" } as StackConfig, getManaged });
+    const checkWithDefaults: typeof checkAwsReferences = ({ config: { account, applications }, getManaged }) => {
+      const parsed = stackConfigSchema.parse(createEditedSample([["applications", applications]]));
+      return checkAwsReferences({ config: { ...parsed, account, environment: "dev" } as StackConfig, getManaged });
     };
     const allow = async (prefixListId = "", redirectHttp = false) => {
       const gateway = { exposure: "internet", domain: "example.com", redirectHttp, allowList: { prefixListId } };
@@ -242,7 +242,7 @@ describe("references", () => {
   it("needs a trail that is logging in this region", async () => {
     await createBucket("example-trail");
     const cloudTrail = new CloudTrail({ ...account.moto.settings, region: "us-east-1" });
-    const create = async (Name: string, IsMultiRegionTrail: boolean): Promise<Edit> => [
+    const create = async (Name: string, IsMultiRegionTrail: boolean): Promise<ConfigEdit> => [
       "logs.trail.arn",
       (await cloudTrail.createTrail({ Name, S3BucketName: "example-trail", IsMultiRegionTrail })).TrailARN,
     ];
@@ -257,7 +257,7 @@ describe("references", () => {
     const { CertificateArn } = await new ACM(account.moto.settings).requestCertificate({
       DomainName: "vpn.example.com",
     });
-    const edits: Edit[] = [["access.clientVpn.serverCertificateArn", CertificateArn]];
+    const edits: ConfigEdit[] = [["access.clientVpn.serverCertificateArn", CertificateArn]];
     expect(await check(edits)).toMatch(/^fail .* PENDING_VALIDATION/);
     for (const [days, DomainName, expected] of [
       [90, "vpn", /^pass/],
@@ -298,11 +298,16 @@ describe("references", () => {
 describe("an organization's boundary", () => {
   const BOUNDARY = `${IAM_ARN}:policy/org/Workloads`;
   const RoleName = "palisade-dev-deploy";
-  const allow = (...Action: string[]) => JSON.stringify(toDocument([{ Effect: "Allow", Action, Resource: "*" }]));
+  const allow = (...Action: string[]) => JSON.stringify(toIamPolicyJson([{ Effect: "Allow", Action, Resource: "*" }]));
   const readBoundary = async () => (await iam.getRole({ RoleName })).Role?.PermissionsBoundary?.PermissionsBoundaryArn;
 
   function palisade(line: string): Promise<Ended> {
-    const start = [process.execPath, "--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+    const start = [
+      process.execPath,
+      "--require",
+      join(PALISADE_ROOT, "cli", "loader.cjs"),
+      join(PALISADE_ROOT, "cli", "main.ts"),
+    ];
     return account.run([...start, ...line.split(" ")], { NODE_COMPILE_CACHE: join(account.folder, "cache") });
   }
 
@@ -311,7 +316,9 @@ describe("an organization's boundary", () => {
     account.quotas["L-F678F1CE"] = 20;
     writeFileSync(join(account.project, "package.json"), "{}");
     expectEnd(await palisade(`init dev --region ${REGION}`), 0);
-    account.edit("index.ts", (text) => text.replace('"palisade"', JSON.stringify(join(ROOT, "program", "deploy"))));
+    account.edit("index.ts", (text) =>
+      text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
+    );
     account.edit("Pulumi.dev.yaml", (text) =>
       text.replace(
         /permissionsBoundaryArn: .*/,

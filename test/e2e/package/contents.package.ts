@@ -3,10 +3,10 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, realpathSyn
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import ts from "typescript";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { done, pack, run } from "./team";
 
-const EXAMPLES = join(ROOT, "examples");
+const EXAMPLES = join(PALISADE_ROOT, "examples");
 const team = realpathSync(mkdtempSync(join(tmpdir(), "palisade-contents-")));
 const dist = join(team, "node_modules", "palisade", "dist");
 let tarball = "";

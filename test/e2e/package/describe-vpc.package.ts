@@ -1,7 +1,12 @@
 /** Reading a company's VPC, on moto. */
 import { EC2 } from "@aws-sdk/client-ec2";
 import { createClient } from "../../../operations/aws-client";
-import { describeVpc, findRouteTable, listInterfaces, listVpcBlocks } from "../../../operations/network/describe-vpc";
+import {
+  describeVpc,
+  findSubnetRouteTable,
+  listSubnetNetworkInterfaces,
+  listVpcCidrBlocks,
+} from "../../../operations/network/describe-vpc";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { Account, REGION, reject } from "./account";
 import { createSubnet, createVpc } from "./company-vpc";
@@ -40,9 +45,9 @@ it("describes the VPC, and tells subnets of another VPC from those that don't ex
   expect(described.subnets.map(({ SubnetId }) => SubnetId).sort()).toEqual([own, onMain].sort());
   expect(described.otherSubnets.map(({ SubnetId }) => SubnetId)).toEqual([elsewhere]);
   expect(described.networkAcls.map(({ VpcId }) => VpcId)).toEqual([vpcId]);
-  expect(listVpcBlocks(described)).toEqual(["10.60.0.0/22", "100.64.0.0/20"]);
-  expect(findRouteTable(described, own)?.RouteTableId).toBe(table);
-  expect(findRouteTable(described, onMain)?.Associations).toMatchObject([{ Main: true }]);
+  expect(listVpcCidrBlocks(described)).toEqual(["10.60.0.0/22", "100.64.0.0/20"]);
+  expect(findSubnetRouteTable(described, own)?.RouteTableId).toBe(table);
+  expect(findSubnetRouteTable(described, onMain)?.Associations).toMatchObject([{ Main: true }]);
   expect(account.listWrites()).toEqual([]);
 });
 
@@ -72,6 +77,6 @@ it("leaves out attributes and endpoints that the caller may not read, but not ro
 it("lists the network interfaces of the given subnets only", async () => {
   await ec2.createNetworkInterface({ SubnetId: own, PrivateIpAddress: "10.60.0.10" });
   await ec2.createNetworkInterface({ SubnetId: onMain });
-  expect(await listInterfaces(ec2, [own])).toMatchObject([{ PrivateIpAddress: "10.60.0.10" }]);
-  expect(await listInterfaces(ec2, [])).toEqual([]);
+  expect(await listSubnetNetworkInterfaces(ec2, [own])).toMatchObject([{ PrivateIpAddress: "10.60.0.10" }]);
+  expect(await listSubnetNetworkInterfaces(ec2, [])).toEqual([]);
 });

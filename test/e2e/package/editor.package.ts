@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { init } from "../../../cli/commands/init/init";
-import { ROOT } from "../../../cli/lib/root";
+import { runInitCommand } from "../../../cli/commands/init/init";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { generateStackSchema } from "../../../dev/stack-schema";
 import { PAGES, readBlocks, readPage } from "../../docs/pages";
 import { Editor } from "./editor";
@@ -25,7 +25,7 @@ beforeAll(async () => {
   writeFileSync(join(project, "package.json"), "{}");
   const quiet = jest.spyOn(process.stdout, "write").mockReturnValue(true);
   for (const environment of ["dev", "prod"])
-    await init({ environment, account: "123456789012", region: "eu-west-1", yes: true }, project);
+    await runInitCommand({ environment, account: "123456789012", region: "eu-west-1", yes: true }, project);
   quiet.mockRestore();
   editor = new Editor(project);
   await editor.start();
@@ -36,7 +36,7 @@ afterAll(() => {
 });
 
 it("finds no error in any stack file of the repository, of init or of the manual", async () => {
-  const files = done(run(ROOT, ["git", "ls-files", "*Pulumi.*.yaml"]))
+  const files = done(run(PALISADE_ROOT, ["git", "ls-files", "*Pulumi.*.yaml"]))
     .trim()
     .split("\n");
   const blocks = PAGES.flatMap((page) =>

@@ -4,7 +4,7 @@ import { EventEmitter, once } from "node:events";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { done, run } from "./team";
 
 interface Message {
@@ -32,7 +32,7 @@ export class Editor {
   constructor(project: string) {
     this.#project = project;
     const folder = join(project, ".editor");
-    cpSync(join(ROOT, "dev", "tools", "editor"), folder, { recursive: true });
+    cpSync(join(PALISADE_ROOT, "dev", "tools", "editor"), folder, { recursive: true });
     done(run(folder, ["npm", "ci", "--ignore-scripts", "--no-audit"]));
     this.#server = fork(join(folder, "node_modules", ".bin", "yaml-language-server"), ["--node-ipc"], { execArgv: [] });
     this.#server.on("message", ({ id, method, params, result }: Message) => {

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { describeShop, HELM } from "./shop";
 import { done, INIT, pack, run } from "./team";
 
@@ -9,7 +9,7 @@ const team = realpathSync(mkdtempSync(join(tmpdir(), "palisade-package-")));
 afterAll(() => rmSync(team, { recursive: true, force: true }));
 
 it("is built when a team installs it from a git URL", () => {
-  done(run(team, ["npm", "install", `git+file://${ROOT}`]));
+  done(run(team, ["npm", "install", `git+file://${PALISADE_ROOT}`]));
   expect(existsSync(join(team, "node_modules", "palisade", "dist", "operations", "functions.bundle.js"))).toBe(true);
   const installed = readdirSync(join(team, "node_modules", "palisade")).sort();
   expect(installed).toEqual([

@@ -3,22 +3,22 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { log } from "@pulumi/pulumi";
-import { init } from "../../../cli/commands/init/init";
+import { runInitCommand } from "../../../cli/commands/init/init";
 import type { InitOptions } from "../../../cli/commands/init/options";
-import { assignTiers } from "../../../cli/commands/init/tiers";
-import { renderRequest } from "../../../cli/commands/vpc-request/request-text";
-import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
+import { assignSubnetsToTiers } from "../../../cli/commands/init/tiers";
+import { renderVpcRequest } from "../../../cli/commands/vpc-request/request-text";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { ExpectedError } from "../../../cli/lib/exit";
-import { ask } from "../../../cli/lib/prompt";
-import { ROOT } from "../../../cli/lib/root";
+import { promptUser } from "../../../cli/lib/prompt";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { checkExistingVpc } from "../../../components/run/existing-vpc";
 import { ConfigError } from "../../../config/error";
 import { readStackFile } from "../../../config/read/stack-file";
-import { chartFiles } from "../../../model/add-ons/release";
+import { listLocalChartFiles } from "../../../model/add-ons/release";
 import { listDownloads } from "../../../model/downloads";
-import { checkVpc } from "../../../operations/network/check-vpc";
+import { checkVpcAgainstStackFile } from "../../../operations/network/check-vpc";
 import { describeVpc } from "../../../operations/network/describe-vpc";
-import { writeStandIns } from "../../rigs/engine/stand-ins";
+import { writeMockPlugins } from "../../rigs/engine/mock-plugins";
 import { Account, type Ended, expectEnd, ID, PULUMI, REGION, reject } from "./account";
 import { type BuiltVpc, buildRequest, createSubnet, createVpc } from "./company-vpc";
 
@@ -35,7 +35,12 @@ let full: BuiltVpc;
 let request: string;
 
 function palisade(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
-  const start = [process.execPath, "--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+  const start = [
+    process.execPath,
+    "--require",
+    join(PALISADE_ROOT, "cli", "loader.cjs"),
+    join(PALISADE_ROOT, "cli", "main.ts"),
+  ];
   return account.run([...start, ...line.split(" ")], {
     NODE_COMPILE_CACHE: join(account.folder, "cache"),
     AWS_REGION: REGION,
@@ -44,7 +49,7 @@ function palisade(line: string, variables?: NodeJS.ProcessEnv): Promise<Ended> {
 }
 
 function load(environment: string): LoadedEnvironment {
-  return checkedEnvironment(readStackFile(account.project, environment));
+  return validateAndPlanEnvironment(readStackFile(account.project, environment));
 }
 
 function nameSubnets({ vpcId, subnets }: BuiltVpc): Options {
@@ -55,7 +60,7 @@ function nameSubnets({ vpcId, subnets }: BuiltVpc): Options {
 async function runInit(environment: string, options: Options): Promise<string> {
   const write = jest.spyOn(process.stdout, "write").mockReturnValue(true);
   try {
-    await init({ environment, region: REGION, yes: true, lookUp: true, ...options }, account.project);
+    await runInitCommand({ environment, region: REGION, yes: true, lookUp: true, ...options }, account.project);
     return write.mock.calls.join("").replaceAll(/\s+/g, " ");
   } finally {
     write.mockRestore();
@@ -81,7 +86,9 @@ beforeAll(async () => {
   for (const [name] of Object.entries(process.env).filter(isAws)) delete process.env[name];
   Object.assign(process.env, Object.fromEntries(Object.entries(account.variables).filter(isAws)));
   await runInit("prod", { account: ID, lookUp: false, alarmEmail: "ops@example.com" });
-  account.edit("index.ts", (text) => text.replace('"palisade"', JSON.stringify(join(ROOT, "program", "deploy"))));
+  account.edit("index.ts", (text) =>
+    text.replace('"palisade"', JSON.stringify(join(PALISADE_ROOT, "program", "deploy"))),
+  );
   const printed = await palisade("vpc-request prod --cidr 10.60.0.0/22", NO_CREDENTIALS);
   expectEnd(printed, 0);
   expect(account.calls).toEqual([]);
@@ -103,12 +110,12 @@ it("pins a VPC that was built from the request in the stack file, which then pas
   const { config, plan } = load("prod");
   expect(config.network).toMatchObject({ vpcId: full.vpcId, vpcCidr: "10.60.0.0/22", endpoints: "all" });
   expect(config.network.subnets).toHaveLength(15);
-  expect(await checkVpc(ec2, config, plan)).toEqual({ problems: [], warnings: [] });
+  expect(await checkVpcAgainstStackFile(ec2, config, plan)).toEqual({ problems: [], warnings: [] });
   expectEnd(await palisade("preview prod", NO_CREDENTIALS), 0);
   expect(account.calls).toEqual([]);
 
   const acls = (text: string) => /Network ACLs.*icmp/s.exec(text)?.[0];
-  expect(acls(renderRequest(config, plan, false))).toBe(acls(request));
+  expect(acls(renderVpcRequest(config, plan, false))).toBe(acls(request));
   expect(await runInit("prod", { vpc: full.vpcId })).toMatch(/^Unchanged/);
 });
 
@@ -199,8 +206,11 @@ describe("in a VPC without tags", () => {
     if (described === undefined) throw new Error("the VPC was not found");
     const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
     const assign = (...answers: readonly string[]) => {
-      for (const answer of answers) jest.mocked(ask).mockResolvedValueOnce(answer);
-      return assignTiers(described, new Map([["worker", ids.slice(2, 3)]]), { environment: "dev", mayAsk: true });
+      for (const answer of answers) jest.mocked(promptUser).mockResolvedValueOnce(answer);
+      return assignSubnetsToTiers(described, new Map([["worker", ids.slice(2, 3)]]), {
+        environment: "dev",
+        mayAsk: true,
+      });
     };
     const { subnets } = await assign("1", ids[1] ?? "", "4", "4");
     expect(subnets.map(({ id }) => ids.indexOf(id))).toEqual([0, 1, 2, 3, 3]);
@@ -232,14 +242,14 @@ describe("pulumi preview", () => {
 
   it("rejects a changed range and a taken address together", async () => {
     mkdirSync(backend);
-    symlinkSync(join(ROOT, "node_modules"), join(account.project, "node_modules"));
+    symlinkSync(join(PALISADE_ROOT, "node_modules"), join(account.project, "node_modules"));
     // The program imports Palisade's sources, which the package has compiled.
-    const options = { typescript: false, nodeargs: `--require ${join(ROOT, "cli", "loader.cjs")}` };
+    const options = { typescript: false, nodeargs: `--require ${join(PALISADE_ROOT, "cli", "loader.cjs")}` };
     const runtime = `runtime: ${JSON.stringify({ name: "nodejs", options })}`;
     account.edit("Pulumi.yaml", (text) => text.replace("runtime: nodejs", runtime));
-    writeStandIns(account.bin, PULUMI);
+    writeMockPlugins(account.bin, PULUMI);
     // A program that got past the check must not download them.
-    for (const file of listDownloads(load("prod").plan).flatMap(chartFiles)) {
+    for (const file of listDownloads(load("prod").plan).flatMap(listLocalChartFiles)) {
       mkdirSync(dirname(join(account.project, file)), { recursive: true });
       writeFileSync(join(account.project, file), "");
     }

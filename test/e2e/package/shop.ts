@@ -1,11 +1,11 @@
 /** A team adds a stack reference, a local chart and a bucket to the project that `init` wrote, without AWS. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { type Ended, expectEnd } from "./account";
 import { done, run } from "./team";
 
-export const HELM = { PALISADE_HELM: join(ROOT, ".palisade", "tools", "helm") };
+export const HELM = { PALISADE_HELM: join(PALISADE_ROOT, ".palisade", "tools", "helm") };
 const PVC = "chart/templates/data.yaml";
 
 const FILES = {
@@ -43,7 +43,7 @@ export function describeShop(project: string, enter: (line: string) => Promise<E
 
   // Not with the suite's programs, because .ci/run needs no Helm.
   beforeAll(() => {
-    if (!existsSync(HELM.PALISADE_HELM)) done(run(ROOT, ["node", "dev/tools/build.mjs", "helm"]));
+    if (!existsSync(HELM.PALISADE_HELM)) done(run(PALISADE_ROOT, ["node", "dev/tools/build.mjs", "helm"]));
   });
 
   it("the stack file links the installed schema", () => {

@@ -2,8 +2,8 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
-import { ROOT } from "../../../cli/lib/root";
-import { copyExample, PALISADE } from "../../../dev/example-project";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
 import type { AwsCall } from "../../rigs/drills/moto";
 import { Account, type Ended, expectEnd, ID, NEWEST_BASTION, reject } from "./account";
 import { buildRequest } from "./company-vpc";
@@ -12,16 +12,16 @@ const account = new Account();
 const toLostRegion: string[] = [];
 
 function palisade(line: string): Promise<Ended> {
-  return account.run([process.execPath, ...PALISADE, ...line.split(" ")]);
+  return account.run([process.execPath, ...PALISADE_NODE_ARGS, ...line.split(" ")]);
 }
 
 /** Replaces the project with an example, and moves its stack file into the mock account. */
 function useExample(name: string, stackFile: string): void {
-  const example = copyExample(name);
+  const example = copyExampleProject(name);
   rmSync(account.project, { recursive: true });
   cpSync(example, account.project, { recursive: true });
   rmSync(example, { recursive: true });
-  const text = readFileSync(join(ROOT, stackFile), "utf8").replaceAll(/111122223333|444455556666/g, ID);
+  const text = readFileSync(join(PALISADE_ROOT, stackFile), "utf8").replaceAll(/111122223333|444455556666/g, ID);
   writeFileSync(join(account.project, stackFile.replace(/.*\//, "")), text);
 }
 

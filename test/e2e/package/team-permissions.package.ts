@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
-import { parseDocument } from "../../../cli/commands/bootstrap/documents";
-import { ROOT } from "../../../cli/lib/root";
+import { parseIamPolicyJson } from "../../../cli/commands/bootstrap/iam-documents";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { Account, type Ended, expectEnd, ID, REGION } from "./account";
 
 const account = new Account();
@@ -12,12 +12,20 @@ const PolicyName = "palisade-dev-team-permissions";
 const ENTRY = `    deployPermissions: [{ actions: ["sqs:*", "s3:*"], resources: ["arn:aws:sqs:${REGION}:${ID}:shop-*", "arn:aws:s3:::shop"] }]\n`;
 
 function palisade(line: string): Promise<Ended> {
-  const start = [process.execPath, "--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+  const start = [
+    process.execPath,
+    "--require",
+    join(PALISADE_ROOT, "cli", "loader.cjs"),
+    join(PALISADE_ROOT, "cli", "main.ts"),
+  ];
   return account.run([...start, ...line.split(" ")]);
 }
 
 function writeProgram(more: string): void {
-  const [aws, deploy] = [join(ROOT, "node_modules", "@pulumi", "aws"), join(ROOT, "program", "deploy")];
+  const [aws, deploy] = [
+    join(PALISADE_ROOT, "node_modules", "@pulumi", "aws"),
+    join(PALISADE_ROOT, "program", "deploy"),
+  ];
   account.edit(
     "index.ts",
     () => `const aws = require(${JSON.stringify(aws)});
@@ -48,7 +56,7 @@ it("bootstrap warns of the team's types, applies their permissions, and removes 
   const applied = await palisade("bootstrap dev --yes");
   expectEnd(applied, 0, `Create the inline policy ${PolicyName}`, "sqs:*, s3:* on arn:aws:sqs");
   expect([applied.text.includes("Warning"), account.listWrites()]).toEqual([false, ["iam:PutRolePolicy"]]);
-  const document = parseDocument((await iam.getRolePolicy({ RoleName, PolicyName })).PolicyDocument);
+  const document = parseIamPolicyJson((await iam.getRolePolicy({ RoleName, PolicyName })).PolicyDocument);
   expect(document.Statement).toMatchObject([{ Effect: "Allow", Action: ["sqs:*", "s3:*"] }]);
   expectEnd(await palisade("bootstrap dev --yes"), 0, "Nothing to change");
 

@@ -1,7 +1,7 @@
 /** Runs commands as a team does, and installs the package from its tarball. */
 import { spawnSync } from "node:child_process";
 import { delimiter, dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 export const INIT = [
   "npx",
@@ -45,6 +45,6 @@ export function done({ code, stdout, stderr }: Ran): string {
 
 /** Returns the path of the tarball. */
 export function pack(destination: string): string {
-  const packed = done(run(ROOT, ["npm", "pack", "--json", "--pack-destination", destination]));
+  const packed = done(run(PALISADE_ROOT, ["npm", "pack", "--json", "--pack-destination", destination]));
   return join(destination, (JSON.parse(packed) as [{ readonly filename: string }])[0].filename);
 }

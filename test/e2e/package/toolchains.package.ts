@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readBlocks } from "../../docs/pages";
 import { prepareEngine } from "./engine";
 import { done, INIT, pack, type Ran, run } from "./team";
@@ -94,7 +94,7 @@ describe("a project of npm", () => {
         run(
           team,
           [join(project, "node_modules", ".bin", "palisade"), "check-manifests", "--rules", "rules.json", "deploy"],
-          { PATH: `${join(ROOT, ".palisade", "tools")}:${dirname(process.execPath)}:/usr/bin:/bin` },
+          { PATH: `${join(PALISADE_ROOT, ".palisade", "tools")}:${dirname(process.execPath)}:/usr/bin:/bin` },
         ),
       );
     expect(check()).toMatch(/^1 deploy\/service.yaml:1: Service web denied: ResourceQuota: .* FAILED shop in dev/);

@@ -6,9 +6,9 @@ import { promisify } from "node:util";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { IAM } from "@aws-sdk/client-iam";
 import { applyRefreshLog } from "../../../cli/commands/gate/refresh-log";
-import { judge, type State } from "../../../cli/evaluate/judge";
-import { judgedState } from "../../../cli/lib/exported-state";
-import { additionsRule } from "../../../policy/stack/additions";
+import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
+import { noUndeclaredAdditionsPolicy } from "../../../policy/stack/additions";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
@@ -36,8 +36,8 @@ new aws.ec2.NetworkAclRule("entry", { networkAclId, egress: false, ...entry }, o
 const role = new aws.iam.Role("role", { name: "worker", assumeRolePolicy: '${TRUST}' }, opts).name;
 new aws.iam.RolePolicy("policy", { name: "own", role, policy: '${POLICY}' }, opts);`;
 
-const listAdditions = (state: State) =>
-  judge(state, [additionsRule])
+const listAdditions = (state: EvaluatedState) =>
+  evaluateState(state, [noUndeclaredAdditionsPolicy])
     .findings.map(({ message }) => message.replace(/ must .*/, ""))
     .sort();
 
@@ -47,7 +47,7 @@ test("a refresh that writes no state shows each addition, and no rule that up ha
   const moto = await startAwsEmulator({ id: "111122223333", region: "us-east-1" });
   try {
     const { stack } = await onEngine("staging", { real: ["aws"], awsEndpoint: moto.address });
-    const readSaved = () => judgedState(stack.exported());
+    const readSaved = () => selectResourcesForPolicies(stack.exported());
     const findId = (name: string) => readSaved().deployment.resources.find(({ urn }) => urn.endsWith(`::${name}`))?.id;
     const readFresh = async () => {
       const refresh = "pulumi refresh -s staging --non-interactive --preview-only --event-log ../log";

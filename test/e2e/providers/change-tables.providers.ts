@@ -1,10 +1,10 @@
 /** Compares the tables of replacing inputs, the gate's and the mock's, with the plans of the real AWS provider. UPDATE_GOLDEN=1 writes the mock's. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isReplacedBy, REPLACES_IF } from "../../../cli/commands/gate/guards";
-import { findReplacing } from "../../../cli/commands/gate/resource-types";
-import type { Values } from "../../../cli/commands/gate/values";
-import { ROOT } from "../../../cli/lib/root";
+import { findReplacingInputs } from "../../../cli/commands/gate/resource-types";
+import { isReplacedByValueChange, REPLACEMENT_CONDITIONS } from "../../../cli/commands/gate/value-changes";
+import type { InputValuesByPath } from "../../../cli/commands/gate/values";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
 import { CHANGES_FILE, MEASURE_CHANGES } from "../../rigs/mock-cloud/aws-change-tables";
 import { REPLACED_BY, replacingInputs, SOMETIMES, UPDATED_BY } from "../../rigs/mock-cloud/aws-changes";
@@ -49,7 +49,7 @@ async function listDifferences(
 test.each([...listStoreTypes(), expandType("rds:ParameterGroup")])(
   "the gate lists every input that replaces %s",
   async (type) => {
-    const { always, sometimes } = findReplacing(type);
+    const { always, sometimes } = findReplacingInputs(type);
     const expected = (path: string): Effect | undefined =>
       covers(sometimes, path) ? undefined : covers(always, path) ? "replaces" : "updates";
     // Write-only inputs have no samples.
@@ -59,7 +59,7 @@ test.each([...listStoreTypes(), expandType("rds:ParameterGroup")])(
 );
 
 describe("the gate's condition for a replacement", () => {
-  const CASES: readonly (readonly [string, readonly Values[string][], Values])[] = [
+  const CASES: readonly (readonly [string, readonly InputValuesByPath[string][], InputValuesByPath])[] = [
     ["ec2:Instance enablePrimaryIpv6", [true, false], {}],
     ["elasticache:Cluster engineVersion", ["6.2", "7.0", "7.1"], { engine: "redis" }],
     ["elasticache:Cluster nodeType", ["cache.t4g.small", "cache.m7g.large"], { engine: "redis" }],
@@ -82,17 +82,17 @@ describe("the gate's condition for a replacement", () => {
   ];
 
   test("has a case", () => {
-    expect([...new Set(CASES.map(([name]) => name))]).toEqual(Object.keys(REPLACES_IF));
+    expect([...new Set(CASES.map(([name]) => name))]).toEqual(Object.keys(REPLACEMENT_CONDITIONS));
   });
 
   test.each(CASES)("is the provider's: %s, %j, %j", async (name, values, others) => {
     const [type = "", key = ""] = name.replace(/^\S+/, expandType).split(" ");
     const [input = "", field] = key.split(".");
     const complete = (value: PropertyValue) => ({ ...others, [input]: field ? { [field]: value } : value });
-    expect(findReplacing(type).sometimes).toContain(key);
+    expect(findReplacingInputs(type).sometimes).toContain(key);
     for (const before of values) {
       for (const after of values.filter((value) => value !== before)) {
-        const answer = isReplacedBy(type, { key, before, after }, others);
+        const answer = isReplacedByValueChange(type, { key, before, after }, others);
         if (answer === undefined) continue;
         const { replacing } = await plugin.plan(type, complete(before), complete(after));
         expect([before, after, answer]).toEqual([before, after, replacing.includes(input)]);
@@ -146,7 +146,10 @@ if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) {
     }
     // These need values in valid-inputs.ts, or a condition in SOMETIMES.
     expect(rows.filter((row) => !/^\S+ (?:replaces|updates) \S+$/.test(row))).toEqual([]);
-    writeFileSync(join(ROOT, CHANGES_FILE), [`# Written by ${MEASURE_CHANGES}`, ...rows.sort(), ""].join("\n"));
+    writeFileSync(
+      join(PALISADE_ROOT, CHANGES_FILE),
+      [`# Written by ${MEASURE_CHANGES}`, ...rows.sort(), ""].join("\n"),
+    );
   }, 900_000);
 } else {
   test.each(Object.keys(REPLACED_BY))("the mock replaces and updates %s as the provider does", async (type) => {

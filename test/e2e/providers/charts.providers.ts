@@ -2,8 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { podSpec } from "../../support/policy/kubernetes-fixture";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { createPodSpec } from "../../support/policy/kubernetes-fixture";
 import { onEngine, removeStacks } from "../engine/engine-run";
 
 /** No helm.v4.Chart: the provider that dev/tools/ builds has no components. */
@@ -17,11 +17,11 @@ new k8s.helm.v3.Release("release", args, { provider: unreachable });
 afterAll(removeStacks);
 
 test("the pack renders a Release from the project's folder, with its values files", async () => {
-  execFileSync(process.execPath, [join(ROOT, "dev", "tools", "build.mjs"), "helm"]);
-  const helm = join(ROOT, ".palisade", "tools", "helm");
+  execFileSync(process.execPath, [join(PALISADE_ROOT, "dev", "tools", "build.mjs"), "helm"]);
+  const helm = join(PALISADE_ROOT, ".palisade", "tools", "helm");
   const { stack } = await onEngine("staging", { real: ["kubernetes"] });
   const project = join(stack.folder, "project");
-  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "agent" }, spec: podSpec({ hostPID: true }) };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "agent" }, spec: createPodSpec({ hostPID: true }) };
   const files = {
     "index.ts": PROGRAM,
     "values.yaml": "agent: true\n",
@@ -29,7 +29,7 @@ test("the pack renders a Release from the project's folder, with its values file
     "chart/templates/pod.yaml": `{{ if .Values.agent }}\n${JSON.stringify(pod)}\n{{ end }}`,
     "policy/PulumiPolicy.yaml": "runtime:\n  name: nodejs\n  options:\n    typescript: false\n",
     "policy/package.json": '{"name":"policy","version":"1.0.0","main":"index.js"}',
-    "policy/index.js": `require(${JSON.stringify(join(ROOT, "policy", "dist", "start.js"))}).startPolicyPack(__dirname);`,
+    "policy/index.js": `require(${JSON.stringify(join(PALISADE_ROOT, "policy", "dist", "start.js"))}).startPolicyPack(__dirname);`,
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(project, name)), { recursive: true });

@@ -1,9 +1,9 @@
 /** `pulumi up --policy-pack policy` with the real AWS, TLS and random providers, on moto. Then the rest of its lifecycle. */
 
-import { judge, type State } from "../../../cli/evaluate/judge";
-import { judgedState } from "../../../cli/lib/exported-state";
-import { computedOutputs } from "../../../cli/offline/aws-resource-model";
-import { additionsRule } from "../../../policy/stack/additions";
+import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { selectResourcesForPolicies } from "../../../cli/lib/exported-state";
+import { mockIdAndOutputs } from "../../../cli/offline/aws-resource-model";
+import { noUndeclaredAdditionsPolicy } from "../../../policy/stack/additions";
 import { describeRequests, type Lifecycle } from "../../iam/lifecycle";
 import type { Observer } from "../../rigs/drills/moto";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
@@ -14,7 +14,7 @@ import { reviseStackFile } from "./second-revision";
 
 let created: MotoStack | undefined;
 let run: EngineRun;
-let refreshed: State;
+let refreshed: EvaluatedState;
 let lifecycle: Lifecycle;
 const observed: Parameters<Observer>[] = [];
 
@@ -50,7 +50,7 @@ test("the providers behave as recorded", () => {
 test("every output of the AWS mock exists in the real provider, with the same type", () => {
   const resources = run.log.returned.filter(({ type }) => type.startsWith("aws:"));
   const wrong = resources.flatMap(({ type, urn, id, inputs, outputs }) =>
-    Object.entries(computedOutputs(type, urn, inputs).outputs)
+    Object.entries(mockIdAndOutputs(type, urn, inputs).outputs)
       .filter(([name, value]) => typeof value !== typeof (name === "id" ? id : outputs[name]))
       .map(([name]) => `${type} ${name}`),
   );
@@ -66,7 +66,7 @@ test("the stack can be updated, refreshed and destroyed", async () => {
   const record = async (operation: "up" | "refresh" | "destroy"): Promise<typeof observed> => {
     // The pack rejects a disposable production environment.
     runs.push(await stack[operation]({ policies: false }));
-    if (operation === "refresh") refreshed = judgedState(stack.exported());
+    if (operation === "refresh") refreshed = selectResourcesForPolicies(stack.exported());
     return observed.splice(0);
   };
   await stack.configure(second);
@@ -82,7 +82,7 @@ test("the stack can be updated, refreshed and destroyed", async () => {
 });
 
 test("the refreshed stack has no additions", () => {
-  const { findings, rules } = judge(refreshed, [additionsRule]);
+  const { findings, rules } = evaluateState(refreshed, [noUndeclaredAdditionsPolicy]);
   expect(findings.map(({ urn, message }) => `${urn}: ${message}`)).toEqual([]);
   expect(rules[0]?.checked).toBeGreaterThan(30);
 });

@@ -3,17 +3,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
 import { parse } from "yaml";
-import { ROOT } from "../../../cli/lib/root";
-import { boundaryPolicy } from "../../../model/deploy-role/boundary";
-import { deployPolicies } from "../../../model/deploy-role/policies";
-import { nameInlinePolicy } from "../../../model/deploy-role/team-permissions";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { buildPermissionsBoundary } from "../../../model/deploy-role/boundary";
+import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
+import { getTeamPolicyName } from "../../../model/deploy-role/team-permissions";
 import type { PolicyDocument } from "../../../model/iam/iam-document";
 import { Audit } from "../../iam/audit";
 import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { MotoProject } from "../../rigs/providers/moto-project";
 import { recordDiagnosis } from "../../support/cli/diagnose/transcript";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { TYPES } from "../../support/model/deploy-role/decision";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../../support/model/deploy-role/decision";
 
 const ROLE = "palisade-dev-deploy";
 const FORGOTTEN = "sns:CreateTopic";
@@ -24,7 +24,11 @@ const project = new MotoProject("dev");
 let entry = "";
 
 beforeAll(async () => {
-  await project.start(readFileSync(join(ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), ["aws", "tls", "random"]);
+  await project.start(readFileSync(join(PALISADE_ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), [
+    "aws",
+    "tls",
+    "random",
+  ]);
   project.set(["palisade:backups", "memoryMiB"], 1769);
   await bootstrap();
 });
@@ -39,15 +43,15 @@ async function bootstrap(): Promise<void> {
 async function evaluate(call: AwsCall): Promise<Reply | undefined> {
   if (call.action !== FORGOTTEN) return undefined;
   const { config, plan } = project.load();
-  const planned = JSON.stringify(deployPolicies(config, TYPES, BACKEND));
-  const policies = JSON.parse(planned.replaceAll(`"${FORGOTTEN}",`, "")) as ReturnType<typeof deployPolicies>;
+  const planned = JSON.stringify(buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND));
+  const policies = JSON.parse(planned.replaceAll(`"${FORGOTTEN}",`, "")) as ReturnType<typeof buildDeployRolePolicies>;
   const iam = new IAM(project.moto.settings);
-  const [RoleName, name] = [ROLE, nameInlinePolicy(config)];
+  const [RoleName, name] = [ROLE, getTeamPolicyName(config)];
   const inline = (await iam.listRolePolicies({ RoleName })).PolicyNames?.includes(name)
     ? [(await iam.getRolePolicy({ RoleName, PolicyName: name })).PolicyDocument ?? ""]
     : [];
   const added = inline.map((text) => ({ name, document: JSON.parse(decodeURIComponent(text)) as PolicyDocument }));
-  const boundary = boundaryPolicy(config);
+  const boundary = buildPermissionsBoundary(config);
   const audit = new Audit({ plan, documents: { policies: [...policies, ...added], boundary, podBoundary: boundary } });
   const answer = Buffer.from(`<TopicArn>${plan.audit.topic.arn}</TopicArn>`);
   const [problem] = audit.review("deploy", [[call, { status: 200, body: answer }]]).problems;

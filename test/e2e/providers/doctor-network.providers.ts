@@ -1,16 +1,16 @@
 /** `doctor` on moto, in a VPC that the SDK has built as a network team would. */
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { EC2 } from "@aws-sdk/client-ec2";
-import { checkExistingVpc } from "../../../cli/commands/doctor/network";
-import { checkFlows } from "../../../cli/commands/doctor/network-flows";
-import { readNetwork } from "../../../cli/commands/doctor/network-view";
-import { type State, stackOf } from "../../../cli/evaluate/judge";
-import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
+import { checkExistingVpcInAws } from "../../../cli/commands/doctor/network";
+import { checkPortMatrixFlows } from "../../../cli/commands/doctor/network-flows";
+import { readExistingVpcView } from "../../../cli/commands/doctor/network-view";
+import { type EvaluatedState, getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { listEndpointServices } from "../../../model/network/endpoints";
 import { describeVpc } from "../../../operations/network/describe-vpc";
 import { type Moto, startMoto } from "../../rigs/drills/moto";
-import { EXISTING_VPC, record } from "../../support/policy/company-networks";
-import { changed } from "../../support/stack/changed-settings";
+import { EXISTING_VPC_STACK_FILE, recordStackFileState } from "../../support/policy/company-networks";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 
 const ACCOUNT = { id: "111122223333", region: "eu-central-1" };
 const [ANY, ADMINS] = ["0.0.0.0/0", "10.200.10.0/24"];
@@ -20,8 +20,8 @@ let moto: Moto;
 let ec2: EC2;
 let denied: readonly string[] = [];
 let loaded: LoadedEnvironment;
-let state: State;
-let made: Awaited<ReturnType<typeof buildVpc>>;
+let state: EvaluatedState;
+let createdVpc: Awaited<ReturnType<typeof buildVpc>>;
 
 /** Workers have their own route table and network ACL. The other tiers use the main table and the default ACL. */
 async function buildVpc() {
@@ -47,7 +47,7 @@ async function buildVpc() {
       });
     return NetworkAclId;
   };
-  const declared = checkedEnvironment(EXISTING_VPC).config.network.subnets ?? [];
+  const declared = validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).config.network.subnets ?? [];
   const ids = new Map<string, string>();
   for (const { cidr, zone } of declared) if (!ids.has(cidr)) ids.set(cidr, await createSubnet(cidr, zone));
   const subnets = declared.map((subnet) => ({ ...subnet, id: ids.get(subnet.cidr) ?? "" }));
@@ -71,7 +71,7 @@ async function buildVpc() {
   const nameService = (service: string) => `com.amazonaws.${ACCOUNT.region}.${service}`;
   await ec2.createVpcEndpoint({ VpcId, ServiceName: nameService("s3"), RouteTableIds: [main, workerTable] });
   const endpoints: string[] = [];
-  for (const { service } of listEndpointServices(checkedEnvironment(EXISTING_VPC).config)) {
+  for (const { service } of listEndpointServices(validateAndPlanEnvironment(EXISTING_VPC_STACK_FILE).config)) {
     const { VpcEndpoint } = await ec2.createVpcEndpoint({
       VpcId,
       ServiceName: nameService(service),
@@ -107,11 +107,15 @@ beforeAll(async () => {
     AWS_EC2_METADATA_DISABLED: "true",
   });
   ec2 = new EC2(moto.settings);
-  made = await buildVpc();
-  const { VpcId: vpcId, subnets } = made;
-  const stackFile = changed(EXISTING_VPC, "network", { vpcId, subnets, endpointCidrs: undefined });
-  loaded = checkedEnvironment(stackFile);
-  state = await record(stackFile, "unknown");
+  createdVpc = await buildVpc();
+  const { VpcId: vpcId, subnets } = createdVpc;
+  const stackFile = changeStackFileSection(EXISTING_VPC_STACK_FILE, "network", {
+    vpcId,
+    subnets,
+    endpointCidrs: undefined,
+  });
+  loaded = validateAndPlanEnvironment(stackFile);
+  state = await recordStackFileState(stackFile, "unknown");
 }, 300_000);
 
 afterAll(() => moto?.stop());
@@ -123,7 +127,7 @@ afterEach(async () => {
 });
 
 async function check(status: string, environment: LoadedEnvironment = loaded): Promise<readonly string[]> {
-  const results = await checkExistingVpc(environment, async () => state);
+  const results = await checkExistingVpcInAws(environment, async () => state);
   expect(results.filter((result) => result.status === "unknown")).toEqual([]);
   return results.filter((result) => result.status === status).map(({ message }) => message);
 }
@@ -145,7 +149,7 @@ async function route(
   destination: { DestinationCidrBlock: string } | { DestinationPrefixListId: string },
   target: object,
 ) {
-  const key = { RouteTableId: made.workerTable, ...destination };
+  const key = { RouteTableId: createdVpc.workerTable, ...destination };
   await ec2.createRoute({ ...key, ...target });
   undo.push(() => ec2.deleteRoute(key));
 }
@@ -160,7 +164,7 @@ test("a VPC that carries the port matrix has no failure, and warnings for what t
   await ec2.createFlowLogs({
     ResourceType: "VPC",
     TrafficType: "ALL",
-    ResourceIds: [made.VpcId],
+    ResourceIds: [createdVpc.VpcId],
     LogGroupName: "flows",
     DeliverLogsPermissionArn: `arn:aws:iam::${ACCOUNT.id}:role/flows`,
   });
@@ -168,23 +172,23 @@ test("a VPC that carries the port matrix has no failure, and warnings for what t
 });
 
 test("a deny rule counts only before the allow rule, and a denied public network is not the internet", async () => {
-  await deny(made.controlPlaneAcl, false, 200, ANY, 6443);
-  await deny(made.workerAcl, true, 10, "203.0.113.0/24", 443);
-  await deny(made.controlPlaneAcl, false, 90, "10.60.2.0/24", 50001);
+  await deny(createdVpc.controlPlaneAcl, false, 200, ANY, 6443);
+  await deny(createdVpc.workerAcl, true, 10, "203.0.113.0/24", 443);
+  await deny(createdVpc.controlPlaneAcl, false, 90, "10.60.2.0/24", 50001);
   expect(await check("fail")).toEqual([
-    `network ACL ${made.controlPlaneAcl} blocks worker to control-plane (50001/tcp); request an inbound rule for 50001/tcp from 10.60.2.0/24, before the deny rule 90`,
+    `network ACL ${createdVpc.controlPlaneAcl} blocks worker to control-plane (50001/tcp); request an inbound rule for 50001/tcp from 10.60.2.0/24, before the deny rule 90`,
   ]);
 });
 
 test("names every obstacle of a flow: replies, clients behind the load balancer, and the NAT gateway's ACL", async () => {
-  await deny(made.workerAcl, false, 90, "10.60.0.0/28", 60000, 65535);
-  await deny(made.controlPlaneAcl, false, 90, ADMINS, 6443);
-  await deny(made.natAcl, true, 90, ANY, 443);
+  await deny(createdVpc.workerAcl, false, 90, "10.60.0.0/28", 60000, 65535);
+  await deny(createdVpc.controlPlaneAcl, false, 90, ADMINS, 6443);
+  await deny(createdVpc.natAcl, true, 90, ANY, 443);
   expect([...(await check("fail"))].sort()).toEqual(
     [
-      `network ACL ${made.workerAcl} blocks worker to control-plane (4240/tcp, 6443/tcp, 50001/tcp); request an inbound rule for 60000-60999/tcp from 10.60.0.0/28 (replies), before the deny rule 90`,
-      `network ACL ${made.controlPlaneAcl} blocks admin-network to control-plane (6443/tcp); request an inbound rule for 6443/tcp from ${ADMINS}, before the deny rule 90`,
-      `network ACL ${made.natAcl} blocks control-plane to internet (443/tcp), worker to internet (443/tcp); request an outbound rule for 443/tcp to ${ANY}, before the deny rule 90`,
+      `network ACL ${createdVpc.workerAcl} blocks worker to control-plane (4240/tcp, 6443/tcp, 50001/tcp); request an inbound rule for 60000-60999/tcp from 10.60.0.0/28 (replies), before the deny rule 90`,
+      `network ACL ${createdVpc.controlPlaneAcl} blocks admin-network to control-plane (6443/tcp); request an inbound rule for 6443/tcp from ${ADMINS}, before the deny rule 90`,
+      `network ACL ${createdVpc.natAcl} blocks control-plane to internet (443/tcp), worker to internet (443/tcp); request an outbound rule for 443/tcp to ${ANY}, before the deny rule 90`,
     ].sort(),
   );
 });
@@ -196,42 +200,44 @@ test("the longest prefix decides, also in a prefix list", async () => {
     MaxEntries: 1,
     Entries: [{ Cidr: "10.200.10.128/25" }],
   });
-  await route({ DestinationPrefixListId: PrefixList?.PrefixListId ?? "" }, { NatGatewayId: made.NatGatewayId });
+  await route({ DestinationPrefixListId: PrefixList?.PrefixListId ?? "" }, { NatGatewayId: createdVpc.NatGatewayId });
   expect(await check("fail")).toEqual([
-    `route table ${made.workerTable} blocks admin-network to worker (50000/tcp); request a route to 10.200.10.128/25 that doesn't end at a NAT gateway`,
+    `route table ${createdVpc.workerTable} blocks admin-network to worker (50000/tcp); request a route to 10.200.10.128/25 that doesn't end at a NAT gateway`,
   ]);
   denied = ["ec2:GetManagedPrefixListEntries"];
   expect(await check("warn")).toContainEqual(expect.stringMatching(/^not checked: .*prefix list can't be read$/));
 });
 
 test("a subnet without a table of its own has the main table", async () => {
-  const key = { RouteTableId: made.main, DestinationCidrBlock: ANY };
+  const key = { RouteTableId: createdVpc.main, DestinationCidrBlock: ANY };
   await ec2.deleteRoute(key);
-  undo.push(() => ec2.createRoute({ ...key, NatGatewayId: made.NatGatewayId }));
+  undo.push(() => ec2.createRoute({ ...key, NatGatewayId: createdVpc.NatGatewayId }));
   expect(await check("fail")).toEqual([
-    `route table ${made.main} blocks control-plane to internet (443/tcp); request a route to ${ANY}`,
+    `route table ${createdVpc.main} blocks control-plane to internet (443/tcp); request a route to ${ANY}`,
   ]);
 });
 
 test("a blackhole hides a wider route", async () => {
-  await route({ DestinationCidrBlock: ADMINS }, { TransitGatewayId: made.TransitGatewayId });
+  await route({ DestinationCidrBlock: ADMINS }, { TransitGatewayId: createdVpc.TransitGatewayId });
   // moto's routes are always active.
-  const described = await describeVpc(ec2, made.VpcId);
+  const described = await describeVpc(ec2, createdVpc.VpcId);
   if (described === undefined) throw new Error("moto has lost the VPC");
   for (const one of described.routeTables.flatMap(({ Routes = [] }) => Routes))
     if (one.DestinationCidrBlock === ADMINS) one.State = "blackhole";
-  const results = checkFlows(await readNetwork(ec2, stackOf(state), described, loaded.plan.endpoints.s3.serviceName));
+  const results = checkPortMatrixFlows(
+    await readExistingVpcView(ec2, getStackViewOfState(state), described, loaded.plan.endpoints.s3.serviceName),
+  );
   expect(results.map(({ message }) => message)).toEqual([
-    `route table ${made.workerTable} blocks admin-network to worker (50000/tcp); request a route to ${ADMINS} in place of the blackhole`,
+    `route table ${createdVpc.workerTable} blocks admin-network to worker (50000/tcp); request a route to ${ADMINS} in place of the blackhole`,
   ]);
 });
 
 test("what lies behind a transit gateway is not checked", async () => {
   for (const half of ["0.0.0.0/1", "128.0.0.0/1"])
-    await route({ DestinationCidrBlock: half }, { TransitGatewayId: made.TransitGatewayId });
+    await route({ DestinationCidrBlock: half }, { TransitGatewayId: createdVpc.TransitGatewayId });
   expect(await check("fail")).toEqual([]);
   expect(await check("warn")).toContain(
-    `not checked: worker to internet (443/tcp), beyond the gateway or firewall that ${made.workerTable} leads to`,
+    `not checked: worker to internet (443/tcp), beyond the gateway or firewall that ${createdVpc.workerTable} leads to`,
   );
 });
 
@@ -252,8 +258,8 @@ test("a participant is told what only the owner can see", async () => {
 });
 
 test("reports DNS attributes and missing endpoints together", async () => {
-  await ec2.modifyVpcAttribute({ VpcId: made.VpcId, EnableDnsSupport: { Value: false } });
-  await ec2.deleteVpcEndpoints({ VpcEndpointIds: made.endpoints.slice(0, 1) });
+  await ec2.modifyVpcAttribute({ VpcId: createdVpc.VpcId, EnableDnsSupport: { Value: false } });
+  await ec2.deleteVpcEndpoints({ VpcEndpointIds: createdVpc.endpoints.slice(0, 1) });
   expect(await check("fail")).toEqual([
     expect.stringMatching(/^palisade:network.vpcId has enableDnsSupport turned off/),
     expect.stringMatching(/^no interface endpoint with private DNS for ec2;/),

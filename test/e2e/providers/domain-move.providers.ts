@@ -5,14 +5,14 @@ import { Route53 } from "@aws-sdk/client-route-53";
 import { planGateways } from "../../../model/applications";
 import type { AwsCall } from "../../rigs/drills/moto";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
-import { stackConfig } from "../../support/model/stack-config";
+import { createStackConfig } from "../../support/model/stack-config";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
 type Mode = "owned" | "shared" | "none";
 
 /** Both clusters' load balancers. `isReleased` gives them the TCP health check of 0.3.0. */
 function writeProgram(hostedZoneId: string, modes: Record<"old" | "new", Mode>, isReleased: boolean): string {
-  const config = stackConfig({ applications: { exposure: "networks", cidrs: [] } });
+  const config = createStackConfig({ applications: { exposure: "networks", cidrs: [] } });
   const plans = Object.entries(modes).flatMap(([environment, dnsRecord]) =>
     planGateways({ ...config, environment, applications: { ...config.applications, hostedZoneId, dnsRecord } }),
   );

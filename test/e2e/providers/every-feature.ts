@@ -1,15 +1,18 @@
 /** A stack file and a program with every optional feature that can be combined. */
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
 import type { SourceEdit } from "../../rigs/engine/project";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 
 const IAM = "arn:aws:iam::444455556666";
 
 type Sections = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
 export function changeSections(stackFile: StackFile, sections: Sections): StackFile {
-  return Object.entries(sections).reduce((file, [section, settings]) => changed(file, section, settings), stackFile);
+  return Object.entries(sections).reduce(
+    (file, [section, settings]) => changeStackFileSection(file, section, settings),
+    stackFile,
+  );
 }
 
 export function describeGateways(hostedZoneId: string): Sections[string] {
@@ -21,7 +24,7 @@ export function describeGateways(hostedZoneId: string): Sections[string] {
   };
 }
 
-export const EVERY_FEATURE: StackFile = changeSections(readStackFile(ROOT, "prod"), {
+export const EVERY_FEATURE: StackFile = changeSections(readStackFile(PALISADE_ROOT, "prod"), {
   account: {
     podPermissions: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-receipts/*"] }],
   },

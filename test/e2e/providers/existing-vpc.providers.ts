@@ -1,21 +1,21 @@
 /** examples/existing-vpc with the real AWS provider on moto, in a VPC that the SDK created for another team. */
 import { join } from "node:path";
 import { EC2 } from "@aws-sdk/client-ec2";
-import { listDeployDocuments } from "../../../cli/commands/deploy-role/deploy-role";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { buildDeployIamPolicies } from "../../../cli/commands/deploy-role/deploy-role";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { Audit, type Deployment } from "../../iam/audit";
 import type { Moto, Observer } from "../../rigs/drills/moto";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
-import { BACKEND } from "../../support/model/deploy-role/backend";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 import { changeSections } from "./every-feature";
 import { createHostedZone } from "./moto-stack";
 
-const EXAMPLE = readStackFile(join(ROOT, "examples", "existing-vpc"), "prod");
-const { config } = checkedEnvironment(EXAMPLE);
+const EXAMPLE = readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod");
+const { config } = validateAndPlanEnvironment(EXAMPLE);
 const observed: Parameters<Observer>[] = [];
 let moto: Moto;
 let ec2: EC2;
@@ -92,7 +92,10 @@ beforeAll(async () => {
   created = await record(() => stack.up());
   const during = await readVpc();
   const disposable = changeSections(stackFile, { protection: { disposable: true, deletionProtection: false } });
-  deployment = { plan: loaded.plan, documents: await listDeployDocuments(checkedEnvironment(disposable), BACKEND) };
+  deployment = {
+    plan: loaded.plan,
+    documents: await buildDeployIamPolicies(validateAndPlanEnvironment(disposable), TEST_STATE_BACKEND),
+  };
   await stack.configure(disposable);
   // The pack rejects a disposable production environment.
   await record(() => stack.up({ policies: false }));

@@ -1,13 +1,13 @@
 /** The first `pulumi preview --policy-pack policy` in an empty account, with all four real providers. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { checkedEnvironment } from "../../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
-import { CHARTS } from "../../../model/add-ons/catalog";
-import { chartFile } from "../../../model/add-ons/release";
+import { ADD_ON_CHARTS } from "../../../model/add-ons/catalog";
+import { getLocalChartPath } from "../../../model/add-ons/release";
 import type { Moto } from "../../rigs/drills/moto";
 import type { EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
-import { PROVIDERS } from "../../rigs/engine/stand-ins";
+import { PROVIDERS } from "../../rigs/engine/mock-plugins";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
@@ -19,12 +19,12 @@ export function removeAccount(): void {
 }
 
 export async function createStack(stackFile: StackFile): Promise<EngineStack> {
-  moto = await startAwsEmulator(checkedEnvironment(stackFile).plan.account);
+  moto = await startAwsEmulator(validateAndPlanEnvironment(stackFile).plan.account);
   const { stack } = await onEngine(stackFile, { real: PROVIDERS, awsEndpoint: moto.address });
   // The Kubernetes provider loads each chart, and tests download nothing. Helm takes a folder in place of an archive.
-  for (const chart of CHARTS) {
+  for (const chart of ADD_ON_CHARTS) {
     const text = `apiVersion: v2\nname: ${chart.name}\nversion: ${chart.version}\n`;
-    write(join(stack.folder, "project", chartFile(chart), "Chart.yaml"), text);
+    write(join(stack.folder, "project", getLocalChartPath(chart), "Chart.yaml"), text);
   }
   return stack;
 }

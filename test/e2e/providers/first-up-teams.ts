@@ -3,7 +3,7 @@
  * is one of the lab. The gateway's pool has no node, so routes are accepted but carry no request.
  */
 import { spawn } from "node:child_process";
-import { ON_CONTROL_PLANES } from "../../../model/add-ons/placement";
+import { CONTROL_PLANE_NODE_SELECTOR } from "../../../model/add-ons/placement";
 import { addHost } from "../../rigs/lab/host";
 import { freeAddress } from "../../rigs/lab/planned-cluster";
 import { builtProgram } from "../../rigs/lab/programs";
@@ -11,7 +11,7 @@ import { GIT_HOST } from "../../rigs/services/git-server";
 import { INTERNET } from "../../rigs/services/services";
 import { readOutput, retry } from "../lab/cilium-cluster";
 import type { startLabStack } from "./lab-stack";
-import { buildEgress, buildObject, buildPod, buildRoute, buildWorkload, DENIED, REJECTED } from "./ways-out";
+import { buildEgress, buildObject, buildPod, buildRoute, buildWorkload, DENIED, REJECTED } from "./namespace-escapes";
 
 type Site = Awaited<ReturnType<typeof startLabStack>>;
 type Team = "orders" | "blog";
@@ -147,7 +147,7 @@ export function describeTeams(getSite: () => Site): void {
   });
 
   it("doesn't let a pending pod get a toleration, or a binding", async () => {
-    await create(buildPod({ nodeSelector: ON_CONTROL_PLANES }, {}, "pending"));
+    await create(buildPod({ nodeSelector: CONTROL_PLANE_NODE_SELECTOR }, {}, "pending"));
     const patch = [{ op: "add", path: "/spec/tolerations/-", value: { operator: "Exists" } }];
     expect((await send(`patch pod pending --type=json --patch=${JSON.stringify(patch)}`)).stderr).toContain(
       "must not tolerate",

@@ -1,14 +1,14 @@
 /** From nothing to a pod that answers, in one `pulumi up`. test/rigs/README.md lists what is real here. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { listDeployDocuments } from "../../../cli/commands/deploy-role/deploy-role";
+import { buildDeployIamPolicies } from "../../../cli/commands/deploy-role/deploy-role";
 import { Audit } from "../../iam/audit";
 import { netChanges } from "../../rigs/engine/operations";
-import { findAuthority } from "../../rigs/lab/authority";
+import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
 import { until } from "../../rigs/lab/until";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { changed } from "../../support/stack/changed-settings";
-import { ownStackFile } from "../../support/stack/own-environments";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { readTestStackFile } from "../../support/stack/test-environments";
 import { describeGitOps, GIT_OPS } from "./first-up-git-ops";
 import { DESTINATIONS, describeTeams, TEAMS } from "./first-up-teams";
 import { startLabStack } from "./lab-stack";
@@ -26,13 +26,13 @@ const SETTINGS = {
     nodeAgents: [{ namespace: "shop", serviceAccount: "agent" }],
   },
   gitOps: { ...GIT_OPS, repositories: [...GIT_OPS.repositories, ...TEAMS] },
-  talos: { trustedRoots: [{ name: "lab", certificates: readFileSync(findAuthority().certificate, "utf8") }] },
+  talos: { trustedRoots: [{ name: "lab", certificates: readFileSync(getOrCreateLabCa().certificate, "utf8") }] },
 };
 /** Only the first pool gets a lab node. */
 const POOLS = ["general", "ingress"].map((name) => ({ name, instanceType: "m7i.large", size: 2, min: 2, max: 4 }));
-const staging = ownStackFile("staging");
+const staging = readTestStackFile("staging");
 const stackFile = Object.entries(SETTINGS).reduce<typeof staging>(
-  (file, [section, settings]) => changed(file, section, settings),
+  (file, [section, settings]) => changeStackFileSection(file, section, settings),
   {
     ...staging,
     values: { ...staging.values, "palisade:workers": JSON.stringify(POOLS) },
@@ -231,7 +231,7 @@ it("still runs the shop", async () => {
 it("sent only requests that IAM allows, as the roles of the pods' tokens", async () => {
   const { requests, rejectedTokens } = site.services.aws;
   const { plan } = site.loaded;
-  const audit = new Audit({ plan, documents: await listDeployDocuments(site.loaded, BACKEND) });
+  const audit = new Audit({ plan, documents: await buildDeployIamPolicies(site.loaded, TEST_STATE_BACKEND) });
   // A worker has the tags of its Auto Scaling group.
   for (const { type, inputs } of site.stack.cloud().resources) {
     const instance = type === "aws:autoscaling/group:Group" && site.findWorker(String(inputs["name"]));
@@ -262,7 +262,7 @@ it("changes nothing after a refresh", async () => {
 
 it("applies a change of the stack file to the cluster", async () => {
   const images = [...SETTINGS.applications.images, "registry.example.com/shop/"];
-  await site.stack.configure(changed(stackFile, "applications", { images }));
+  await site.stack.configure(changeStackFileSection(stackFile, "applications", { images }));
   expect((await run("up")).changes).toEqual([expect.stringMatching(/^update ValidatingAdmissionPolicy /)]);
   expect(JSON.stringify(await get("validatingadmissionpolicies"))).toContain("registry.example.com/shop/");
 });

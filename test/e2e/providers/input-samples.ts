@@ -1,7 +1,7 @@
 /** Builds two different values for each input of an AWS resource, from the type declarations of @pulumi/aws. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
 
 /** Two values of a top-level input that differ only at `path`. */
@@ -15,7 +15,7 @@ export interface Sample {
 export type ValidValues = Readonly<Record<string, readonly [PropertyValue, PropertyValue]>>;
 
 const readDeclarations = (path: string): string =>
-  readFileSync(join(ROOT, "node_modules", "@pulumi", "aws", `${path}.d.ts`), "utf8");
+  readFileSync(join(PALISADE_ROOT, "node_modules", "@pulumi", "aws", `${path}.d.ts`), "utf8");
 
 const NESTED = readDeclarations("types/input");
 

@@ -3,20 +3,20 @@ import { once } from "node:events";
 import { cpSync, symlinkSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from "node:net";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { StackFile } from "../../../config/read/stack-file";
-import { CERT_MANAGER } from "../../../model/add-ons/cert-manager";
-import { FLUX } from "../../../model/add-ons/flux";
-import { METRICS_SERVER } from "../../../model/add-ons/metrics-server";
-import { SNAPSHOT_CONTROLLER } from "../../../model/add-ons/snapshot-controller";
-import { VOLUME_DRIVER } from "../../../model/add-ons/volumes";
-import { tellEnd } from "../../../operations/access/relay";
+import { CERT_MANAGER_ADD_ON } from "../../../model/add-ons/cert-manager";
+import { FLUX_ADD_ON } from "../../../model/add-ons/flux";
+import { METRICS_SERVER_ADD_ON } from "../../../model/add-ons/metrics-server";
+import { SNAPSHOT_CONTROLLER_ADD_ON } from "../../../model/add-ons/snapshot-controller";
+import { EBS_DRIVER_ADD_ON } from "../../../model/add-ons/volumes";
+import { requestRelayStop } from "../../../operations/access/relay";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { AWS_PORT } from "../../rigs/drills/site";
 import { startStackSite } from "../../rigs/drills/stack-site";
 import { writeCharts, writeCommands } from "../../rigs/engine/lab-project";
 import { addBusyBox } from "../../rigs/lab/add-on-images";
-import { findAuthority } from "../../rigs/lab/authority";
+import { getOrCreateLabCa } from "../../rigs/lab/lab-ca";
 import { builtProgram } from "../../rigs/lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../rigs/lab/real-add-ons";
 import { buildWorkloads, startServices } from "../../rigs/services/services";
@@ -30,7 +30,9 @@ const BALANCER_INTERFACES = `<DescribeNetworkInterfacesResponse><networkInterfac
 
 export async function startLabStack(stackFile: StackFile) {
   const charts = await findPinnedCharts(
-    [METRICS_SERVER, VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX].map(({ chart }) => chart),
+    [METRICS_SERVER_ADD_ON, EBS_DRIVER_ADD_ON, SNAPSHOT_CONTROLLER_ADD_ON, CERT_MANAGER_ADD_ON, FLUX_ADD_ON].map(
+      ({ chart }) => chart,
+    ),
   );
   buildWorkloads();
   const { stack, loaded } = await onEngine(stackFile, { real: ["tls", "random", "kubernetes"] });
@@ -97,14 +99,22 @@ export async function startLabStack(stackFile: StackFile) {
       const variables = Object.entries({
         ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
         AWS_ENDPOINT_URL_EC2: `https://ec2.${plan.account.region}.amazonaws.com`,
-        NODE_EXTRA_CA_CERTS: findAuthority().certificate,
+        NODE_EXTRA_CA_CERTS: getOrCreateLabCa().certificate,
       }).map((pair) => pair.join("="));
       const file = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
-      const line = [process.execPath, join(ROOT, "cli/start.mjs"), name, plan.environment, "--config", file, ...words];
+      const line = [
+        process.execPath,
+        join(PALISADE_ROOT, "cli/start.mjs"),
+        name,
+        plan.environment,
+        "--config",
+        file,
+        ...words,
+      ];
       return lab.run("env", [...variables, ...line], { timeout: 300_000 });
     },
     async stop() {
-      const ends = [stack.stop(), site.stop(), tellEnd(plan.access.kubernetes.localPort)];
+      const ends = [stack.stop(), site.stop(), requestRelayStop(plan.access.kubernetes.localPort)];
       await Promise.all(ends).finally(services.stop);
       for (const server of [balancer, aws]) server.close();
       removeStacks();
@@ -128,7 +138,7 @@ async function forward(host: string, port: number, target: NetConnectOpts) {
 function writeProgram(folder: string) {
   const project = join(folder, "project");
   for (const file of ["test/e2e/providers/shop-program.ts", "test/rigs/drills/program/lab-add-ons.ts"])
-    cpSync(join(ROOT, file), join(project, file));
+    cpSync(join(PALISADE_ROOT, file), join(project, file));
   writeFileSync(join(project, "index.ts"), 'export = require("./test/e2e/providers/shop-program").deployShop;\n');
   writeCommands(project);
   symlinkSync(process.execPath, join(folder, "bin/node"));

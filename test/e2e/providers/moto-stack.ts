@@ -1,6 +1,6 @@
 /** A stack that the real AWS, TLS and random providers can create, update and destroy on moto. */
 import { CreateTransitGatewayCommand, EC2Client } from "@aws-sdk/client-ec2";
-import { checkedEnvironment } from "../../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
 import type { Moto, Observer } from "../../rigs/drills/moto";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
@@ -13,7 +13,7 @@ export interface MotoStack extends OnEngine {
 
 /** The caller stops `moto` and calls `removeStacks`. */
 export async function createMotoStack(observe?: Observer, base: StackFile = EVERY_FEATURE): Promise<MotoStack> {
-  const moto = await startAwsEmulator(checkedEnvironment(base).plan.account, observe);
+  const moto = await startAwsEmulator(validateAndPlanEnvironment(base).plan.account, observe);
   try {
     const { TransitGateway } = await new EC2Client(moto.settings).send(new CreateTransitGatewayCommand({}));
     const stackFile = changeSections(base, {

@@ -1,11 +1,11 @@
 /** The first `palisade up` with the real engine and AWS provider on moto, where the organization denies a service. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { findPart } from "../../../config/schema/optional-parts";
-import { isRelease } from "../../../model/add-ons/plan";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { findOptionalPartByUrn } from "../../../config/schema/optional-parts";
+import { isHelmRelease } from "../../../model/add-ons/plan";
 import type { ExportedState } from "../../../model/state";
-import { dayOf } from "../../../policy/suppressions";
+import { formatUtcDay } from "../../../policy/suppressions";
 import type { AwsCall, Reply } from "../../rigs/drills/moto";
 import { MotoProject } from "../../rigs/providers/moto-project";
 
@@ -44,7 +44,11 @@ let project: MotoProject;
 
 beforeEach(async () => {
   project = new MotoProject("dev");
-  await project.start(readFileSync(join(ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), ["aws", "tls", "random"]);
+  await project.start(readFileSync(join(PALISADE_ROOT, "examples/minimal/Pulumi.dev.yaml"), "utf8"), [
+    "aws",
+    "tls",
+    "random",
+  ]);
 });
 afterEach(() => project.stop());
 
@@ -78,7 +82,7 @@ async function listCoreResources(): Promise<readonly string[]> {
   const output = await succeed("shell", "--", "pulumi", "stack", "export");
   const { deployment } = JSON.parse(/^\{$.*^\}$/ms.exec(output)?.[0] ?? "") as ExportedState;
   // The guard serves only a destroy, and depends on the add-ons.
-  const isCore = (urn: string): boolean => !findPart(urn) && !urn.includes(":VolumeGuard$");
+  const isCore = (urn: string): boolean => !findOptionalPartByUrn(urn) && !urn.includes(":VolumeGuard$");
   return (deployment.resources ?? []).flatMap(({ urn, id }) => (id && isCore(urn) ? `${urn} ${id}` : [])).sort();
 }
 
@@ -99,7 +103,7 @@ async function deployDespite(denials: readonly Denial[], addOns: readonly string
   for (const name of addOns) project.set(["palisade:addOns", name, "enabled"], false);
   const unprotected = output.match(/(?<=pulumi state unprotect ')[^']+/g) ?? [];
   for (const urn of unprotected) await succeed("shell", "--", "pulumi", "state", "unprotect", urn, "--yes");
-  const [created, expires] = [0, 90].map((days) => dayOf(new Date(Date.now() + days * 86_400_000)));
+  const [created, expires] = [0, 90].map((days) => formatUtcDay(new Date(Date.now() + days * 86_400_000)));
   const suppressions = denials
     .flatMap(({ findings }) => findings)
     .flatMap((id) =>
@@ -124,7 +128,7 @@ test.each(Object.entries(DENIALS))(
 test("the nodes are complete if the optional Helm releases fail", async () => {
   const names = ["aws-ebs-csi-driver", "cluster-autoscaler", "falco", "metrics-server", "snapshot-controller"];
   // The mock Kubernetes provider rejects a release whose name is taken, as Helm does.
-  for (const { name, namespace } of project.load().plan.addOns.parts.filter(isRelease)) {
+  for (const { name, namespace } of project.load().plan.addOns.parts.filter(isHelmRelease)) {
     const inputs = { name, namespace, chart: name };
     const release = { type: "kubernetes:helm.sh/v3:Release", region: "cluster", id: `${namespace}/${name}`, urn: "" };
     if (names.includes(name)) project.readCloud().put({ ...release, inputs, outputs: inputs });

@@ -1,5 +1,5 @@
 /** The first preview with real providers: every feature at once, and values that a provider hides. */
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { EVERY_FEATURE, TEAM_RESOURCES } from "./every-feature";
 import { createStack, expectPassed, listViolations, removeAccount } from "./first-preview";
@@ -19,7 +19,7 @@ test("every feature passes, and the providers behave as recorded", async () => {
 });
 
 test("weakened values fail although the provider hides or defaults them", async () => {
-  const stack = await createStack(readStackFile(ROOT, "staging"));
+  const stack = await createStack(readStackFile(PALISADE_ROOT, "staging"));
   stack.edit({
     file: "model/backups/backups.ts",
     find: 'TALOS_ROLE: "os:etcd:backup"',

@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
-import type { State } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { UNKNOWN } from "../../../cli/offline/deployment";
-import { cached } from "../../../policy/stack/stack";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
+import { getOrCompute } from "../../../policy/stack/stack";
 
 export type Phase = "preview" | "create";
 
@@ -16,7 +16,7 @@ export const COMPUTED = "(unknown)";
 const HIDDEN = "(hidden)";
 
 type Fields = Readonly<Record<string, unknown>>;
-type Resource = Pick<StateResource, "type" | "inputs" | "outputs">;
+type Resource = Pick<UntypedStateResource, "type" | "inputs" | "outputs">;
 
 /** By type and attribute path, without list indexes: COMPUTED, HIDDEN, or the default of an unset attribute. */
 export type Behavior = Readonly<Record<string, Fields>>;
@@ -26,7 +26,7 @@ const locate = (phase: Phase): string => join(__dirname, "../../golden", `provid
 const recordings = new Map<Phase, Behavior>();
 
 export function readBehavior(phase: Phase): Behavior {
-  return cached(recordings, phase, () => parse(readFileSync(locate(phase), "utf8")) as Behavior);
+  return getOrCompute(recordings, phase, () => parse(readFileSync(locate(phase), "utf8")) as Behavior);
 }
 
 /**
@@ -67,8 +67,8 @@ function observeBehavior(phase: Phase, resources: readonly Resource[]): Behavior
 }
 
 function listDifferences(input: unknown, output: unknown, path: readonly string[]): readonly [string, unknown][] {
-  if (input === undefined) return [[path.join("."), output === UNKNOWN ? COMPUTED : output]];
-  if (output === UNKNOWN) return holdsUnknown(input) ? [[path.join("."), HIDDEN]] : [];
+  if (input === undefined) return [[path.join("."), output === UNKNOWN_VALUE_MARKER ? COMPUTED : output]];
+  if (output === UNKNOWN_VALUE_MARKER) return containsUnknown(input) ? [[path.join("."), HIDDEN]] : [];
   if (Array.isArray(input) && Array.isArray(output)) {
     return input.filter(isFields).flatMap((element) => {
       const scalars = Object.entries(element).filter(([, value]) => typeof value !== "object");
@@ -81,7 +81,7 @@ function listDifferences(input: unknown, output: unknown, path: readonly string[
 }
 
 /** Returns the state with the outputs that real providers would return. */
-export function replayBehavior({ deployment }: State, behavior: Behavior): State {
+export function replayBehavior({ deployment }: EvaluatedState, behavior: Behavior): EvaluatedState {
   const resources = deployment.resources.map((resource) => {
     const entries = Object.entries(behavior[resource.type] ?? {});
     const outputs = entries.reduce<unknown>(
@@ -95,16 +95,16 @@ export function replayBehavior({ deployment }: State, behavior: Behavior): State
 
 function applyEntry(value: unknown, path: readonly string[], entry: unknown): unknown {
   const [key, ...rest] = path;
-  if (key === undefined && entry === HIDDEN) return holdsUnknown(value) ? UNKNOWN : value;
-  if (key === undefined) return value ?? (entry === COMPUTED ? UNKNOWN : entry);
+  if (key === undefined && entry === HIDDEN) return containsUnknown(value) ? UNKNOWN_VALUE_MARKER : value;
+  if (key === undefined) return value ?? (entry === COMPUTED ? UNKNOWN_VALUE_MARKER : entry);
   if (Array.isArray(value)) return value.map((element) => applyEntry(element, path, entry));
   if (!isFields(value)) return value;
   const child = applyEntry(value[key], rest, entry);
   return child === value[key] ? value : { ...value, [key]: child };
 }
 
-function holdsUnknown(value: unknown): boolean {
-  return typeof value === "object" && JSON.stringify(value).includes(UNKNOWN);
+function containsUnknown(value: unknown): boolean {
+  return typeof value === "object" && JSON.stringify(value).includes(UNKNOWN_VALUE_MARKER);
 }
 
 function isFields(value: unknown): value is Fields {

@@ -1,13 +1,15 @@
 /** UPDATE_GOLDEN=1 writes the gate's table of replacing inputs, which takes minutes. change-tables.providers.ts checks it. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { TABLE_FILE } from "../../../cli/commands/gate/resource-types";
-import { planInputs } from "../../../dev/replacing-inputs/plans";
-import { renderTable } from "../../../dev/replacing-inputs/table";
+import { REPLACING_INPUTS_TABLE_FILE } from "../../../cli/commands/gate/resource-types";
+import { planChangesOfAllInputs } from "../../../dev/replacing-inputs/plans";
+import { renderReplacingInputsTable } from "../../../dev/replacing-inputs/table";
 import { readPackageVersion } from "../../rigs/providers/bridge-names";
 
 test("the table of replacing inputs was generated for the installed @pulumi/aws", async () => {
   if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) {
-    writeFileSync(TABLE_FILE, renderTable(await planInputs()));
+    writeFileSync(REPLACING_INPUTS_TABLE_FILE, renderReplacingInputsTable(await planChangesOfAllInputs()));
   }
-  expect(readFileSync(TABLE_FILE, "utf8").split("\n")[0]).toContain(`@pulumi/aws ${readPackageVersion("aws")}`);
+  expect(readFileSync(REPLACING_INPUTS_TABLE_FILE, "utf8").split("\n")[0]).toContain(
+    `@pulumi/aws ${readPackageVersion("aws")}`,
+  );
 }, 1_800_000);

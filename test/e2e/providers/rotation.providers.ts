@@ -1,6 +1,6 @@
 /** A rotation of generated keys, with the real TLS and random providers. AWS and the cluster are mocks. */
 import { X509Certificate } from "node:crypto";
-import { readBundle } from "../../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
 afterAll(removeStacks);
@@ -15,7 +15,7 @@ test("the stages store the next keys, and no run returns to the dropped ones", a
   const deploy = async () => {
     succeeded(await stack.up({ policies: false }));
     const texts = stack.cloud().resources.map(({ inputs }) => String(inputs["secretString"]));
-    const read = readBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
+    const read = parseSecretsBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
     return (
       "bundle" in read &&
       [read.bundle, read.bundle.accepted ?? []].flat().map(({ certs }) => new X509Certificate(certs.etcd.crt).subject)

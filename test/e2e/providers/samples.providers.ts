@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { createStack, expectPassed, removeAccount, write } from "./first-preview";
 
@@ -19,7 +19,7 @@ afterEach(() => {
 });
 
 test.each(["staging", "prod"])("the sample %s passes", async (environment) => {
-  const stack = await createStack(readStackFile(ROOT, environment));
+  const stack = await createStack(readStackFile(PALISADE_ROOT, environment));
   expectPassed(await stack.preview());
 });
 
@@ -29,7 +29,7 @@ test.each(["dev", "prod"])(
     write(join(team, "package.json"), "{}");
     const flags = ["--account", "123456789012", "--region", "eu-west-1", "--offline", "--yes"];
     // The entry point of the installed package: that of the checkout has no init.
-    const main = ["--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+    const main = ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), join(PALISADE_ROOT, "cli", "main.ts")];
     const env = { ...process.env, INIT_CWD: team };
     execFileSync(process.execPath, [...main, "init", environment, ...flags], { cwd: team, env });
     const stack = await createStack(readStackFile(team, environment));
@@ -37,14 +37,14 @@ test.each(["dev", "prod"])(
     const program = readFileSync(join(team, "index.ts"), "utf8").replace('"palisade"', '"./program/deploy"');
     write(join(stack.folder, "project", "index.ts"), program);
     mkdirSync(join(team, "node_modules", "palisade"), { recursive: true });
-    symlinkSync(join(ROOT, "policy", "dist", "start.js"), join(team, "node_modules", "palisade", "policy.js"));
-    symlinkSync(join(ROOT, "node_modules", "@pulumi"), join(team, "node_modules", "@pulumi"));
+    symlinkSync(join(PALISADE_ROOT, "policy", "dist", "start.js"), join(team, "node_modules", "palisade", "policy.js"));
+    symlinkSync(join(PALISADE_ROOT, "node_modules", "@pulumi"), join(team, "node_modules", "@pulumi"));
     expectPassed(await stack.preview({ policiesOf: team }));
   },
 );
 
 test("examples/shop passes", async () => {
-  const example = join(ROOT, "examples", "shop");
+  const example = join(PALISADE_ROOT, "examples", "shop");
   const stack = await createStack(readStackFile(example, "staging"));
   // The checkout takes the place of the installed package, and gives the project its name.
   const program = readFileSync(join(example, "index.ts"), "utf8")

@@ -1,7 +1,7 @@
 /** Runs once before all files, so that two workers never install the same program. */
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
 import { installMoto } from "../../rigs/drills/moto";
-import { PROVIDERS } from "../../rigs/engine/stand-ins";
+import { PROVIDERS } from "../../rigs/engine/mock-plugins";
 import { preparePlugin } from "../../rigs/providers/plugins";
 
 export default function prepare(): void {

@@ -4,18 +4,18 @@ import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolu
 import { Service } from "@pulumi/kubernetes/core/v1/service";
 import { ServiceAccount } from "@pulumi/kubernetes/core/v1/serviceAccount";
 import * as pulumi from "@pulumi/pulumi";
-import { KUBE_BENCH } from "../../../model/add-ons/kube-bench";
+import { KUBE_BENCH_ADD_ON } from "../../../model/add-ons/kube-bench";
 import {
-  ON_CONTROL_PLANES,
-  RESTRICTED_CONTAINER,
-  RESTRICTED_POD,
-  TOLERATES_CONTROL_PLANES,
+  CONTROL_PLANE_NODE_SELECTOR,
+  CONTROL_PLANE_TOLERATIONS,
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
 } from "../../../model/add-ons/placement";
 import { ApplicationNamespace, deploy, PodRole } from "../../../program/deploy";
 import { skipMissingPrograms } from "../../rigs/drills/program/lab-add-ons";
 
 /** The policies require a digest, and the lab has its HTTP probe under this pin. */
-const IMAGE = KUBE_BENCH.image;
+const IMAGE = KUBE_BENCH_ADD_ON.image;
 
 export async function deployShop() {
   pulumi.runtime.registerStackTransformation(skipMissingPrograms);
@@ -37,8 +37,8 @@ export async function deployShop() {
   const agent = new ServiceAccount("agent", account, options);
   const elsewhere = {
     serviceAccountName: "agent",
-    nodeSelector: ON_CONTROL_PLANES,
-    tolerations: [...TOLERATES_CONTROL_PLANES],
+    nodeSelector: CONTROL_PLANE_NODE_SELECTOR,
+    tolerations: [...CONTROL_PLANE_TOLERATIONS],
   };
   const size = { cpu: "50m", memory: "32Mi" };
   new PersistentVolumeClaim(
@@ -57,14 +57,14 @@ export async function deployShop() {
       name: app,
       image: IMAGE,
       args: ["serve", "8080"],
-      securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } },
+      securityContext: { ...RESTRICTED_CONTAINER_SECURITY_CONTEXT, capabilities: { drop: ["ALL"] } },
       resources: { requests: size, limits: size },
       ...(app === "web" && server),
     };
     const spec = {
       ...(app === "web" ? { serviceAccountName: "web", volumes } : elsewhere),
       automountServiceAccountToken: false,
-      securityContext: { ...RESTRICTED_POD, fsGroup: RESTRICTED_POD.runAsUser },
+      securityContext: { ...RESTRICTED_POD_SECURITY_CONTEXT, fsGroup: RESTRICTED_POD_SECURITY_CONTEXT.runAsUser },
       containers: [container],
     };
     const template = { metadata: { labels: { app } }, spec };

@@ -3,23 +3,27 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { S3 } from "@aws-sdk/client-s3";
 import { SecretsManager } from "@aws-sdk/client-secrets-manager";
-import { listDeployDocuments } from "../../../cli/commands/deploy-role/deploy-role";
-import { ROOT } from "../../../cli/lib/root";
+import { buildDeployIamPolicies } from "../../../cli/commands/deploy-role/deploy-role";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { Audit, type Deployment } from "../../iam/audit";
 import { listAuthorizations } from "../../iam/authorizations";
 import { decodeOperation, readTags } from "../../iam/operation";
 import type { Observer } from "../../rigs/drills/moto";
 import type { EngineRun } from "../../rigs/engine/engine-stack";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { type Document, decide, simulate } from "../../support/model/iam-evaluator";
-import { changed } from "../../support/stack/changed-settings";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import {
+  type SimulatedPolicyDocument,
+  simulatePolicySet,
+  simulateSinglePolicy,
+} from "../../support/model/iam-evaluator";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { removeStacks, succeeded } from "../engine/engine-run";
 import { createMotoStack, type MotoStack } from "./moto-stack";
 
 type Exchanges = readonly Parameters<Observer>[];
 
-const EXAMPLE = join(ROOT, "examples", "shop");
+const EXAMPLE = join(PALISADE_ROOT, "examples", "shop");
 const DEFAULT_TAGS = { file: "program/deploy.ts", find: "defaultTags: { tags: plan.tags },", replace: "/* none */" };
 const observed: Parameters<Observer>[] = [];
 let created: MotoStack;
@@ -31,19 +35,23 @@ let phases: Readonly<Record<"cluster" | "shop" | "pod" | "removal", Exchanges>>;
 beforeAll(async () => {
   // The mock account has a transit gateway, which needs a network behind it.
   // The replicas are left out, because moto can't replicate the backups of a database.
-  const stackFile = changed(changed(readStackFile(EXAMPLE, "staging"), "account", { backupRegions: [] }), "access", {
-    adminCidrs: ["10.200.10.0/24"],
-    transitGatewayId: "tgw-0a1b2c3d4e5f60718",
-  });
+  const stackFile = changeStackFileSection(
+    changeStackFileSection(readStackFile(EXAMPLE, "staging"), "account", { backupRegions: [] }),
+    "access",
+    {
+      adminCidrs: ["10.200.10.0/24"],
+      transitGatewayId: "tgw-0a1b2c3d4e5f60718",
+    },
+  );
   created = await createMotoStack((...exchange) => void observed.push(exchange), stackFile);
   const { stack, loaded } = created;
-  deployment = { plan: loaded.plan, documents: await listDeployDocuments(loaded, BACKEND) };
+  deployment = { plan: loaded.plan, documents: await buildDeployIamPolicies(loaded, TEST_STATE_BACKEND) };
   const project = join(stack.folder, "project");
   const deployProgram = async (text: string): Promise<EngineRun> => {
     writeFileSync(join(project, "index.ts"), text);
     return succeeded(await stack.up({ policies: false }));
   };
-  const bare = readFileSync(join(ROOT, "index.ts"), "utf8");
+  const bare = readFileSync(join(PALISADE_ROOT, "index.ts"), "utf8");
   stack.edit(DEFAULT_TAGS);
   await deployProgram(bare);
   const cluster = observed.splice(0);
@@ -142,7 +150,7 @@ test("the pod's role, its boundary and the VPC endpoints allow the pod's calls",
     ({ parameters }) => parameters.get("RoleName") === role?.parameters.get("RoleName"),
   );
   expect(role?.parameters.get("PermissionsBoundary")).toContain(documents.podBoundary.name);
-  const identity = JSON.parse(policy?.parameters.get("PolicyDocument") ?? "") as Document;
+  const identity = JSON.parse(policy?.parameters.get("PolicyDocument") ?? "") as SimulatedPolicyDocument;
   const { id: accountId, region } = plan.account;
   const principal = `arn:aws:iam::${accountId}:role/${role?.parameters.get("RoleName")}`;
   const context = {
@@ -158,7 +166,10 @@ test("the pod's role, its boundary and the VPC endpoints allow the pod's calls",
       plan.endpoints.interfaces.find(({ service }) => action.startsWith(`${service}:`)) ?? plan.endpoints.s3;
     const request = { principal, action, resource, accountId, context };
     const boundary = documents.podBoundary.document;
-    return simulate(request, { identity, boundary }) === "allowed" && decide(endpoint.policy, request) === "allowed";
+    return (
+      simulatePolicySet(request, { identity, boundary }) === "allowed" &&
+      simulateSinglePolicy(endpoint.policy, request) === "allowed"
+    );
   };
   expect(sent.map(({ action, resource }) => [action, isAllowed(action, resource)])).toEqual([
     ["s3:PutObject", true],

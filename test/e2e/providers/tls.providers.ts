@@ -2,11 +2,11 @@
 import { X509Certificate } from "node:crypto";
 import { readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { keyOutputs } from "../../../cli/offline/key-resource-model";
+import { mockKeyResourceOutputs } from "../../../cli/offline/key-resource-model";
 import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
-import { readBundle } from "../../../pki/bundle-yaml";
-import { properties } from "../../../policy/stack/value";
+import { parseSecretsBundle } from "../../../pki/bundle-yaml";
+import { toResourceProperties } from "../../../policy/stack/value";
 import type { EngineStack } from "../../rigs/engine/engine-stack";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
@@ -24,14 +24,14 @@ beforeAll(async () => {
   ({ stack } = await onEngine("staging", { real: ["tls", "random"] }));
   succeeded(await stack.up());
   const { deployment } = await stack.exportedInClear();
-  resources = properties(deployment)["resources"] as unknown as readonly Created[];
+  resources = toResourceProperties(deployment)["resources"] as unknown as readonly Created[];
 });
 
 afterAll(removeStacks);
 
 test("the stored secrets bundle is valid", () => {
   const texts = resources.map(({ inputs }) => String(inputs?.["secretString"]));
-  const read = readBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
+  const read = parseSecretsBundle(texts.find((text) => text.includes("k8saggregator")) ?? "", new Date());
   expect("problems" in read ? read.problems : read.warnings).toEqual([]);
 });
 
@@ -39,7 +39,7 @@ test("the mocks return values of the same form", async () => {
   const real = resources.filter(({ type }) => /^(?:tls|random):/.test(type));
   expect(real.length).toBeGreaterThan(10);
   for (const { type, urn, inputs, outputs } of real) {
-    const mocked = Object.entries((await keyOutputs(type, urn, inputs, new ThrowAwayKeys())) ?? {});
+    const mocked = Object.entries((await mockKeyResourceOutputs(type, urn, inputs, new ThrowAwayKeys())) ?? {});
     expect(mocked.length).toBeGreaterThan(0);
     for (const [name, value] of mocked) {
       expect([urn, name, describeForm(value)]).toEqual([urn, name, describeForm(outputs[name])]);

@@ -1,19 +1,20 @@
 /** Released programs and stack files on the current code. test/e2e/engine/released.engine.ts updates their state. */
-import { formOf } from "../../../cli/commands/gate/forms";
-import { gateReport } from "../../../cli/commands/gate/report";
-import { judge } from "../../../cli/evaluate/judge";
-import { type Finding, failing, type Verdict } from "../../../cli/evaluate/verdict";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import type { Deployment } from "../../../cli/offline/deployment";
+
+import { buildGateReport } from "../../../cli/commands/gate/report";
+import { renderGateReport } from "../../../cli/commands/gate/report-formats";
+import { type EvaluationFinding, listBlockingFindings, type StackEvaluation } from "../../../cli/evaluate/evaluation";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import type { StackExport } from "../../../cli/offline/deployment";
 import type { PropertyMap } from "../../../model/state";
-import { RULES } from "../../../policy/catalogue";
-import { NEWEST_PIN } from "../../../policy/requirements";
-import { readSuppressions } from "../../../policy/suppressions";
-import { changed } from "../../support/stack/changed-settings";
+import { POLICIES } from "../../../policy/catalogue";
+import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
+import { parseSuppressions } from "../../../policy/suppressions";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 import { addBackups, type ReleasedProject, readReleasedProgram, readReleasedStack } from "./projects";
 import { evaluate, listFailures, runProgram } from "./run";
 
-function findInputs({ deployment }: Deployment, urnEnd: string): PropertyMap | undefined {
+function findInputs({ deployment }: StackExport, urnEnd: string): PropertyMap | undefined {
   return deployment.resources.find(({ urn }) => urn.endsWith(urnEnd))?.inputs;
 }
 
@@ -53,12 +54,12 @@ test.each([
 });
 
 describe("projects of 7b8e0db with their own resources", () => {
-  const run = async (project: ReleasedProject, pin?: string): Promise<Verdict> => {
+  const run = async (project: ReleasedProject, pin?: string): Promise<StackEvaluation> => {
     const stackFile = readReleasedStack(project, "dev");
-    const pinned = pin === undefined ? stackFile : changed(stackFile, "requirements", { version: pin });
+    const pinned = pin === undefined ? stackFile : changeStackFileSection(stackFile, "requirements", { version: pin });
     return evaluate(project, await runProgram(readReleasedProgram(project), pinned));
   };
-  const name = (findings: readonly Finding[]): readonly string[] => [
+  const name = (findings: readonly EvaluationFinding[]): readonly string[] => [
     ...new Set(findings.map(({ policy, urn }) => `${policy} ${urn.split("::").at(-1)}`)),
   ];
   const POD_ROLE = "pod-roles-must-name-their-resources grafana";
@@ -72,20 +73,22 @@ describe("projects of 7b8e0db with their own resources", () => {
     ["7b8e0db-worker-role", [], [WORKER_ROLE]],
   ] as const)("%s fails only %j, and gets a warning for %j", async (project, failures, warnings) => {
     const verdict = await run(project);
-    expect(name(failing(verdict))).toEqual(failures);
+    expect(name(listBlockingFindings(verdict))).toEqual(failures);
     expect(name(verdict.findings.filter(({ deferred }) => deferred === "0.3.0"))).toEqual(warnings);
   });
 
   it("the policy on the worker role fails once the pin is raised", async () => {
-    expect(name(failing(await run("7b8e0db-worker-role", "0.3.0")))).toEqual([WORKER_ROLE]);
+    expect(name(listBlockingFindings(await run("7b8e0db-worker-role", "0.3.0")))).toEqual([WORKER_ROLE]);
   });
 
   it("three replicas of CoreDNS pass under the newest pin", async () => {
-    expect(name(failing(await run("7b8e0db-own-kubernetes", NEWEST_PIN)))).toEqual([OPERATOR]);
+    expect(name(listBlockingFindings(await run("7b8e0db-own-kubernetes", NEWEST_REQUIREMENTS_PIN)))).toEqual([
+      OPERATOR,
+    ]);
   });
 
   it("a control plane node on which the pods never fitted is rejected", () => {
-    expect(() => checkedEnvironment(readReleasedStack("7b8e0db-small-control-plane", "dev"))).toThrow(
+    expect(() => validateAndPlanEnvironment(readReleasedStack("7b8e0db-small-control-plane", "dev"))).toThrow(
       /has 1 problem:\s+palisade:controlPlane.instanceType: /,
     );
   });
@@ -94,8 +97,8 @@ describe("projects of 7b8e0db with their own resources", () => {
 describe("the applications of 27369fb", () => {
   const project = "27369fb-applications";
   const WEB = { podSelector: { matchLabels: { app: "web" } } };
-  let state: Deployment;
-  let verdict: Verdict;
+  let state: StackExport;
+  let verdict: StackEvaluation;
   const findPolicy = (name: string): unknown => findInputs(state, `:NetworkPolicy::shop-allow-${name}`)?.["spec"];
   beforeAll(async () => {
     state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "dev"));
@@ -104,9 +107,9 @@ describe("the applications of 27369fb", () => {
 
   it("pass, and the pull request comment has a warning for each doubtful input", () => {
     expect(listFailures(verdict)).toEqual([]);
-    const report = gateReport("dev", "Pulumi.dev.yaml", state, verdict);
+    const report = buildGateReport("dev", "Pulumi.dev.yaml", state, verdict);
     const { passed } = verdict;
-    const comment = formOf("markdown", { report, verdict, difference: undefined, passed, disposable: true });
+    const comment = renderGateReport("markdown", { report, verdict, difference: undefined, passed, disposable: true });
     expect(comment).toMatch(/^### Palisade: dev passed.*\n\n\*\*Warnings\*\*\n/);
     const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
     expect(lines).toEqual(
@@ -163,7 +166,10 @@ test("a subnet of 27369fb in the provisioning block passes with the key that its
   expect(findings.filter(({ level }) => level === "mandatory")).toMatchObject([
     { id: "INF-03", remediation: expect.stringContaining("network.provisioningCidr") },
   ]);
-  const state = await runProgram(program, changed(stackFile, "network", { provisioningCidr: "10.20.40.0/24" }));
+  const state = await runProgram(
+    program,
+    changeStackFileSection(stackFile, "network", { provisioningCidr: "10.20.40.0/24" }),
+  );
   expect(listFailures(evaluate(project, state))).toEqual([]);
   expect(findInputs(state, "provisioning-a")).toMatchObject({ cidrBlock: "10.20.40.0/28" });
 });
@@ -189,7 +195,7 @@ test("the shop of 7b8e0db keeps its traffic between namespaces and to its databa
 
 describe("production of 27aa7bf after the steps of the changelog", () => {
   const stackFile = addBackups(readReleasedStack("27aa7bf", "prod"));
-  let state: Deployment;
+  let state: StackExport;
   beforeAll(async () => {
     const output = "export const caFingerprints = environment.caFingerprints;";
     state = await runProgram(readReleasedProgram("27aa7bf") + output, stackFile);
@@ -205,12 +211,12 @@ describe("production of 27aa7bf after the steps of the changelog", () => {
       created: "2027-01-01",
       expires: "2027-02-01",
     };
-    const suppressions = readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, entry.created);
-    expect(listFailures(judge(state, RULES, suppressions))).toEqual([]);
+    const suppressions = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, entry.created);
+    expect(listFailures(evaluateState(state, POLICIES, suppressions))).toEqual([]);
   });
 
   it("has the resources that deploy() creates, with the same dependencies of the destroy guard", async () => {
-    const summarize = ({ deployment: { resources } }: Deployment) => ({
+    const summarize = ({ deployment: { resources } }: StackExport) => ({
       urns: resources.flatMap(({ custom, urn }) => (custom ? [urn] : [])).sort(),
       guarded: resources
         .filter(({ type }) => type.endsWith(":DestroyGuard"))

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
-import { changed } from "../../support/stack/changed-settings";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
 
 export const STACKS_OF_7B8E0DB = [
   ["7b8e0db", "staging"],
@@ -50,5 +50,5 @@ export function readReleasedProgram(project: ReleasedProject): string {
 /** The one edit of a stack file that CHANGELOG.md asks of users of 27aa7bf. */
 export function addBackups(stackFile: StackFile): StackFile {
   const backups = readReleasedStack("27369fb", "staging").values["palisade:backups"] ?? "";
-  return changed(stackFile, "backups", JSON.parse(backups));
+  return changeStackFileSection(stackFile, "backups", JSON.parse(backups));
 }

@@ -2,48 +2,48 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
-import { markdownComment } from "../../../cli/commands/gate/markdown";
+import { compareWithBaseline, parseBaselineReport } from "../../../cli/commands/gate/baseline";
+import { renderPullRequestComment } from "../../../cli/commands/gate/markdown";
 import type { GateReport } from "../../../cli/commands/gate/report";
-import { ROOT } from "../../../cli/lib/root";
-import { SECRET_SIGNATURE, SIGNATURE_KEY } from "../../../cli/offline/deployment";
-import { HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { PULUMI_SECRET_SIGNATURE, PULUMI_SIGNATURE_KEY } from "../../../cli/offline/deployment";
+import { HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
 import { reportOf } from "../../cli/gate/reports";
-import { type Inputs, resource } from "../../support/policy/fixture";
+import { createResource, type FixtureProperties } from "../../support/policy/fixture";
 
-process.env["PALISADE_HELM"] ??= join(ROOT, ".palisade", "tools", "helm");
+process.env["PALISADE_HELM"] ??= join(PALISADE_ROOT, ".palisade", "tools", "helm");
 
 const chart = mkdtempSync(join(tmpdir(), "palisade-chart-"));
 afterAll(() => rmSync(chart, { recursive: true }));
 
-const claim = (metadata: string, spec = "") =>
+const createPvcYaml = (metadata: string, spec = "") =>
   `apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { ${metadata} }\nspec: { ${spec} }`;
 const WEB = "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: web }\nspec: { replicas: {{ .Values.n }} }";
 
-function render(template: string, inputs: Inputs = {}): GateReport {
+function render(template: string, inputs: FixtureProperties = {}): GateReport {
   mkdirSync(join(chart, "templates"), { recursive: true });
   writeFileSync(join(chart, "Chart.yaml"), "apiVersion: v2\nname: shop\nversion: 1.0.0\n");
   writeFileSync(join(chart, "templates", "all.yaml"), template);
-  return reportOf([{ ...resource(HELM_RELEASE, "shop", { chart, ...inputs }), custom: true }]);
+  return reportOf([{ ...createResource(HELM_RELEASE_TYPE, "shop", { chart, ...inputs }), custom: true }]);
 }
 
 function comment(before: object, now: GateReport): string {
-  const baseline = readBaseline(JSON.stringify(before), "test");
+  const baseline = parseBaselineReport(JSON.stringify(before), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  return markdownComment(now, differenceOf(now, baseline), true);
+  return renderPullRequestComment(now, compareWithBaseline(now, baseline), true);
 }
 
 it("a renamed PVC is deleted, unless Helm keeps it", () => {
-  const now = render(claim("name: b"));
-  expect(comment(render(claim("name: a")), now)).toContain(
+  const now = render(createPvcYaml("name: b"));
+  expect(comment(render(createPvcYaml("name: a")), now)).toContain(
     "**Data**\n- PersistentVolumeClaim `shop:default/a`: deleted",
   );
-  const kept = render(claim("name: a, annotations: { helm.sh/resource-policy: keep }"));
+  const kept = render(createPvcYaml("name: a, annotations: { helm.sh/resource-policy: keep }"));
   expect(comment(kept, now)).toContain("the data stays");
 });
 
 it("an immutable field may fail the upgrade", () => {
-  const using = (name: string) => render(claim("name: a", `storageClassName: ${name}`));
+  const using = (name: string) => render(createPvcYaml("name: a", `storageClassName: ${name}`));
   expect(comment(using("a"), using("b"))).toContain("a → b): Helm doesn't replace objects");
 });
 
@@ -54,20 +54,20 @@ it("new values show as what they change", () => {
 });
 
 it("a secret that a template copies stays out of the report", () => {
-  const report = render(`${WEB}\n---\n${claim("name: a{{ .Values.n }}")}`, {
-    values: { n: { [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: '"987654321"' } },
+  const report = render(`${WEB}\n---\n${createPvcYaml("name: a{{ .Values.n }}")}`, {
+    values: { n: { [PULUMI_SIGNATURE_KEY]: PULUMI_SECRET_SIGNATURE, plaintext: '"987654321"' } },
   });
   expect(JSON.stringify(report.charts)).toContain("default/web");
   expect(JSON.stringify(report)).not.toContain("987654321");
 });
 
 it("random values of an unchanged chart are no change", () => {
-  const template = claim("name: a", "volumeName: {{ randAlpha 16 }}");
+  const template = createPvcYaml("name: a", "volumeName: {{ randAlpha 16 }}");
   expect(comment(render(template), render(template))).toContain("0 added, 0 changed, 0 removed");
 });
 
 it("a chart that one side has not rendered may hold data", () => {
-  const before = render(claim("name: a"));
+  const before = render(createPvcYaml("name: a"));
   expect(comment(before, render('{{ fail "no" }}'))).toMatch(/may hold data[\s\S]*0 added, 1 changed, 0 removed/);
   expect(comment({ ...before, charts: undefined }, before)).toMatch(/files of shop[\s\S]*0 added, 0 changed/);
 });
@@ -91,6 +91,7 @@ it("a version label in an immutable field may fail the upgrade", () => {
 });
 
 it("the namespace of createNamespace is not deleted with the option", () => {
-  const release = (createNamespace: boolean) => render(claim("name: a"), { namespace: "shop", createNamespace });
+  const release = (createNamespace: boolean) =>
+    render(createPvcYaml("name: a"), { namespace: "shop", createNamespace });
   expect(comment(release(true), release(false))).not.toContain("**Data**");
 });

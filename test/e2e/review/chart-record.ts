@@ -1,13 +1,13 @@
 /** Writes the pack's record of the charts. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { CHARTS } from "../../../model/add-ons/catalog";
-import { grouped } from "../../../model/grouped";
-import { maskHash } from "../../../policy/kubernetes/chart-objects";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { ADD_ON_CHARTS } from "../../../model/add-ons/catalog";
+import { groupByKey } from "../../../model/grouping";
+import { maskHashSuffix } from "../../../policy/kubernetes/chart-objects";
 import { type ChartReview, REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
 
-const FILE = join(ROOT, "policy", "kubernetes", "chart-record.ts");
+const FILE = join(PALISADE_ROOT, "policy", "kubernetes", "chart-record.ts");
 const CRD = "CustomResourceDefinition";
 
 interface Named {
@@ -20,9 +20,9 @@ function sortNames(names: Iterable<string>): readonly string[] {
 }
 
 export function describeObjects(rendered: readonly Named[]): Pick<ChartReview, "crdGroups" | "objects"> {
-  const byKind = grouped(rendered, ({ kind }) => kind);
+  const byKind = groupByKey(rendered, ({ kind }) => kind);
   const listNames = (kind: string): readonly string[] =>
-    sortNames((byKind.get(kind) ?? []).map(({ metadata }) => maskHash(metadata.name)));
+    sortNames((byKind.get(kind) ?? []).map(({ metadata }) => maskHashSuffix(metadata.name)));
   const kinds = sortNames(byKind.keys()).filter((kind) => kind !== CRD && kind !== "Job");
   return {
     crdGroups: sortNames(listNames(CRD).map((name) => name.slice(name.indexOf(".") + 1))),
@@ -32,7 +32,7 @@ export function describeObjects(rendered: readonly Named[]): Pick<ChartReview, "
 
 /** A pinned chart that is not in `reviews` keeps its entry, with the digest that was reviewed then. */
 export function writeRecord(reviews: ReadonlyMap<string, ChartReview>): void {
-  const entries = sortNames(CHARTS.map(({ name }) => name)).map((name) => [
+  const entries = sortNames(ADD_ON_CHARTS.map(({ name }) => name)).map((name) => [
     name,
     reviews.get(name) ?? REVIEWED_CHARTS[name],
   ]);

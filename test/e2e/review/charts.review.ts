@@ -6,27 +6,31 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { getCharts } from "../../../cli/commands/charts/charts";
-import { judge } from "../../../cli/evaluate/judge";
-import { ROOT } from "../../../cli/lib/root";
-import { stampValues } from "../../../components/kubernetes/add-ons";
-import { readValue } from "../../../config/read/schema-walk";
+import { downloadMissingCharts } from "../../../cli/commands/charts/charts";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { addDigestToChartValues } from "../../../components/kubernetes/add-ons";
+import { getNestedValue } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
 import { ADD_ON_WORKLOADS, getAddOn } from "../../../model/add-ons/catalog";
-import { logForwarder } from "../../../model/add-ons/log-forwarder";
-import { CONTROL_PLANE } from "../../../model/add-ons/placement";
-import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
-import { chartFile, type ReleasePlan } from "../../../model/add-ons/release";
-import { addChartResources, listResourcePaths, validateValues } from "../../../model/add-ons/release-values";
-import { addUp, listPlannedPods, parseRequests } from "../../../model/add-ons/requests";
-import { applyOverrides, findValueProblems, mergeValues } from "../../../model/add-ons/values";
+import { planLogForwarder } from "../../../model/add-ons/log-forwarder";
+import { CONTROL_PLANE_LABEL } from "../../../model/add-ons/placement";
+import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
+import { getLocalChartPath, type HelmReleasePlan } from "../../../model/add-ons/release";
+import {
+  listContainerResourcePaths,
+  mergeChartDefaultResources,
+  validateHelmValues,
+} from "../../../model/add-ons/release-values";
+import { listPlannedWorkloadRequests, parseResourceRequests, sumCpuAndMemory } from "../../../model/add-ons/requests";
+import { applyReleaseOverrides, findManagedValueConflicts, mergeHelmValues } from "../../../model/add-ons/values";
 import { planNetwork } from "../../../model/network/network";
-import { isInChart } from "../../../policy/kubernetes/chart-objects";
+import { isInstalledByChart } from "../../../policy/kubernetes/chart-objects";
 import { type ChartReview, REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
-import type { Value } from "../../../policy/stack/value";
-import { everyAddOn, stackConfig } from "../../support/model/stack-config";
-import { type Inputs, resource, stateOf } from "../../support/policy/fixture";
-import { typeOf } from "../../support/policy/kubernetes-fixture";
+import type { ResourceValue } from "../../../policy/stack/value";
+import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
+import { createResource, createState, type FixtureProperties } from "../../support/policy/fixture";
+import { toPulumiType } from "../../support/policy/kubernetes-fixture";
 import { describeObjects, writeRecord } from "./chart-record";
 import { type Grants, listGrants } from "./grants";
 
@@ -34,7 +38,7 @@ import { type Grants, listGrants } from "./grants";
 const ROLES_POLICY = "kubernetes-roles-must-not-lead-to-more-rights";
 
 /** Objects of each chart that do not meet a policy, by its name. */
-const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+const EXPECTED_VIOLATIONS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   cilium: {
     // They are the network: programs in the kernel, routes and devices of the host.
     "workloads-must-meet-the-restricted-standard": [
@@ -128,33 +132,33 @@ const GRANTED: Readonly<Record<string, Partial<Grants>>> = {
   flux: { allSecrets: ["helm-controller", "kustomize-controller", "source-controller"] },
 };
 
-const HELM = process.env["PALISADE_HELM"] ?? join(ROOT, ".palisade", "tools", "helm");
+const HELM = process.env["PALISADE_HELM"] ?? join(PALISADE_ROOT, ".palisade", "tools", "helm");
 const FOLDER = process.env["PALISADE_CHARTS"];
 const IS_UPDATE = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined;
 
-const config = everyAddOn(stackConfig({ wireGuard: true }));
-const releases = releasesOf(planAddOns(config, planNetwork(config)));
+const config = enableAllAddOns(createStackConfig({ wireGuard: true }));
+const releases = listHelmReleases(planAddOns(config, planNetwork(config)));
 
 /** Helm puts all other objects into the release's namespace. */
 const WITHOUT_NAMESPACE =
   /^(?:APIService|CSIDriver|Cluster|CustomResource|GatewayClass|Mutating|Namespace|Storage|Validating)/;
 
-interface KubernetesObject extends Inputs {
+interface KubernetesObject extends FixtureProperties {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly namespace?: string };
 }
 
-function findArchive({ chart }: ReleasePlan): string {
-  return FOLDER === undefined ? join(ROOT, chartFile(chart)) : join(FOLDER, chart.name);
+function findArchive({ chart }: HelmReleasePlan): string {
+  return FOLDER === undefined ? join(PALISADE_ROOT, getLocalChartPath(chart)) : join(FOLDER, chart.name);
 }
 
-function rendered(release: ReleasePlan): readonly KubernetesObject[] {
+function rendered(release: HelmReleasePlan): readonly KubernetesObject[] {
   const { name, namespace, chart, values } = release;
   const archive = findArchive(release);
   const wanted = ["--namespace", namespace, "--kube-version", config.kubernetes.version, "--values", "-"];
   const text = execFileSync(HELM, ["template", name, archive, ...wanted], {
-    input: JSON.stringify(stampValues({ chart, values })),
+    input: JSON.stringify(addDigestToChartValues({ chart, values })),
     encoding: "utf8",
     maxBuffer: 2 ** 26,
   });
@@ -169,11 +173,11 @@ function rendered(release: ReleasePlan): readonly KubernetesObject[] {
 /** "DaemonSet cilium", by the policy that it does not meet. */
 function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, readonly string[]>> {
   // Falco needs the forwarder beside it, whose own objects every preview judges.
-  const resources = [...objects, ...(logForwarder(config).objects as readonly KubernetesObject[])].map((object) =>
-    resource(typeOf(object.apiVersion, object.kind), `${object.kind} ${object.metadata.name}`, object),
+  const resources = [...objects, ...(planLogForwarder(config).objects as readonly KubernetesObject[])].map((object) =>
+    createResource(toPulumiType(object.apiVersion, object.kind), `${object.kind} ${object.metadata.name}`, object),
   );
   const found: Record<string, Set<string>> = {};
-  for (const { policy, urn } of judge(stateOf(...resources)).findings) {
+  for (const { policy, urn } of evaluateState(createState(...resources)).findings) {
     if (/ log-forwarder(?:-worker)?$/.test(urn)) continue;
     found[policy] ??= new Set();
     const name = urn.slice(urn.lastIndexOf("::") + 2);
@@ -201,18 +205,20 @@ function expectPlannedPods(from: StackConfig, addOn: string, objects: readonly o
   const found = (objects as readonly Workload[])
     .filter(({ kind }) => /^(?:DaemonSet|Deployment|StatefulSet)$/.test(kind))
     .map(({ kind, metadata: { name, namespace }, spec: { replicas = 1, template } }) => {
-      const nodes = template.spec.nodeSelector?.[CONTROL_PLANE] === undefined ? "all" : "control-plane";
-      const requests = addUp(template.spec.containers.map(({ resources }) => parseRequests(resources?.requests)));
+      const nodes = template.spec.nodeSelector?.[CONTROL_PLANE_LABEL] === undefined ? "all" : "control-plane";
+      const requests = sumCpuAndMemory(
+        template.spec.containers.map(({ resources }) => parseResourceRequests(resources?.requests)),
+      );
       return [`${namespace}/${name}`, { addOn, kind, name, nodes, replicas, requests }];
     });
-  const planned = listPlannedPods(planAddOns(from, planNetwork(from)))
+  const planned = listPlannedWorkloadRequests(planAddOns(from, planNetwork(from)))
     .filter((pods) => pods.addOn === addOn)
     .map((pods) => [`${ADD_ON_WORKLOADS.find(({ name }) => name === pods.name)?.namespace}/${pods.name}`, pods]);
   expect(Object.fromEntries(planned)).toEqual(Object.fromEntries(found));
 }
 
 beforeAll(async () => {
-  if (FOLDER === undefined) await getCharts();
+  if (FOLDER === undefined) await downloadMissingCharts();
 });
 
 const reviews = new Map<string, ChartReview>();
@@ -221,7 +227,7 @@ afterAll(() => {
 });
 
 describe.each(releases.map((release) => [release.name, release] as const))("%s", (name, release) => {
-  const accepted = ACCEPTED[name] ?? {};
+  const accepted = EXPECTED_VIOLATIONS[name] ?? {};
   const tuningValues = Object.keys(getAddOn(name).tuning ?? {}).sort();
   let objects: readonly KubernetesObject[];
   beforeAll(() => {
@@ -253,12 +259,12 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
 
   review("has the recorded defaults for requests and limits", () => {
     const text = execFileSync(HELM, ["show", "values", findArchive(release)], { encoding: "utf8" });
-    const actual = mergeValues(parse(text) ?? {}, release.values);
+    const actual = mergeHelmValues(parse(text) ?? {}, release.values);
     const listAmounts = (values: object): readonly unknown[] =>
-      listResourcePaths(release).map((path) =>
-        ["requests", "limits"].map((side) => readValue(values, [...path, side]) ?? {}),
+      listContainerResourcePaths(release).map((path) =>
+        ["requests", "limits"].map((side) => getNestedValue(values, [...path, side]) ?? {}),
       );
-    expect(listAmounts(addChartResources(release))).toEqual(listAmounts(actual));
+    expect(listAmounts(mergeChartDefaultResources(release))).toEqual(listAmounts(actual));
   });
 
   review("grants what was reviewed", () => {
@@ -277,9 +283,9 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
       if (path === "podDisruptionBudget.maxUnavailable")
         values["podDisruptionBudget"] = { enabled: true, maxUnavailable: 7 };
       const tuned = { ...config, addOns: { [name]: { values } } };
-      expect(findValueProblems(tuned, release)).toEqual([]);
-      expect(validateValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
-      const changed = rendered(applyOverrides(tuned, release));
+      expect(findManagedValueConflicts(tuned, release)).toEqual([]);
+      expect(validateHelmValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
+      const changed = rendered(applyReleaseOverrides(tuned, release));
       expect(changed).not.toEqual(objects);
       expect(unmet(changed)).toEqual(accepted);
       expectPlannedPods(tuned, name, changed);
@@ -296,8 +302,8 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
   // It reads the record that was there at the start.
   (IS_UPDATE ? it.skip : it)("installs only objects that the policies protect from patches", () => {
     const unlisted = objects.filter(({ kind, metadata: { name, namespace } }) => {
-      const props = { namespace: release.namespace, values: release.values as Value };
-      return kind !== "Job" && !isInChart(release.chart.name, { props }, { kind, name, namespace });
+      const props = { namespace: release.namespace, values: release.values as ResourceValue };
+      return kind !== "Job" && !isInstalledByChart(release.chart.name, { props }, { kind, name, namespace });
     });
     expect(unlisted.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([]);
   });
@@ -338,7 +344,7 @@ test.each([
   ["cilium", "cilium-envoy", 1],
 ])("with one control plane node, %s lets %s lose %d pods in a rollout", (name, workload, maxUnavailable) => {
   const single = { ...config, controlPlane: { ...config.controlPlane, count: 1 as const } };
-  const found = releasesOf(planAddOns(single, planNetwork(single)))
+  const found = listHelmReleases(planAddOns(single, planNetwork(single)))
     .filter((release) => release.name === name)
     .flatMap(rendered)
     .find(({ kind, metadata }) => /^(?:DaemonSet|Deployment)$/.test(kind) && metadata.name === workload);

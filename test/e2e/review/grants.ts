@@ -1,5 +1,5 @@
 /** What the RBAC objects of a rendered chart grant where it matters most. */
-import { CONTROL_PLANE } from "../../../model/add-ons/placement";
+import { CONTROL_PLANE_LABEL } from "../../../model/add-ons/placement";
 
 export interface Grants {
   /** What the chart adds to Kubernetes' roles, under the weakest that gets it: "edit: write issuers". */
@@ -59,10 +59,11 @@ export function listGrants(rendered: readonly object[]): Grants {
       }),
     ),
     onWorkers: sort(
-      listAccounts(pods.filter(({ nodeSelector }) => nodeSelector?.[CONTROL_PLANE] === undefined)).flatMap((account) =>
-        listAccountAccess(objects, account)
-          .filter((access) => /^write |^read (?:secrets|\*|nodes\/proxy)/.test(access))
-          .map((access) => `${account}: ${access}`),
+      listAccounts(pods.filter(({ nodeSelector }) => nodeSelector?.[CONTROL_PLANE_LABEL] === undefined)).flatMap(
+        (account) =>
+          listAccountAccess(objects, account)
+            .filter((access) => /^write |^read (?:secrets|\*|nodes\/proxy)/.test(access))
+            .map((access) => `${account}: ${access}`),
       ),
     ),
     allSecrets: sort(

@@ -2,22 +2,27 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { CILIUM } from "../../../model/add-ons/cilium";
-import { chartFile } from "../../../model/add-ons/release";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
-import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
-import { environment, type Inputs, resource } from "../../support/policy/fixture";
-import { createRelease, listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
-import { container, ofAddOns, podSpec, typeOf } from "../../support/policy/kubernetes-fixture";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
+import { getLocalChartPath } from "../../../model/add-ons/release";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
+import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
+import { createEnvironmentResource, createResource, type FixtureProperties } from "../../support/policy/fixture";
+import { createHelmResource, listUnsuppressedFindings } from "../../support/policy/kubernetes/helm-fixture";
+import {
+  createContainerSpec,
+  createPodSpec,
+  placeInAddOnsComponent,
+  toPulumiType,
+} from "../../support/policy/kubernetes-fixture";
 
-process.env["PALISADE_HELM"] ??= join(ROOT, ".palisade", "tools", "helm");
+process.env["PALISADE_HELM"] ??= join(PALISADE_ROOT, ".palisade", "tools", "helm");
 
 const project = mkdtempSync(join(tmpdir(), "palisade-project-"));
 const chart = join(project, "chart");
 
-function formatPod(name: string, spec: Inputs, annotations: Inputs = {}): string {
-  return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, annotations }, spec: podSpec(spec) });
+function formatPod(name: string, spec: FixtureProperties, annotations: FixtureProperties = {}): string {
+  return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, annotations }, spec: createPodSpec(spec) });
 }
 
 beforeAll(() => {
@@ -26,8 +31,8 @@ beforeAll(() => {
   const when = (value: string, text: string): string => `{{ if .Values.${value} }}\n${text}\n{{ end }}`;
   const files = {
     "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
-    "values.yaml": `image: ${String(container()["image"])}\n`,
-    "templates/web.yaml": formatPod("web", { containers: [container({ image: "{{ .Values.image }}" })] }),
+    "values.yaml": `image: ${String(createContainerSpec()["image"])}\n`,
+    "templates/web.yaml": formatPod("web", { containers: [createContainerSpec({ image: "{{ .Values.image }}" })] }),
     "templates/agents.yaml": when(
       "agents",
       ["one", "two"].map((name) => formatPod(name, { hostPID: true })).join("\n---\n"),
@@ -41,22 +46,24 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(project, { recursive: true }));
 
-function listMessages(inputs: Inputs, type?: string): readonly string[] {
-  return listOpenFindings([createRelease({ chart, ...inputs }, type)]).map(({ message }) => message);
+function listMessages(inputs: FixtureProperties, type?: string): readonly string[] {
+  return listUnsuppressedFindings([createHelmResource({ chart, ...inputs }, type)]).map(({ message }) => message);
 }
 
-describe.each([HELM_RELEASE, HELM_CHART])("%s", (type) => {
+describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("%s", (type) => {
   it("passes if its objects do", () => {
     expect(listMessages({}, type)).toEqual([]);
   });
 
   it("has a finding for each object, and a suppression covers one", () => {
-    const release = createRelease({ chart, values: { agents: true } }, type);
+    const release = createHelmResource({ chart, values: { agents: true } }, type);
     const urns = ["one", "two"].map((name) =>
       release.urn.replace(/::shop$/, `$kubernetes:core/v1:Pod::shop:shop/${name}`),
     );
-    expect(listOpenFindings([release]).map(({ urn }) => urn)).toEqual(urns);
-    expect(listOpenFindings([release], { urn: urns[0] }, { urn: release.urn })).toMatchObject([{ urn: urns[1] }]);
+    expect(listUnsuppressedFindings([release]).map(({ urn }) => urn)).toEqual(urns);
+    expect(listUnsuppressedFindings([release], { urn: urns[0] }, { urn: release.urn })).toMatchObject([
+      { urn: urns[1] },
+    ]);
   });
 
   it("reads valueYamlFiles, below values", () => {
@@ -69,7 +76,7 @@ describe.each([HELM_RELEASE, HELM_CHART])("%s", (type) => {
 
 test("hooks count for a Release, which runs them, and not for a Chart", () => {
   expect(listMessages({ values: { hook: true } })).toEqual([expect.stringMatching(/^Pod\/hook\.spec\.hostPID must/)]);
-  expect(listMessages({ values: { hook: true } }, HELM_CHART)).toEqual([]);
+  expect(listMessages({ values: { hook: true } }, HELM_CHART_TYPE)).toEqual([]);
 });
 
 test("an unknown value makes its field unknown", () => {
@@ -78,12 +85,14 @@ test("an unknown value makes its field unknown", () => {
 });
 
 test("a privileged namespace passes for a chart that needs the host, once its pods are accepted", () => {
-  const objects = namespaceObjects({ name: "shop", podSecurity: "privileged" }, {});
-  const namespace = objects.map((one) => resource(typeOf(one.apiVersion, one.kind), one.metadata.name, { ...one }));
-  const agents = createRelease({ chart, values: { agents: true } });
-  const accepted = listOpenFindings([agents]).map(({ urn }) => ({ urn }));
-  expect(listOpenFindings([...namespace, agents], ...accepted)).toEqual([]);
-  expect(listOpenFindings([...namespace, createRelease({ chart })])).toMatchObject([{ id: "K8S-09" }]);
+  const objects = buildNamespaceObjects({ name: "shop", podSecurity: "privileged" }, {});
+  const namespace = objects.map((one) =>
+    createResource(toPulumiType(one.apiVersion, one.kind), one.metadata.name, { ...one }),
+  );
+  const agents = createHelmResource({ chart, values: { agents: true } });
+  const accepted = listUnsuppressedFindings([agents]).map(({ urn }) => ({ urn }));
+  expect(listUnsuppressedFindings([...namespace, agents], ...accepted)).toEqual([]);
+  expect(listUnsuppressedFindings([...namespace, createHelmResource({ chart })])).toMatchObject([{ id: "K8S-09" }]);
 });
 
 test("a namespace that Helm creates is checked", () => {
@@ -99,8 +108,13 @@ test("Helm's error is shown without the values", () => {
 });
 
 test("the chart is rendered for the cluster's Kubernetes version", () => {
-  const resources = [environment({ kubernetesVersion: "1.35.4" }), createRelease({ chart, values: { version: true } })];
-  expect(listOpenFindings(resources).map(({ message }) => message)).toContainEqual(expect.stringContaining("v1.35.4"));
+  const resources = [
+    createEnvironmentResource({ kubernetesVersion: "1.35.4" }),
+    createHelmResource({ chart, values: { version: true } }),
+  ];
+  expect(listUnsuppressedFindings(resources).map(({ message }) => message)).toContainEqual(
+    expect.stringContaining("v1.35.4"),
+  );
 });
 
 test("a pod among the CRDs is checked, because Helm installs whatever is there", () => {
@@ -112,10 +126,14 @@ test("a chart must not declare an object of an add-on again", () => {
   const config = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "cilium-config" } };
   writeFileSync(join(chart, "templates", "config.yaml"), JSON.stringify(config));
   const namespace = "kube-system";
-  const cilium = ofAddOns(
-    resource(HELM_RELEASE, "cilium", { name: "cilium", namespace, chart: chartFile(CILIUM.chart) }),
+  const cilium = placeInAddOnsComponent(
+    createResource(HELM_RELEASE_TYPE, "cilium", {
+      name: "cilium",
+      namespace,
+      chart: getLocalChartPath(CILIUM_ADD_ON.chart),
+    }),
   );
-  expect(listOpenFindings([cilium, createRelease({ chart, namespace })]).map(({ message }) => message)).toContainEqual(
-    expect.stringContaining("must not change ConfigMap kube-system/cilium-config"),
-  );
+  expect(
+    listUnsuppressedFindings([cilium, createHelmResource({ chart, namespace })]).map(({ message }) => message),
+  ).toContainEqual(expect.stringContaining("must not change ConfigMap kube-system/cilium-config"));
 });

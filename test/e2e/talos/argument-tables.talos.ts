@@ -1,10 +1,14 @@
-import { judge as judgeState } from "../../../cli/evaluate/judge";
-import { apiServerArguments } from "../../../model/machine/api-server";
-import { MERGE_POLICIES } from "../../../model/machine/arguments";
-import { RULES } from "../../../policy/catalogue";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { buildApiServerArguments } from "../../../model/machine/api-server";
+import { ARGUMENT_MERGE_POLICIES } from "../../../model/machine/arguments";
+import { POLICIES } from "../../../policy/catalogue";
 import { argument, type Component as PolicyComponent } from "../../policy/machine-config/mutation";
-import { full, machinesOf } from "../../support/model/machine/clusters";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
+import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
 import { argumentRules, COMPUTED, type Component, componentOf, merged, sourceRows } from "./arguments";
 import { CONTRACTS, type Contract } from "./validator";
 
@@ -77,15 +81,15 @@ describe("the tables in the sources of Talos", () => {
 
 /** Palisade's own table is what its builders are held to. */
 describe.each(CONTRACTS)("the table that Palisade holds its arguments to in %s", (contract) => {
-  it.each(Object.entries(MERGE_POLICIES[contract]))("is Talos' own for %s", (component, policies) => {
+  it.each(Object.entries(ARGUMENT_MERGE_POLICIES[contract]))("is Talos' own for %s", (component, policies) => {
     const own = rules[contract].filter((rule) => rule.component === component);
     expect(own.length).toBeGreaterThan(0);
     expect(Object.fromEntries(own.map(({ argument, policy }) => [argument, policy]))).toEqual(policies);
   });
 
   it("passes Palisade's arguments through the real merge", () => {
-    const { cluster } = machinesOf(full(contract));
-    const given = apiServerArguments(cluster);
+    const { cluster } = planMachinesForConfig(createFullConfig(contract));
+    const given = buildApiServerArguments(cluster);
     const extra = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, [value].flat()]));
     const { error, args } = merged(contract, "kube-apiserver", extra);
     expect(error).toBeNull();
@@ -115,11 +119,13 @@ describe.each(CONTRACTS)("the policies in %s", (contract) => {
   });
 
   it.each(denied)("refuse for %s the denied argument %s", (_, name, place) => {
-    const documents = changed(hardened(contract), argument(contract, place, name, "x"));
-    const state = { deployment: { resources: [carried(documents)] } };
-    const failing = judgeState(state).rules.filter(({ outcome, level }) => outcome === "fail" && level === "mandatory");
+    const documents = applyDocumentChanges(createHardenedDocuments(contract), argument(contract, place, name, "x"));
+    const state = { deployment: { resources: [toMachineConfigResource(documents)] } };
+    const failing = evaluateState(state).rules.filter(
+      ({ outcome, level }) => outcome === "fail" && level === "mandatory",
+    );
     expect(failing.map(({ id }) => id).filter((id) => id.startsWith("K8S-"))).not.toEqual([]);
-    expect(judgeState(state, RULES).passed).toBe(false);
+    expect(evaluateState(state, POLICIES).passed).toBe(false);
   });
 });
 

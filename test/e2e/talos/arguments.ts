@@ -1,7 +1,8 @@
 /** How Talos merges extraArgs with what it sets itself, read from its sources: no package exports these tables. */
-import { ask, type Contract } from "./validator";
+
 import type { ArgumentRow } from "./operations";
 import { pinnedSource } from "./sources";
+import { ask, type Contract } from "./validator";
 
 export type Component =
   | "etcd"

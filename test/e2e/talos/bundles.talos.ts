@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import type { CertificateAndKey, SecretsBundle } from "../../../pki/bundle";
-import { readBundle, renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
-import { ask, CONTRACTS, talosctl } from "./validator";
+import { parseSecretsBundle, renderBundle } from "../../../pki/bundle-yaml";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import type { BundlePart } from "./operations";
+import { ask, CONTRACTS, talosctl } from "./validator";
 
 const NOW = new Date();
 const TEN_YEARS = 87_600 * 3600 * 1000;
@@ -16,10 +16,14 @@ const TEN_YEARS = 87_600 * 3600 * 1000;
 let ours: SecretsBundle;
 
 beforeAll(async () => {
-  ours = await newBundle(NOW);
+  ours = await generateSecretsBundle(NOW);
 });
 
-function authority(part: BundlePart["part"], subject: string, algorithm: Partial<BundlePart>): Partial<BundlePart> {
+function describeExpectedCa(
+  part: BundlePart["part"],
+  subject: string,
+  algorithm: Partial<BundlePart>,
+): Partial<BundlePart> {
   return {
     part,
     subject,
@@ -34,11 +38,11 @@ function authority(part: BundlePart["part"], subject: string, algorithm: Partial
 
 const ECDSA = { algorithm: "ECDSA", curve: "P-256", signatureAlgorithm: "ECDSA-SHA256" };
 const PARTS: readonly Partial<BundlePart>[] = [
-  authority("etcd", "O=etcd", ECDSA),
-  authority("k8s", "O=kubernetes", ECDSA),
-  authority("k8saggregator", "", ECDSA),
+  describeExpectedCa("etcd", "O=etcd", ECDSA),
+  describeExpectedCa("k8s", "O=kubernetes", ECDSA),
+  describeExpectedCa("k8saggregator", "", ECDSA),
   { part: "k8sserviceaccount", algorithm: "RSA", keySize: 4096 },
-  authority("os", "O=talos", { algorithm: "Ed25519", signatureAlgorithm: "Ed25519" }),
+  describeExpectedCa("os", "O=talos", { algorithm: "Ed25519", signatureAlgorithm: "Ed25519" }),
 ];
 
 describe.each(CONTRACTS)("Talos %s", (contract) => {
@@ -64,7 +68,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
 
   it("creates bundles that Palisade reads and writes byte for byte", () => {
     const { bundle } = ask(contract, { op: "new-bundle", contract });
-    const read = readBundle(bundle, new Date());
+    const read = parseSecretsBundle(bundle, new Date());
     if (!("bundle" in read)) throw new Error(read.problems.map(({ path, message }) => `${path} ${message}`).join("; "));
     expect(renderBundle(read.bundle).trimEnd() === bundle.trimEnd()).toBe(true);
   });
@@ -86,7 +90,7 @@ test("Palisade reads what talosctl gen secrets writes", () => {
   try {
     const file = join(folder, "secrets.yaml");
     expect(talosctl(["gen", "secrets", "-o", file]).code).toBe(0);
-    expect(Object.keys(readBundle(readFileSync(file, "utf8"), new Date()))).toContain("bundle");
+    expect(Object.keys(parseSecretsBundle(readFileSync(file, "utf8"), new Date()))).toContain("bundle");
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

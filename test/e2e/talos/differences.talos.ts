@@ -1,10 +1,10 @@
 /** For one bundle, Palisade's configuration beside the one that Talos' own generator makes: what differs is listed, each with its reason. */
 import { parseAllDocuments } from "yaml";
-import { machineDocuments } from "../../../model/machine/documents";
-import { renderDocuments } from "../../../model/user-data";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import { renderYamlDocuments } from "../../../model/user-data";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { newBundle } from "../../../pki/new-bundle";
-import { machinesOf, plain } from "../../support/model/machine/clusters";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
+import { createMinimalConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
 import { DIFFERENCES } from "./differences";
 import { ask, CONTRACTS, type Contract, talosctl } from "./validator";
 
@@ -35,7 +35,7 @@ function differing(ours: Leaves, its: Leaves): readonly string[] {
 const ROLES = ["controlplane", "worker"] as const;
 
 function ownConfig(contract: Contract, role: (typeof ROLES)[number], bundle: string): string {
-  const { cluster } = machinesOf(plain(contract));
+  const { cluster } = planMachinesForConfig(createMinimalConfig(contract));
   if (contract === "1.13") {
     const args = [
       "gen",
@@ -62,12 +62,12 @@ describe.each(CONTRACTS.flatMap((contract) => ROLES.map((role) => [contract, rol
     let paths: readonly string[];
 
     beforeAll(async () => {
-      const bundle = await newBundle(new Date());
-      const { cluster, controlPlanes, workers } = machinesOf(plain(contract));
+      const bundle = await generateSecretsBundle(new Date());
+      const { cluster, controlPlanes, workers } = planMachinesForConfig(createMinimalConfig(contract));
       const node = role === "worker" ? workers[0] : controlPlanes[0];
       if (node === undefined) throw new Error(`no ${role}`);
       const read = (text: string) => parseAllDocuments(text).map((document) => document.toJS() as object);
-      const ours = leaves(read(renderDocuments(machineDocuments(cluster, node, bundle))));
+      const ours = leaves(read(renderYamlDocuments(buildMachineConfigDocuments(cluster, node, bundle))));
       paths = differing(ours, leaves(read(ownConfig(contract, role, renderBundle(bundle)))));
     });
 

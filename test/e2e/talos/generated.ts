@@ -60,6 +60,10 @@ export function changed(text: string, ...changes: readonly Change[]): string {
 }
 
 /** What the validator says of Talos' own configuration with these changes: null where it is valid. */
-export function verdict(contract: Contract, role: MachineRole, ...changes: readonly Change[]): string | null {
+export function getValidationError(
+  contract: Contract,
+  role: MachineRole,
+  ...changes: readonly Change[]
+): string | null {
   return ask(contract, { op: "validate", config: changed(generated(contract, role), ...changes) }).error;
 }

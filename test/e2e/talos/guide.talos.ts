@@ -2,21 +2,22 @@
 import { X509Certificate } from "node:crypto";
 import { parse, stringify } from "yaml";
 import { argumentRules, merged, sourceRows } from "./arguments";
-import { type Change, changed, generated, verdict as verdictOf } from "./generated";
-import { ask, CONTRACTS, type Contract, talosctl } from "./validator";
+import { type Change, changed, generated, getValidationError } from "./generated";
 import { pinnedSource, source } from "./sources";
+import { ask, CONTRACTS, type Contract, talosctl } from "./validator";
 
-const verdict = (contract: Contract, ...changes: readonly Change[]) => verdictOf(contract, "controlplane", ...changes);
+const getControlPlaneError = (contract: Contract, ...changes: readonly Change[]) =>
+  getValidationError(contract, "controlplane", ...changes);
 const apiServer = (...path: readonly string[]) => ["cluster", "apiServer", ...path];
 
 /** Talos' own configuration is good: what is then refused, is refused for the change. */
 test.each(CONTRACTS)("%s accepts the configuration without the changes below", (contract) => {
-  expect(verdict(contract)).toBeNull();
+  expect(getControlPlaneError(contract)).toBeNull();
 });
 
 describe("features", () => {
   test("hostDNS: false isn't an object, and doesn't load", () => {
-    expect(verdict("1.13", { at: ["machine", "features", "hostDNS"], value: false })).toMatch(
+    expect(getControlPlaneError("1.13", { at: ["machine", "features", "hostDNS"], value: false })).toMatch(
       /unmarshal|decode|HostDNS/i,
     );
   });
@@ -24,8 +25,8 @@ describe("features", () => {
   test("hostDNS.enabled: false alone is refused while cluster DNS is forwarded to it", () => {
     const enabled = { at: ["machine", "features", "hostDNS", "enabled"], value: false };
     const forward = { at: ["machine", "features", "hostDNS", "forwardKubeDNSToHost"], value: false };
-    expect(verdict("1.13", enabled)).toMatch(/forwardKubeDNSToHost|hostDNS/i);
-    expect(verdict("1.13", enabled, forward)).toBeNull();
+    expect(getControlPlaneError("1.13", enabled)).toMatch(/forwardKubeDNSToHost|hostDNS/i);
+    expect(getControlPlaneError("1.13", enabled, forward)).toBeNull();
   });
 
   test("rbac: false is accepted and does nothing, because roles can't be switched off", () => {
@@ -37,7 +38,9 @@ describe("features", () => {
   });
 
   test("stableHostname contradicts the existing HostnameConfig", () => {
-    expect(verdict("1.13", { at: ["machine", "features", "stableHostname"], value: true })).toMatch(/hostname/i);
+    expect(getControlPlaneError("1.13", { at: ["machine", "features", "stableHostname"], value: true })).toMatch(
+      /hostname/i,
+    );
   });
 });
 
@@ -62,7 +65,7 @@ describe("arguments of the API server", () => {
 
   test("authorization-mode is refused beside authorizationConfig", () => {
     expect(
-      verdict(
+      getControlPlaneError(
         "1.13",
         { at: apiServer("extraArgs", "authorization-mode"), value: "Node,RBAC" },
         { at: apiServer("authorizationConfig"), value: [{ type: "Node", name: "node" }] },
@@ -74,7 +77,7 @@ describe("arguments of the API server", () => {
     "1.14 refuses %s, which has a document of its own",
     (argument) => {
       const at = ["extraArgs", argument];
-      expect(verdict("1.14", { kind: "KubeAPIServerConfig", at, value: "false" })).toContain(
+      expect(getControlPlaneError("1.14", { kind: "KubeAPIServerConfig", at, value: "false" })).toContain(
         `"${argument}" is not allowed`,
       );
     },
@@ -90,14 +93,16 @@ describe("arguments of the API server", () => {
           `--${argument}=/etc/kubernetes/own.yaml`,
         ]);
       }
-      expect(verdict("1.13", { at: apiServer("extraArgs", argument), value: "/etc/kubernetes/own.yaml" })).toBeNull();
+      expect(
+        getControlPlaneError("1.13", { at: apiServer("extraArgs", argument), value: "/etc/kubernetes/own.yaml" }),
+      ).toBeNull();
     },
   );
 
   test.each(["service-account-key-file", "service-account-signing-key-file", "encryption-provider-config"])(
     "%s passes validation, and is denied where the node merges it",
     (argument) => {
-      expect(verdict("1.13", { at: apiServer("extraArgs", argument), value: "/x" })).toBeNull();
+      expect(getControlPlaneError("1.13", { at: apiServer("extraArgs", argument), value: "/x" })).toBeNull();
       for (const contract of CONTRACTS) {
         expect(merged(contract, "kube-apiserver", { [argument]: ["/x"] }).error).toBe(
           `extra arg "${argument}" is not allowed`,
@@ -112,13 +117,15 @@ describe("arguments of the API server", () => {
     expect(merged("1.13", "kube-apiserver", { "tls-min-version": [value] }).args).toContain(
       `--tls-min-version=${value}`,
     );
-    expect(verdict("1.14", { kind: "KubeAPIServerConfig", at: ["extraArgs", "tls-min-version"], value })).toBeNull();
+    expect(
+      getControlPlaneError("1.14", { kind: "KubeAPIServerConfig", at: ["extraArgs", "tls-min-version"], value }),
+    ).toBeNull();
     expect(merged("1.14", "kube-apiserver", { "tls-min-version": [value] }).error).not.toBeNull();
   });
 
   test("a volume has no name", () => {
     const value = [{ name: "x", hostPath: "/var/lib/x", mountPath: "/x", readonly: true }];
-    expect(verdict("1.13", { at: apiServer("extraVolumes"), value })).toMatch(/unknown key/i);
+    expect(getControlPlaneError("1.13", { at: apiServer("extraVolumes"), value })).toMatch(/unknown key/i);
   });
 
   test("PodSecurityPolicy no longer exists as an admission plugin", () => {
@@ -172,7 +179,8 @@ describe("the audit policy of the guide", () => {
 describe("the machine", () => {
   test.each(["https://siem.example.com:514", "tls://siem.example.com:6514"])("sends no logs to %s", (endpoint) => {
     const value = { destinations: [{ endpoint, format: "json_lines" }] };
-    for (const contract of CONTRACTS) expect(verdict(contract, { at: ["machine", "logging"], value })).not.toBeNull();
+    for (const contract of CONTRACTS)
+      expect(getControlPlaneError(contract, { at: ["machine", "logging"], value })).not.toBeNull();
   });
 
   test("accepts each YAML key only once", () => {
@@ -184,7 +192,9 @@ describe("the machine", () => {
   });
 
   test("gets no warning for a kernel parameter that is weaker than Talos' own", () => {
-    expect(verdict("1.13", { at: ["machine", "sysctls"], value: { "kernel.kptr_restrict": "1" } })).toBeNull();
+    expect(
+      getControlPlaneError("1.13", { at: ["machine", "sysctls"], value: { "kernel.kptr_restrict": "1" } }),
+    ).toBeNull();
     expect(ask("1.13", { op: "hardened-sysctls" }).sysctls["kernel.kptr_restrict"]).toBe("2");
   });
 });

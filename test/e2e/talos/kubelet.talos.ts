@@ -1,13 +1,17 @@
 /** Palisade's checks of kubelet settings against the kubelet's own loader, defaults, flags, validation and parsers. */
 import fc from "fast-check";
 import { isObject } from "../../../config/read/schema-walk";
-import { machineDocuments } from "../../../model/machine/documents";
-import { CHECKED_FIELDS } from "../../../model/machine/kubelet-problems";
-import { DEFAULT_EVICTION, KUBELET_FLAGS, KubeletSettings } from "../../../model/machine/kubelet-settings";
-import { listLostThresholds } from "../../../model/machine/kubelet-warnings";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import { VALIDATED_KUBELET_FIELDS } from "../../../model/machine/kubelet-problems";
+import {
+  DEFAULT_EVICTION_THRESHOLDS,
+  KUBELET_FLAG_BY_FIELD,
+  KubeletSettings,
+} from "../../../model/machine/kubelet-settings";
+import { listDisabledEvictionSignals } from "../../../model/machine/kubelet-warnings";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";
-import { planPatched } from "../../support/model/machine/patched";
+import { planPatchedMachines } from "../../support/model/machine/patched-plans";
 import { askKubelet, CONTRACTS, type Contract, RUNS } from "./validator";
 
 const GENERATED = 400 * RUNS;
@@ -24,7 +28,7 @@ const QUANTITIES = words("0 1 -1 +2 100m 0.5 .5 1. 1e0 1E-3 1u 250n 1K 1ki 1GB 1
 const SIZES = [...QUANTITIES, ..."500Mi 1Gi 1.5Gi 1.5G 1.2345k 1.0 1000m 1e3 -5Mi 100M Mi".split(" "), "1 Gi"];
 const THRESHOLDS = [...SIZES, ..."0% 0.0% 5% 7.5% 100% 100.0% 101% -1% % 5%% 1e1% ten%".split(" ")];
 const SIGNALS = [
-  ...Object.keys(DEFAULT_EVICTION),
+  ...Object.keys(DEFAULT_EVICTION_THRESHOLDS),
   ..."pid.available containerfs.available containerfs.inodesFree allocatableMemory.available memory".split(" "),
 ];
 const ENFORCED = "pods none system-reserved kube-reserved system-reserved-compressible kube-reserved-compressible all";
@@ -37,7 +41,7 @@ const RESERVED = [
   ...combine(["memory", "ephemeral-storage", "pid", "pods"], SIZES),
   { cpu: "1", memory: "1Gi" },
 ];
-const EVICTION = [{}, DEFAULT_EVICTION, ...combine(SIGNALS, THRESHOLDS), { "memory.available": null }];
+const EVICTION = [{}, DEFAULT_EVICTION_THRESHOLDS, ...combine(SIGNALS, THRESHOLDS), { "memory.available": null }];
 
 /** Values at and beside the limits, for each field that is covered. */
 const VALUES: Readonly<Record<string, Values>> = {
@@ -126,17 +130,17 @@ interface Case {
 function writeFlag(field: string, value: unknown): Case["flags"] {
   const separator = /^eviction(?:Hard|Soft)$/.test(field) ? "<" : "=";
   const text = isObject(value) ? Object.entries(value).map((pair) => pair.join(separator)) : value;
-  return { [KUBELET_FLAGS[field] ?? ""]: String(text) };
+  return { [KUBELET_FLAG_BY_FIELD[field] ?? ""]: String(text) };
 }
 
 const EACH_VALUE: readonly Case[] = Object.entries(VALUES).flatMap(([field, values]) =>
   values.flatMap((value) => [
     { config: { [field]: value }, flags: {} },
-    ...(field in KUBELET_FLAGS ? [{ config: {}, flags: writeFlag(field, value) }] : []),
+    ...(field in KUBELET_FLAG_BY_FIELD ? [{ config: {}, flags: writeFlag(field, value) }] : []),
   ]),
 );
 
-const FLAG_SPELLINGS: readonly Case[] = [
+const FLAG_VARIANTS: readonly Case[] = [
   ...words("many 1.5 1e2 0x10 010 1_0 +5").map((text) => ({ "max-pods": text })),
   ...words("yes 1 T True off").map((text) => ({ "serialize-image-pulls": text })),
   ...words("0 90 1d").map((text) => ({ "minimum-image-ttl-duration": text })),
@@ -169,7 +173,7 @@ function createCases(): fc.Arbitrary<Case> {
   return fc
     .oneof(fc.constantFrom(...GROUPS), fc.subarray(Object.keys(VALUES), { minLength: 2, maxLength: 4 }))
     .chain((fields) => {
-      const flags = drawFields(fields.filter((field) => field in KUBELET_FLAGS));
+      const flags = drawFields(fields.filter((field) => field in KUBELET_FLAG_BY_FIELD));
       return fc.tuple(drawFields(fields), fc.oneof(fc.constant({}), flags));
     })
     .map(([config, flags]) => ({
@@ -188,23 +192,27 @@ function compare(contract: Contract, cases: readonly Case[]): { differences: rea
   );
   const differences = cases.flatMap((given, index): readonly object[] => {
     const { error = "no answer", signals } = answers[index] ?? {};
-    const { machines, problems } = planPatched(contract, {
+    const { machines, problems } = planPatchedMachines(contract, {
       pool: [createKubeletPatch(contract, given.config, given.flags)],
     });
     if (problems.length > 0 !== (error !== "")) return [{ ...given, error, problems }];
     if (error !== "") return [];
     const { cluster, workers } = machines;
     const lost = workers.flatMap((node) =>
-      listLostThresholds(new KubeletSettings(cluster, node, machineDocuments(cluster, node, NAMED_SECRETS))),
+      listDisabledEvictionSignals(
+        new KubeletSettings(cluster, node, buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE)),
+      ),
     );
-    const wanted = Object.keys(DEFAULT_EVICTION).filter((signal) => !signals?.includes(signal));
+    const wanted = Object.keys(DEFAULT_EVICTION_THRESHOLDS).filter((signal) => !signals?.includes(signal));
     return lost.join() === wanted.join() ? [] : [{ ...given, lost, wanted }];
   });
   return { differences, rejected: answers.filter(({ error }) => error !== "").length };
 }
 
 it("has values for every field and flag that Palisade checks", () => {
-  const fields = [...CHECKED_FIELDS, ...Object.keys(KUBELET_FLAGS)].map((path) => path.replace(/\..*/, ""));
+  const fields = [...VALIDATED_KUBELET_FIELDS, ...Object.keys(KUBELET_FLAG_BY_FIELD)].map((path) =>
+    path.replace(/\..*/, ""),
+  );
   expect(fields.filter((field) => !(field in VALUES))).toEqual([]);
 });
 
@@ -213,7 +221,7 @@ describe.each(CONTRACTS)("in a patch for Talos %s", (contract) => {
 
   it.each([
     ["each value alone, as a field and as a flag", EACH_VALUE],
-    ["the spellings of flags", FLAG_SPELLINGS],
+    ["the spellings of flags", FLAG_VARIANTS],
     ["the memory manager's reservations", STATIC_MEMORY],
     [`${GENERATED} generated combinations`, fc.sample(createCases(), { numRuns: GENERATED, seed })],
   ])(

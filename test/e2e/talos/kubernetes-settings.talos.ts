@@ -1,16 +1,16 @@
 /** What Palisade hands to Kubernetes' own programs, before the code that reads it there. */
 import { stringify } from "yaml";
-import { POD_SECURITY } from "../../../model/machine/api-server";
+import { POD_SECURITY_ADMISSION_CONFIG } from "../../../model/machine/api-server";
 import { AUDIT_POLICY } from "../../../model/machine/audit-policy";
-import { machineDocuments } from "../../../model/machine/documents";
-import { valueAt } from "../../../model/machine/hardening";
-import { SYSCTLS } from "../../../model/machine/host";
-import { kubeletConfiguration } from "../../../model/machine/kubelet";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import { readMachineConfigField } from "../../../model/machine/hardening";
+import { HARDENED_SYSCTLS } from "../../../model/machine/host";
+import { buildKubeletConfiguration } from "../../../model/machine/kubelet";
 import type { MachineNodePlan } from "../../../model/machine/plan";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { full, machinesOf } from "../../support/model/machine/clusters";
-import { ask, CONTRACTS } from "./validator";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
 import type { AuditedRequest } from "./operations";
+import { ask, CONTRACTS } from "./validator";
 
 const USER = { user: "alice", groups: ["system:authenticated"] };
 const KUBELET = { user: "system:node:a", groups: ["system:nodes", "system:authenticated"] };
@@ -70,7 +70,7 @@ describe.each(CONTRACTS)("with the modules of Talos %s", (contract) => {
   });
 
   it("Pod Security has its defaults, and exempts kube-system alone", () => {
-    expect(ask(contract, { op: "pod-security", config: stringify(POD_SECURITY) })).toMatchObject({
+    expect(ask(contract, { op: "pod-security", config: stringify(POD_SECURITY_ADMISSION_CONFIG) })).toMatchObject({
       error: null,
       defaults: { enforce: "baseline", audit: "restricted", warn: "restricted" },
       exemptNamespaces: ["kube-system"],
@@ -78,29 +78,32 @@ describe.each(CONTRACTS)("with the modules of Talos %s", (contract) => {
   });
 
   it("the kubelet takes its settings, strictly", () => {
-    const { controlPlanes, workers } = machinesOf(full(contract));
+    const { controlPlanes, workers } = planMachinesForConfig(createFullConfig(contract));
     for (const node of [...controlPlanes, ...workers]) {
-      expect(ask(contract, { op: "kubelet-config", config: stringify(kubeletConfiguration(node)) }).error).toBeNull();
+      expect(
+        ask(contract, { op: "kubelet-config", config: stringify(buildKubeletConfiguration(node)) }).error,
+      ).toBeNull();
     }
     expect(ask(contract, { op: "kubelet-config", config: "podPidLimit: 1" }).error).not.toBeNull();
   });
 
   it("no kernel parameter is weaker than what Talos sets by itself", () => {
     const { sysctls } = ask(contract, { op: "hardened-sysctls" });
-    const both = Object.entries(SYSCTLS).filter(([name]) => name in sysctls);
+    const both = Object.entries(HARDENED_SYSCTLS).filter(([name]) => name in sysctls);
     expect(both.map(([name]) => name)).toEqual(["kernel.dmesg_restrict", "kernel.kptr_restrict"]);
     for (const [name, value] of both) expect(Number(value)).toBeGreaterThanOrEqual(Number(sysctls[name]));
   });
 });
 
 describe("documents of contract 1.14", () => {
-  const { cluster, controlPlanes } = machinesOf(full("1.14"));
+  const { cluster, controlPlanes } = planMachinesForConfig(createFullConfig("1.14"));
   const key = Buffer.alloc(32, 1).toString("base64");
-  const documents = machineDocuments(cluster, controlPlanes[0] as MachineNodePlan, {
-    ...NAMED_SECRETS,
+  const documents = buildMachineConfigDocuments(cluster, controlPlanes[0] as MachineNodePlan, {
+    ...PLACEHOLDER_SECRETS_BUNDLE,
     secretboxEncryptionSecret: key,
   });
-  const at = (document: string, ...path: readonly string[]) => valueAt(documents, { document, path }) as object;
+  const at = (document: string, ...path: readonly string[]) =>
+    readMachineConfigField(documents, { document, path }) as object;
 
   it("refuse anonymous requests", () => {
     const config = at("KubeAuthenticationConfig", "configuration");

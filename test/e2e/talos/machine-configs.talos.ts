@@ -5,29 +5,29 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { parseAllDocuments } from "yaml";
 import { checkConfig } from "../../../config/read/check";
-import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { allMachines, type MachineNodePlan, type MachinePlan } from "../../../model/machine/plan";
-import { mapSecrets, NAMED_SECRETS } from "../../../model/machine/redaction";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { listAllMachinePlans, type MachineNodePlan, type MachinePlan } from "../../../model/machine/plan";
+import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../../model/plan";
-import { renderCanonical, renderDocuments } from "../../../model/user-data";
+import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { newBundle } from "../../../pki/new-bundle";
-import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
-import { GOLDEN_FOLDER, type Golden, goldens } from "../../support/model/machine/goldens";
-import { type Contract, judge, RUNS, talosctl } from "./validator";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
+import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../../support/config/arbitrary";
+import { GOLDEN_FOLDER, type GoldenMachineConfig, listGoldenMachineConfigs } from "../../support/model/machine/goldens";
+import { type Contract, RUNS, runValidatorBatch, talosctl } from "./validator";
 
 const ENVIRONMENTS = 100 * RUNS;
 
 let bundle: SecretsBundle;
 
 beforeAll(async () => {
-  bundle = await newBundle(new Date());
+  bundle = await generateSecretsBundle(new Date());
 });
 
 /** A golden with the names of secrets filled in: the file itself is validated, not what is rendered beside it. */
 function filledIn(text: string): string {
   const values = new Map<string, string>();
-  mapSecrets(NAMED_SECRETS, (path, name) => {
+  mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path, name) => {
     values.set(name, path);
     return name;
   });
@@ -47,7 +47,7 @@ function filledIn(text: string): string {
     return encode && path.startsWith("certs.") ? Buffer.from(secret).toString("base64") : secret;
   };
   const documents = parseAllDocuments(text).map((document) => document.toJS() as object);
-  return renderDocuments(documents.map((document) => fill(document, isV1alpha1(document)) as object));
+  return renderYamlDocuments(documents.map((document) => fill(document, isV1alpha1(document)) as object));
 }
 
 function contractOf({ cluster }: MachinePlan): Contract {
@@ -55,24 +55,24 @@ function contractOf({ cluster }: MachinePlan): Contract {
 }
 
 const machineType = (node: MachineNodePlan) => (node.role === "worker" ? "worker" : "controlplane");
-const ACCEPTED = { error: null, warnings: [], complete: true };
+const VALID_ANSWER = { error: null, warnings: [], complete: true };
 
 describe("goldens", () => {
-  const all = goldens();
+  const all = listGoldenMachineConfigs();
 
   it.each(all.map((golden) => [golden.file, golden] as const))(
     "%s is accepted, strictly, for a cloud",
     (file, golden) => {
       const text = filledIn(readFileSync(join(GOLDEN_FOLDER, file), "utf8"));
       expect(text === renderMachineConfig(golden.machines.cluster, golden.node, bundle)).toBe(true);
-      const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config: text }]);
-      expect(answer).toEqual({ ...ACCEPTED, machineType: machineType(golden.node) });
+      const [answer] = runValidatorBatch(contractOf(golden.machines), [{ op: "validate", config: text }]);
+      expect(answer).toEqual({ ...VALID_ANSWER, machineType: machineType(golden.node) });
     },
   );
 
   it.each(
     all.filter(({ machines }) => contractOf(machines) === "1.13").map((golden) => [golden.file, golden] as const),
-  )("%s is accepted by talosctl validate --strict -m cloud", (_, { machines, node }: Golden) => {
+  )("%s is accepted by talosctl validate --strict -m cloud", (_, { machines, node }: GoldenMachineConfig) => {
     const input = renderMachineConfig(machines.cluster, node, bundle);
     const { code, stdout } = talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input });
     expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining("is valid for cloud mode") });
@@ -81,16 +81,21 @@ describe("goldens", () => {
   });
 
   it.each(all.filter(({ node }) => node.role === "worker"))("$file is accepted as user data", ({ machines, node }) => {
-    const config = renderCanonical(machineDocuments(machines.cluster, node, bundle));
-    expect(judge(contractOf(machines), [{ op: "validate", config }])).toEqual([{ ...ACCEPTED, machineType: "worker" }]);
+    const config = renderCanonicalDocuments(buildMachineConfigDocuments(machines.cluster, node, bundle));
+    expect(runValidatorBatch(contractOf(machines), [{ op: "validate", config }])).toEqual([
+      { ...VALID_ANSWER, machineType: "worker" },
+    ]);
   });
 
   it("are refused after a change that makes them invalid", () => {
     const [golden] = all;
     if (golden === undefined) throw new Error("no golden");
-    const documents = machineDocuments(golden.machines.cluster, golden.node, bundle);
-    const config = renderDocuments([...documents, { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "stable" }]);
-    const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config }]);
+    const documents = buildMachineConfigDocuments(golden.machines.cluster, golden.node, bundle);
+    const config = renderYamlDocuments([
+      ...documents,
+      { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "stable" },
+    ]);
+    const [answer] = runValidatorBatch(contractOf(golden.machines), [{ op: "validate", config }]);
     expect(answer.error).not.toBeNull();
   });
 });
@@ -101,10 +106,16 @@ describe(`${ENVIRONMENTS} generated environments`, () => {
   const expected: Record<Contract, string[]> = { "1.13": [], "1.14": [] };
 
   beforeAll(() => {
-    for (const [environment, input] of fc.sample(fc.tuple(environmentName, validConfig), ENVIRONMENTS)) {
-      const { config } = checkConfig({ environment, values: flat(input), isSecret: () => false }, planProblems);
+    for (const [environment, input] of fc.sample(
+      fc.tuple(environmentNameArbitrary, validConfigArbitrary),
+      ENVIRONMENTS,
+    )) {
+      const { config } = checkConfig(
+        { environment, values: toFlatConfigMap(input), isSecret: () => false },
+        planProblems,
+      );
       const { machines } = buildPlan(config);
-      for (const node of allMachines(machines)) {
+      for (const node of listAllMachinePlans(machines)) {
         const text = renderMachineConfig(machines.cluster, node, bundle);
         requests[contractOf(machines)].push({ op: "validate", config: text });
         expected[contractOf(machines)].push(machineType(node));
@@ -114,7 +125,7 @@ describe(`${ENVIRONMENTS} generated environments`, () => {
 
   it.each(["1.13", "1.14"] as const)("every configuration is accepted by loader and validator of %s", (contract) => {
     expect(requests[contract].length).toBeGreaterThan(ENVIRONMENTS);
-    const answers = judge(contract, requests[contract]);
+    const answers = runValidatorBatch(contract, requests[contract]);
     const refused = answers.filter(
       ({ error, warnings, complete }) => error !== null || warnings.length > 0 || !complete,
     );

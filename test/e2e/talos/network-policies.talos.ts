@@ -1,21 +1,21 @@
 /** Who reaches whom with the planned network policies, by the code with which Cilium itself decides that. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { SCRAPED_COMPONENTS } from "../../../config/schema/applications-schema";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { METRICS_SCRAPE_COMPONENTS } from "../../../config/schema/applications-schema";
 import type { StackConfig } from "../../../config/schema/schema";
-import { isRelease, planAddOns, surroundingsOf } from "../../../model/add-ons/plan";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import { buildNamespaceContext, isHelmRelease, planAddOns } from "../../../model/add-ons/plan";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
 import { planNetwork } from "../../../model/network/network";
-import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
 
-const base = everyAddOn(stackConfig());
+const base = enableAllAddOns(createStackConfig());
 const destination = { protocol: "tcp", reason: "A test" } as const;
 const config: StackConfig = {
   ...base,
   applications: {
     ...base.applications,
-    scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: [...SCRAPED_COMPONENTS] },
+    scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: [...METRICS_SCRAPE_COMPONENTS] },
   },
   network: {
     ...base.network,
@@ -27,7 +27,7 @@ const config: StackConfig = {
   },
 };
 const network = planNetwork(config);
-const shop = namespaceObjects(
+const shop = buildNamespaceObjects(
   {
     name: "team",
     reachable: true,
@@ -42,13 +42,16 @@ const shop = namespaceObjects(
       stock: { from: { app: "web" }, to: { namespace: "stock", app: "api" }, ports: [8080, 8081] },
     },
   },
-  surroundingsOf(config, network),
+  buildNamespaceContext(config, network),
 );
 const others = [
-  ...namespaceObjects({ name: "stock", allow: { team: { from: { namespace: "team" }, ports: [8080, 8082] } } }, {}),
-  ...namespaceObjects({ name: "monitoring" }, {}),
+  ...buildNamespaceObjects(
+    { name: "stock", allow: { team: { from: { namespace: "team" }, ports: [8080, 8082] } } },
+    {},
+  ),
+  ...buildNamespaceObjects({ name: "monitoring" }, {}),
 ];
-const planned = planAddOns(config, network).parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+const planned = planAddOns(config, network).parts.flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
 const policies = [...planned, ...shop, ...others].filter(({ kind }) => kind.endsWith("NetworkPolicy"));
 
 const pod = (namespace: string, name: string, value: string, account = "default") => [
@@ -94,13 +97,13 @@ const ENDPOINTS = {
 type Name = keyof typeof ENDPOINTS;
 type Flow = readonly [from: Name, to: Name, port: number];
 
-function verdicts(flows: readonly Flow[], more: readonly object[]): readonly boolean[] {
+function evaluateFlows(flows: readonly Flow[], more: readonly object[]): readonly boolean[] {
   const input = JSON.stringify({
     policies: [...policies, ...more],
     endpoints: ENDPOINTS,
     flows: flows.map(([from, to, port]) => ({ from, to, port, protocol: [53, 8125].includes(port) ? "UDP" : "TCP" })),
   });
-  const { status, stdout, stderr } = spawnSync(join(ROOT, ".palisade", "tools", "cilium-policy"), {
+  const { status, stdout, stderr } = spawnSync(join(PALISADE_ROOT, ".palisade", "tools", "cilium-policy"), {
     input,
     encoding: "utf8",
   });
@@ -109,7 +112,7 @@ function verdicts(flows: readonly Flow[], more: readonly object[]): readonly boo
 }
 
 const expectAll = (flows: readonly Flow[], allowed: boolean, more: readonly object[] = []) => {
-  const wrong = verdicts(flows, more).flatMap((verdict, index) =>
+  const wrong = evaluateFlows(flows, more).flatMap((verdict, index) =>
     verdict === allowed ? [] : [flows[index]?.join(" ")],
   );
   expect(wrong).toEqual([]);

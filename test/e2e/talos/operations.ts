@@ -1,7 +1,7 @@
 /** What a validator can be asked, and what it answers. Its side is in dev/tools/talos-validator. */
 
 /** An answer's `error` is the verdict in the program's own words, null where there is nothing to say against. */
-interface Verdict {
+interface ValidationAnswer {
   readonly error: string | null;
 }
 
@@ -67,7 +67,7 @@ export interface Operations {
   /** A whole machine configuration: what talosctl checks, what a node checks, and that it survives being written and read. */
   readonly validate: {
     readonly request: ConfigRequest;
-    readonly answer: Verdict & {
+    readonly answer: ValidationAnswer & {
       readonly warnings: readonly string[];
       readonly machineType: "controlplane" | "worker" | "init" | "unknown" | null;
       /** Whether a machine boots with it instead of waiting for more. */
@@ -92,7 +92,7 @@ export interface Operations {
   /** `talosctl machineconfig patch`. The result is in Talos' own encoding, also without patches. */
   readonly patch: {
     readonly request: ConfigRequest & { readonly patches: readonly string[] };
-    readonly answer: Verdict & { readonly config: string };
+    readonly answer: ValidationAnswer & { readonly config: string };
   };
   /** The fields of the documents, in the notation of config/talos/types.ts. */
   readonly types: {
@@ -101,7 +101,7 @@ export interface Operations {
   };
   readonly bundle: {
     readonly request: { readonly bundle: string };
-    readonly answer: Verdict & { readonly parts: readonly BundlePart[] };
+    readonly answer: ValidationAnswer & { readonly parts: readonly BundlePart[] };
   };
   readonly "new-bundle": {
     readonly request: { readonly contract: string };
@@ -115,7 +115,7 @@ export interface Operations {
       /** An argument without a policy is overwritten. */
       readonly policies: Readonly<Record<string, "additive" | "denied">>;
     };
-    readonly answer: Verdict & { readonly args: readonly string[] };
+    readonly answer: ValidationAnswer & { readonly args: readonly string[] };
   };
   readonly "argument-tables": {
     readonly request: { readonly directory: string; readonly files: readonly string[] };
@@ -127,12 +127,12 @@ export interface Operations {
       readonly sources: Readonly<Record<"k8s.io/kubernetes" | "k8s.io/apiserver", string>>;
       readonly enable: string;
     };
-    readonly answer: Verdict & { readonly plugins: readonly string[] };
+    readonly answer: ValidationAnswer & { readonly plugins: readonly string[] };
   };
   /** Levels are in the order of the requests. */
   readonly "audit-policy": {
     readonly request: { readonly policy: string; readonly requests: readonly AuditedRequest[] };
-    readonly answer: Verdict & {
+    readonly answer: ValidationAnswer & {
       readonly levels: readonly {
         readonly level: "None" | "Metadata" | "Request" | "RequestResponse";
         readonly omitStages: readonly string[];
@@ -141,22 +141,22 @@ export interface Operations {
   };
   readonly "pod-security": {
     readonly request: ConfigRequest;
-    readonly answer: Verdict & {
+    readonly answer: ValidationAnswer & {
       readonly defaults: Readonly<Record<string, string>> | null;
       readonly exemptNamespaces: readonly string[] | null;
     };
   };
   /** Files of kube-apiserver, with apiVersion and kind. */
-  readonly authentication: { readonly request: ConfigRequest; readonly answer: Verdict };
-  readonly authorization: { readonly request: ConfigRequest; readonly answer: Verdict };
-  readonly encryption: { readonly request: ConfigRequest; readonly answer: Verdict };
+  readonly authentication: { readonly request: ConfigRequest; readonly answer: ValidationAnswer };
+  readonly authorization: { readonly request: ConfigRequest; readonly answer: ValidationAnswer };
+  readonly encryption: { readonly request: ConfigRequest; readonly answer: ValidationAnswer };
   /** What Talos sets by itself for hardening, without "proc.sys."; what a configuration says of one wins. */
   readonly "hardened-sysctls": {
     readonly request: object;
     readonly answer: { readonly sysctls: Readonly<Record<string, string>> };
   };
   /** What is set of a kubelet's configuration, without apiVersion and kind. */
-  readonly "kubelet-config": { readonly request: ConfigRequest; readonly answer: Verdict };
+  readonly "kubelet-config": { readonly request: ConfigRequest; readonly answer: ValidationAnswer };
 }
 
 export type Request = {

@@ -1,17 +1,17 @@
 /** Palisade's patcher against the configpatcher of both Talos versions. Talos encodes both results, so that they can be compared. */
 import fc from "fast-check";
-import { readPatch } from "../../../config/talos/patch-reader";
-import { createBaseDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { allMachines } from "../../../model/machine/plan";
-import { applySteps, PatchError } from "../../../model/machine/strategic-merge";
-import { renderCanonical, renderDocuments } from "../../../model/user-data";
+import { parseTalosPatch } from "../../../config/talos/patch-reader";
+import { buildUnpatchedDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { listAllMachinePlans } from "../../../model/machine/plan";
+import { applyPatchSteps, PatchError } from "../../../model/machine/strategic-merge";
+import { renderCanonicalDocuments, renderYamlDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { newBundle } from "../../../pki/new-bundle";
-import { full, machinesOf } from "../../support/model/machine/clusters";
-import { createDocument, INCOMPLETE_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
-import { planPatched } from "../../support/model/machine/patched";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
+import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
+import { createDocumentPatch, INCOMPLETE_DOCUMENT_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
+import { planPatchedMachines } from "../../support/model/machine/patched-plans";
 import { createPatches } from "./generated-patches";
-import { CONTRACTS, type Contract, judge, RUNS } from "./validator";
+import { CONTRACTS, type Contract, RUNS, runValidatorBatch } from "./validator";
 
 const GENERATED = 120 * RUNS;
 /** Talos 1.13 appends a deletion that finds no document, and then reads it as a second v1alpha1 document. */
@@ -20,14 +20,14 @@ const LEFTOVER = /^duplicate document \/v1alpha1\//;
 let bundle: SecretsBundle;
 
 beforeAll(async () => {
-  bundle = await newBundle(new Date());
+  bundle = await generateSecretsBundle(new Date());
 });
 
 function createBase(contract: Contract, role: "control-plane" | "worker"): readonly object[] {
-  const machines = machinesOf(full(contract));
-  const node = allMachines(machines).find((candidate) => candidate.role === role);
+  const machines = planMachinesForConfig(createFullConfig(contract));
+  const node = listAllMachinePlans(machines).find((candidate) => candidate.role === role);
   if (node === undefined) throw new Error(`there is no ${role}`);
-  return createBaseDocuments(machines.cluster, node, bundle);
+  return buildUnpatchedDocuments(machines.cluster, node, bundle);
 }
 
 /** The documents, or why Palisade rejects the patches. */
@@ -36,11 +36,11 @@ function applyPatches(
   base: readonly object[],
   texts: readonly string[],
 ): readonly object[] | string {
-  const read = texts.map((text) => readPatch(text, contract, () => "patch"));
+  const read = texts.map((text) => parseTalosPatch(text, contract, () => "patch"));
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) return problem.message;
   try {
-    return applySteps(
+    return applyPatchSteps(
       base,
       read.flatMap(({ steps }) => steps),
       contract,
@@ -64,22 +64,22 @@ function compare(
   cases: readonly (readonly string[])[],
   rewrite = (patches: readonly string[]) => patches,
 ): readonly Outcome[] {
-  const config = renderDocuments(base);
+  const config = renderYamlDocuments(base);
   const ours = cases.map((patches) => applyPatches(contract, base, patches));
-  const theirs = judge(
+  const theirs = runValidatorBatch(
     contract,
     cases.map((patches) => ({ op: "patch", config, patches: rewrite(patches) }) as const),
   );
-  const encoded = judge(
+  const encoded = runValidatorBatch(
     contract,
     ours.map((result, index) => {
       // Control plane nodes get YAML, and workers JSON.
-      const render = index % 2 === 0 ? renderDocuments : renderCanonical;
+      const render = index % 2 === 0 ? renderYamlDocuments : renderCanonicalDocuments;
       return { op: "patch", config: typeof result === "string" ? "" : render(result), patches: [] } as const;
     }),
   );
   // Talos 1.13 answers some patches with a text that it cannot read itself.
-  const reread = judge(
+  const reread = runValidatorBatch(
     contract,
     theirs.map((answer) => ({ op: "patch", config: answer.config, patches: [] }) as const),
   );
@@ -100,7 +100,9 @@ function separateDeletions(patches: readonly string[]): readonly string[] {
 
 it("deletes a document that the same patch adds, which Talos 1.13 only does in a second patch", () => {
   const base = createBase("1.13", "worker");
-  const documents = ["timeout: 90s", "$patch: delete"].map((fields) => createDocument("WatchdogTimerConfig", fields));
+  const documents = ["timeout: 90s", "$patch: delete"].map((fields) =>
+    createDocumentPatch("WatchdogTimerConfig", fields),
+  );
   const cases = [[documents.join("\n---\n")]];
   expect(compare("1.13", base, cases)).toMatchObject([
     { result: "only Talos rejects", reason: expect.stringMatching(LEFTOVER) },
@@ -122,12 +124,12 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
   });
 
   it("rejects the documents that Palisade calls incomplete", () => {
-    const requests = INCOMPLETE_CASES.flatMap(([patch]) => {
-      const { cluster, workers } = planPatched(contract, { all: [patch] }).machines;
+    const requests = INCOMPLETE_DOCUMENT_CASES.flatMap(([patch]) => {
+      const { cluster, workers } = planPatchedMachines(contract, { all: [patch] }).machines;
       return workers.map((node) => ({ op: "validate", config: renderMachineConfig(cluster, node, bundle) }) as const);
     });
-    expect(judge(contract, requests).map(({ error }) => error)).toEqual(
-      INCOMPLETE_CASES.map(() =>
+    expect(runValidatorBatch(contract, requests).map(({ error }) => error)).toEqual(
+      INCOMPLETE_DOCUMENT_CASES.map(() =>
         expect.stringMatching(/required|only .* volumes|no config files|missing port|empty value/),
       ),
     );
@@ -148,7 +150,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
       const isExplained = ({ patches, result, reason }: Outcome): boolean =>
         // Talos also checks links and firewall rules while it patches. Palisade rejects all patches for those.
         (result === "only Talos rejects" &&
-          planPatched(contract, { controlPlane: patches }).problems.some((text) =>
+          planPatchedMachines(contract, { controlPlane: patches }).problems.some((text) =>
             /one interface|host firewall/.test(text),
           )) ||
         // In 1.13, a second deletion of a missing document removes what the first one left behind.
@@ -166,12 +168,12 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
     (key) => {
       const cases = fc.sample(createPatches(contract), { numRuns: GENERATED }).map(([first]) => [first]);
       const accepted = cases.flatMap((patches) => {
-        const { machines, problems } = planPatched(contract, { [key]: patches });
+        const { machines, problems } = planPatchedMachines(contract, { [key]: patches });
         const [node] = key === "pool" ? machines.workers : machines.controlPlanes;
         if (problems.length > 0 || node === undefined) return [];
         return [{ patches, config: renderMachineConfig(machines.cluster, node, bundle) }];
       });
-      const answers = judge(
+      const answers = runValidatorBatch(
         contract,
         accepted.map(({ config }) => ({ op: "validate", config }) as const),
       );

@@ -1,8 +1,8 @@
 /** The ECR credential provider and registry logins before Talos' own loader and validator. */
 import { renderMachineConfig } from "../../../model/machine/documents";
-import { allMachines } from "../../../model/machine/plan";
+import { listAllMachinePlans } from "../../../model/machine/plan";
 import { buildPlan } from "../../../model/plan";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { createPrivateImagesConfig } from "../../support/model/private-images";
 import { ask } from "./validator";
 
@@ -11,8 +11,8 @@ it.each([
   ["1.14", "v1.14.1", "kind: KubeCredentialProviderConfig"],
 ] as const)("Talos %s accepts them", async (contract, version, form) => {
   const { machines } = buildPlan(createPrivateImagesConfig(version));
-  const bundle = await newBundle(new Date());
-  for (const node of allMachines(machines)) {
+  const bundle = await generateSecretsBundle(new Date());
+  for (const node of listAllMachinePlans(machines)) {
     const config = renderMachineConfig(machines.cluster, node, bundle);
     expect([config.includes(form), config.includes("RegistryAuthConfig")]).toEqual([node.role === "worker", true]);
     expect(ask(contract, { op: "validate", config })).toMatchObject({ error: null, warnings: [] });

@@ -1,10 +1,10 @@
 /** Compares what the check of node sizes assumes with Talos' sources. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { addUp, parseRequests } from "../../../model/add-ons/requests";
-import { RESERVED, STATIC_PODS } from "../../../model/pod-fit";
-import { CONTRACTS } from "./validator";
+import { parseResourceRequests, sumCpuAndMemory } from "../../../model/add-ons/requests";
+import { RESERVED_NODE_RESOURCES, STATIC_POD_REQUESTS } from "../../../model/pod-fit";
 import { pinnedSource } from "./sources";
+import { CONTRACTS } from "./validator";
 
 /** The kubelet's default of `evictionHard`, which Talos leaves as it is. */
 const EVICTION = { cpu: 0, memory: 100 };
@@ -15,8 +15,8 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
     const text = readFileSync(join(machinery, "constants/constants.go"), "utf8");
     const read = (name: string) => new RegExp(`KubeletSystemReserved${name} = "(\\w+)"`).exec(text)?.[1];
     const reserve = (role: string) =>
-      addUp([EVICTION, parseRequests({ cpu: read("CPU"), memory: read(`Memory${role}`) })]);
-    expect(RESERVED).toEqual({ controlPlane: reserve("ControlPlane"), worker: reserve("Worker") });
+      sumCpuAndMemory([EVICTION, parseResourceRequests({ cpu: read("CPU"), memory: read(`Memory${role}`) })]);
+    expect(RESERVED_NODE_RESOURCES).toEqual({ controlPlane: reserve("ControlPlane"), worker: reserve("Worker") });
   });
 
   test("requests as planned for its static pods", () => {
@@ -29,8 +29,8 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
       .flatMap((file) => [
         ...readFileSync(join(folder, file), "utf8").matchAll(/\(cfg\.Resources, "(\w+)", "(\w+)"\)/g),
       ])
-      .map(([, cpu, memory]) => parseRequests({ cpu, memory }));
+      .map(([, cpu, memory]) => parseResourceRequests({ cpu, memory }));
     expect(requests).toHaveLength(3);
-    expect(STATIC_PODS).toEqual(addUp(requests));
+    expect(STATIC_POD_REQUESTS).toEqual(sumCpuAndMemory(requests));
   });
 });

@@ -2,12 +2,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { argumentProblems, HARMLESS } from "../../../policy/machine-config/component-arguments";
-import { dangerousSettings } from "../../../policy/machine-config/dangerous-settings";
-import { MachineConfig, machineConfigText } from "../../../policy/machine-config/machine-config";
+import { HARMLESS_ARGUMENTS, listArgumentProblems } from "../../../policy/machine-config/component-arguments";
+import { checkDangerousSettings } from "../../../policy/machine-config/dangerous-settings";
+import { MachineConfig, parseMachineConfigText } from "../../../policy/machine-config/machine-config";
 import { generated } from "./generated";
-import { CONTRACTS, type Contract } from "./validator";
 import { pinnedSource, source } from "./sources";
+import { CONTRACTS, type Contract } from "./validator";
 
 const KUBERNETES = {
   module: "k8s.io/kubernetes",
@@ -29,7 +29,7 @@ function matches(folders: readonly string[], pattern: RegExp): ReadonlySet<strin
 }
 
 function read(contract: Contract, text: string): MachineConfig {
-  const answer = machineConfigText(text);
+  const answer = parseMachineConfigText(text);
   if (answer.kind !== "documents") throw new Error(`a configuration that is ${answer.kind}`);
   return new MachineConfig(answer.documents, contract);
 }
@@ -41,8 +41,8 @@ describe.each(
     const text = generated(contract, role);
     expect(parseAllDocuments(text).length).toBeGreaterThan(1);
     const config = read(contract, text);
-    expect(dangerousSettings(config)).toEqual([]);
-    expect(argumentProblems(config, {})).toEqual([]);
+    expect(checkDangerousSettings(config)).toEqual([]);
+    expect(listArgumentProblems(config, {})).toEqual([]);
   });
 });
 
@@ -61,6 +61,6 @@ test("names of arguments are those of Kubernetes' components, of etcd, or of fie
   const names = new Set([...matches(folders, /"([a-z][a-z0-9-]*)"/g), ...settings]);
   /** Of the modules controller-manager and cloud-provider, from which nothing here is built. */
   const elsewhere = ["allocate-node-cidrs", "cloud-provider", "cluster-cidr", "cluster-name", "configure-cloud-routes"];
-  expect(HARMLESS.size).toBeGreaterThan(40);
-  expect([...HARMLESS].filter((name) => !names.has(name) && !elsewhere.includes(name))).toEqual([]);
+  expect(HARMLESS_ARGUMENTS.size).toBeGreaterThan(40);
+  expect([...HARMLESS_ARGUMENTS].filter((name) => !names.has(name) && !elsewhere.includes(name))).toEqual([]);
 });

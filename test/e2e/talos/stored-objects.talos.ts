@@ -1,15 +1,16 @@
 /** k8s.io/api ships each kind as protobuf and as JSON, with every field set. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { FIELDS_FILE, renderFields } from "../../../dev/kubernetes-fields";
-import { convertToJson, isConvertible } from "../../../operations/etcd/object-json";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { generateProtobufFieldsSource, PROTOBUF_FIELDS_FILE } from "../../../dev/kubernetes-fields";
+import { convertToJson, isConvertibleToJson } from "../../../operations/etcd/object-json";
 import { decodeStoredObject } from "../../../operations/etcd/stored-object";
 import { moduleSources } from "../../rigs/lab/programs";
 
 test("the table of fields is that of the pinned k8s.io/api", () => {
-  if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(join(ROOT, FIELDS_FILE), renderFields());
-  expect(readFileSync(join(ROOT, FIELDS_FILE), "utf8")).toBe(renderFields());
+  if (process.env["UPDATE_GOLDEN"] === "1")
+    writeFileSync(join(PALISADE_ROOT, PROTOBUF_FIELDS_FILE), generateProtobufFieldsSource());
+  expect(readFileSync(join(PALISADE_ROOT, PROTOBUF_FIELDS_FILE), "utf8")).toBe(generateProtobufFieldsSource());
 });
 
 /** Kubernetes has removed `workloadRef`, a field of 1.35, so it is reported as unknown. */
@@ -32,7 +33,7 @@ test.each(readdirSync(TESTDATA).filter((name) => /^(?:HEAD|v1\.)/.test(name)))(
         name,
         json: JSON.parse(String(read(name)), (key, value) => (DROPPED.includes(key) ? undefined : value)),
       }))
-      .filter(({ json }) => isConvertible(json));
+      .filter(({ json }) => isConvertibleToJson(json));
     expect(samples.length).toBeGreaterThan(20);
     for (const { name, json } of samples) {
       if (json.kind === "PersistentVolume") for (const source of OTHER_SOURCES) delete json.spec[source];

@@ -1,9 +1,9 @@
 /** The table in config/talos has Talos' own Go types. `UPDATE_GOLDEN=1 npm run test:talos -- types` writes it. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listDeclarations } from "../../../config/talos/types";
-import { ask, CONTRACTS, type Contract } from "./validator";
+import { listTypeDeclarations } from "../../../config/talos/types";
 import { pinnedSource } from "./sources";
+import { ask, CONTRACTS, type Contract } from "./validator";
 
 /** From the calls that register them, because Talos' JSON schema lacks some. */
 function listKinds(contract: Contract): readonly string[] {
@@ -41,5 +41,5 @@ it("the table has each declaration of the supported versions once", () => {
 });
 
 it.each(CONTRACTS)("Talos %s gets every registered kind with its fields from the table", (contract) => {
-  expect(listDeclarations(contract)).toEqual(tables.get(contract)?.toSorted());
+  expect(listTypeDeclarations(contract)).toEqual(tables.get(contract)?.toSorted());
 });

@@ -1,8 +1,8 @@
 /** The validator itself: what it must refuse, it refuses, and each operation for its own reason. */
 import { parse, stringify } from "yaml";
 import { changed, generated, ownBundle } from "./generated";
-import { ask, CONTRACTS, type Contract, judge, talosctl } from "./validator";
 import type { Request } from "./operations";
+import { ask, CONTRACTS, type Contract, runValidatorBatch, talosctl } from "./validator";
 
 const VERSIONS: Readonly<Record<Contract, string>> = { "1.13": "v1.13.9", "1.14": "v1.14.1" };
 
@@ -34,13 +34,13 @@ describe.each(CONTRACTS)("the validator of %s", (contract) => {
       { op: "validate", conf: "" },
     ] as unknown as readonly Request[];
     for (const request of wrong)
-      expect(() => judge(contract, [request])).toThrow(`talos-validator-${contract}: validat`);
+      expect(() => runValidatorBatch(contract, [request])).toThrow(`talos-validator-${contract}: validat`);
   });
 
   it("answers in the order of the requests", () => {
     const good = { op: "validate", config: generated(contract, "worker") } as const;
     const bad = { op: "validate", config: "machine: 1" } as const;
-    const answers = judge(
+    const answers = runValidatorBatch(
       contract,
       Array.from({ length: 60 }, (_, index) => (index % 3 === 0 ? bad : good)),
     );

@@ -41,7 +41,7 @@ function run(program: string, args: readonly string[], input: string): Ended {
  * Answers of one process, in the order of the requests. Throws where the validator could not do its work; that something is wrong
  * with what it validates is an answer.
  */
-export function judge<const Requests extends readonly Request[]>(
+export function runValidatorBatch<const Requests extends readonly Request[]>(
   contract: Contract,
   requests: Requests,
 ): Answers<Requests> {
@@ -56,7 +56,7 @@ export function judge<const Requests extends readonly Request[]>(
 
 /** Answer to one request; a batch is as fast as one. */
 export function ask<const One extends Request>(contract: Contract, request: One): Answers<[One]>[0] {
-  return judge<[One]>(contract, [request])[0];
+  return runValidatorBatch<[One]>(contract, [request])[0];
 }
 
 export interface KubeletAnswer {

@@ -3,8 +3,8 @@ import { parse } from "yaml";
 import type { StackConfig } from "../../../config/schema/schema";
 import { planCilium } from "../../../model/add-ons/cilium";
 import { planFalco } from "../../../model/add-ons/falco";
-import { ALERT_RULES } from "../../../model/monitoring/log-alarms";
-import { stackConfig } from "../../support/model/stack-config";
+import { LOG_ALARM_RULES } from "../../../model/monitoring/log-alarms";
+import { createStackConfig } from "../../support/model/stack-config";
 
 /** A program of the container's image. A rule may use only these fields, of libsinsp and the container plugin 0.7.1. */
 const FROM_IMAGE = {
@@ -59,13 +59,13 @@ function evaluate(condition: string, event: Fields): boolean {
 }
 
 /** Falco reports the first rule that matches. */
-function report(changes: Changes, config: StackConfig = stackConfig()): string {
+function report(changes: Changes, config: StackConfig = createStackConfig()): string {
   const { "talos.yaml": text = "" } = planFalco(config).values["customRules"] as Fields;
   const rules: readonly Readonly<Record<"rule" | "condition" | "priority", string>>[] = parse(text);
   const [first] = rules.filter(({ condition }) => evaluate(condition, { ...FROM_IMAGE, ...changes }));
   if (first === undefined) return "nothing";
   const priority = first.priority.charAt(0) + first.priority.slice(1).toLowerCase();
-  return `${ALERT_RULES["alert-falco"].line.test(JSON.stringify({ priority })) ? "alarm" : "log"}: ${first.rule}`;
+  return `${LOG_ALARM_RULES["alert-falco"].line.test(JSON.stringify({ priority })) ? "alarm" : "log"}: ${first.rule}`;
 }
 
 const VOLUME = { "proc.is_exe_lower_layer": "false", "proc.exepath": "/tmp/program" };
@@ -93,7 +93,7 @@ it.each<[string, Changes, string]>([
 });
 
 it("only logs programs from volumes and memory under an older pin", () => {
-  const pinned: StackConfig = { ...stackConfig(), requirements: { version: "0.3.0" } };
+  const pinned: StackConfig = { ...createStackConfig(), requirements: { version: "0.3.0" } };
   expect([VOLUME, MEMORY, WRITABLE_ROOT].map((changes) => report(changes, pinned))).toEqual([
     "log: Pod runs a program from a volume",
     "log: Pod runs a program from memory",
@@ -102,7 +102,7 @@ it("only logs programs from volumes and memory under an older pin", () => {
 });
 
 it("has no init container of Cilium that copies a program to the host and runs it there", () => {
-  expect(planCilium(stackConfig()).values).toMatchObject({
+  expect(planCilium(createStackConfig()).values).toMatchObject({
     cgroup: { autoMount: { enabled: false } },
     sysctlfix: { enabled: false },
   });

@@ -1,10 +1,10 @@
 /** The functions get the workloads' names without the add-ons' modules. `UPDATE_GOLDEN=1 npm test -- golden` writes them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { ADD_ON_WORKLOADS } from "../../../model/add-ons/catalog";
 
-const FILE = join(ROOT, "model", "add-ons", "workload-names.ts");
+const FILE = join(PALISADE_ROOT, "model", "add-ons", "workload-names.ts");
 
 test("workload-names.ts lists the workloads of every add-on", () => {
   const rows = ADD_ON_WORKLOADS.map(

@@ -1,17 +1,17 @@
 import { parse } from "yaml";
-import { partOf } from "../../../config/read/schema-walk";
-import { logForwarder } from "../../../model/add-ons/log-forwarder";
-import { CONTROL_PLANE } from "../../../model/add-ons/placement";
-import { logGroupArn, logGroupName } from "../../../model/arns";
+import { getOwnProperty } from "../../../config/read/schema-walk";
+import { planLogForwarder } from "../../../model/add-ons/log-forwarder";
+import { CONTROL_PLANE_LABEL } from "../../../model/add-ons/placement";
+import { getLogGroupArn, getLogGroupName } from "../../../model/arns";
 import { planRoles } from "../../../model/iam/roles";
-import { stackConfig } from "../../support/model/stack-config";
+import { createStackConfig } from "../../support/model/stack-config";
 
-const config = stackConfig();
-const { objects } = logForwarder(config);
+const config = createStackConfig();
+const { objects } = planLogForwarder(config);
 
 function read(kind: string, name: string, ...path: readonly string[]): unknown {
   const object = objects.find((one) => one.kind === kind && one.metadata.name === name);
-  return path.reduce<unknown>(partOf, object);
+  return path.reduce<unknown>(getOwnProperty, object);
 }
 const readPod = (name: string, ...path: readonly string[]) =>
   read("DaemonSet", name, "spec", "template", "spec", ...path);
@@ -25,10 +25,10 @@ it("keeps the released selector, which is immutable, and selects no pod twice", 
 });
 
 it("runs one forwarder on each node, which resumes from the released state folder", () => {
-  expect(readPod("log-forwarder", "nodeSelector")).toEqual({ [CONTROL_PLANE]: "" });
+  expect(readPod("log-forwarder", "nodeSelector")).toEqual({ [CONTROL_PLANE_LABEL]: "" });
   expect(readPod("log-forwarder-worker", "affinity", "nodeAffinity")).toEqual({
     requiredDuringSchedulingIgnoredDuringExecution: {
-      nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_PLANE, operator: "DoesNotExist" }] }],
+      nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_PLANE_LABEL, operator: "DoesNotExist" }] }],
     },
   });
   for (const name of ["log-forwarder", "log-forwarder-worker"]) {
@@ -50,7 +50,7 @@ it.each([
   expect(JSON.stringify(role?.trust)).toContain(`:kube-system:${readPod(name, "serviceAccountName")}"`);
   const text = String(read("ConfigMap", name, "data", "fluent-bit.yaml"));
   const outputs: readonly { readonly log_group_name?: string }[] = parse(text).pipeline.outputs;
-  const prefix = logGroupArn(config, "nodes").replace(logGroupName(config, "nodes"), "");
+  const prefix = getLogGroupArn(config, "nodes").replace(getLogGroupName(config, "nodes"), "");
   const sent = outputs.flatMap(({ log_group_name: group }) => (group === undefined ? [] : `${prefix}${group}:*`));
   const allowed = role?.policies.flatMap(({ document }) => document.Statement.flatMap(({ Resource }) => Resource));
   expect(allowed?.toSorted()).toEqual(sent.toSorted());
@@ -59,11 +59,11 @@ it.each([
 
 it("sends Envoy's output to its own log group only, and not to the SIEM", () => {
   const siem = { endpoint: "tls://siem.example.com:6514" } as NonNullable<typeof config.logs.siem>;
-  const settings = logForwarder({ ...config, logs: { ...config.logs, siem } }).objects.findLast(
+  const settings = planLogForwarder({ ...config, logs: { ...config.logs, siem } }).objects.findLast(
     ({ kind }) => kind === "ConfigMap",
   );
   const { inputs, outputs }: Record<"inputs" | "outputs", readonly Record<string, string>[]> = parse(
-    String(["data", "fluent-bit.yaml"].reduce<unknown>(partOf, settings)),
+    String(["data", "fluent-bit.yaml"].reduce<unknown>(getOwnProperty, settings)),
   ).pipeline;
   const { tag = "" } = inputs.find(({ path }) => path?.includes("kube-system_cilium-envoy-")) ?? {};
   const matching = outputs.filter(({ match, match_regex = `^${match}` }) => new RegExp(match_regex).test(tag));

@@ -1,15 +1,15 @@
 import type { StackConfig } from "../../../config/schema/schema";
-import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
-import { type ChartValue, chartFile } from "../../../model/add-ons/release";
+import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
+import { type ChartValue, getLocalChartPath } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
-import { planFlows } from "../../../model/network/ports";
-import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+import { planNetworkFlows } from "../../../model/network/ports";
+import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
 
 const plan = (config: StackConfig) => planAddOns(config, planNetwork(config));
-const config = stackConfig();
-const full = everyAddOn(config);
+const config = createStackConfig();
+const full = enableAllAddOns(config);
 const release = (from: StackConfig, name: string) => {
-  const found = releasesOf(plan(from)).find((one) => one.name === name);
+  const found = listHelmReleases(plan(from)).find((one) => one.name === name);
   if (found === undefined) throw new Error(`no release ${name}`);
   return found;
 };
@@ -24,7 +24,7 @@ function texts(value: ChartValue): readonly string[] {
 describe("releases", () => {
   it("name all images by digest, and use each in their values", () => {
     const withoutDigest: string[] = [];
-    for (const { images, values } of releasesOf(plan(full))) {
+    for (const { images, values } of listHelmReleases(plan(full))) {
       for (const image of images) {
         expect(image).toMatch(/^[\w./-]+:v?\d[\w.-]+(?:@sha256:[0-9a-f]{64})?$/);
         expect([image, texts(values).some((text) => image.endsWith(text) && /^\S*\d\.\d/.test(text))]).toEqual([
@@ -45,11 +45,11 @@ describe("releases", () => {
 
   it("name a file by the digest of its contents", () => {
     const { chart } = release(config, "metrics-server");
-    expect(chartFile(chart)).toBe(`./.palisade/charts/metrics-server-3.13.1-sha256-${chart.digest}.tgz`);
-    for (const { chart: any } of releasesOf(plan(full))) {
+    expect(getLocalChartPath(chart)).toBe(`./.palisade/charts/metrics-server-3.13.1-sha256-${chart.digest}.tgz`);
+    for (const { chart: any } of listHelmReleases(plan(full))) {
       expect(any.digest).toMatch(/^[0-9a-f]{64}$/);
       expect(any.url).toContain(any.version);
-      expect(chartFile(any).endsWith(".tgz")).toBe(any.url.endsWith(".tgz"));
+      expect(getLocalChartPath(any).endsWith(".tgz")).toBe(any.url.endsWith(".tgz"));
     }
   });
 
@@ -64,10 +64,10 @@ describe("releases", () => {
 });
 
 describe("Cilium", () => {
-  const values = (change = {}) => release(stackConfig(change), "cilium").values;
+  const values = (change = {}) => release(createStackConfig(change), "cilium").values;
 
   it("takes the pod network from Kubernetes, and the port that the matrix opens", () => {
-    const vxlan = planFlows(config).filter(({ service }) => service === "vxlan");
+    const vxlan = planNetworkFlows(config).filter(({ service }) => service === "vxlan");
     expect(vxlan.length).toBeGreaterThan(0);
     expect(values()).toMatchObject({
       ipam: { mode: "kubernetes" },

@@ -1,18 +1,18 @@
 import { ConfigError, formatProblem } from "../../../config/error";
 import { checkConfig } from "../../../config/read/check";
-import { releasesOf } from "../../../model/add-ons/plan";
+import { listHelmReleases } from "../../../model/add-ons/plan";
 import type { ChartValues } from "../../../model/add-ons/release";
 import { buildPlan, type Plan, planProblems } from "../../../model/plan";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
-import { flat } from "../../support/config/arbitrary";
-import { type Edit, edited } from "../../support/config/sample";
+import { toFlatConfigMap } from "../../support/config/arbitrary";
+import { type ConfigEdit, createEditedSample } from "../../support/config/sample";
 
-function planWith(...edits: readonly Edit[]): Plan {
-  const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false };
+function planWith(...edits: readonly ConfigEdit[]): Plan {
+  const source = { environment: "staging", values: toFlatConfigMap(createEditedSample(edits)), isSecret: () => false };
   return buildPlan(checkConfig(source, planProblems).config);
 }
 
-function listProblems(...edits: readonly Edit[]): readonly string[] {
+function listProblems(...edits: readonly ConfigEdit[]): readonly string[] {
   try {
     planWith(...edits);
     return [];
@@ -23,7 +23,7 @@ function listProblems(...edits: readonly Edit[]): readonly string[] {
 }
 
 function readValues(plan: Plan, name: string): ChartValues | undefined {
-  return releasesOf(plan.addOns).find((release) => release.name === name)?.values;
+  return listHelmReleases(plan.addOns).find((release) => release.name === name)?.values;
 }
 
 const plain = planWith();
@@ -88,7 +88,7 @@ describe("Helm values", () => {
 
 const DOMAIN = { exposure: "internet", pool: "general", domain: "apps.example.com" };
 const REPOSITORY = { namespace: "site", url: "https://git.example.com/site", reachable: true };
-const EVERY_ADD_ON: readonly Edit[] = [
+const EVERY_ADD_ON: readonly ConfigEdit[] = [
   ["applications", { ...DOMAIN, hostedZoneId: "Z0123456789ABCDEFGHIJ" }],
   ["gitOps", { repositories: [REPOSITORY], helmController: true }],
 ];
@@ -102,7 +102,7 @@ test.each(["clusterMaxConnections", "clusterMaxPendingRequests", "clusterMaxRequ
 );
 
 test("Flux's Helm values point to the key for its Helm controller", () => {
-  const edits: Edit[] = [
+  const edits: ConfigEdit[] = [
     ["gitOps", { repositories: [{ ...REPOSITORY, reachable: false }] }],
     ["addOns.flux.values.helmController.create", true],
   ];
@@ -110,7 +110,7 @@ test("Flux's Helm values point to the key for its Helm controller", () => {
 });
 
 describe("Helm values in the release that results", () => {
-  const set = (path: string, value: unknown): Edit => [`addOns.${path.replace(".", ".values.")}`, value];
+  const set = (path: string, value: unknown): ConfigEdit => [`addOns.${path.replace(".", ".values.")}`, value];
 
   it.each([
     ["cilium.resources.limits.memory", "256Mi", 'must not be below the default request of "384Mi", got "256Mi"'],
@@ -175,7 +175,7 @@ describe("Helm values in the release that results", () => {
   });
 
   it("has a check for every tuning value of the policies", () => {
-    const releases = releasesOf(planWith(...EVERY_ADD_ON).addOns);
+    const releases = listHelmReleases(planWith(...EVERY_ADD_ON).addOns);
     const edits = releases.flatMap(({ name, chart }) =>
       (REVIEWED_CHARTS[chart.name]?.tuningValues ?? []).map((path) =>
         set(`${name}.${path}${path.endsWith("resources") ? ".limits.cpu" : ""}`, "plenty"),
@@ -190,7 +190,10 @@ describe("Helm values in the release that results", () => {
 });
 
 describe("host names of a repository", () => {
-  const list = (...hostnames: readonly string[]): Edit => ["gitOps", { repositories: [{ ...REPOSITORY, hostnames }] }];
+  const list = (...hostnames: readonly string[]): ConfigEdit => [
+    "gitOps",
+    { repositories: [{ ...REPOSITORY, hostnames }] },
+  ];
 
   it("are rejected where no route can attach to the gateway", () => {
     const names = list("www.example.com", "apps.example.com", "myapps.example.com");
@@ -281,7 +284,7 @@ test("add-ons come from Docker Hub only through its mirror", () => {
 
 describe("pools", () => {
   it("may scale to zero, with a warning for the gateway's", () => {
-    const gateway: Edit = ["applications", { exposure: "internet", pool: "general", domain: "apps.example.com" }];
+    const gateway: ConfigEdit = ["applications", { exposure: "internet", pool: "general", domain: "apps.example.com" }];
     expect(planWith(["workers.0.min", 0]).warnings).toEqual([]);
     expect(planWith(gateway, ["workers.0.min", 0]).warnings).toEqual([
       expect.stringContaining("palisade:workers[0].min: lets the gateway's pool"),

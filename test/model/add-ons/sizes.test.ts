@@ -1,16 +1,16 @@
 /** What follows the worker pools: CoreDNS' size, and the autoscaler's templates. */
 import { checkConfig } from "../../../config/read/check";
 import { planAutoscaler } from "../../../model/add-ons/autoscaler";
-import { planDnsSize, warnOfDnsReplicas } from "../../../model/kubernetes/cluster-dns";
+import { listDnsReplicaWarnings, planCoreDnsSizePatches } from "../../../model/kubernetes/cluster-dns";
 import { planNetwork } from "../../../model/network/network";
-import { flat } from "../../support/config/arbitrary";
-import { edited } from "../../support/config/sample";
+import { toFlatConfigMap } from "../../support/config/arbitrary";
+import { createEditedSample } from "../../support/config/sample";
 
 function load(keys: object) {
-  const values = flat(edited(Object.entries({ "requirements.version": "0.4.0", ...keys })));
+  const values = toFlatConfigMap(createEditedSample(Object.entries({ "requirements.version": "0.4.0", ...keys })));
   return checkConfig({ environment: "staging", values, isSecret: () => false }).config;
 }
-const listPatches = (keys: object) => planDnsSize(load(keys)).map(({ objects }) => objects[0]?.["spec"]);
+const listPatches = (keys: object) => planCoreDnsSizePatches(load(keys)).map(({ objects }) => objects[0]?.["spec"]);
 const taints = [{ key: "batch", value: "true", effect: "NoSchedule" }];
 const TAINTED = { name: "batch", instanceType: "m7i.large", size: 50, min: 50, max: 200, taints };
 
@@ -33,7 +33,9 @@ it("gives Talos' own values for its memory limit", () => {
 });
 
 it("warns of more replicas than nodes", () => {
-  expect([6, 7].map((count) => warnOfDnsReplicas(load({ "kubernetes.dnsReplicas": count })).length)).toEqual([0, 1]);
+  expect([6, 7].map((count) => listDnsReplicaWarnings(load({ "kubernetes.dnsReplicas": count })).length)).toEqual([
+    0, 1,
+  ]);
 });
 
 describe("the autoscaler", () => {

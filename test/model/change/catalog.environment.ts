@@ -1,18 +1,18 @@
 /** What KEY_EFFECTS declares about nodes, groups and permissions is what the plans of the catalog's edits show. */
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
-import type { Subject } from "../../../config/schema/effects";
+import type { AffectedPlanPart } from "../../../config/schema/effects";
 import { compareConfigurations } from "../../../model/change/compare";
-import type { Configuration } from "../../../model/change/configuration";
-import type { Effect } from "../../../model/change/effect";
-import { KEY_EFFECTS } from "../../../model/change/key-effects";
-import { BASES, IAM } from "../../support/model/change/bases";
-import { describeEdited, type Edits } from "../../support/model/change/sides";
-import { recordedStack } from "../../support/stack/recorded-environment";
+import type { ConfigSnapshot } from "../../../model/change/config-snapshot";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { CHANGE_EFFECTS_BY_KEY } from "../../../model/change/key-effects";
+import { BASE_STACK_FILES, IAM_ARN_PREFIX } from "../../support/model/change/base-stack-files";
+import { planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
+import { recordStackFile } from "../../support/stack/recorded-environment";
 import { CATALOG, type CatalogEdit } from "./catalog";
 
-const hasStep = ({ steps = [] }: Effect, target: string): boolean => steps.some((step) => step.target === target);
+const hasStep = ({ steps = [] }: ChangeEffect, target: string): boolean => steps.some((step) => step.target === target);
 
-const IS_ABOUT: Readonly<Record<Subject, (effect: Effect) => boolean>> = {
+const IS_ABOUT: Readonly<Record<AffectedPlanPart, (effect: ChangeEffect) => boolean>> = {
   "control-plane": (effect) => hasStep(effect, "control-plane"),
   "single-node": ({ text }) => text.startsWith("needs a new disk"),
   workers: ({ text }) => /^replaces (?:the|those) workers of/.test(text),
@@ -26,24 +26,24 @@ const NAMES = /\[\]\.(?:name|namespace)$/;
 /** Add-ons that cannot be turned off. */
 const CONSTANT = /^addOns\.(?:aws-cloud-.*|cilium|cert-manager|flux)\.enabled$/;
 
-const BOUNDED = { ...BASES.small, "account.permissionsBoundaryArn": `${IAM}:policy/boundary` };
+const BOUNDED = { ...BASE_STACK_FILES.small, "account.permissionsBoundaryArn": `${IAM_ARN_PREFIX}:policy/boundary` };
 
-const described = new Map<Edits, Configuration>();
+const described = new Map<StackFileEdits, ConfigSnapshot>();
 
-function describeOnce(edits: Edits): Configuration {
-  const configuration = described.get(edits) ?? describeEdited(edits).configuration;
+function describeOnce(edits: StackFileEdits): ConfigSnapshot {
+  const configuration = described.get(edits) ?? planEditedSample(edits).configuration;
   described.set(edits, configuration);
   return configuration;
 }
 
-function compareBothWays(before: Configuration, after: Configuration): readonly Effect[] {
+function compareBothWays(before: ConfigSnapshot, after: ConfigSnapshot): readonly ChangeEffect[] {
   return [...compareConfigurations(before, after), ...compareConfigurations(after, before)];
 }
 
 const compared = CATALOG.map((edit) => {
-  const after = { ...BASES[edit.base], ...edit.change };
+  const after = { ...BASE_STACK_FILES[edit.base], ...edit.change };
   const effects = [
-    ...compareBothWays(describeOnce(BASES[edit.base]), describeOnce(after)),
+    ...compareBothWays(describeOnce(BASE_STACK_FILES[edit.base]), describeOnce(after)),
     // `bootstrap` also writes the permissions boundary, which allows what the environment's roles need.
     ...(edit.base === "small" && !edit.key.startsWith("account.")
       ? compareBothWays(describeOnce(BOUNDED), describeOnce({ ...BOUNDED, ...edit.change }))
@@ -52,26 +52,26 @@ const compared = CATALOG.map((edit) => {
   return { ...edit, after, effects };
 });
 
-function isCause(key: CatalogEdit["key"], { causes }: Effect): boolean {
+function isCause(key: CatalogEdit["key"], { causes }: ChangeEffect): boolean {
   return causes.some((cause) => cause.key.replace(/\[[^\]]*\]/g, "[]") === key.replace(NAMES, "[]"));
 }
 
-const recordedTypes = new Map<Edits, readonly string[]>();
+const recordedTypes = new Map<StackFileEdits, readonly string[]>();
 
 /** With the types of the program's resources, which decide a part of the deploy role's permissions. */
-async function describeRecorded(edits: Edits): Promise<Configuration> {
+async function describeRecorded(edits: StackFileEdits): Promise<ConfigSnapshot> {
   if (!recordedTypes.has(edits)) {
-    const { values, secrets } = describeEdited(edits);
+    const { values, secrets } = planEditedSample(edits);
     const masked = Object.keys(secrets).map((key) => [
       `palisade:${key}`,
       key === "registryPasswords" ? JSON.stringify({ "docker.io": SECRET_PLACEHOLDER }) : SECRET_PLACEHOLDER,
     ]);
     const secretKeys = masked.map(([key = ""]) => key);
     const stackFile = { environment: "prod", values: { ...values, ...Object.fromEntries(masked) }, secretKeys };
-    const { resources } = (await recordedStack(stackFile)).deployment.deployment;
+    const { resources } = (await recordStackFile(stackFile)).deployment.deployment;
     recordedTypes.set(edits, [...new Set(resources.map(({ type }) => type))]);
   }
-  return describeEdited(edits, recordedTypes.get(edits)).configuration;
+  return planEditedSample(edits, recordedTypes.get(edits)).configuration;
 }
 
 it("changes the key of each edit", () => {
@@ -86,11 +86,11 @@ it("finds a changed key that declares each effect", () => {
   expect(orphans).toEqual([]);
 });
 
-const declarations = Object.entries(KEY_EFFECTS).flatMap(([key, declared]) =>
+const declarations = Object.entries(CHANGE_EFFECTS_BY_KEY).flatMap(([key, declared]) =>
   declared.flatMap(({ subject, summary }) => {
     if (subject === undefined) return [];
     const edits = compared.filter((edit) => edit.key === key);
-    const shows = (effects: readonly Effect[]): boolean =>
+    const shows = (effects: readonly ChangeEffect[]): boolean =>
       effects.some((effect) => IS_ABOUT[subject](effect) && isCause(key, effect));
     return [{ name: `${key}: ${summary} (${subject})`, subject, summary, edits, shows }];
   }),
@@ -109,7 +109,7 @@ it("has an edit that shows each declared effect", async () => {
   for (const { name, subject, edits, shows } of declarations) {
     let isSeen = edits.some(({ effects }) => shows(effects));
     for (const { base, after } of subject === "permissions" ? edits : []) {
-      isSeen ||= shows(compareBothWays(await describeRecorded(BASES[base]), await describeRecorded(after)));
+      isSeen ||= shows(compareBothWays(await describeRecorded(BASE_STACK_FILES[base]), await describeRecorded(after)));
     }
     if (!isSeen) unseen.push(name);
   }

@@ -1,8 +1,8 @@
-import { configSchema, SECRET_KEYS } from "../../../config/schema/schema";
-import { keyRows } from "../../../dev/config-docs";
-import { describePlan } from "../../../model/change/configuration";
-import { KEY_EFFECTS, summarizeKey } from "../../../model/change/key-effects";
-import { compareEdits, describeEdited, type Edits } from "../../support/model/change/sides";
+import { SECRET_CONFIG_KEYS, stackConfigSchema } from "../../../config/schema/schema";
+import { listDocumentedKeys } from "../../../dev/config-docs";
+import { buildSnapshotFromPlan } from "../../../model/change/config-snapshot";
+import { CHANGE_EFFECTS_BY_KEY, summarizeKeyEffects } from "../../../model/change/key-effects";
+import { listEffectsOfEdits, planEditedSample, type StackFileEdits } from "../../support/model/change/edited-configs";
 
 const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
 const AMI = { id: "ami-0123456789abcdef0" };
@@ -22,37 +22,39 @@ const SERVING = {
 };
 
 describe("the table of effects", () => {
-  const paths = [...keyRows(configSchema).map(({ path }) => path), ...SECRET_KEYS];
+  const paths = [...listDocumentedKeys(stackConfigSchema).map(({ path }) => path), ...SECRET_CONFIG_KEYS];
 
   it("declares every key of the schema", () => {
-    expect(paths.filter((path) => summarizeKey(path) === undefined)).toEqual([]);
-    expect(["network.newKey", "workers[].newKey", "newSection"].map(summarizeKey)).toEqual(Array(3).fill(undefined));
+    expect(paths.filter((path) => summarizeKeyEffects(path) === undefined)).toEqual([]);
+    expect(["network.newKey", "workers[].newKey", "newSection"].map(summarizeKeyEffects)).toEqual(
+      Array(3).fill(undefined),
+    );
   });
 
   it("has no key that the schema lacks", () => {
-    expect(Object.keys(KEY_EFFECTS).filter((key) => !paths.includes(key.replace(/\[\]$/, "")))).toEqual([]);
+    expect(Object.keys(CHANGE_EFFECTS_BY_KEY).filter((key) => !paths.includes(key.replace(/\[\]$/, "")))).toEqual([]);
   });
 
   it("reads the same values from a plan as from the stack file", () => {
-    const { plan, configuration } = describeEdited(BACKUPS);
-    expect(configuration.settings).toMatchObject(describePlan(plan, false).settings);
+    const { plan, configuration } = planEditedSample(BACKUPS);
+    expect(configuration.settings).toMatchObject(buildSnapshotFromPlan(plan, false).settings);
   });
 });
 
-it.each<[string, Edits, Edits?]>([
+it.each<[string, StackFileEdits, StackFileEdits?]>([
   ["no edit", {}],
   ["a default that is written out", { "network.dnsZone": "prod.palisade.internal", "controlPlane.placement": ZONES }],
   ["an add-on that was on already", { addOns: { falco: { enabled: true } }, "controlPlane.autoHeal": true }],
   ["a pool's default architecture", { "workers.0.architecture": "amd64" }],
   ["a reordered list", { workers: [pool("b"), pool("a")] }, { workers: [pool("a"), pool("b")] }],
 ])("%s has no effect", (...[, change, base]) => {
-  expect(compareEdits(change, base)).toEqual([]);
+  expect(listEffectsOfEdits(change, base)).toEqual([]);
 });
 
-const listRejected = (change: Edits, base?: Edits) =>
-  compareEdits(change, base).flatMap(({ kind, key }) => (kind === "rejected" ? [key] : []));
+const listRejected = (change: StackFileEdits, base?: StackFileEdits) =>
+  listEffectsOfEdits(change, base).flatMap(({ kind, key }) => (kind === "rejected" ? [key] : []));
 
-it.each<[string, Edits, Edits?]>([
+it.each<[string, StackFileEdits, StackFileEdits?]>([
   ["account.id", { "account.id": "444455556666" }],
   ["account.stateBucket", { "account.stateBucket": "other-state" }],
   ["network.vpcCidr", { "network.vpcCidr": "10.21.0.0/16" }],
@@ -81,7 +83,7 @@ it.each<[string, Edits, Edits?]>([
   expect(listRejected(change, base)).toEqual([key]);
 });
 
-it.each<[Edits, Edits?]>([
+it.each<[StackFileEdits, StackFileEdits?]>([
   [{ "kubernetes.version": "1.37.0" }],
   [{ "kubernetes.version": "1.36.1" }],
   [{ ...volume(100), "talos.image": AMI }, volume(200)],
@@ -96,7 +98,7 @@ const CONTROL_PLANE = ["a", "b", "c"].map((identity) => `control-plane-${identit
 const GENERAL = ["a", "b", "c"].map((zone) => `workers-general-${zone}`);
 const all = (action: string, ...names: readonly string[]) => names.map((name) => `${action} ${name}`);
 
-it.each<[Edits, readonly string[], Edits?]>([
+it.each<[StackFileEdits, readonly string[], StackFileEdits?]>([
   [{ "kubernetes.version": "1.36.3" }, all("replaced", ...CONTROL_PLANE, ...GENERAL)],
   [{ "controlPlane.instanceType": "m7i.xlarge" }, all("restarted", ...CONTROL_PLANE)],
   [{ "workers.0.labels": { tier: "web" } }, all("replaced", ...GENERAL)],
@@ -114,11 +116,11 @@ it.each<[Edits, readonly string[], Edits?]>([
     SINGLE,
   ],
 ])("predicts the steps of %j", (...[change, steps, base]) => {
-  const effects = compareEdits(change, base);
+  const effects = listEffectsOfEdits(change, base);
   expect(effects.flatMap(({ steps = [] }) => steps.map(({ action, name }) => `${action} ${name}`))).toEqual(steps);
 });
 
-it.each<[string, string, RegExp, Edits, Edits?]>([
+it.each<[string, string, RegExp, StackFileEdits, StackFileEdits?]>([
   ["data", "backups.keepDays", /expires/, { "backups.keepDays": 30 }, { ...BACKUPS, "backups.keepDays": 365 }],
   ["data", "logs.retentionDays", /expires/, { "logs.retentionDays": 90 }],
   ["protection", "logs.retentionDays", /shortens the Object Lock/, { "logs.retentionDays": 90 }],
@@ -151,19 +153,19 @@ it.each<[string, string, RegExp, Edits, Edits?]>([
   ["bootstrap", "account.backupRegions", /first/, { "account.backupRegions": ["eu-west-1"] }],
 ])("finds an effect of the kind %s for %s", (...[kind, key, text, change, base]) => {
   const causes = expect.arrayContaining([expect.objectContaining({ key })]);
-  expect(compareEdits(change, base)).toContainEqual(
+  expect(listEffectsOfEdits(change, base)).toContainEqual(
     expect.objectContaining({ kind, causes, text: expect.stringMatching(text) }),
   );
 });
 
-it.each<[string | undefined, Edits]>([
+it.each<[string | undefined, StackFileEdits]>([
   ["the control plane and pool general", {}],
   ["pool general", { "talos.image": { id: "ami-0aaaaaaaaaaaaaaa1" } }],
   ["the control plane", { "workers.0.image": { id: "ami-0aaaaaaaaaaaaaaa2" } }],
   [undefined, { "talos.image": { id: "ami-0aaaaaaaaaaaaaaa1" }, "workers.0.image": { id: "ami-0aaaaaaaaaaaaaaa2" } }],
 ])("a new minor version of Talos keeps the AMI of: %s", (names, change) => {
   const base = { "talos.version": "v1.13.9", "talos.image": AMI, "workers.0.image": { id: "ami-0bbbbbbbbbbbbbbb1" } };
-  const effects = compareEdits({ "talos.version": "v1.14.1", ...change }, base);
+  const effects = listEffectsOfEdits({ "talos.version": "v1.14.1", ...change }, base);
   expect(effects.flatMap(({ text }) => /^keeps the AMI of (.+): .* Talos 1.14/.exec(text)?.[1] ?? [])[0]).toBe(names);
   expect(effects.filter(({ kind }) => kind === "rejected")).toEqual([]);
 });
@@ -171,7 +173,7 @@ it.each<[string | undefined, Edits]>([
 it("gives each effect the key and both values", () => {
   // With another trail there is no audit bucket, and so no lock.
   const trail = { mode: "existing", arn: "arn:aws:cloudtrail:eu-central-1:999988887777:trail/organization" };
-  expect(compareEdits({ "logs.retentionDays": 400 }, { "logs.trail": trail })).toEqual([
+  expect(listEffectsOfEdits({ "logs.retentionDays": 400 }, { "logs.trail": trail })).toEqual([
     { kind: "in-place", text: "", causes: [{ key: "logs.retentionDays", before: 365, after: 400 }] },
   ]);
 });
@@ -180,17 +182,17 @@ it("names a patch as the cause, and shows none of its values", () => {
   const patch = (count: string) => ({
     "talos.workerPatches": [{ machine: { sysctls: { "vm.max_map_count": count } } }],
   });
-  const [effect, ...others] = compareEdits(patch("262144"), patch("131072"));
+  const [effect, ...others] = listEffectsOfEdits(patch("262144"), patch("131072"));
   expect([effect?.causes.map(({ key }) => key), others]).toEqual([["talos.workerPatches"], []]);
   expect(JSON.stringify(effect)).not.toContain("262144");
 });
 
 it("still lists access and data beside another account", () => {
-  const effects = compareEdits({ "account.id": "444455556666", "logs.retentionDays": 90 });
+  const effects = listEffectsOfEdits({ "account.id": "444455556666", "logs.retentionDays": 90 });
   expect(effects.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["rejected", "data"]));
 });
 
 it("says that a held run still gives a pool its new instance type", () => {
-  const effects = compareEdits({ "controlPlane.count": 3, "workers.0.instanceType": "m7i.2xlarge" }, SINGLE);
+  const effects = listEffectsOfEdits({ "controlPlane.count": 3, "workers.0.instanceType": "m7i.2xlarge" }, SINGLE);
   expect(effects.map(({ text }) => text)).toContain("replaces those workers of pool general that no longer fit");
 });

@@ -1,5 +1,5 @@
-import { GENERATED_KEYS } from "../../../model/change/configuration";
-import { type DeployedResource, readDeployed } from "../../../model/change/deployed";
+import { GENERATED_CLUSTER_KEYS_LABEL } from "../../../model/change/config-snapshot";
+import { type DeployedResource, readDeployedEnvironment } from "../../../model/change/deployed";
 
 function create(path: string, name: string, rest: Partial<DeployedResource> = {}): DeployedResource {
   return { urn: `urn:pulumi:prod::palisade::palisade:index:Environment$${path}::${name}`, ...rest };
@@ -19,12 +19,12 @@ function createVpc(cidrBlock: string, rest: Partial<DeployedResource> = {}): Dep
 }
 
 const ADD_ONS = "palisade:kubernetes:AddOns";
-const read = (...state: readonly DeployedResource[]) => readDeployed(state).configuration;
+const read = (...state: readonly DeployedResource[]) => readDeployedEnvironment(state).configuration;
 
 it("knows nothing of an empty state, or of a team's own resources", () => {
   const own = { urn: "urn:pulumi:prod::palisade::shop:index:Network$aws:ec2/vpc:Vpc::own", inputs: { cidrBlock: "x" } };
   const configuration = { settings: {}, controlPlane: [], loadBalancers: [], stores: [] };
-  expect([readDeployed([]), readDeployed([own])]).toEqual(
+  expect([readDeployedEnvironment([]), readDeployedEnvironment([own])]).toEqual(
     Array(2).fill({
       isEmpty: true,
       hasCluster: false,
@@ -42,7 +42,7 @@ it.each([
   ["a Kubernetes object", true, [create(`${ADD_ONS}$kubernetes:helm.sh/v3:Release`, "cilium")]],
   ["a node of the release that started no cluster itself", true, [createNode("a", { tags: {} })]],
 ])("with %s, there may be a cluster: %s", (_, hasCluster, state) => {
-  expect(readDeployed(state)).toMatchObject({ isEmpty: false, hasCluster });
+  expect(readDeployedEnvironment(state)).toMatchObject({ isEmpty: false, hasCluster });
 });
 
 it("skips what a failed run has replaced or deleted", () => {
@@ -82,7 +82,7 @@ it("reads the cluster's networks, and whether its keys are generated", () => {
   const key = create("palisade:talos:Secrets$tls:index/privateKey:PrivateKey", "etcd", { protect: true });
   expect(read(configs, key)).toMatchObject({
     settings: { secretsBundle: null },
-    stores: [{ name: GENERATED_KEYS, isProtected: true }],
+    stores: [{ name: GENERATED_CLUSTER_KEYS_LABEL, isProtected: true }],
   });
 });
 
@@ -113,12 +113,15 @@ it("counts termination protection only where a run would terminate the node and 
 });
 
 it("reads the replacement triggers that a held node keeps", () => {
-  const { triggers } = readDeployed([createNode("a", {}, { replacementTrigger: "digest" }), createNode("b")]);
+  const { triggers } = readDeployedEnvironment([
+    createNode("a", {}, { replacementTrigger: "digest" }),
+    createNode("b"),
+  ]);
   expect(triggers).toEqual({ "control-plane-a": "digest" });
 });
 
 test("the cloud controller's version is read from its release", () => {
   const urn = "urn:pulumi:prod::palisade::palisade:index:Environment$kubernetes:helm.sh/v3:Release::any";
   const inputs = { name: "aws-cloud-controller-manager", values: { image: { tag: "v1.36.1" } } };
-  expect(readDeployed([{ urn, inputs }]).cloudController).toBe("v1.36.1");
+  expect(readDeployedEnvironment([{ urn, inputs }]).cloudController).toBe("v1.36.1");
 });

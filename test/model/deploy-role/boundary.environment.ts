@@ -1,38 +1,43 @@
 /** The permissions boundary: what it allows the environment's roles, and what it prevents the deploy role from doing. */
 
 import fc from "fast-check";
-import type { DeploymentResource } from "../../../cli/offline/deployment";
+import type { RecordedResource } from "../../../cli/offline/deployment";
 import { checkConfig } from "../../../config/read/check";
-import { arnPartition } from "../../../config/schema/regions";
+import { getArnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
-import { boundaryPolicy, buildExactBoundary } from "../../../model/deploy-role/boundary";
+import { buildPermissionsBoundary, buildUncompactedBoundary } from "../../../model/deploy-role/boundary";
 import { compactStatements } from "../../../model/deploy-role/compaction";
-import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
-import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
-import type { Statement } from "../../../model/iam/iam-document";
+import { buildDeployRolePolicies, MANAGED_POLICY_LIMITS } from "../../../model/deploy-role/policies";
+import { IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
+import type { IamPolicyStatement } from "../../../model/iam/iam-document";
 import { planRoles } from "../../../model/iam/roles";
-import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { requestsOf } from "../../support/model/deploy-role/requests";
-import { disposable, prod, staging } from "../../support/model/environments";
-import { type Decision, decide, type Request } from "../../support/model/iam-evaluator";
-import { changed } from "../../support/stack/changed-settings";
-import { ownEnvironment, ownStackFile } from "../../support/stack/own-environments";
-import { recordedStack } from "../../support/stack/recorded-environment";
+import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../../support/config/arbitrary";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import { listRequestsForResource } from "../../support/model/deploy-role/requests";
+import { disposableConfig, prodConfig, stagingConfig } from "../../support/model/environments";
+import { type IamDecision, type SimulatedRequest, simulateSinglePolicy } from "../../support/model/iam-evaluator";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { recordStackFile } from "../../support/stack/recorded-environment";
+import { loadTestEnvironment, readTestStackFile } from "../../support/stack/test-environments";
 
 const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-prod-boundary";
 const OTHER = "arn:aws:iam::aws:policy/AdministratorAccess";
 const KEY = "iam:PermissionsBoundary";
-const bounded: StackConfig = { ...prod, account: { ...prod.account, permissionsBoundaryArn: BOUNDARY } };
+const bounded: StackConfig = { ...prodConfig, account: { ...prodConfig.account, permissionsBoundaryArn: BOUNDARY } };
 
-function statementsOf(config: StackConfig): readonly Statement[] {
-  return deployPolicies(config, Object.keys(TYPE_ACTIONS), BACKEND).flatMap(({ document }) => document.Statement);
+function statementsOf(config: StackConfig): readonly IamPolicyStatement[] {
+  return buildDeployRolePolicies(config, Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE), TEST_STATE_BACKEND).flatMap(
+    ({ document }) => document.Statement,
+  );
 }
 
-function may(action: string, context: Request["context"] = {}, config = bounded): Decision {
+function may(action: string, context: SimulatedRequest["context"] = {}, config = bounded): IamDecision {
   const resource = "arn:aws:iam::111122223333:role/palisade-prod-worker";
   const made = action === "iam:CreateRole" ? { "aws:RequestTag/palisade:environment": "prod" } : {};
-  return decide({ Statement: statementsOf(config) }, { action, resource, context: { ...made, ...context } });
+  return simulateSinglePolicy(
+    { Statement: statementsOf(config) },
+    { action, resource, context: { ...made, ...context } },
+  );
 }
 
 describe("with a boundary, the deploy role", () => {
@@ -41,7 +46,7 @@ describe("with a boundary, the deploy role", () => {
     expect(may(action)).toBe("not allowed");
     expect(may(action, { [KEY]: OTHER })).toBe("not allowed");
     // What docs/guides/iam.md says of an environment without one.
-    expect(may(action, {}, prod)).toBe("allowed");
+    expect(may(action, {}, prodConfig)).toBe("allowed");
   });
 
   it("may move a role to the pod boundary once that is configured, and may not edit that policy", () => {
@@ -50,14 +55,14 @@ describe("with a boundary, the deploy role", () => {
     expect(may("iam:PutRolePermissionsBoundary", { [KEY]: podBoundaryArn })).toBe("denied");
     expect(may("iam:PutRolePermissionsBoundary", { [KEY]: podBoundaryArn }, config)).toBe("allowed");
     const edit = { action: "iam:CreatePolicyVersion", resource: podBoundaryArn };
-    expect(decide({ Statement: statementsOf(config) }, edit)).toBe("denied");
+    expect(simulateSinglePolicy({ Statement: statementsOf(config) }, edit)).toBe("denied");
   });
 
   it("may set it on a role but not remove or replace it, whatever other policies the deploy role has", () => {
     expect(may("iam:PutRolePermissionsBoundary", { [KEY]: BOUNDARY })).toBe("allowed");
     expect(may("iam:PutRolePermissionsBoundary", { [KEY]: OTHER })).toBe("denied");
     expect(may("iam:DeleteRolePermissionsBoundary", { [KEY]: BOUNDARY })).toBe("denied");
-    expect(may("iam:PutRolePermissionsBoundary", { [KEY]: BOUNDARY }, prod)).toBe("not allowed");
+    expect(may("iam:PutRolePermissionsBoundary", { [KEY]: BOUNDARY }, prodConfig)).toBe("not allowed");
   });
 
   it.each([
@@ -67,26 +72,28 @@ describe("with a boundary, the deploy role", () => {
     "iam:DeletePolicyVersion",
     "iam:DeletePolicy",
   ])("may not use %s on the boundary itself", (action) => {
-    expect(decide({ Statement: statementsOf(bounded) }, { action, resource: BOUNDARY })).toBe("denied");
+    expect(simulateSinglePolicy({ Statement: statementsOf(bounded) }, { action, resource: BOUNDARY })).toBe("denied");
   });
 });
 
 describe("the recorded program with a boundary and its own GuardDuty detector", () => {
   let config: StackConfig;
-  let resources: readonly DeploymentResource[];
+  let resources: readonly RecordedResource[];
   let arn: string;
 
   beforeAll(async () => {
-    const stackFile = ownStackFile("prod");
+    const stackFile = readTestStackFile("prod");
     const account = JSON.parse(stackFile.values["palisade:account"] ?? "{}") as { readonly id: string };
     arn = `arn:aws:iam::${account.id}:policy/palisade-prod-boundary`;
     const values = {
       ...stackFile.values,
       "palisade:account": JSON.stringify({ ...account, permissionsBoundaryArn: arn }),
     };
-    const loaded = ownEnvironment("prod").config;
+    const loaded = loadTestEnvironment("prod").config;
     config = { ...loaded, account: { ...loaded.account, permissionsBoundaryArn: arn } };
-    const { deployment } = await recordedStack(changed({ ...stackFile, values }, "logs", { threatDetection: "own" }));
+    const { deployment } = await recordStackFile(
+      changeStackFileSection({ ...stackFile, values }, "logs", { threatDetection: "own" }),
+    );
     resources = deployment.deployment.resources;
   });
 
@@ -98,18 +105,20 @@ describe("the recorded program with a boundary and its own GuardDuty detector", 
 
   it("can be created, changed and deleted by the deploy role", () => {
     const all = resources.filter(({ custom, type }) => custom && type.startsWith("aws:"));
-    const policies = deployPolicies(config, new Set(all.map(({ type }) => type)), BACKEND);
+    const policies = buildDeployRolePolicies(config, new Set(all.map(({ type }) => type)), TEST_STATE_BACKEND);
     const statements = policies.flatMap(({ document }) => document.Statement);
-    const requests = all.flatMap((resource) => requestsOf(config, resource));
+    const requests = all.flatMap((resource) => listRequestsForResource(config, resource));
     expect(requests.filter(({ action }) => action === "iam:PutRolePermissionsBoundary").length).toBeGreaterThan(5);
-    const refused = requests.filter((request) => decide({ Statement: statements }, request) !== "allowed");
+    const refused = requests.filter(
+      (request) => simulateSinglePolicy({ Statement: statements }, request) !== "allowed",
+    );
     expect(requests.filter(({ action }) => action.startsWith("guardduty:"))).toHaveLength(7);
     expect(refused.map(({ action, resource }) => `${action} ${resource}`)).toEqual([]);
   });
 });
 
 /** Each action on each resource under its condition, as one text. */
-function allowedBy(statements: readonly Omit<Statement, "Sid">[]): readonly string[] {
+function allowedBy(statements: readonly Omit<IamPolicyStatement, "Sid">[]): readonly string[] {
   const texts = statements
     .filter(({ Effect }) => Effect === "Allow")
     .flatMap(({ Action, Condition, Resource }) =>
@@ -125,7 +134,7 @@ function allowedBy(statements: readonly Omit<Statement, "Sid">[]): readonly stri
 }
 
 function expectBoundary(config: StackConfig): void {
-  const { name, document } = buildExactBoundary(config);
+  const { name, document } = buildUncompactedBoundary(config);
   const statementsOf = (isForPods: boolean) =>
     planRoles(config)
       .filter(({ key }) => key.startsWith("pod-") === isForPods)
@@ -134,11 +143,11 @@ function expectBoundary(config: StackConfig): void {
   // Keys and log groups are limited to the environment, reads of backups to their bucket, and the rest to exactly what the roles have.
   const { account, environment } = config;
   const at = (service: string, region: string) =>
-    `arn:${arnPartition(account.region)}:${service}:${region}:${account.id}`;
+    `arn:${getArnPartition(account.region)}:${service}:${region}:${account.id}`;
   const wanted = statementsOf(false).map((one) => {
     if (String(one.Action).includes("logs:PutLogEvents"))
       return { ...one, Resource: `${at("logs", account.region)}:log-group:/palisade/${environment}/*` };
-    const bucket = `arn:${arnPartition(account.region)}:s3:::palisade-${environment}-backups-${account.id}-${account.region}`;
+    const bucket = `arn:${getArnPartition(account.region)}:s3:::palisade-${environment}-backups-${account.id}-${account.region}`;
     if ([one.Action].flat().every((action) => /^s3:(Get|List)/.test(action)))
       return { Effect: one.Effect, Action: one.Action, Resource: [bucket, `${bucket}/*`] };
     const Condition = { StringEquals: { "aws:ResourceTag/palisade:environment": environment } };
@@ -151,35 +160,41 @@ function expectBoundary(config: StackConfig): void {
   });
   expect(forPods?.Action).toEqual([...new Set(statementsOf(true).flatMap(({ Action }) => Action))].sort());
   expect(document.Statement.filter(({ Effect }) => Effect !== "Allow")).toEqual([]);
-  expect([name, JSON.stringify(boundaryPolicy(config).document).length <= POLICY_LIMITS.characters]).toEqual([
+  expect([
     name,
-    true,
-  ]);
+    JSON.stringify(buildPermissionsBoundary(config).document).length <= MANAGED_POLICY_LIMITS.characters,
+  ]).toEqual([name, true]);
 }
 
 describe("the boundary's document", () => {
-  it.each([staging, prod, disposable])("allows what the roles are allowed and nothing else: $environment", (config) => {
-    expectBoundary(config);
-  });
+  it.each([stagingConfig, prodConfig, disposableConfig])(
+    "allows what the roles are allowed and nothing else: $environment",
+    (config) => {
+      expectBoundary(config);
+    },
+  );
 
   it("gives the same decisions when it is compacted", () => {
-    const exact = buildExactBoundary(prod).document.Statement;
+    const exact = buildUncompactedBoundary(prodConfig).document.Statement;
     const resources = new Set(exact.flatMap(({ Resource }) => Resource));
     const requests = [...new Set(exact.flatMap(({ Action }) => Action))].flatMap((action) =>
       [...resources]
         .filter((resource) => action.startsWith("ssm") || action.startsWith(resource.split(":")[2] ?? ""))
         .map((resource) => ({ action, resource: resource.replaceAll("*", "x") })),
     );
-    const listAllowed = (statements: typeof exact): readonly Request[] =>
-      requests.filter((request) => decide({ Statement: statements as readonly Statement[] }, request) === "allowed");
+    const listAllowed = (statements: typeof exact): readonly SimulatedRequest[] =>
+      requests.filter(
+        (request) =>
+          simulateSinglePolicy({ Statement: statements as readonly IamPolicyStatement[] }, request) === "allowed",
+      );
     expect(listAllowed(exact).length).toBeGreaterThan(50);
     expect(listAllowed(compactStatements(exact))).toEqual(listAllowed(exact));
   });
 
   it("fits IAM for generated configurations", () => {
     fc.assert(
-      fc.property(environmentName, validConfig, (environment, input) => {
-        expectBoundary(checkConfig({ environment, values: flat(input), isSecret: () => false }).config);
+      fc.property(environmentNameArbitrary, validConfigArbitrary, (environment, input) => {
+        expectBoundary(checkConfig({ environment, values: toFlatConfigMap(input), isSecret: () => false }).config);
       }),
       { numRuns: 20 },
     );
@@ -187,7 +202,7 @@ describe("the boundary's document", () => {
 
   it("has a different name from the deploy role's own policies, whose files are in the same folder", () => {
     const named = "arn:aws:iam::111122223333:policy/platform/palisade-prod-deploy-roles";
-    const config = { ...prod, account: { ...prod.account, permissionsBoundaryArn: named } };
-    expect(boundaryPolicy(config).name).toBe("palisade-prod-boundary");
+    const config = { ...prodConfig, account: { ...prodConfig.account, permissionsBoundaryArn: named } };
+    expect(buildPermissionsBoundary(config).name).toBe("palisade-prod-boundary");
   });
 });

@@ -1,21 +1,29 @@
 /** The deploy role may do everything that the program's resources need, and nothing to other resources. */
 
-import type { DeploymentResource } from "../../../cli/offline/deployment";
+import type { RecordedResource } from "../../../cli/offline/deployment";
 import type { StackConfig } from "../../../config/schema/schema";
-import { type DeployPolicy, deployPolicies, resourceGrants } from "../../../model/deploy-role/policies";
-import { actionsOfTypes, TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
-import { authorizedTypes, hasForm } from "../../support/model/deploy-role/authorization-reference";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { type AskedRequest, requestsOf, TAG } from "../../support/model/deploy-role/requests";
-import { decide } from "../../support/model/iam-evaluator";
-import { ownEnvironment } from "../../support/stack/own-environments";
-import { ENVIRONMENTS, recordedResources } from "../../support/stack/recorded-environment";
+import {
+  buildDeployRolePolicies,
+  buildResourceGrants,
+  type DeployRolePolicy,
+} from "../../../model/deploy-role/policies";
+import { collectRequiredActions, IAM_ACTIONS_BY_RESOURCE_TYPE } from "../../../model/deploy-role/type-actions";
+import { listAuthorizedResourceTypes, matchesArnFormat } from "../../support/model/deploy-role/authorization-reference";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import {
+  ENVIRONMENT_TAG_KEY,
+  listRequestsForResource,
+  type ResourceOperationRequest,
+} from "../../support/model/deploy-role/requests";
+import { simulateSinglePolicy } from "../../support/model/iam-evaluator";
+import { getRedactedResources, TEST_ENVIRONMENT_NAMES } from "../../support/stack/recorded-environment";
+import { loadTestEnvironment } from "../../support/stack/test-environments";
 
 interface Recorded {
   readonly config: StackConfig;
-  readonly resources: readonly DeploymentResource[];
-  readonly policies: readonly DeployPolicy[];
-  readonly requests: readonly AskedRequest[];
+  readonly resources: readonly RecordedResource[];
+  readonly policies: readonly DeployRolePolicy[];
+  readonly requests: readonly ResourceOperationRequest[];
 }
 
 const recorded: Record<string, Recorded> = {};
@@ -26,26 +34,28 @@ function of(name: string): Recorded {
   return found;
 }
 
-function allowed(policies: readonly DeployPolicy[], request: AskedRequest): boolean {
-  return decide({ Statement: policies.flatMap(({ document }) => document.Statement) }, request) === "allowed";
+function allowed(policies: readonly DeployRolePolicy[], request: ResourceOperationRequest): boolean {
+  return (
+    simulateSinglePolicy({ Statement: policies.flatMap(({ document }) => document.Statement) }, request) === "allowed"
+  );
 }
 
 beforeAll(async () => {
-  for (const name of ENVIRONMENTS) {
-    const { config } = ownEnvironment(name);
-    const all = await recordedResources(name);
+  for (const name of TEST_ENVIRONMENT_NAMES) {
+    const { config } = loadTestEnvironment(name);
+    const all = await getRedactedResources(name);
     const resources = all.filter(({ custom, type }) => custom && type.startsWith("aws:"));
     const types = new Set(resources.map(({ type }) => type));
     recorded[name] = {
       config,
       resources,
-      policies: deployPolicies(config, types, BACKEND),
-      requests: resources.flatMap((resource) => requestsOf(config, resource)),
+      policies: buildDeployRolePolicies(config, types, TEST_STATE_BACKEND),
+      requests: resources.flatMap((resource) => listRequestsForResource(config, resource)),
     };
   }
 });
 
-describe.each(ENVIRONMENTS)("%s", (name) => {
+describe.each(TEST_ENVIRONMENT_NAMES)("%s", (name) => {
   it("every resource's actions are allowed on what they touch", () => {
     const { policies, requests } = of(name);
     const refused = requests.filter((request) => !allowed(policies, request));
@@ -61,7 +71,7 @@ describe.each(ENVIRONMENTS)("%s", (name) => {
     const { requests, resources } = of(name);
     const asked = new Set(requests.map(({ of: what, action }) => `${what.split(" ")[0]} ${action}`));
     const missing = [...new Set(resources.map(({ type }) => type))].flatMap((type) =>
-      [...actionsOfTypes([type])].filter((action) => !asked.has(`${type} ${action}`)),
+      [...collectRequiredActions([type])].filter((action) => !asked.has(`${type} ${action}`)),
     );
     // The first is needed only with a boundary (boundary.environment.ts), the others only with `forceDestroy`, which no protected environment has.
     expect(missing).toEqual([
@@ -80,14 +90,19 @@ describe.each(ENVIRONMENTS)("%s", (name) => {
     const wrong = requests.filter(
       ({ action, resource }) =>
         resource !== "*" &&
-        !authorizedTypes(action).some(({ type }) => hasForm(resource, action.split(":")[0] ?? "", type)),
+        !listAuthorizedResourceTypes(action).some(({ type }) =>
+          matchesArnFormat(resource, action.split(":")[0] ?? "", type),
+        ),
     );
     expect(wrong.map(({ action, resource }) => `${action} ${resource}`)).toEqual([]);
   });
 });
 
 /** The same requests for resources that aren't the environment's. Returns the actions that are allowed anyway. */
-function openTo(name: string, change: (request: AskedRequest, config: StackConfig) => AskedRequest): readonly string[] {
+function openTo(
+  name: string,
+  change: (request: ResourceOperationRequest, config: StackConfig) => ResourceOperationRequest,
+): readonly string[] {
   const { config, policies, requests } = of(name);
   const changed = requests.flatMap((request) => {
     const other = change(request, config);
@@ -97,13 +112,16 @@ function openTo(name: string, change: (request: AskedRequest, config: StackConfi
   return [...new Set(changed.filter((request) => allowed(policies, request)).map(({ action }) => action))].sort();
 }
 
-function otherContext({ context }: AskedRequest, change: (value: string) => string): AskedRequest["context"] {
+function otherContext(
+  { context }: ResourceOperationRequest,
+  change: (value: string) => string,
+): ResourceOperationRequest["context"] {
   return Object.fromEntries(
     Object.entries(context).map(([key, value]) => [key, typeof value === "string" ? change(value) : value.map(change)]),
   );
 }
 
-describe.each(ENVIRONMENTS)("%s is closed to", (name) => {
+describe.each(TEST_ENVIRONMENT_NAMES)("%s is closed to", (name) => {
   it("another account", () => {
     const open = openTo(name, (request, { account }) => ({
       ...request,
@@ -144,18 +162,22 @@ describe.each(ENVIRONMENTS)("%s is closed to", (name) => {
   );
 });
 
-it.each(ENVIRONMENTS)("%s takes over nothing that carries another environment's tag", (name) => {
-  const tag = { [`aws:ResourceTag/${TAG}`]: "elsewhere" };
+it.each(TEST_ENVIRONMENT_NAMES)("%s takes over nothing that carries another environment's tag", (name) => {
+  const tag = { [`aws:ResourceTag/${ENVIRONMENT_TAG_KEY}`]: "elsewhere" };
   const { config } = of(name);
   const open = openTo(name, (request) => {
     // Everything else is recognised by its name.
     if (!/^(?:ec2|kms|elasticloadbalancing|autoscaling):/.test(request.action) || request.resource === "*")
       return request;
-    const claimed = /Tag/.test(request.action) ? { [`aws:RequestTag/${TAG}`]: config.environment } : {};
+    const claimed = /Tag/.test(request.action) ? { [`aws:RequestTag/${ENVIRONMENT_TAG_KEY}`]: config.environment } : {};
     const { "ec2:CreateAction": _, "elasticloadbalancing:CreateAction": __, ...context } = request.context;
     const isAlias = request.resource.includes(":alias/");
-    const keys = authorizedTypes(request.action).filter(({ keys: known }) => known.includes("aws:ResourceTag"));
-    const makes = !(`aws:ResourceTag/${TAG}` in request.context) && claimed[`aws:RequestTag/${TAG}`] === undefined;
+    const keys = listAuthorizedResourceTypes(request.action).filter(({ keys: known }) =>
+      known.includes("aws:ResourceTag"),
+    );
+    const makes =
+      !(`aws:ResourceTag/${ENVIRONMENT_TAG_KEY}` in request.context) &&
+      claimed[`aws:RequestTag/${ENVIRONMENT_TAG_KEY}`] === undefined;
     return isAlias || keys.length === 0 || makes
       ? request
       : { ...request, context: { ...context, ...claimed, ...tag } };
@@ -185,7 +207,7 @@ const OPEN_IN_ACCOUNT = [
   "route53:UpdateHostedZoneComment",
 ];
 
-it.each(ENVIRONMENTS)("%s can change untagged resources in only a few ways", (name) => {
+it.each(TEST_ENVIRONMENT_NAMES)("%s can change untagged resources in only a few ways", (name) => {
   const { policies, requests } = of(name);
   const open = requests.flatMap((request) => {
     const service = request.action.split(":")[0] ?? "";
@@ -193,7 +215,9 @@ it.each(ENVIRONMENTS)("%s can change untagged resources in only a few ways", (na
     const byId = /^arn:[^:]+:(?:ec2:[^:]*:\d+:|kms:[^:]*:\d+:key\/|route53:::hostedzone)/.test(request.resource);
     if (
       !byId ||
-      (service === "ec2" && !(`aws:ResourceTag/${TAG}` in request.context) && !request.action.includes("Tags"))
+      (service === "ec2" &&
+        !(`aws:ResourceTag/${ENVIRONMENT_TAG_KEY}` in request.context) &&
+        !request.action.includes("Tags"))
     )
       return [];
     const context = Object.fromEntries(
@@ -209,8 +233,8 @@ it.each(ENVIRONMENTS)("%s can change untagged resources in only a few ways", (na
 
 describe("the tables", () => {
   it("no statement allows an action that no type uses", () => {
-    const used = actionsOfTypes(Object.keys(TYPE_ACTIONS));
-    const grants = ENVIRONMENTS.flatMap((name) => resourceGrants(of(name).config));
+    const used = collectRequiredActions(Object.keys(IAM_ACTIONS_BY_RESOURCE_TYPE));
+    const grants = TEST_ENVIRONMENT_NAMES.flatMap((name) => buildResourceGrants(of(name).config));
     const idle = grants
       .filter(({ effect }) => effect !== "Deny")
       .flatMap(({ actions }) => actions.filter((action) => !used.has(action)));

@@ -2,26 +2,30 @@
 import fc from "fast-check";
 import { checkConfig } from "../../../config/read/check";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployRoleArns } from "../../../model/arns";
-import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
-import { actionsOfTypes } from "../../../model/deploy-role/type-actions";
+import { listDeployRoleArns } from "../../../model/arns";
+import { buildDeployRolePolicies, MANAGED_POLICY_LIMITS } from "../../../model/deploy-role/policies";
+import { collectRequiredActions } from "../../../model/deploy-role/type-actions";
 import { planRoles } from "../../../model/iam/roles";
-import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
-import { authorizedTypes } from "../../support/model/deploy-role/authorization-reference";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { may, statementsOf, TYPES } from "../../support/model/deploy-role/decision";
-import { disposable, prod, staging } from "../../support/model/environments";
-import type { Request } from "../../support/model/iam-evaluator";
+import { environmentNameArbitrary, toFlatConfigMap, validConfigArbitrary } from "../../support/config/arbitrary";
+import { listAuthorizedResourceTypes } from "../../support/model/deploy-role/authorization-reference";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import {
+  ALL_RESOURCE_TYPES,
+  listDeployRoleStatements,
+  simulateDeployRoleRequest,
+} from "../../support/model/deploy-role/decision";
+import { disposableConfig, prodConfig, stagingConfig } from "../../support/model/environments";
+import type { SimulatedRequest } from "../../support/model/iam-evaluator";
 
-const CONFIGS = [staging, prod, disposable];
+const CONFIGS = [stagingConfig, prodConfig, disposableConfig];
 
 function expectWellFormed(config: StackConfig): void {
-  const policies = deployPolicies(config, TYPES, BACKEND);
-  expect(policies.length).toBeLessThanOrEqual(POLICY_LIMITS.perRole);
+  const policies = buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND);
+  expect(policies.length).toBeLessThanOrEqual(MANAGED_POLICY_LIMITS.perRole);
   for (const { name, document } of policies) {
     expect(document.Version).toBe("2012-10-17");
     expect([name, document.Statement.length > 0]).toEqual([name, true]);
-    expect([name, JSON.stringify(document).length <= POLICY_LIMITS.characters]).toEqual([name, true]);
+    expect([name, JSON.stringify(document).length <= MANAGED_POLICY_LIMITS.characters]).toEqual([name, true]);
     expect(name.length).toBeLessThanOrEqual(128);
     const sids = document.Statement.map(({ Sid }) => Sid);
     expect(new Set(sids).size).toBe(sids.length);
@@ -32,35 +36,40 @@ function expectWellFormed(config: StackConfig): void {
 describe("the documents", () => {
   it("fit IAM for generated configurations", () => {
     fc.assert(
-      fc.property(environmentName, validConfig, (environment, input) => {
-        expectWellFormed(checkConfig({ environment, values: flat(input), isSecret: () => false }).config);
+      fc.property(environmentNameArbitrary, validConfigArbitrary, (environment, input) => {
+        expectWellFormed(checkConfig({ environment, values: toFlatConfigMap(input), isSecret: () => false }).config);
       }),
       { numRuns: 20 },
     );
   });
 
   it("name only existing actions, and none twice in a statement", () => {
-    for (const { Action } of CONFIGS.flatMap((config) => statementsOf(deployPolicies(config, TYPES, BACKEND)))) {
+    for (const { Action } of CONFIGS.flatMap((config) =>
+      listDeployRoleStatements(buildDeployRolePolicies(config, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND)),
+    )) {
       const actions = [Action].flat();
       expect(actions.filter((action) => !/^[a-z0-9]+:[A-Z]\w+$/.test(action))).toEqual([]);
       expect(new Set(actions).size).toBe(actions.length);
     }
-    for (const action of actionsOfTypes(TYPES)) expect(authorizedTypes(action).length).toBeGreaterThan(0);
+    for (const action of collectRequiredActions(ALL_RESOURCE_TYPES))
+      expect(listAuthorizedResourceTypes(action).length).toBeGreaterThan(0);
   });
 
   it("allow an action on all resources only if AWS can't limit it, and then only in the environment's regions or VPCs", () => {
-    const unscoped = statementsOf(deployPolicies(prod, TYPES, BACKEND)).filter(({ Resource }) => Resource === "*");
+    const unscoped = listDeployRoleStatements(
+      buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
+    ).filter(({ Resource }) => Resource === "*");
     expect(unscoped.filter(({ Condition }) => Condition === undefined)).toEqual([]);
     const limited = unscoped
       .flatMap(({ Action }) => Action)
-      .filter((action) => authorizedTypes(action).some(({ type, required }) => type !== "*" && required));
+      .filter((action) => listAuthorizedResourceTypes(action).some(({ type, required }) => type !== "*" && required));
     // AWS authorizes these together with the creation, before the resource has an ARN.
     expect(limited.sort()).toEqual(["dlm:TagResource", "kms:TagResource"]);
   });
 
   it("leave out the actions of types that the program doesn't create", () => {
-    const policies = deployPolicies(staging, ["aws:ec2/vpc:Vpc"], BACKEND);
-    const allowed = statementsOf(policies).filter(({ Effect }) => Effect === "Allow");
+    const policies = buildDeployRolePolicies(stagingConfig, ["aws:ec2/vpc:Vpc"], TEST_STATE_BACKEND);
+    const allowed = listDeployRoleStatements(policies).filter(({ Effect }) => Effect === "Allow");
     const actions = new Set(allowed.flatMap(({ Action }) => Action));
     expect(actions.has("ec2:CreateVpc")).toBe(true);
     expect([...actions].filter((action) => /^(?:rds|iam|secretsmanager|elasticloadbalancing):/.test(action))).toEqual(
@@ -70,19 +79,23 @@ describe("the documents", () => {
   });
 
   it("can't be created for an unknown type", () => {
-    expect(() => deployPolicies(staging, ["aws:rds/cluster:Cluster"], BACKEND)).toThrow("aws:rds/cluster:Cluster");
+    expect(() => buildDeployRolePolicies(stagingConfig, ["aws:rds/cluster:Cluster"], TEST_STATE_BACKEND)).toThrow(
+      "aws:rds/cluster:Cluster",
+    );
   });
 });
 
 /** With its own tags, a request can make a tag condition true. That must not extend to the resource that the new one is created in. */
 it("a tag in a request never replaces one on a resource", () => {
-  const grants = statementsOf(deployPolicies(prod, TYPES, BACKEND)).filter(({ Sid }) => Sid.startsWith("Make"));
+  const grants = listDeployRoleStatements(
+    buildDeployRolePolicies(prodConfig, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND),
+  ).filter(({ Sid }) => Sid.startsWith("Make"));
   expect(grants.length).toBe(5);
   for (const { Action, Resource } of grants) {
     const named = [Resource].flat().map((arn) => arn.split(":")[5]?.split("/")[0] ?? "");
     const around = [Action]
       .flat()
-      .flatMap((action) => authorizedTypes(action).filter(({ keys }) => keys.includes("aws:ResourceTag")));
+      .flatMap((action) => listAuthorizedResourceTypes(action).filter(({ keys }) => keys.includes("aws:ResourceTag")));
     expect(around.filter(({ type }) => named.includes(type)).map(({ type }) => type)).toEqual([]);
   }
 });
@@ -141,8 +154,8 @@ describe("the role may never", () => {
       "end a foreign instance",
       { action: "ec2:TerminateInstances", resource: "arn:aws:ec2:eu-central-1:111122223333:instance/i-0123" },
     ],
-  ] satisfies readonly (readonly [string, Request])[])("%s", (_, request) => {
-    expect(may(request)).toBe("not allowed");
+  ] satisfies readonly (readonly [string, SimulatedRequest])[])("%s", (_, request) => {
+    expect(simulateDeployRoleRequest(request)).toBe("not allowed");
   });
 
   it.each([
@@ -152,25 +165,25 @@ describe("the role may never", () => {
     "iam:DeleteRolePermissionsBoundary",
     "iam:PassRole",
   ])("%s on itself, whatever other policies it has", (action) => {
-    expect(may({ action, resource: ROLE })).toBe("denied");
+    expect(simulateDeployRoleRequest({ action, resource: ROLE })).toBe("denied");
     const own = role("ci/deployer");
-    const config = { ...prod, account: { ...prod.account, deployRoleArns: [own] } };
-    expect(may({ action, resource: own }, config)).toBe("denied");
+    const config = { ...prodConfig, account: { ...prodConfig.account, deployRoleArns: [own] } };
+    expect(simulateDeployRoleRequest({ action, resource: own }, config)).toBe("denied");
   });
 
   it("change its own policies, or the keys of its state and configuration, even if they carried its tag", () => {
     const policy = "arn:aws:iam::111122223333:policy/palisade-prod-deploy-roles";
-    expect(may({ action: "iam:CreatePolicyVersion", resource: policy })).toBe("denied");
-    for (const resource of [BACKEND.stateKeyArn, BACKEND.configKeyArn]) {
+    expect(simulateDeployRoleRequest({ action: "iam:CreatePolicyVersion", resource: policy })).toBe("denied");
+    for (const resource of [TEST_STATE_BACKEND.stateKeyArn, TEST_STATE_BACKEND.configKeyArn]) {
       const context = { "aws:ResourceTag/palisade:environment": "prod" };
-      expect(may({ action: "kms:ScheduleKeyDeletion", resource, context })).toBe("denied");
-      expect(may({ action: "kms:TagResource", resource, context })).toBe("denied");
+      expect(simulateDeployRoleRequest({ action: "kms:ScheduleKeyDeletion", resource, context })).toBe("denied");
+      expect(simulateDeployRoleRequest({ action: "kms:TagResource", resource, context })).toBe("denied");
     }
   });
 
   it("give a resource to another environment, or remove the tag that says who owns it", () => {
     const tag = (action: string, value: string, keys: readonly string[]) =>
-      may({
+      simulateDeployRoleRequest({
         action,
         resource: "arn:aws:ec2:eu-central-1:111122223333:subnet/subnet-0123",
         context: {
@@ -186,8 +199,8 @@ describe("the role may never", () => {
   });
 
   it("delete a network interface of another environment, though it deletes those that Lambda leaves, which have no tag", () => {
-    const remove = (context: Request["context"]) =>
-      may({
+    const remove = (context: SimulatedRequest["context"]) =>
+      simulateDeployRoleRequest({
         action: "ec2:DeleteNetworkInterface",
         resource: "arn:aws:ec2:eu-central-1:111122223333:network-interface/eni-0123",
         ...(context === undefined ? {} : { context }),
@@ -205,26 +218,31 @@ describe("the role may never", () => {
     ],
   ])("%s without naming tags, which removes all of them", (action, resource) => {
     const context = { "aws:ResourceTag/palisade:environment": "prod" };
-    expect(may({ action, resource, context })).toBe("not allowed");
-    expect(may({ action, resource, context: { ...context, "aws:TagKeys": ["owner"] } })).toBe("allowed");
+    expect(simulateDeployRoleRequest({ action, resource, context })).toBe("not allowed");
+    expect(simulateDeployRoleRequest({ action, resource, context: { ...context, "aws:TagKeys": ["owner"] } })).toBe(
+      "allowed",
+    );
   });
 });
 
 describe("instances are launched from", () => {
-  const launch = (resource: string, context: Request["context"] = {}, config = prod) =>
-    may({ action: "ec2:RunInstances", resource: `arn:aws:ec2:eu-central-1::${resource}`, context }, config);
+  const launch = (resource: string, context: SimulatedRequest["context"] = {}, config = prodConfig) =>
+    simulateDeployRoleRequest(
+      { action: "ec2:RunInstances", resource: `arn:aws:ec2:eu-central-1::${resource}`, context },
+      config,
+    );
 
   const byOwner = (owner: string) => ({
-    ...prod,
-    talos: { ...prod.talos, image: { owner, name: "talos" } },
-    access: { ...prod.access, bastion: undefined },
+    ...prodConfig,
+    talos: { ...prodConfig.talos, image: { owner, name: "talos" } },
+    access: { ...prodConfig.access, bastion: undefined },
   });
   const mine = { "ec2:Owner": "111122223333", "ec2:Public": "false" };
 
   // Auto Scaling checks the caller's permissions for a launch template with a dry run.
   it("the private image of a pool", () => {
     const shared = { "ec2:Owner": "444455556666", "ec2:Public": "false" };
-    const withImage = (image: object) => ({ ...prod, workers: [{ image }] }) as unknown as StackConfig;
+    const withImage = (image: object) => ({ ...prodConfig, workers: [{ image }] }) as unknown as StackConfig;
     expect(launch("image/ami-0abc", shared)).toBe("not allowed");
     expect(launch("image/ami-0abc", shared, withImage({ id: "ami-0abc" }))).toBe("allowed");
     expect(launch("image/ami-0abc", shared, withImage({ owner: "444455556666", name: "gpu" }))).toBe("allowed");
@@ -232,7 +250,7 @@ describe("instances are launched from", () => {
 
   it.each(["image/ami-0abc", "snapshot/snap-0abc"])("%s of this account only with the environment's tag", (source) => {
     const tagged = (value: string) => ({ ...mine, "aws:ResourceTag/palisade:environment": value });
-    for (const config of [prod, byOwner("111122223333")]) {
+    for (const config of [prodConfig, byOwner("111122223333")]) {
       expect(launch(source, mine, config)).toBe("not allowed");
       expect(launch(source, tagged("staging"), config)).toBe("not allowed");
       expect(launch(source, tagged("prod"), config)).toBe("allowed");
@@ -250,7 +268,7 @@ describe("instances are launched from", () => {
 
   it("an image of this account that the configuration names by ID, and no other", () => {
     const named = "ami-0f1e2d3c4b5a69788";
-    const config = { ...prod, talos: { ...prod.talos, image: { id: named } } };
+    const config = { ...prodConfig, talos: { ...prodConfig.talos, image: { id: named } } };
     expect(launch(`image/${named}`, mine, config)).toBe("allowed");
     expect(launch("image/ami-0aaaaaaaaaaaaaaaa", mine, config)).toBe("not allowed");
   });
@@ -263,7 +281,10 @@ describe("roles can be passed", () => {
       const [principal] = trust.Statement.map(({ Principal }) => Principal);
       const service = typeof principal === "object" ? String(principal["Service"]) : "";
       const pass = (to: string) =>
-        may({ action: "iam:PassRole", resource: arn, context: { "iam:PassedToService": to } }, config);
+        simulateDeployRoleRequest(
+          { action: "iam:PassRole", resource: arn, context: { "iam:PassedToService": to } },
+          config,
+        );
       expect([key, pass(service)]).toEqual([key, "allowed"]);
       expect([key, pass("codebuild.amazonaws.com")]).toEqual([key, "not allowed"]);
     }
@@ -271,9 +292,12 @@ describe("roles can be passed", () => {
 
   it("except the deploy role, which can't be passed", () => {
     for (const config of CONFIGS) {
-      for (const resource of deployRoleArns(config)) {
+      for (const resource of listDeployRoleArns(config)) {
         expect(
-          may({ action: "iam:PassRole", resource, context: { "iam:PassedToService": "ec2.amazonaws.com" } }, config),
+          simulateDeployRoleRequest(
+            { action: "iam:PassRole", resource, context: { "iam:PassedToService": "ec2.amazonaws.com" } },
+            config,
+          ),
         ).toBe("denied");
       }
     }
@@ -283,5 +307,5 @@ describe("roles can be passed", () => {
 it("the role can invoke reconcile with the provider's default qualifier, and without one as commands do", () => {
   const reconcile = "arn:aws:lambda:eu-central-1:111122223333:function:palisade-prod-reconcile";
   for (const resource of [`${reconcile}:$LATEST`, reconcile])
-    expect(may({ action: "lambda:InvokeFunction", resource })).toBe("allowed");
+    expect(simulateDeployRoleRequest({ action: "lambda:InvokeFunction", resource })).toBe("allowed");
 });

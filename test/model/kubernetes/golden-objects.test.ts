@@ -2,15 +2,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { ROOT } from "../../../cli/lib/root";
-import { NEWEST_PIN, type RequirementsVersion } from "../../../config/schema/requirements";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { NEWEST_REQUIREMENTS_PIN, type RequirementsVersion } from "../../../config/schema/requirements";
 import type { StackConfig } from "../../../config/schema/schema";
-import { isRelease, planAddOns } from "../../../model/add-ons/plan";
+import { isHelmRelease, planAddOns } from "../../../model/add-ons/plan";
 import { planNetwork } from "../../../model/network/network";
-import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
 
-const FILE = join(ROOT, "test", "golden", "kubernetes-objects.yaml");
-const base = everyAddOn(stackConfig());
+const FILE = join(PALISADE_ROOT, "test", "golden", "kubernetes-objects.yaml");
+const base = enableAllAddOns(createStackConfig());
 const destination = { protocol: "tcp", reason: "A test" } as const;
 
 function planParts(version: RequirementsVersion) {
@@ -35,13 +35,13 @@ function planParts(version: RequirementsVersion) {
 }
 
 const listObjects = (version: RequirementsVersion) =>
-  planParts(version).flatMap((part) => (isRelease(part) ? [] : part.objects));
+  planParts(version).flatMap((part) => (isHelmRelease(part) ? [] : part.objects));
 
 test("the objects, and the values that confine Flux, are those of the golden file", () => {
-  const flux = planParts(NEWEST_PIN)
-    .filter(isRelease)
+  const flux = planParts(NEWEST_REQUIREMENTS_PIN)
+    .filter(isHelmRelease)
     .find(({ name }) => name === "flux");
-  const text = [...listObjects(NEWEST_PIN), { flux: flux?.values }]
+  const text = [...listObjects(NEWEST_REQUIREMENTS_PIN), { flux: flux?.values }]
     .map((one) => stringify(one, { lineWidth: 0, aliasDuplicateObjects: false }))
     .join("---\n");
   if (process.env["UPDATE_GOLDEN"]) writeFileSync(FILE, text);

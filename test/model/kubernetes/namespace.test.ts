@@ -1,5 +1,5 @@
 import type { Allowed } from "../../../config/schema/allow";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
 import type { DestinationPlan } from "../../../model/network/destinations";
 
 const declare = (name: string, cidr: string, ...ports: number[]): DestinationPlan => ({
@@ -16,7 +16,7 @@ const ENDPOINTS = "10.20.2.0/24";
 function listDenied(destinations: readonly DestinationPlan[], ...allow: readonly Allowed[]): readonly string[] {
   type Rule = { toCIDRSet: { cidr: string; except?: string[] }[]; toPorts: { ports: { port: string }[] }[] };
   const options = { name: "team", allow: Object.fromEntries(allow.entries()) };
-  return namespaceObjects(options, { destinations, awsEndpoints: ENDPOINTS, requirements: "0.4.0" })
+  return buildNamespaceObjects(options, { destinations, awsEndpoints: ENDPOINTS, requirements: "0.4.0" })
     .flatMap(({ spec }) => (spec as { egressDeny?: Rule[] } | undefined)?.egressDeny ?? [])
     .flatMap(({ toCIDRSet, toPorts }) =>
       toCIDRSet.map(({ cidr, except = [] }) => `${[cidr, ...except].join("-")}:${toPorts[0]?.ports[0]?.port}`),
@@ -56,7 +56,7 @@ describe("a namespace's denial of destinations", () => {
 });
 
 test("a quota for ephemeral storage brings its default limit, also under an older pin", () => {
-  const objects = namespaceObjects({ name: "team", quota: { ephemeralStorage: "5Gi" } }, {});
+  const objects = buildNamespaceObjects({ name: "team", quota: { ephemeralStorage: "5Gi" } }, {});
   expect(objects.slice(1, 3)).toMatchObject([
     { spec: { hard: { "limits.ephemeral-storage": "5Gi" } } },
     { spec: { limits: [{ default: { "ephemeral-storage": "1Gi" } }] } },

@@ -1,8 +1,8 @@
-import { checkedArguments, MERGE_POLICIES } from "../../../model/machine/arguments";
+import { ARGUMENT_MERGE_POLICIES, validateComponentArguments } from "../../../model/machine/arguments";
 
 test("returns arguments that Talos accepts", () => {
   const args = { "audit-log-maxage": "30", "enable-admission-plugins": "NodeRestriction" };
-  expect(checkedArguments("1.14", "kube-apiserver", args)).toEqual(args);
+  expect(validateComponentArguments("1.14", "kube-apiserver", args)).toEqual(args);
 });
 
 test.each([
@@ -15,18 +15,18 @@ test.each([
   ["1.14", "kube-apiserver", "oidc-issuer-url"],
   ["1.14", "kube-apiserver", "authorization-mode"],
 ] as const)("throws in %s for the %s argument %s, which would keep it from starting", (contract, component, name) => {
-  expect(() => checkedArguments(contract, component, { [name]: "x" })).toThrow(
+  expect(() => validateComponentArguments(contract, component, { [name]: "x" })).toThrow(
     `${component} argument ${name} is denied by Talos ${contract}: the component would never start`,
   );
 });
 
 test("throws for an empty value, which would remove Talos' own argument", () => {
-  expect(() => checkedArguments("1.13", "kube-apiserver", { profiling: "" })).toThrow(
+  expect(() => validateComponentArguments("1.13", "kube-apiserver", { profiling: "" })).toThrow(
     "kube-apiserver argument profiling has no value: Talos would drop its own",
   );
 });
 
 test("1.13 accepts what 1.14 reserves for itself", () => {
-  expect(MERGE_POLICIES["1.13"]["kube-apiserver"]["tls-min-version"]).toBeUndefined();
-  expect(MERGE_POLICIES["1.14"]["kube-apiserver"]["tls-min-version"]).toBe("denied");
+  expect(ARGUMENT_MERGE_POLICIES["1.13"]["kube-apiserver"]["tls-min-version"]).toBeUndefined();
+  expect(ARGUMENT_MERGE_POLICIES["1.14"]["kube-apiserver"]["tls-min-version"]).toBe("denied");
 });

@@ -1,12 +1,20 @@
 import { parseAllDocuments } from "yaml";
-import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
-import { allMachines, type MachineNodePlan } from "../../../model/machine/plan";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { renderDocuments } from "../../../model/user-data";
-import { CONTRACTS, full, MARKED_SECRETS, machinesOf, plain } from "../../support/model/machine/clusters";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { listAllMachinePlans, type MachineNodePlan } from "../../../model/machine/plan";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { renderYamlDocuments } from "../../../model/user-data";
+import {
+  createFullConfig,
+  createMinimalConfig,
+  planMachinesForConfig,
+  SELF_DESCRIBING_BUNDLE,
+  TALOS_MINOR_VERSIONS,
+} from "../../support/model/machine/clusters";
 
-const CLUSTERS = CONTRACTS.flatMap((contract) =>
-  ([plain, full] as const).map((make) => [contract, make.name, machinesOf(make(contract))] as const),
+const CLUSTERS = TALOS_MINOR_VERSIONS.flatMap((contract) =>
+  ([createMinimalConfig, createFullConfig] as const).map(
+    (make) => [contract, make.name, planMachinesForConfig(make(contract))] as const,
+  ),
 );
 
 const ISSUER = "https://palisade-test-issuer-111122223333-eu-central-1.s3.eu-central-1.amazonaws.com";
@@ -16,14 +24,18 @@ const kindOf = (document: object) => (document as { kind?: string }).kind ?? "v1
 const nameOf = (document: object) => (document as { name?: string }).name ?? "";
 type Document = Readonly<Record<string, never>>;
 
-function documentsOf(contract: (typeof CONTRACTS)[number], role: MachineNodePlan["role"], make = full) {
-  const { cluster, controlPlanes, workers } = machinesOf(make(contract));
+function documentsOf(
+  contract: (typeof TALOS_MINOR_VERSIONS)[number],
+  role: MachineNodePlan["role"],
+  make = createFullConfig,
+) {
+  const { cluster, controlPlanes, workers } = planMachinesForConfig(make(contract));
   const node = role === "worker" ? workers[0] : controlPlanes[0];
   if (node === undefined) throw new Error(`no ${role}`);
-  return machineDocuments(cluster, node, NAMED_SECRETS);
+  return buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE);
 }
 
-function one(documents: readonly object[], kind: string, name = ""): Document {
+function getOnlyDocument(documents: readonly object[], kind: string, name = ""): Document {
   const found = documents.filter((document) => kindOf(document) === kind && (name === "" || nameOf(document) === name));
   if (found.length !== 1) throw new Error(`${found.length} documents ${kind} ${name}`);
   return found[0] as Document;
@@ -34,7 +46,7 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
 
   it("gives a worker no private key and nothing about etcd", () => {
     for (const node of workers) {
-      const text = renderMachineConfig(cluster, node, MARKED_SECRETS);
+      const text = renderMachineConfig(cluster, node, SELF_DESCRIBING_BUNDLE);
       const inClear = text.replace(/LS0tLS1C[A-Za-z0-9+/=]*/g, (base64) => Buffer.from(base64, "base64").toString());
       expect(inClear).not.toMatch(/certs\.\w+\.key/);
       expect(inClear).not.toMatch(/secretboxencryptionsecret|etcd|aggregator/i);
@@ -45,7 +57,7 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
   });
 
   it("gives a control plane every part of the bundle", () => {
-    const text = renderMachineConfig(cluster, controlPlanes[0] as MachineNodePlan, MARKED_SECRETS);
+    const text = renderMachineConfig(cluster, controlPlanes[0] as MachineNodePlan, SELF_DESCRIBING_BUNDLE);
     const inClear = text.replace(/LS0tLS1C[A-Za-z0-9+/=]*/g, (base64) => Buffer.from(base64, "base64").toString());
     for (const part of ["etcd", "k8s", "k8saggregator", "os"]) {
       expect(inClear).toContain(`certs.${part}.crt`);
@@ -64,10 +76,10 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
 
   it("contains each document once, and its text can be read back", () => {
     for (const node of nodes) {
-      const documents = machineDocuments(cluster, node, MARKED_SECRETS);
+      const documents = buildMachineConfigDocuments(cluster, node, SELF_DESCRIBING_BUNDLE);
       const names = documents.map((document) => `${kindOf(document)} ${nameOf(document)}`);
       expect(new Set(names).size).toBe(names.length);
-      const read = parseAllDocuments(renderDocuments(documents), { version: "1.1" }).map((item) => item.toJS());
+      const read = parseAllDocuments(renderYamlDocuments(documents), { version: "1.1" }).map((item) => item.toJS());
       expect(read).toEqual(JSON.parse(JSON.stringify(documents)));
     }
   });
@@ -75,17 +87,17 @@ describe.each(CLUSTERS)("contract %s, %s", (_, __, { cluster, controlPlanes, wor
   it("gives the same text for the same plan and secrets, and for a newly built plan", () => {
     const [node] = nodes;
     if (node === undefined) throw new Error("no node");
-    const text = renderMachineConfig(cluster, node, MARKED_SECRETS);
-    expect(renderMachineConfig(cluster, node, MARKED_SECRETS)).toBe(text);
-    expect(renderMachineConfig({ ...cluster }, { ...node }, MARKED_SECRETS)).toBe(text);
-    expect(renderMachineConfig(cluster, node, NAMED_SECRETS)).not.toBe(text);
+    const text = renderMachineConfig(cluster, node, SELF_DESCRIBING_BUNDLE);
+    expect(renderMachineConfig(cluster, node, SELF_DESCRIBING_BUNDLE)).toBe(text);
+    expect(renderMachineConfig({ ...cluster }, { ...node }, SELF_DESCRIBING_BUNDLE)).toBe(text);
+    expect(renderMachineConfig(cluster, node, PLACEHOLDER_SECRETS_BUNDLE)).not.toBe(text);
   });
 });
 
-describe.each(CONTRACTS)("control planes of contract %s", (contract) => {
+describe.each(TALOS_MINOR_VERSIONS)("control planes of contract %s", (contract) => {
   it("find each other by the API's name, without the discovery service; workers use DNS", () => {
     const hosts = (role: MachineNodePlan["role"]) =>
-      documentsOf(contract, role, plain).filter((document) => kindOf(document) === "StaticHostConfig");
+      documentsOf(contract, role, createMinimalConfig).filter((document) => kindOf(document) === "StaticHostConfig");
     expect(hosts("control-plane")).toEqual(
       ["10.40.16.10", "10.40.18.11", "10.40.20.12"].map((name) => ({
         apiVersion: "v1alpha1",
@@ -109,7 +121,7 @@ describe("contract 1.13", () => {
   });
 
   it("sets TLS 1.3 and the issuer by argument", () => {
-    const { cluster } = one(documentsOf("1.13", "control-plane"), "v1alpha1") as unknown as {
+    const { cluster } = getOnlyDocument(documentsOf("1.13", "control-plane"), "v1alpha1") as unknown as {
       cluster: { apiServer: { extraArgs: object } };
     };
     expect(cluster.apiServer.extraArgs).toEqual({
@@ -136,22 +148,25 @@ describe("contract 1.14", () => {
   const documents = documentsOf("1.14", "control-plane");
 
   it("has Kubernetes settings only in their own documents", () => {
-    const v1alpha1 = one(documents, "v1alpha1") as unknown as { machine: object; cluster: object };
+    const v1alpha1 = getOnlyDocument(documents, "v1alpha1") as unknown as { machine: object; cluster: object };
     expect(Object.keys(v1alpha1.machine)).toEqual(["type", "token", "ca", "certSANs", "features"]);
     expect(Object.keys(v1alpha1.cluster)).toEqual(["token", "etcd", "externalCloudProvider"]);
   });
 
   it("leaves TLS to Talos, which denies the argument, and turns off the probes together with anonymous access", () => {
-    const apiServer = one(documents, "KubeAPIServerConfig") as unknown as { extraArgs: object; startupProbes: boolean };
+    const apiServer = getOnlyDocument(documents, "KubeAPIServerConfig") as unknown as {
+      extraArgs: object;
+      startupProbes: boolean;
+    };
     expect(Object.keys(apiServer.extraArgs)).not.toContain("tls-min-version");
     expect(apiServer.startupProbes).toBe(false);
-    expect(one(documents, "KubeAuthenticationConfig")["configuration"]).toMatchObject({
+    expect(getOnlyDocument(documents, "KubeAuthenticationConfig")["configuration"]).toMatchObject({
       anonymous: { enabled: false },
     });
   });
 
   it("reads the key of an older cluster: the same provider, the same name", () => {
-    const { config } = one(documents, "KubeEtcdEncryptionConfig") as unknown as {
+    const { config } = getOnlyDocument(documents, "KubeEtcdEncryptionConfig") as unknown as {
       config: { resources: readonly { providers: readonly object[] }[] };
     };
     expect(config.resources[0]?.providers).toEqual([
@@ -161,7 +176,7 @@ describe("contract 1.14", () => {
   });
 
   it("issues tokens with the bucket's address, and accepts those for the endpoint, which clients request", () => {
-    expect(one(documents, "KubeServiceAccountConfig")).toMatchObject({
+    expect(getOnlyDocument(documents, "KubeServiceAccountConfig")).toMatchObject({
       issuer: { issuerURL: ISSUER },
       accepted: { issuers: [ENDPOINT], audiences: [ENDPOINT] },
     });
@@ -169,26 +184,26 @@ describe("contract 1.14", () => {
 
   it("has no CNI and no kube-proxy", () => {
     expect(documents.map(kindOf)).not.toContain("KubeFlannelCNIConfig");
-    expect(one(documents, "KubeProxyConfig")["enabled"]).toBe(false);
+    expect(getOnlyDocument(documents, "KubeProxyConfig")["enabled"]).toBe(false);
   });
 });
 
-describe.each(CONTRACTS)("settings in contract %s", (contract) => {
+describe.each(TALOS_MINOR_VERSIONS)("settings in contract %s", (contract) => {
   const documents = documentsOf(contract, "worker");
-  const without = documentsOf(contract, "worker", plain);
+  const without = documentsOf(contract, "worker", createMinimalConfig);
 
   it("mirror a registry without falling back to it, and keep the path of a complete address", () => {
-    expect(one(documents, "RegistryMirrorConfig", "docker.io")).toMatchObject({
+    expect(getOnlyDocument(documents, "RegistryMirrorConfig", "docker.io")).toMatchObject({
       endpoints: [{ url: "https://mirror.example.com/v2/docker.io", overridePath: true }],
       skipFallback: true,
     });
-    expect(one(documents, "RegistryMirrorConfig", "registry.example.com:5000")["endpoints"]).toEqual([
+    expect(getOnlyDocument(documents, "RegistryMirrorConfig", "registry.example.com:5000")["endpoints"]).toEqual([
       { url: "https://mirror.example.com/team" },
     ]);
   });
 
   it("verify images in the order of the rules", () => {
-    const { rules } = one(documents, "ImageVerificationConfig") as unknown as { rules: readonly object[] };
+    const { rules } = getOnlyDocument(documents, "ImageVerificationConfig") as unknown as { rules: readonly object[] };
     expect(rules).toMatchObject([
       { image: "ghcr.io/siderolabs/*", keyless: { issuer: "https://token.actions.githubusercontent.com" } },
       { image: "registry.example.com:5000/team/*", publicKey: {} },
@@ -200,9 +215,9 @@ describe.each(CONTRACTS)("settings in contract %s", (contract) => {
   it("register a worker with its taints, which it could not add later", () => {
     const kubelet =
       contract === "1.13"
-        ? (one(documents, "v1alpha1") as unknown as { machine: { kubelet: { extraConfig: object } } }).machine.kubelet
-            .extraConfig
-        : one(documents, "KubeletConfig")["config"];
+        ? (getOnlyDocument(documents, "v1alpha1") as unknown as { machine: { kubelet: { extraConfig: object } } })
+            .machine.kubelet.extraConfig
+        : getOnlyDocument(documents, "KubeletConfig")["config"];
     expect(kubelet).toMatchObject({
       registerWithTaints: [
         { key: "example.com/dedicated", value: "ingress", effect: "NoSchedule" },
@@ -213,7 +228,8 @@ describe.each(CONTRACTS)("settings in contract %s", (contract) => {
 
   it("encrypt disks, and bind EPHEMERAL to its STATE, which doesn't support this itself", () => {
     const key = (name: string, from: readonly object[]) =>
-      (one(from, "VolumeConfig", name) as unknown as { encryption: { keys: readonly object[] } }).encryption.keys;
+      (getOnlyDocument(from, "VolumeConfig", name) as unknown as { encryption: { keys: readonly object[] } }).encryption
+        .keys;
     expect(key("STATE", without)).toEqual([{ slot: 0, nodeID: {} }]);
     expect(key("EPHEMERAL", without)).toEqual([{ slot: 0, nodeID: {}, lockToState: true }]);
     expect(key("STATE", documents)).toEqual([{ slot: 0, tpm: { checkSecurebootStatusOnEnroll: true } }]);
@@ -228,18 +244,18 @@ describe.each(CONTRACTS)("settings in contract %s", (contract) => {
   });
 
   it("state discovery either way", () => {
-    const config = plain(contract);
+    const config = createMinimalConfig(contract);
     const of = (discovery: "service" | "off") => {
-      const { cluster, workers } = machinesOf({ ...config, talos: { ...config.talos, discovery } });
-      return machineDocuments(cluster, workers[0] as MachineNodePlan, NAMED_SECRETS);
+      const { cluster, workers } = planMachinesForConfig({ ...config, talos: { ...config.talos, discovery } });
+      return buildMachineConfigDocuments(cluster, workers[0] as MachineNodePlan, PLACEHOLDER_SECRETS_BUNDLE);
     };
     if (contract === "1.14") {
-      expect(one(of("service"), "DiscoveryServiceConfig")["endpoint"]).toBe("https://discovery.talos.dev/");
+      expect(getOnlyDocument(of("service"), "DiscoveryServiceConfig")["endpoint"]).toBe("https://discovery.talos.dev/");
       expect(of("off").map(kindOf)).not.toContain("DiscoveryServiceConfig");
       return;
     }
     const discovery = (documents: readonly object[]) =>
-      (one(documents, "v1alpha1") as unknown as { cluster: { discovery: object } }).cluster.discovery;
+      (getOnlyDocument(documents, "v1alpha1") as unknown as { cluster: { discovery: object } }).cluster.discovery;
     expect(discovery(of("service"))).toEqual({
       enabled: true,
       registries: { kubernetes: { disabled: true }, service: {} },
@@ -251,21 +267,23 @@ describe.each(CONTRACTS)("settings in contract %s", (contract) => {
   });
 
   it("is off by default if no node can reach the service", () => {
-    const config = plain(contract);
-    const { cluster } = machinesOf({ ...config, network: { ...config.network, mode: "isolated" } });
+    const config = createMinimalConfig(contract);
+    const { cluster } = planMachinesForConfig({ ...config, network: { ...config.network, mode: "isolated" } });
     expect(cluster.discovery).toBe("off");
   });
 });
 
 test("each control plane has its own address, and every pool its own configuration", () => {
-  const machines = machinesOf(full("1.14"));
-  expect(allMachines(machines).map(({ name }) => name)).toEqual([
+  const machines = planMachinesForConfig(createFullConfig("1.14"));
+  expect(listAllMachinePlans(machines).map(({ name }) => name)).toEqual([
     "control-plane-a",
     "control-plane-b",
     "control-plane-c",
     "worker-general",
   ]);
-  const texts = machines.controlPlanes.map((node) => renderMachineConfig(machines.cluster, node, NAMED_SECRETS));
+  const texts = machines.controlPlanes.map((node) =>
+    renderMachineConfig(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
+  );
   machines.controlPlanes.forEach(({ address }, index) => {
     expect(texts.map((text) => text.includes(`${address}/32`))).toEqual(texts.map((_, other) => other === index));
   });

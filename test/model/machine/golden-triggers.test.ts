@@ -6,13 +6,13 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
-import { configurationDigests } from "../../../components/nodes/machine-configs";
-import { machineDocuments } from "../../../model/machine/documents";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { computeControlPlaneConfigDigests } from "../../../components/nodes/machine-configs";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
-import { encodeUserData, renderCanonical } from "../../../model/user-data";
+import { encodeUserData, renderCanonicalDocuments } from "../../../model/user-data";
 import { readReleasedStack, STACKS_OF_2C7D39EB, STACKS_OF_7B8E0DB } from "../../e2e/released/projects";
 
 interface Trigger {
@@ -20,7 +20,7 @@ interface Trigger {
   readonly bytes: string | undefined;
 }
 
-const FILE = join(ROOT, "test", "golden", "replacement-triggers.yaml");
+const FILE = join(PALISADE_ROOT, "test", "golden", "replacement-triggers.yaml");
 const STACKS = [
   ["27aa7bf", "prod"],
   ["27369fb", "prod"],
@@ -47,21 +47,28 @@ function digestMeaning(documents: readonly object[]): string {
 }
 
 function describeUserData(documents: readonly object[]): Trigger {
-  return { meaning: digestMeaning(documents), bytes: digest(encodeUserData(renderCanonical(documents), "test")) };
+  return {
+    meaning: digestMeaning(documents),
+    bytes: digest(encodeUserData(renderCanonicalDocuments(documents), "test")),
+  };
 }
 
 function listTriggers(): Readonly<Record<string, Trigger>> {
   const triggers: Record<string, Trigger> = {};
   for (const [project, environment] of STACKS) {
-    const { machines, bootFirewall } = buildPlan(checkedEnvironment(readReleasedStack(project, environment)).config);
+    const { machines, bootFirewall } = buildPlan(
+      validateAndPlanEnvironment(readReleasedStack(project, environment)).config,
+    );
     const stack = `${project}/${environment}`;
-    const digests = configurationDigests(machines);
+    const digests = computeControlPlaneConfigDigests(machines);
     triggers[`${stack}/boot-firewall`] = describeUserData(bootFirewall);
     for (const node of machines.workers) {
-      triggers[`${stack}/${node.name}`] = describeUserData(machineDocuments(machines.cluster, node, NAMED_SECRETS));
+      triggers[`${stack}/${node.name}`] = describeUserData(
+        buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE),
+      );
     }
     for (const node of machines.controlPlanes.slice(0, 1)) {
-      const meaning = digestMeaning(machineDocuments(machines.cluster, node, NAMED_SECRETS));
+      const meaning = digestMeaning(buildMachineConfigDocuments(machines.cluster, node, PLACEHOLDER_SECRETS_BUNDLE));
       triggers[`${stack}/${node.name}`] = { meaning, bytes: digests[node.identity] };
     }
   }

@@ -1,8 +1,12 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { GOLDEN_FOLDER, goldens, textOf } from "../../support/model/machine/goldens";
+import {
+  GOLDEN_FOLDER,
+  listGoldenMachineConfigs,
+  renderGoldenMachineConfig,
+} from "../../support/model/machine/goldens";
 
-const GOLDENS = goldens();
+const GOLDENS = listGoldenMachineConfigs();
 const update = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined;
 
 test.each(GOLDENS.map((golden) => [golden.file, golden] as const))(
@@ -11,9 +15,9 @@ test.each(GOLDENS.map((golden) => [golden.file, golden] as const))(
     const path = join(GOLDEN_FOLDER, file);
     if (update) {
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, textOf(golden));
+      writeFileSync(path, renderGoldenMachineConfig(golden));
     }
-    expect(textOf(golden)).toBe(readFileSync(path, "utf8"));
+    expect(renderGoldenMachineConfig(golden)).toBe(readFileSync(path, "utf8"));
   },
 );
 

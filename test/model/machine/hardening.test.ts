@@ -1,9 +1,20 @@
 import type { StackConfig } from "../../../config/schema/schema";
-import { machineDocuments } from "../../../model/machine/documents";
-import { HARDENING, type HardeningRow, placeText, valueAt } from "../../../model/machine/hardening";
-import { SYSCTLS } from "../../../model/machine/host";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { CONTRACTS, type Contract, full, machinesOf, plain } from "../../support/model/machine/clusters";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import {
+  formatFieldLocation,
+  HARDENING_MEASURES,
+  type HardeningMeasure,
+  readMachineConfigField,
+} from "../../../model/machine/hardening";
+import { HARDENED_SYSCTLS } from "../../../model/machine/host";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import {
+  createFullConfig,
+  createMinimalConfig,
+  planMachinesForConfig,
+  TALOS_MINOR_VERSIONS,
+  type TalosMinorVersion,
+} from "../../support/model/machine/clusters";
 
 /** The expected value for each measure that has a single one: that a field exists doesn't prove that its value is right. */
 const VALUES: Readonly<Record<string, unknown>> = {
@@ -59,22 +70,22 @@ const VALUES: Readonly<Record<string, unknown>> = {
   "Workloads in a sandbox of their own": true,
 };
 
-function wireGuard(contract: Contract): StackConfig {
-  return { ...plain(contract), encryption: { kubeSpan: false, wireGuard: true, diskKey: "node-id" } };
+function wireGuard(contract: TalosMinorVersion): StackConfig {
+  return { ...createMinimalConfig(contract), encryption: { kubeSpan: false, wireGuard: true, diskKey: "node-id" } };
 }
 
 /** Documents of the nodes that a row is about. */
-function documentsOf(config: StackConfig, { role }: HardeningRow): readonly (readonly object[])[] {
-  const { cluster, controlPlanes, workers } = machinesOf(config);
+function documentsOf(config: StackConfig, { role }: HardeningMeasure): readonly (readonly object[])[] {
+  const { cluster, controlPlanes, workers } = planMachinesForConfig(config);
   const nodes = role === "node" ? [...controlPlanes.slice(0, 1), ...workers] : controlPlanes.slice(0, 1);
   expect(nodes).toHaveLength(role === "node" ? 2 : 1);
-  return nodes.map((node) => machineDocuments(cluster, node, NAMED_SECRETS));
+  return nodes.map((node) => buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE));
 }
 
 const ISSUER = "https://palisade-test-issuer-111122223333-eu-central-1.s3.eu-central-1.amazonaws.com";
 
 /** The same for values that differ between contracts. */
-const VALUES_BY_CONTRACT: Readonly<Record<Contract, Readonly<Record<string, unknown>>>> = {
+const VALUES_BY_CONTRACT: Readonly<Record<TalosMinorVersion, Readonly<Record<string, unknown>>>> = {
   "1.13": {
     "No kube-proxy": true,
     "Cluster discovery, as configured": true,
@@ -89,20 +100,20 @@ const VALUES_BY_CONTRACT: Readonly<Record<Contract, Readonly<Record<string, unkn
   },
 };
 
-describe.each(CONTRACTS)("hardening of contract %s", (contract) => {
-  const asked = (row: HardeningRow) => {
-    if (row.setting === undefined) return plain(contract);
-    return row.setting === "encryption.wireGuard" ? wireGuard(contract) : full(contract);
+describe.each(TALOS_MINOR_VERSIONS)("hardening of contract %s", (contract) => {
+  const asked = (row: HardeningMeasure) => {
+    if (row.setting === undefined) return createMinimalConfig(contract);
+    return row.setting === "encryption.wireGuard" ? wireGuard(contract) : createFullConfig(contract);
   };
 
-  it.each(HARDENING.map((row) => [row.section, row.measure, row] as const))("%s: %s", (_, measure, row) => {
+  it.each(HARDENING_MEASURES.map((row) => [row.section, row.measure, row] as const))("%s: %s", (_, measure, row) => {
     const at = row.at[contract];
     if ("own" in at) {
       expect(at.own).not.toBe("");
       return;
     }
     for (const documents of documentsOf(asked(row), row)) {
-      const value = valueAt(documents, at);
+      const value = readMachineConfigField(documents, at);
       const values = { ...VALUES, ...VALUES_BY_CONTRACT[contract] };
       if (measure in values) expect(value).toEqual(values[measure]);
       else expect(value).toEqual(expect.anything());
@@ -111,36 +122,42 @@ describe.each(CONTRACTS)("hardening of contract %s", (contract) => {
 });
 
 /** Either switched off or absent. */
-test.each(CONTRACTS)("measures of contract %s that need a setting are off without it", (contract) => {
-  const config = { ...plain(contract), talos: { ...plain(contract).talos, discovery: "off" as const } };
-  for (const row of HARDENING.filter(({ setting }) => setting !== undefined)) {
+test.each(TALOS_MINOR_VERSIONS)("measures of contract %s that need a setting are off without it", (contract) => {
+  const config = {
+    ...createMinimalConfig(contract),
+    talos: { ...createMinimalConfig(contract).talos, discovery: "off" as const },
+  };
+  for (const row of HARDENING_MEASURES.filter(({ setting }) => setting !== undefined)) {
     const at = row.at[contract];
     if ("own" in at) throw new Error(`${row.measure} has a setting and no field`);
     for (const documents of documentsOf(config, row)) {
-      expect([row.measure, valueAt(documents, at) ?? false]).toEqual([row.measure, false]);
+      expect([row.measure, readMachineConfigField(documents, at) ?? false]).toEqual([row.measure, false]);
     }
   }
 });
 
 test("every expected value belongs to an existing measure", () => {
   const all = [VALUES, ...Object.values(VALUES_BY_CONTRACT)].flatMap(Object.keys);
-  expect(all.filter((measure) => HARDENING.every((row) => row.measure !== measure))).toEqual([]);
+  expect(all.filter((measure) => HARDENING_MEASURES.every((row) => row.measure !== measure))).toEqual([]);
 });
 
 test("every measure is listed once, with the items that ask for it", () => {
-  expect(new Set(HARDENING.map(({ section, measure }) => `${section} ${measure}`)).size).toBe(HARDENING.length);
-  for (const { items } of HARDENING) for (const item of items) expect(item).toMatch(/^(INF|CRT|ACC|K8S|MON)-\d\d$/);
+  expect(new Set(HARDENING_MEASURES.map(({ section, measure }) => `${section} ${measure}`)).size).toBe(
+    HARDENING_MEASURES.length,
+  );
+  for (const { items } of HARDENING_MEASURES)
+    for (const item of items) expect(item).toMatch(/^(INF|CRT|ACC|K8S|MON)-\d\d$/);
 });
 
 test("a place is shown in the form that people write", () => {
-  expect(placeText({ document: "VolumeConfig", name: "STATE", path: ["encryption", "keys", 0, "slot"] })).toBe(
-    "VolumeConfig STATE encryption.keys[0].slot",
-  );
+  expect(
+    formatFieldLocation({ document: "VolumeConfig", name: "STATE", path: ["encryption", "keys", 0, "slot"] }),
+  ).toBe("VolumeConfig STATE encryption.keys[0].slot");
 });
 
 /** The values from Talos (pkg/kernel/kspp), which ours must not weaken. */
 test("no kernel parameter is weaker than Talos' own", () => {
-  expect(Number(SYSCTLS["kernel.kptr_restrict"])).toBeGreaterThanOrEqual(2);
-  expect(Number(SYSCTLS["kernel.dmesg_restrict"])).toBeGreaterThanOrEqual(1);
-  for (const name of Object.keys(SYSCTLS)) expect(name).not.toMatch(/rp_filter|ip_forward|userns|bpf|ptrace/);
+  expect(Number(HARDENED_SYSCTLS["kernel.kptr_restrict"])).toBeGreaterThanOrEqual(2);
+  expect(Number(HARDENED_SYSCTLS["kernel.dmesg_restrict"])).toBeGreaterThanOrEqual(1);
+  for (const name of Object.keys(HARDENED_SYSCTLS)) expect(name).not.toMatch(/rp_filter|ip_forward|userns|bpf|ptrace/);
 });

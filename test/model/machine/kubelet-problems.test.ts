@@ -1,17 +1,17 @@
 /** The messages for kubelet settings. test/e2e/talos/kubelet.talos.ts compares the results with the kubelet's. */
 import { findPatchProblems } from "../../../model/machine/patch-problems";
-import { CONTRACTS } from "../../support/model/machine/clusters";
+import { TALOS_MINOR_VERSIONS } from "../../support/model/machine/clusters";
 import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";
-import { planPatched } from "../../support/model/machine/patched";
+import { planPatchedMachines } from "../../support/model/machine/patched-plans";
 
 const POOL = "palisade:workers[0].patches[0] (line 1)";
 const ALL = "palisade:talos.patches[0] (line 1)";
 
-describe.each(CONTRACTS)("Talos %s", (contract) => {
+describe.each(TALOS_MINOR_VERSIONS)("Talos %s", (contract) => {
   const section = contract === "1.13" ? "machine.kubelet" : "KubeletConfig";
   const file = `${section}.${contract === "1.13" ? "extraConfig" : "config"}`;
   const check = (config: object, flags?: object): readonly string[] =>
-    planPatched(contract, { pool: [createKubeletPatch(contract, config, flags)] }).problems;
+    planPatchedMachines(contract, { pool: [createKubeletPatch(contract, config, flags)] }).problems;
 
   it.each([
     [
@@ -44,7 +44,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
   it("names both patches of a pair, at the later one", () => {
     const all = [createKubeletPatch(contract, { imageGCLowThresholdPercent: 60 })];
     const pool = [createKubeletPatch(contract, { imageGCHighThresholdPercent: 50 })];
-    expect(planPatched(contract, { all, pool }).problems).toEqual([
+    expect(planPatchedMachines(contract, { all, pool }).problems).toEqual([
       `${POOL}: ${file}.imageGCHighThresholdPercent must be greater than imageGCLowThresholdPercent (60, ${ALL}), got 50; change one of the two: the kubelet does not start`,
     ]);
   });
@@ -52,7 +52,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
   it("accepts a value that a later patch or a flag makes valid", () => {
     const high = { imageGCHighThresholdPercent: 70 };
     const pool = [high, { imageGCLowThresholdPercent: 60 }].map((config) => createKubeletPatch(contract, config));
-    expect(planPatched(contract, { pool }).problems).toEqual([]);
+    expect(planPatchedMachines(contract, { pool }).problems).toEqual([]);
     expect(check(high, { "image-gc-low-threshold": "60" })).toEqual([]);
   });
 
@@ -64,7 +64,7 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
   });
 
   it("accepts what an older kubelet doesn't check", () => {
-    const { machines, problems } = planPatched(contract, {
+    const { machines, problems } = planPatchedMachines(contract, {
       pool: [createKubeletPatch(contract, { imageMinimumGCAge: "-1s" })],
     });
     expect(problems).toHaveLength(1);

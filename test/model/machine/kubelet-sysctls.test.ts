@@ -1,11 +1,11 @@
-import type { Contract } from "../../support/model/machine/clusters";
-import { createDocument } from "../../support/model/machine/merge-cases";
-import { planPatched } from "../../support/model/machine/patched";
+import type { TalosMinorVersion } from "../../support/model/machine/clusters";
+import { createDocumentPatch } from "../../support/model/machine/merge-cases";
+import { planPatchedMachines } from "../../support/model/machine/patched-plans";
 
 const inMain = (params: string): string => `machine: {sysctls: {${params}}}`;
-const inDocument = (params: string): string => createDocument("SysctlConfig", `params: {${params}}`);
+const inDocument = (params: string): string => createDocumentPatch("SysctlConfig", `params: {${params}}`);
 
-describe.each<[Contract, (params: string) => string]>([
+describe.each<[TalosMinorVersion, (params: string) => string]>([
   ["1.13", inMain],
   ["1.14", inMain],
   ["1.14", inDocument],
@@ -19,10 +19,10 @@ describe.each<[Contract, (params: string) => string]>([
     ["kernel.keys.root_maxbytes", "50000000", "25000000"],
     ["vm/panic_on_oom", "1", "0"],
   ])("rejects %s: %s, and accepts %s", (name, wrong, required) => {
-    expect(planPatched(contract, { pool: [createPatch(`${name}: "${wrong}"`)] }).problems).toEqual([
+    expect(planPatchedMachines(contract, { pool: [createPatch(`${name}: "${wrong}"`)] }).problems).toEqual([
       `palisade:workers[0].patches[0] (line 1): ${name} must be ${required}, got "${wrong}"; remove it: the kubelet does not start with another value`,
     ]);
-    expect(planPatched(contract, { all: [createPatch(`${name}: ${required}`)] }).problems).toEqual([]);
+    expect(planPatchedMachines(contract, { all: [createPatch(`${name}: ${required}`)] }).problems).toEqual([]);
   });
 });
 
@@ -33,13 +33,18 @@ it.each<[string, readonly string[]]>([
   ["a spelling that Talos overwrites with its default", [inDocument("kernel/panic: 60")]],
   [
     "a kubelet that sets the value itself",
-    [inDocument("kernel.panic: 60"), createDocument("KubeletConfig", 'extraArgs: {protect-kernel-defaults: "false"}')],
+    [
+      inDocument("kernel.panic: 60"),
+      createDocumentPatch("KubeletConfig", 'extraArgs: {protect-kernel-defaults: "false"}'),
+    ],
   ],
 ])("accepts %s", (_, all) => {
-  expect(planPatched("1.14", { all }).problems).toEqual([]);
+  expect(planPatchedMachines("1.14", { all }).problems).toEqual([]);
 });
 
 it("names the patch that sets the value", () => {
-  const { problems } = planPatched("1.14", { all: [inDocument("kernel.panic: 60"), inDocument("vm.swappiness: 1")] });
+  const { problems } = planPatchedMachines("1.14", {
+    all: [inDocument("kernel.panic: 60"), inDocument("vm.swappiness: 1")],
+  });
   expect(problems).toEqual([expect.stringMatching(/^palisade:talos\.patches\[0\] /)]);
 });

@@ -1,10 +1,10 @@
-import type { Contract } from "../../support/model/machine/clusters";
-import { createDocument } from "../../support/model/machine/merge-cases";
-import { planPatched } from "../../support/model/machine/patched";
+import type { TalosMinorVersion } from "../../support/model/machine/clusters";
+import { createDocumentPatch } from "../../support/model/machine/merge-cases";
+import { planPatchedMachines } from "../../support/model/machine/patched-plans";
 
 const REMOVE = "$patch: delete";
 
-it.each<[Contract, string, string, RegExp]>([
+it.each<[TalosMinorVersion, string, string, RegExp]>([
   ["1.13", "machine: {ca: {$patch: delete}}", "machine.ca", /secrets bundle/],
   ["1.13", "cluster: {$patch: delete}", "cluster.token", /secrets bundle/],
   ["1.13", "machine: {type: worker}", "machine.type", /role/],
@@ -22,59 +22,78 @@ it.each<[Contract, string, string, RegExp]>([
     "cluster.apiServer.extraArgs.oidc-client-id",
     /singleSignOn/,
   ],
-  ["1.14", createDocument("KubeEtcdEncryptionConfig", REMOVE), "KubeEtcdEncryptionConfig", /secrets bundle/],
-  ["1.14", createDocument("KubePrismConfig", "port: 7446"), "KubePrismConfig", /endpoint/],
-  ["1.14", createDocument("KubeFlannelCNIConfig", "backendType: vxlan"), "KubeFlannelCNIConfig", /Cilium/],
-  ["1.14", createDocument("NetworkDefaultActionConfig", REMOVE), "NetworkDefaultActionConfig", /firewall/],
-  ["1.14", createDocument("NetworkDefaultActionConfig", "ingress: accept"), "NetworkDefaultActionConfig", /firewall/],
+  ["1.14", createDocumentPatch("KubeEtcdEncryptionConfig", REMOVE), "KubeEtcdEncryptionConfig", /secrets bundle/],
+  ["1.14", createDocumentPatch("KubePrismConfig", "port: 7446"), "KubePrismConfig", /endpoint/],
+  ["1.14", createDocumentPatch("KubeFlannelCNIConfig", "backendType: vxlan"), "KubeFlannelCNIConfig", /Cilium/],
+  ["1.14", createDocumentPatch("NetworkDefaultActionConfig", REMOVE), "NetworkDefaultActionConfig", /firewall/],
   [
     "1.14",
-    createDocument("NetworkRuleConfig", "name: web, portSelector: {ports: [80]}"),
+    createDocumentPatch("NetworkDefaultActionConfig", "ingress: accept"),
+    "NetworkDefaultActionConfig",
+    /firewall/,
+  ],
+  [
+    "1.14",
+    createDocumentPatch("NetworkRuleConfig", "name: web, portSelector: {ports: [80]}"),
     "NetworkRuleConfig",
     /firewall/,
   ],
-  ["1.14", createDocument("Layer2VIPConfig", "name: 10.0.0.9, link: eth0"), "Layer2VIPConfig", /address/],
-  ["1.14", createDocument("HostnameConfig", "hostname: a"), "HostnameConfig", /EC2 name/],
-  ["1.14", createDocument("ResolverConfig", "nameservers: [{address: 10.0.0.9}]"), "ResolverConfig.nameservers", /VPC/],
-  ["1.14", createDocument("VolumeConfig", `name: STATE, ${REMOVE}`), "VolumeConfig[STATE].encryption.keys", /diskKey/],
-  ["1.14", createDocument("KubeletConfig", "config: {port: 1}"), "KubeletConfig.config.port", /Talos sets it/],
-  ["1.14", createDocument("KubeletConfig", "clusterDNS: [10.0.0.9]"), "KubeletConfig.clusterDNS", /CoreDNS/],
+  ["1.14", createDocumentPatch("Layer2VIPConfig", "name: 10.0.0.9, link: eth0"), "Layer2VIPConfig", /address/],
+  ["1.14", createDocumentPatch("HostnameConfig", "hostname: a"), "HostnameConfig", /EC2 name/],
+  [
+    "1.14",
+    createDocumentPatch("ResolverConfig", "nameservers: [{address: 10.0.0.9}]"),
+    "ResolverConfig.nameservers",
+    /VPC/,
+  ],
+  [
+    "1.14",
+    createDocumentPatch("VolumeConfig", `name: STATE, ${REMOVE}`),
+    "VolumeConfig[STATE].encryption.keys",
+    /diskKey/,
+  ],
+  ["1.14", createDocumentPatch("KubeletConfig", "config: {port: 1}"), "KubeletConfig.config.port", /Talos sets it/],
+  ["1.14", createDocumentPatch("KubeletConfig", "clusterDNS: [10.0.0.9]"), "KubeletConfig.clusterDNS", /CoreDNS/],
   ["1.13", 'machine: {sysctls: {net.ipv4.ip_forward: "0"}}', "machine.sysctls.net.ipv4.ip_forward", /no network/],
 ])("%s rejects %s", (contract, patch, field, fix) => {
-  const { problems } = planPatched(contract, { controlPlane: [patch] });
+  const { problems } = planPatchedMachines(contract, { controlPlane: [patch] });
   const start = `palisade:controlPlane.patches[0] (line 1): changes ${field}, which Palisade manages; remove it: `;
   expect(problems.find((problem) => problem.startsWith(start)) ?? problems).toMatch(fix);
 });
 
 it("accepts a patch that repeats managed values, such as the usual one for Cilium", () => {
   const patch = "cluster: {network: {cni: {name: none}}, proxy: {disabled: true}}";
-  expect(planPatched("1.13", { all: [patch] }).problems).toEqual([]);
+  expect(planPatchedMachines("1.13", { all: [patch] }).problems).toEqual([]);
 });
 
 it("accepts other static hosts, but not one for the API's name", () => {
   const check = (host: string): readonly string[] =>
-    planPatched("1.14", { all: [createDocument("StaticHostConfig", `name: 10.9.9.9, hostnames: [${host}]`)] }).problems;
-  const { apiName } = planPatched("1.14", {}).machines.cluster;
+    planPatchedMachines("1.14", {
+      all: [createDocumentPatch("StaticHostConfig", `name: 10.9.9.9, hostnames: [${host}]`)],
+    }).problems;
+  const { apiName } = planPatchedMachines("1.14", {}).machines.cluster;
   expect(check("registry.example.com")).toEqual([]);
   expect(check(apiName)).toEqual([expect.stringContaining(`changes the address of ${apiName}`)]);
 });
 
 it("accepts labels for control plane nodes, and names the pool's key for workers", () => {
-  const patches = [createDocument("KubeNodeConfig", "labels: {example.com/a: b}")];
-  expect(planPatched("1.14", { controlPlane: patches }).problems).toEqual([]);
-  expect(planPatched("1.14", { pool: patches }).problems).toEqual([expect.stringContaining("pool's labels or taints")]);
+  const patches = [createDocumentPatch("KubeNodeConfig", "labels: {example.com/a: b}")];
+  expect(planPatchedMachines("1.14", { controlPlane: patches }).problems).toEqual([]);
+  expect(planPatchedMachines("1.14", { pool: patches }).problems).toEqual([
+    expect.stringContaining("pool's labels or taints"),
+  ]);
 });
 
 it("rejects an argument that Talos denies only on the node", () => {
-  const patch = createDocument("KubeAPIServerConfig", "extraArgs: {tls-min-version: VersionTLS13}");
-  expect(planPatched("1.14", { controlPlane: [patch] }).problems).toEqual([
+  const patch = createDocumentPatch("KubeAPIServerConfig", "extraArgs: {tls-min-version: VersionTLS13}");
+  expect(planPatchedMachines("1.14", { controlPlane: [patch] }).problems).toEqual([
     expect.stringContaining("Talos 1.14 denies KubeAPIServerConfig.extraArgs.tls-min-version"),
   ]);
 });
 
 it("rejects documents for control plane nodes in patches that reach workers", () => {
-  const all = [createDocument("KubeSchedulerConfig", "extraArgs: {v: 2}"), "cluster: {etcd: {extraArgs: {a: b}}}"];
-  expect(planPatched("1.14", { all }).problems).toEqual([
+  const all = [createDocumentPatch("KubeSchedulerConfig", "extraArgs: {v: 2}"), "cluster: {etcd: {extraArgs: {a: b}}}"];
+  expect(planPatchedMachines("1.14", { all }).problems).toEqual([
     expect.stringMatching(/KubeSchedulerConfig is only allowed on control plane nodes; move it to palisade:controlP/),
     expect.stringContaining("cluster.etcd is only allowed on control plane nodes"),
   ]);

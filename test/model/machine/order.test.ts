@@ -1,9 +1,14 @@
 import { parseAllDocuments } from "yaml";
-import { configurationDigests } from "../../../components/nodes/machine-configs";
+import { computeControlPlaneConfigDigests } from "../../../components/nodes/machine-configs";
 import type { StackConfig } from "../../../config/schema/schema";
-import { machineDocuments } from "../../../model/machine/documents";
-import { renderCanonical } from "../../../model/user-data";
-import { CONTRACTS, full, MARKED_SECRETS, machinesOf } from "../../support/model/machine/clusters";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import { renderCanonicalDocuments } from "../../../model/user-data";
+import {
+  createFullConfig,
+  planMachinesForConfig,
+  SELF_DESCRIBING_BUNDLE,
+  TALOS_MINOR_VERSIONS,
+} from "../../support/model/machine/clusters";
 
 /** Reverses all maps, and all lists but those under the keys in `kept`. */
 function reverse<T>(value: T, kept: readonly string[]): T {
@@ -14,16 +19,16 @@ function reverse<T>(value: T, kept: readonly string[]): T {
 }
 
 function listTriggers(config: StackConfig): object {
-  const machines = machinesOf(config);
+  const machines = planMachinesForConfig(config);
   const workers = machines.workers.map((node) => [
     node.name,
-    renderCanonical(machineDocuments(machines.cluster, node, MARKED_SECRETS)),
+    renderCanonicalDocuments(buildMachineConfigDocuments(machines.cluster, node, SELF_DESCRIBING_BUNDLE)),
   ]);
-  return { ...configurationDigests(machines), ...Object.fromEntries(workers) };
+  return { ...computeControlPlaneConfigDigests(machines), ...Object.fromEntries(workers) };
 }
 
-describe.each(CONTRACTS)("Talos %s", (contract) => {
-  const base = full(contract);
+describe.each(TALOS_MINOR_VERSIONS)("Talos %s", (contract) => {
+  const base = createFullConfig(contract);
   const twice = <T extends object>(list: readonly T[]): T[] => list.flatMap((one) => [one, { ...one, name: "other" }]);
   const config: StackConfig = {
     ...base,
@@ -42,9 +47,9 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
   });
 
   it("writes user data that reads as the same YAML documents", () => {
-    const { cluster, workers } = machinesOf(config);
-    const documents = workers.flatMap((node) => machineDocuments(cluster, node, MARKED_SECRETS));
-    expect(parseAllDocuments(renderCanonical(documents)).map((document): unknown => document.toJS())).toEqual(
+    const { cluster, workers } = planMachinesForConfig(config);
+    const documents = workers.flatMap((node) => buildMachineConfigDocuments(cluster, node, SELF_DESCRIBING_BUNDLE));
+    expect(parseAllDocuments(renderCanonicalDocuments(documents)).map((document): unknown => document.toJS())).toEqual(
       documents,
     );
   });

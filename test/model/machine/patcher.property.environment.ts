@@ -2,12 +2,12 @@
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { isObject } from "../../../config/read/schema-walk";
-import { readPatch } from "../../../config/talos/patch-reader";
-import { createBaseDocuments } from "../../../model/machine/documents";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { identifyDocument, PatchError, Patcher } from "../../../model/machine/strategic-merge";
+import { parseTalosPatch } from "../../../config/talos/patch-reader";
+import { buildUnpatchedDocuments } from "../../../model/machine/documents";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { getDocumentId, MachineConfigPatcher, PatchError } from "../../../model/machine/strategic-merge";
 import { createPatches } from "../../e2e/talos/generated-patches";
-import { CONTRACTS, full, machinesOf } from "../../support/model/machine/clusters";
+import { createFullConfig, planMachinesForConfig, TALOS_MINOR_VERSIONS } from "../../support/model/machine/clusters";
 
 function listChanges(before: unknown, after: unknown, path = ""): readonly unknown[] {
   if (!isObject(before) && !isObject(after)) return isDeepStrictEqual(before, after) ? [] : [[path, before, after]];
@@ -26,15 +26,17 @@ function attempt(run: () => readonly unknown[]): readonly unknown[] | string {
   }
 }
 
-it.each(CONTRACTS)("previews the changes and errors of each step in Talos %s", (contract) => {
-  const { cluster, controlPlanes } = machinesOf(full(contract));
-  const base = controlPlanes.slice(0, 1).flatMap((node) => createBaseDocuments(cluster, node, NAMED_SECRETS));
+it.each(TALOS_MINOR_VERSIONS)("previews the changes and errors of each step in Talos %s", (contract) => {
+  const { cluster, controlPlanes } = planMachinesForConfig(createFullConfig(contract));
+  const base = controlPlanes
+    .slice(0, 1)
+    .flatMap((node) => buildUnpatchedDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE));
   const text = JSON.stringify(base);
   fc.assert(
     fc.property(fc.array(createPatches(contract), { minLength: 1, maxLength: 3 }), (patches) => {
-      const patcher = new Patcher(base, contract);
-      for (const step of patches.flat().flatMap((patch) => readPatch(patch, contract, () => "patch").steps)) {
-        const find = (): unknown => patcher.list().find((one) => identifyDocument(one) === identifyDocument(step));
+      const patcher = new MachineConfigPatcher(base, contract);
+      for (const step of patches.flat().flatMap((patch) => parseTalosPatch(patch, contract, () => "patch").steps)) {
+        const find = (): unknown => patcher.list().find((one) => getDocumentId(one) === getDocumentId(step));
         const copy: unknown = JSON.parse(JSON.stringify(find() ?? {}));
         const previewed = attempt(() => {
           const { before, after } = patcher.preview(step);

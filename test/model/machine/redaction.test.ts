@@ -1,8 +1,8 @@
-import { mapSecrets, NAMED_SECRETS } from "../../../model/machine/redaction";
+import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
 
 test("names every part as talosctl's file does", () => {
   const paths: string[] = [];
-  mapSecrets(NAMED_SECRETS, (path, text) => {
+  mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path, text) => {
     paths.push(path);
     return text;
   });
@@ -25,6 +25,6 @@ test("names every part as talosctl's file does", () => {
 });
 
 test("distinguishes certificates, which are public, from secrets", () => {
-  expect(NAMED_SECRETS.certs.os).toEqual({ crt: "certificate:certs.os.crt", key: "secret:certs.os.key" });
-  expect(NAMED_SECRETS.trustdToken).toBe("secret:trustdinfo.token");
+  expect(PLACEHOLDER_SECRETS_BUNDLE.certs.os).toEqual({ crt: "certificate:certs.os.crt", key: "secret:certs.os.key" });
+  expect(PLACEHOLDER_SECRETS_BUNDLE.trustdToken).toBe("secret:trustdinfo.token");
 });

@@ -1,8 +1,18 @@
 /** The hardening table is complete: each field of the configurations is a measure in it, or is listed here as not being one. */
-import { machineDocuments } from "../../../model/machine/documents";
-import { HARDENING, type Place, type TalosOwn } from "../../../model/machine/hardening";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { CONTRACTS, type Contract, full, machinesOf, plain } from "../../support/model/machine/clusters";
+import { buildMachineConfigDocuments } from "../../../model/machine/documents";
+import {
+  HARDENING_MEASURES,
+  type MachineConfigFieldLocation,
+  type TalosBuiltInMeasure,
+} from "../../../model/machine/hardening";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import {
+  createFullConfig,
+  createMinimalConfig,
+  planMachinesForConfig,
+  TALOS_MINOR_VERSIONS,
+  type TalosMinorVersion,
+} from "../../support/model/machine/clusters";
 
 /** Fields that aren't measures: what a cluster consists of, its names, and its maintenance. In the format of `fields`. */
 const NO_MEASURE: Readonly<Record<string, readonly string[]>> = {
@@ -67,7 +77,7 @@ const NO_MEASURE: Readonly<Record<string, readonly string[]>> = {
 /** Maps whose keys are fields of their own. */
 const MAPS = ["extraArgs", "extraConfig", "config", "params", "sysctls"];
 /** A single field, however deep: keys that the operator chooses, and a certificate with its key. */
-const WHOLE = ["nodeLabels", "ca", "aggregatorCA"];
+const UNSPLIT_FIELDS = ["nodeLabels", "ca", "aggregatorCA"];
 const IDENTITY = ["apiVersion", "kind", "name", "portSelector"];
 
 type Path = readonly string[];
@@ -86,7 +96,7 @@ function fields(documents: readonly object[]): readonly Field[] {
     const below = (value: unknown, path: Path): readonly Path[] => {
       const last = path.at(-1) ?? "";
       const deeper = typeof value === "object" && value !== null && !Array.isArray(value);
-      if (!deeper || WHOLE.includes(last) || (path.length >= depth && !MAPS.includes(last))) return [path];
+      if (!deeper || UNSPLIT_FIELDS.includes(last) || (path.length >= depth && !MAPS.includes(last))) return [path];
       return Object.entries(value).flatMap(([key, child]) => below(child, [...path, key]));
     };
     return Object.entries(document)
@@ -97,7 +107,7 @@ function fields(documents: readonly object[]): readonly Field[] {
 }
 
 /** Whether a row names the field, something inside it, or something around it. */
-function tells(at: Place | TalosOwn, field: Field): boolean {
+function coversField(at: MachineConfigFieldLocation | TalosBuiltInMeasure, field: Field): boolean {
   if ("own" in at || at.document !== field.document) return false;
   if (at.name !== undefined && at.name !== field.name) return false;
   const shorter = Math.min(at.path.length, field.path.length);
@@ -106,37 +116,41 @@ function tells(at: Place | TalosOwn, field: Field): boolean {
 
 const text = ({ document, path }: Field) => `${document} ${path.join(".")}`;
 
-function rendered(contract: Contract): readonly Field[] {
+function rendered(contract: TalosMinorVersion): readonly Field[] {
   const wireGuard = {
-    ...full(contract),
+    ...createFullConfig(contract),
     encryption: { kubeSpan: false, wireGuard: true, diskKey: "node-id" } as const,
   };
-  return [full(contract), wireGuard, plain(contract)].flatMap((config) => {
-    const { cluster, controlPlanes, workers } = machinesOf(config);
-    return [...controlPlanes, ...workers].flatMap((node) => fields(machineDocuments(cluster, node, NAMED_SECRETS)));
+  return [createFullConfig(contract), wireGuard, createMinimalConfig(contract)].flatMap((config) => {
+    const { cluster, controlPlanes, workers } = planMachinesForConfig(config);
+    return [...controlPlanes, ...workers].flatMap((node) =>
+      fields(buildMachineConfigDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE)),
+    );
   });
 }
 
-describe.each(CONTRACTS)("every field that contract %s renders", (contract) => {
+describe.each(TALOS_MINOR_VERSIONS)("every field that contract %s renders", (contract) => {
   const noMeasure = Object.values(NO_MEASURE).flat();
 
   it("is a measure in the table, or listed as not being one", () => {
     const untold = rendered(contract).filter(
-      (field) => !noMeasure.includes(text(field)) && !HARDENING.some(({ at }) => tells(at[contract], field)),
+      (field) =>
+        !noMeasure.includes(text(field)) && !HARDENING_MEASURES.some(({ at }) => coversField(at[contract], field)),
     );
     expect([...new Set(untold.map((field) => `${text(field)} of ${field.name ?? "-"}`))]).toEqual([]);
   });
 
   it("is not both", () => {
     const both = rendered(contract).filter(
-      (field) => noMeasure.includes(text(field)) && HARDENING.some(({ at }) => tells(at[contract], field)),
+      (field) =>
+        noMeasure.includes(text(field)) && HARDENING_MEASURES.some(({ at }) => coversField(at[contract], field)),
     );
     expect([...new Set(both.map(text))]).toEqual([]);
   });
 });
 
 test("every field that is listed as not being a measure exists in one of the contracts", () => {
-  const all = CONTRACTS.flatMap(rendered).map(text);
+  const all = TALOS_MINOR_VERSIONS.flatMap(rendered).map(text);
   expect(
     Object.values(NO_MEASURE)
       .flat()

@@ -1,21 +1,21 @@
-import { partOf } from "../../../config/read/schema-walk";
-import { readPatch } from "../../../config/talos/patch-reader";
-import { createBaseDocuments } from "../../../model/machine/documents";
-import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { applySteps } from "../../../model/machine/strategic-merge";
-import { full, machinesOf } from "../../support/model/machine/clusters";
+import { getOwnProperty } from "../../../config/read/schema-walk";
+import { parseTalosPatch } from "../../../config/talos/patch-reader";
+import { buildUnpatchedDocuments } from "../../../model/machine/documents";
+import { PLACEHOLDER_SECRETS_BUNDLE } from "../../../model/machine/redaction";
+import { applyPatchSteps } from "../../../model/machine/strategic-merge";
+import { createFullConfig, planMachinesForConfig } from "../../support/model/machine/clusters";
 import { MERGE_CASES, type MergeCase } from "../../support/model/machine/merge-cases";
 
 function applyCase({ contract, patches }: MergeCase): readonly object[] {
-  const { cluster, controlPlanes } = machinesOf(full(contract));
+  const { cluster, controlPlanes } = planMachinesForConfig(createFullConfig(contract));
   const base: readonly object[] = controlPlanes
     .slice(0, 1)
-    .flatMap((node) => createBaseDocuments(cluster, node, NAMED_SECRETS));
+    .flatMap((node) => buildUnpatchedDocuments(cluster, node, PLACEHOLDER_SECRETS_BUNDLE));
   const before = JSON.stringify(base);
-  const read = patches.map((text) => readPatch(text, contract, () => "patch"));
+  const read = patches.map((text) => parseTalosPatch(text, contract, () => "patch"));
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) throw new Error(problem.message);
-  const result = applySteps(
+  const result = applyPatchSteps(
     base,
     read.flatMap(({ steps }) => steps),
     contract,
@@ -27,8 +27,8 @@ function applyCase({ contract, patches }: MergeCase): readonly object[] {
 
 it.each(MERGE_CASES.filter((one) => "at" in one))("$title ($contract)", (one) => {
   const [kind, ...path] = one.at;
-  const document = applyCase(one).find((candidate) => (partOf(candidate, "kind") ?? "v1alpha1") === kind);
-  expect(path.reduce<unknown>(partOf, document)).toEqual(one.is);
+  const document = applyCase(one).find((candidate) => (getOwnProperty(candidate, "kind") ?? "v1alpha1") === kind);
+  expect(path.reduce<unknown>(getOwnProperty, document)).toEqual(one.is);
 });
 
 it.each(MERGE_CASES.filter((one) => "error" in one))("rejected: $title ($contract)", (one) => {

@@ -1,11 +1,11 @@
 import { renderDiagnosis } from "../../../cli/commands/diagnose/render";
-import { checkAddOns } from "../../../operations/diagnose/add-ons";
+import { diagnoseAddOns } from "../../../operations/diagnose/add-ons";
 import { findCertificateProblem, listUnreadyAddOns } from "../../../operations/kubernetes/add-ons";
-import { list } from "../../../operations/kubernetes/api";
+import { listKubernetesObjects } from "../../../operations/kubernetes/api";
 
 jest.mock("../../../operations/kubernetes/api", () => ({
-  list: jest.fn(),
-  ask: async () => ({ status: 200, text: "" }),
+  listKubernetesObjects: jest.fn(),
+  sendKubernetesRequest: async () => ({ status: 200, text: "" }),
 }));
 jest.mock("../../../operations/kubernetes/add-ons", () => ({
   ...jest.requireActual("../../../operations/kubernetes/add-ons"),
@@ -31,12 +31,12 @@ async function check(...pods: readonly object[]) {
   const workload = { addOn: "falco", kind: "DaemonSet", namespace: "kube-system", name: "falco" } as const;
   jest.mocked(listUnreadyAddOns).mockResolvedValue([{ ...workload, ready: 1, desired: 2, selector: "app=falco" }]);
   jest.mocked(findCertificateProblem).mockResolvedValue(undefined);
-  jest.mocked(list).mockImplementation(async (_, path) => (path.includes("/pods?") ? pods : []));
+  jest.mocked(listKubernetesObjects).mockImplementation(async (_, path) => (path.includes("/pods?") ? pods : []));
   const subject = {
     plan: { gateways: [], addOns: { parts: [] } },
     isStarting: (date: Date) => date.getTime() > Date.now() - 60_000,
   };
-  return (await checkAddOns(subject as never, {} as never))[0];
+  return (await diagnoseAddOns(subject as never, {} as never))[0];
 }
 
 test("a pod that restarted long ago is not blamed for one that is starting", async () => {

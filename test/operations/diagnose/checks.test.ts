@@ -1,20 +1,22 @@
-import { readConsole } from "../../../operations/diagnose/console";
-import { runChecks } from "../../../operations/diagnose/diagnose";
-import { type Findings, findFirstProblem } from "../../../operations/diagnose/finding";
+import { analyzeConsoleOutput } from "../../../operations/diagnose/console";
+import { runDiagnosisChecks } from "../../../operations/diagnose/diagnose";
+import { type DiagnosisFindings, findFirstProblem } from "../../../operations/diagnose/finding";
 
 afterEach(() => jest.useRealTimers());
 
 test("checks run at once, and one that hangs or throws is unknown", async () => {
   jest.useFakeTimers();
   const take = (seconds: number) => () =>
-    new Promise<Findings>((resolve) => setTimeout(resolve, seconds * 1000, [{ status: "pass", summary: "fine" }]));
+    new Promise<DiagnosisFindings>((resolve) =>
+      setTimeout(resolve, seconds * 1000, [{ status: "pass", summary: "fine" }]),
+    );
   const checks = {
     hangs: take(11),
     slow: take(9),
     second: take(9),
     throws: () => Promise.reject(new Error("no; retry")),
   };
-  const running = runChecks("dev", checks, 10);
+  const running = runDiagnosisChecks("dev", checks, 10);
   await jest.advanceTimersByTimeAsync(10_000);
   expect(await running).toEqual([
     { check: "hangs", status: "unknown", summary: "no result within 10 s" },
@@ -37,7 +39,7 @@ describe("a console", () => {
   const pull = (error: string, second = 1): string =>
     `[ ${second}.0] [talos] retrying error: failed to pull image "registry.k8s.io/etcd:3.6.5": ${error}`;
   const KSPP = "[talos] overriding KSPP enforced parameter, this is not recommended; failed";
-  const read = (...lines: readonly string[]) => readConsole("i-0", lines.join("\r\n"));
+  const read = (...lines: readonly string[]) => analyzeConsoleOutput("i-0", lines.join("\r\n"));
 
   test.each([
     ["tls: failed to verify certificate: x509: certificate signed by unknown authority", "doesn't trust"],

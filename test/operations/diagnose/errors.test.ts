@@ -1,14 +1,14 @@
 import { parse } from "yaml";
-import { sanitize } from "../../../cli/commands/diagnose/render";
-import { checkedEnvironment, loadEnvironment } from "../../../cli/lib/environment";
+import { sanitizeCheckResult } from "../../../cli/commands/diagnose/render";
+import { loadEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import type { StackConfig } from "../../../config/schema/schema";
-import { deployPolicies } from "../../../model/deploy-role/policies";
-import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
-import type { Finding } from "../../../operations/diagnose/finding";
-import { explainErrors } from "../../../operations/diagnose/run-errors";
-import { BACKEND } from "../../support/model/deploy-role/backend";
-import { TYPES } from "../../support/model/deploy-role/decision";
-import { type Decision, decide } from "../../support/model/iam-evaluator";
+import { buildDeployRolePolicies } from "../../../model/deploy-role/policies";
+import { buildTeamInlinePolicy } from "../../../model/deploy-role/team-permissions";
+import type { DiagnosisFinding } from "../../../operations/diagnose/finding";
+import { explainRunErrors } from "../../../operations/diagnose/run-errors";
+import { TEST_STATE_BACKEND } from "../../support/model/deploy-role/backend";
+import { ALL_RESOURCE_TYPES } from "../../support/model/deploy-role/decision";
+import { type IamDecision, simulateSinglePolicy } from "../../support/model/iam-evaluator";
 
 const { config, stackFile } = loadEnvironment({
   environment: "staging",
@@ -24,22 +24,25 @@ function deny(action: string, resource: string, reason?: string, role = "palisad
   return `creating it: operation error SQS: CreateQueue, https response error StatusCode: 403, api error AccessDenied: ${user} is not authorized to perform: ${action}${resource && ` on resource: ${resource}`} ${because}`;
 }
 
-function explain(messages: readonly string[], of = config): readonly Finding[] {
+function explain(messages: readonly string[], of = config): readonly DiagnosisFinding[] {
   const errors = messages.map((message) => ({ urn: URN, message }));
-  return explainErrors(of, errors).causes.map((finding) => sanitize({ check: "", ...finding }));
+  return explainRunErrors(of, errors).causes.map((finding) => sanitizeCheckResult({ check: "", ...finding }));
 }
 
 /** Throws if the stack file is invalid with the printed entry. */
-function addEntry([finding]: readonly Finding[]): StackConfig {
+function addEntry([finding]: readonly DiagnosisFinding[]): StackConfig {
   const key = "palisade:account";
   const added = (parse(finding?.entry?.join("\n") ?? "") as Record<string, object>)[key];
   const account = JSON.stringify({ ...(JSON.parse(stackFile.values[key] ?? "") as object), ...added });
-  return checkedEnvironment({ ...stackFile, values: { ...stackFile.values, [key]: account } }).config;
+  return validateAndPlanEnvironment({ ...stackFile, values: { ...stackFile.values, [key]: account } }).config;
 }
 
-function evaluate(of: StackConfig, action: string, resource: string): Decision {
-  const policies = [...deployPolicies(of, TYPES, BACKEND), buildInlinePolicy(of)];
-  return decide({ Statement: policies.flatMap((policy) => policy?.document.Statement ?? []) }, { action, resource });
+function evaluate(of: StackConfig, action: string, resource: string): IamDecision {
+  const policies = [...buildDeployRolePolicies(of, ALL_RESOURCE_TYPES, TEST_STATE_BACKEND), buildTeamInlinePolicy(of)];
+  return simulateSinglePolicy(
+    { Statement: policies.flatMap((policy) => policy?.document.Statement ?? []) },
+    { action, resource },
+  );
 }
 
 describe("the entry for a denied call is valid, and IAM allows the call with it", () => {
@@ -140,7 +143,7 @@ describe("no entry is offered where it would not help", () => {
 
   test("a denial that a pod has printed", () => {
     const urn = "urn:pulumi:staging::palisade::kubernetes:helm.sh/v3:Release::falco";
-    const { causes, symptoms } = explainErrors(config, [{ urn, message: deny("iam:CreateUser", "*") }]);
+    const { causes, symptoms } = explainRunErrors(config, [{ urn, message: deny("iam:CreateUser", "*") }]);
     expect([causes, symptoms.map(({ summary }) => summary)]).toEqual([
       [],
       ["kubernetes:helm.sh/v3:Release falco failed"],

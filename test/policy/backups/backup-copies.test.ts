@@ -1,16 +1,16 @@
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { backupCopies, bundleCopies } from "../../../policy/backups/backup-storage";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { backupsReplicatedPolicy, secretsBundleReplicatedPolicy } from "../../../policy/backups/backup-storage";
 import {
-  environment,
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { BUCKET, bucket, key, setting } from "../storage-fixture";
 
@@ -20,68 +20,98 @@ describe("of backups", () => {
   const home = bucket("backups", { bucket: { tags: { "palisade:role": "backups" } } });
   const away = bucket("copy", { bucket: { region: AWAY, tags: { "palisade:role": "backups" } } });
   const keys = [key("away", { region: AWAY }), key("home")];
-  const replication = (destination: Inputs, status = "Enabled") =>
+  const replication = (destination: FixtureProperties, status = "Enabled") =>
     setting("BucketReplicationConfig", "backups", { rules: [{ status, destination }] });
-  const withKey = (name: string) => ({ encryptionConfiguration: { replicaKmsKeyId: idOf(name) } });
-  const saysOf = (destination: Inputs, status?: string) =>
-    told(backupCopies, environment(), ...keys, ...home, ...away, replication(destination, status));
+  const withKey = (name: string) => ({ encryptionConfiguration: { replicaKmsKeyId: toResourceId(name) } });
+  const saysOf = (destination: FixtureProperties, status?: string) =>
+    getPolicyReport(
+      backupsReplicatedPolicy,
+      createEnvironmentResource(),
+      ...keys,
+      ...home,
+      ...away,
+      replication(destination, status),
+    );
   const there = { bucket: "arn:aws:s3:::test-copy", ...withKey("away") };
 
   test("passes in another region with a key there", () => {
-    expect(saysOf(there)).toEqual(PASS);
+    expect(saysOf(there)).toEqual(PASSED_REPORT);
   });
 
   test("are required in production only", () => {
     const none = "has no copy of its backups in another region";
-    const live = (...resources: readonly StateResource[]) =>
-      told(backupCopies, ...resources.map((one) => ({ ...one, urn: one.urn.replace(":test::", ":prod::") })));
-    expect(live(environment(), ...home)).toEqual(failed(`environment: ${none}`));
-    expect(live(...home)).toEqual(failed(`backups: ${none}`));
-    expect(live(environment(), ...home, replication(there, "Disabled"))).toEqual(failed(`environment: ${none}`));
-    expect(told(backupCopies, environment(), ...home)).toEqual(NOT_APPLICABLE);
+    const live = (...resources: readonly UntypedStateResource[]) =>
+      getPolicyReport(
+        backupsReplicatedPolicy,
+        ...resources.map((one) => ({ ...one, urn: one.urn.replace(":test::", ":prod::") })),
+      );
+    expect(live(createEnvironmentResource(), ...home)).toEqual(toFailedReport(`environment: ${none}`));
+    expect(live(...home)).toEqual(toFailedReport(`backups: ${none}`));
+    expect(live(createEnvironmentResource(), ...home, replication(there, "Disabled"))).toEqual(
+      toFailedReport(`environment: ${none}`),
+    );
+    expect(getPolicyReport(backupsReplicatedPolicy, createEnvironmentResource(), ...home)).toEqual(
+      NOT_APPLICABLE_REPORT,
+    );
   });
 
   test("fail in the same region, and without a key", () => {
     const near = bucket("near");
     expect(
-      told(backupCopies, ...keys, ...home, ...near, replication({ bucket: idOf("near"), ...withKey("home") })),
-    ).toEqual(failed("backups: the region of its replica must be another one"));
+      getPolicyReport(
+        backupsReplicatedPolicy,
+        ...keys,
+        ...home,
+        ...near,
+        replication({ bucket: toResourceId("near"), ...withKey("home") }),
+      ),
+    ).toEqual(toFailedReport("backups: the region of its replica must be another one"));
     expect(saysOf({ bucket: "arn:aws:s3:::test-copy" })).toEqual(
-      failed("backups: its replica must be encrypted with a key of its own region (replicaKmsKeyId)"),
+      toFailedReport("backups: its replica must be encrypted with a key of its own region (replicaKmsKeyId)"),
     );
   });
 
   test("fail without encrypted objects, and are undecided for some objects", () => {
     const rule = { status: "Enabled", destination: there };
-    const saysOfRules = (...rules: readonly Inputs[]) =>
-      told(backupCopies, ...keys, ...home, ...away, setting("BucketReplicationConfig", "backups", { rules }));
+    const saysOfRules = (...rules: readonly FixtureProperties[]) =>
+      getPolicyReport(
+        backupsReplicatedPolicy,
+        ...keys,
+        ...home,
+        ...away,
+        setting("BucketReplicationConfig", "backups", { rules }),
+      );
     const encrypted = (status: string) => ({ sourceSelectionCriteria: { sseKmsEncryptedObjects: { status } } });
-    expect(saysOfRules({ ...rule, ...encrypted("Enabled"), filter: { prefix: "" } })).toEqual(PASS);
+    expect(saysOfRules({ ...rule, ...encrypted("Enabled"), filter: { prefix: "" } })).toEqual(PASSED_REPORT);
     expect(saysOfRules({ ...rule, ...encrypted("Disabled") })).toEqual(
-      failed("backups: its replication must include objects encrypted with KMS (sseKmsEncryptedObjects)"),
+      toFailedReport("backups: its replication must include objects encrypted with KMS (sseKmsEncryptedObjects)"),
     );
     const some = { ...rule, filter: { and: { prefix: "nothing/", tags: {} } } };
-    expect(saysOfRules(some)).toEqual(undecided("backups: only some of its objects are replicated"));
-    expect(saysOfRules(some, rule)).toEqual(PASS);
+    expect(saysOfRules(some)).toEqual(toUndecidedReport("backups: only some of its objects are replicated"));
+    expect(saysOfRules(some, rule)).toEqual(PASSED_REPORT);
   });
 
   test("derives the region of an outside bucket from its key, and is undecided without one", () => {
     const elsewhere = (replicaKmsKeyId: string) =>
-      told(
-        backupCopies,
+      getPolicyReport(
+        backupsReplicatedPolicy,
         ...home,
         replication({ bucket: "arn:aws:s3:::elsewhere", encryptionConfiguration: { replicaKmsKeyId } }),
       );
-    expect(elsewhere("arn:aws:kms:us-east-1:111122223333:key/1")).toEqual(PASS);
+    expect(elsewhere("arn:aws:kms:us-east-1:111122223333:key/1")).toEqual(PASSED_REPORT);
     expect(elsewhere("arn:aws:kms:eu-central-1:111122223333:key/1")).toEqual(
-      failed("backups: the region of its replica must be another one"),
+      toFailedReport("backups: the region of its replica must be another one"),
     );
-    expect(elsewhere(UNKNOWN)).toEqual(
-      undecided("backups: the region of its replica must be another one, and it is not known"),
+    expect(elsewhere(UNKNOWN_STRING)).toEqual(
+      toUndecidedReport("backups: the region of its replica must be another one, and it is not known"),
     );
-    expect(told(backupCopies, ...home, setting("BucketReplicationConfig", "backups", { rules: UNKNOWN }))).toEqual(
-      undecided("backups: it is not known whether it is replicated"),
-    );
+    expect(
+      getPolicyReport(
+        backupsReplicatedPolicy,
+        ...home,
+        setting("BucketReplicationConfig", "backups", { rules: UNKNOWN_STRING }),
+      ),
+    ).toEqual(toUndecidedReport("backups: it is not known whether it is replicated"));
   });
 
   test("decides at the first preview, from the engine's references to ids", () => {
@@ -89,50 +119,66 @@ describe("of backups", () => {
     const [awayKey] = keys;
     if (to === undefined || awayKey === undefined) throw new Error("no copy");
     const rules = [
-      { status: "Enabled", destination: { bucket: UNKNOWN, encryptionConfiguration: { replicaKmsKeyId: UNKNOWN } } },
+      {
+        status: "Enabled",
+        destination: { bucket: UNKNOWN_STRING, encryptionConfiguration: { replicaKmsKeyId: UNKNOWN_STRING } },
+      },
     ];
-    const first = resource(
+    const first = createResource(
       "aws:s3/bucketReplicationConfig:BucketReplicationConfig",
       "backups",
-      { bucket: idOf("backups"), rules },
+      { bucket: toResourceId("backups"), rules },
       { id: null, refersTo: { rules: [to, awayKey] } },
     );
-    expect(told(backupCopies, awayKey, ...home, ...away, first)).toEqual(PASS);
+    expect(getPolicyReport(backupsReplicatedPolicy, awayKey, ...home, ...away, first)).toEqual(PASSED_REPORT);
   });
 
   test("ignores other buckets", () => {
-    expect(told(backupCopies, environment(), resource(BUCKET, "other"))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(backupsReplicatedPolicy, createEnvironmentResource(), createResource(BUCKET, "other")),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });
 
 describe("of the secrets bundle", () => {
-  const secret = (inputs: Inputs) =>
-    resource("aws:secretsmanager/secret:Secret", "bundle", {
+  const secret = (inputs: FixtureProperties) =>
+    createResource("aws:secretsmanager/secret:Secret", "bundle", {
       namePrefix: "/palisade/test/talos-secrets-",
       region: "eu-central-1",
       ...inputs,
     });
-  const saysOf = (...replicas: readonly Inputs[]) =>
-    told(bundleCopies, environment(), key("away", { region: AWAY }), secret({ replicas }));
+  const saysOf = (...replicas: readonly FixtureProperties[]) =>
+    getPolicyReport(
+      secretsBundleReplicatedPolicy,
+      createEnvironmentResource(),
+      key("away", { region: AWAY }),
+      secret({ replicas }),
+    );
 
   test("passes a replica in another region with a key there", () => {
-    expect(saysOf({ region: AWAY, kmsKeyId: idOf("away") })).toEqual(PASS);
+    expect(saysOf({ region: AWAY, kmsKeyId: toResourceId("away") })).toEqual(PASSED_REPORT);
   });
 
   test("fails without a replica, in the same region, and with the AWS managed key", () => {
-    expect(saysOf()).toEqual(failed("environment: has no copy of its secrets bundle in another region"));
-    expect(saysOf({ region: "eu-central-1", kmsKeyId: idOf("away") })).toEqual(
-      failed("bundle: replicas.0.region must be another one"),
+    expect(saysOf()).toEqual(toFailedReport("environment: has no copy of its secrets bundle in another region"));
+    expect(saysOf({ region: "eu-central-1", kmsKeyId: toResourceId("away") })).toEqual(
+      toFailedReport("bundle: replicas.0.region must be another one"),
     );
     expect(saysOf({ region: AWAY })).toEqual(
-      failed("bundle: replicas.0.kmsKeyId must be a customer-managed key: without it AWS's own key is used"),
+      toFailedReport("bundle: replicas.0.kmsKeyId must be a customer-managed key: without it AWS's own key is used"),
     );
   });
 
   test("is undecided if replicas are not known, and ignores other secrets", () => {
-    expect(told(bundleCopies, secret({ replicas: UNKNOWN }))).toEqual(undecided("bundle: replicas is not known"));
-    expect(told(bundleCopies, environment(), resource("aws:secretsmanager/secret:Secret", "other"))).toEqual(
-      NOT_APPLICABLE,
+    expect(getPolicyReport(secretsBundleReplicatedPolicy, secret({ replicas: UNKNOWN_STRING }))).toEqual(
+      toUndecidedReport("bundle: replicas is not known"),
     );
+    expect(
+      getPolicyReport(
+        secretsBundleReplicatedPolicy,
+        createEnvironmentResource(),
+        createResource("aws:secretsmanager/secret:Secret", "other"),
+      ),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

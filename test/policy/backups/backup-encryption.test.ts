@@ -1,23 +1,28 @@
-import { backupEncryption } from "../../../policy/backups/scheduled-work";
+import { etcdSnapshotsEncryptedPolicy } from "../../../policy/backups/job-policies";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 
 const RECIPIENT = `age1${"q".repeat(58)}`;
 const GOOD = { AGE_RECIPIENTS: `${RECIPIENT}, ${RECIPIENT}`, BUCKET: "backups" };
-const key = resource("aws:kms/key:Key", "key", {}, { outputs: { arn: "arn:aws:kms:eu-central-1:123456789012:key/k" } });
-const bucket = resource("aws:s3/bucket:Bucket", "backups", { bucket: "backups" });
-const encryption = (rule: Inputs) =>
-  resource("aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration", "backups", {
+const key = createResource(
+  "aws:kms/key:Key",
+  "key",
+  {},
+  { outputs: { arn: "arn:aws:kms:eu-central-1:123456789012:key/k" } },
+);
+const bucket = createResource("aws:s3/bucket:Bucket", "backups", { bucket: "backups" });
+const encryption = (rule: FixtureProperties) =>
+  createResource("aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration", "backups", {
     bucket: "backups",
     rules: [{ applyServerSideEncryptionByDefault: rule }],
   });
@@ -25,21 +30,37 @@ const encrypted = encryption({
   sseAlgorithm: "aws:kms",
   kmsMasterKeyId: "arn:aws:kms:eu-central-1:123456789012:key/k",
 });
-const say = (variables: Inputs, ...stack: readonly (typeof bucket)[]) =>
-  told(backupEncryption, environment(), lambda("etcd-backup", variables), ...nightly(), ...stack);
+const getReport = (variables: FixtureProperties, ...stack: readonly (typeof bucket)[]) =>
+  getPolicyReport(
+    etcdSnapshotsEncryptedPolicy,
+    createEnvironmentResource(),
+    lambda("etcd-backup", variables),
+    ...nightly(),
+    ...stack,
+  );
 
 describe("backup-encryption", () => {
   test("passes for age recipients and a bucket with a key of the stack", () => {
-    expect(say(GOOD, key, bucket, encrypted)).toEqual(PASS);
-    expect(say({ ...GOOD, BUCKET: "s3://backups/etcd" }, key, bucket, encrypted)).toEqual(PASS);
+    expect(getReport(GOOD, key, bucket, encrypted)).toEqual(PASSED_REPORT);
+    expect(getReport({ ...GOOD, BUCKET: "s3://backups/etcd" }, key, bucket, encrypted)).toEqual(PASSED_REPORT);
   });
 
   test("passes before the bucket has a name", () => {
     const first = {
-      ...lambda("etcd-backup", { ...GOOD, BUCKET: UNKNOWN }),
+      ...lambda("etcd-backup", { ...GOOD, BUCKET: UNKNOWN_STRING }),
       propertyDependencies: { environment: [bucket.urn] },
     };
-    expect(told(backupEncryption, environment(), first, ...nightly(), key, bucket, encrypted)).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        etcdSnapshotsEncryptedPolicy,
+        createEnvironmentResource(),
+        first,
+        ...nightly(),
+        key,
+        bucket,
+        encrypted,
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -53,37 +74,37 @@ describe("backup-encryption", () => {
     const variables = Object.fromEntries(
       Object.entries({ ...GOOD, ...change }).filter(([, value]) => value !== undefined),
     );
-    expect(say(variables, key, bucket, encrypted)).toEqual(failed(`nightly: ${message}`));
+    expect(getReport(variables, key, bucket, encrypted)).toEqual(toFailedReport(`nightly: ${message}`));
   });
 
   test("fails for a bucket with a key of AWS", () => {
     const own = "the key of bucket backups must be a customer-managed key";
-    expect(say(GOOD, bucket)).toEqual(failed(`backups: ${own}: S3's own is used`));
-    expect(say(GOOD, bucket, encryption({ sseAlgorithm: "AES256" }))).toEqual(
-      failed(`backups: ${own}: S3's own is used`),
+    expect(getReport(GOOD, bucket)).toEqual(toFailedReport(`backups: ${own}: S3's own is used`));
+    expect(getReport(GOOD, bucket, encryption({ sseAlgorithm: "AES256" }))).toEqual(
+      toFailedReport(`backups: ${own}: S3's own is used`),
     );
-    expect(say(GOOD, bucket, encryption({ sseAlgorithm: "aws:kms" }))).toEqual(
-      failed(`backups: ${own}: without it AWS's own key is used`),
+    expect(getReport(GOOD, bucket, encryption({ sseAlgorithm: "aws:kms" }))).toEqual(
+      toFailedReport(`backups: ${own}: without it AWS's own key is used`),
     );
   });
 
   test("judges a backup bucket before any job writes to it", () => {
     const inputs = { ...bucket.inputs, tags: { "palisade:role": "backups" } };
     const tagged = { ...bucket, inputs, outputs: inputs };
-    expect(told(backupEncryption, tagged, key, encrypted)).toEqual(NOT_APPLICABLE);
-    expect(told(backupEncryption, tagged)).toEqual(
-      failed("backups: the key of bucket backups must be a customer-managed key: S3's own is used"),
+    expect(getPolicyReport(etcdSnapshotsEncryptedPolicy, tagged, key, encrypted)).toEqual(NOT_APPLICABLE_REPORT);
+    expect(getPolicyReport(etcdSnapshotsEncryptedPolicy, tagged)).toEqual(
+      toFailedReport("backups: the key of bucket backups must be a customer-managed key: S3's own is used"),
     );
   });
 
   test("is undecided if the recipients or the bucket are not known", () => {
-    expect(say({ ...GOOD, AGE_RECIPIENTS: UNKNOWN }, key, bucket, encrypted)).toEqual(
-      undecided("nightly: AGE_RECIPIENTS is not known"),
+    expect(getReport({ ...GOOD, AGE_RECIPIENTS: UNKNOWN_STRING }, key, bucket, encrypted)).toEqual(
+      toUndecidedReport("nightly: AGE_RECIPIENTS is not known"),
     );
-    expect(say(GOOD)).toEqual(undecided("nightly: the bucket that it writes to is not in the stack"));
-    const hidden = lambda("etcd-backup", {}, { environment: UNKNOWN });
-    expect(told(backupEncryption, environment(), hidden, ...nightly())).toEqual(
-      undecided(
+    expect(getReport(GOOD)).toEqual(toUndecidedReport("nightly: the bucket that it writes to is not in the stack"));
+    const hidden = lambda("etcd-backup", {}, { environment: UNKNOWN_STRING });
+    expect(getPolicyReport(etcdSnapshotsEncryptedPolicy, createEnvironmentResource(), hidden, ...nightly())).toEqual(
+      toUndecidedReport(
         "nightly: its age recipients are not known",
         "nightly: the bucket that it writes to is not in the stack",
       ),
@@ -91,6 +112,6 @@ describe("backup-encryption", () => {
   });
 
   test("does not judge a stack without a cluster and without backups", () => {
-    expect(told(backupEncryption, bucket)).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(etcdSnapshotsEncryptedPolicy, bucket)).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,21 +1,22 @@
-import { backupRetention } from "../../../policy/backups/backup-storage";
+import { backupsLockedAndRetainedPolicy } from "../../../policy/backups/backup-storage";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { BUCKET, type BucketParts, bucket } from "../storage-fixture";
 
 const backups = ({ bucket: inputs, settings }: BucketParts = {}) =>
   bucket("backups", { bucket: { tags: { "palisade:role": "backups" }, ...inputs }, ...(settings && { settings }) });
-const saysOf = (parts: BucketParts) => told(backupRetention, environment(), ...backups(parts));
-const rules = (...given: readonly Inputs[]): BucketParts => ({
+const getReport = (parts: BucketParts) =>
+  getPolicyReport(backupsLockedAndRetainedPolicy, createEnvironmentResource(), ...backups(parts));
+const rules = (...given: readonly FixtureProperties[]): BucketParts => ({
   settings: { BucketLifecycleConfiguration: { rules: given.map((rule) => ({ status: "Enabled", ...rule })) } },
 });
 
@@ -24,16 +25,16 @@ const SOME = "backups: each lifecycle rule must keep objects for 30 days or more
 const OLDER = "backups: each lifecycle rule must keep older versions for 30 days or more";
 
 test("passes backups that never expire, and generations with prefixes", () => {
-  expect(saysOf({})).toEqual(PASS);
+  expect(getReport({})).toEqual(PASSED_REPORT);
   expect(
-    saysOf(
+    getReport(
       rules(
         { filter: { prefix: "daily/" }, expiration: { days: 30 } },
         { filter: { prefix: "monthly/" }, expiration: { days: 365 } },
         { filter: { prefix: "" }, noncurrentVersionExpiration: { noncurrentDays: 90 } },
       ),
     ),
-  ).toEqual(PASS);
+  ).toEqual(PASSED_REPORT);
 });
 
 test.each<[BucketParts, string]>([
@@ -55,52 +56,59 @@ test.each<[BucketParts, string]>([
     "backups: its default retention must be 30 days or more",
   ],
 ])("refuses %j", (parts, message) => {
-  expect(saysOf(parts)).toEqual(failed(message));
+  expect(getReport(parts)).toEqual(toFailedReport(message));
 });
 
 test("unlocked backups are reported on the cluster, or on their bucket without one", () => {
   const unlocked = { settings: { BucketObjectLockConfiguration: null } };
-  expect(saysOf(unlocked)).toEqual(failed("environment: has backups that are not locked by default"));
-  expect(told(backupRetention, ...backups(unlocked))).toEqual(
-    failed("backups: has backups that are not locked by default"),
+  expect(getReport(unlocked)).toEqual(toFailedReport("environment: has backups that are not locked by default"));
+  expect(getPolicyReport(backupsLockedAndRetainedPolicy, ...backups(unlocked))).toEqual(
+    toFailedReport("backups: has backups that are not locked by default"),
   );
-  expect(saysOf({ ...unlocked, bucket: { objectLockEnabled: false } })).toEqual(
-    failed("backups: must have object lock", "environment: has backups that are not locked by default"),
+  expect(getReport({ ...unlocked, bucket: { objectLockEnabled: false } })).toEqual(
+    toFailedReport("backups: must have object lock", "environment: has backups that are not locked by default"),
   );
 });
 
 test("ignores other buckets", () => {
-  expect(told(backupRetention, resource(BUCKET, "other"))).toEqual(NOT_APPLICABLE);
+  expect(getPolicyReport(backupsLockedAndRetainedPolicy, createResource(BUCKET, "other"))).toEqual(
+    NOT_APPLICABLE_REPORT,
+  );
 });
 
 test("cannot judge unknown values", () => {
   const settings = {
-    BucketLifecycleConfiguration: { rules: UNKNOWN },
-    BucketObjectLockConfiguration: { rule: UNKNOWN },
-    BucketVersioning: { versioningConfiguration: UNKNOWN },
+    BucketLifecycleConfiguration: { rules: UNKNOWN_STRING },
+    BucketObjectLockConfiguration: { rule: UNKNOWN_STRING },
+    BucketVersioning: { versioningConfiguration: UNKNOWN_STRING },
   };
-  expect(saysOf({ settings })).toEqual(
-    undecided(
+  expect(getReport({ settings })).toEqual(
+    toUndecidedReport(
       "backups: must keep versions of its objects; whether it is so is not known",
       "backups: its lifecycle rules are not known",
       "backups: its default retention must be 30 days or more; whether it is so is not known",
     ),
   );
-  expect(saysOf(rules({ expiration: { days: UNKNOWN } }))).toEqual(
-    undecided(`${EVERY}; whether it is so is not known`),
+  expect(getReport(rules({ expiration: { days: UNKNOWN_STRING } }))).toEqual(
+    toUndecidedReport(`${EVERY}; whether it is so is not known`),
   );
 });
 
 test("decides at the first preview, from the engine's references to ids", () => {
   const [, ...settings] = backups();
-  const unmade = resource(
+  const unmade = createResource(
     BUCKET,
     "backups",
     { objectLockEnabled: true, tags: { "palisade:role": "backups" } },
     { id: null },
   );
   const first = settings.map(({ type, inputs }) =>
-    resource(type, "backups", { ...inputs, bucket: UNKNOWN }, { id: null, refersTo: { bucket: [unmade] } }),
+    createResource(
+      type,
+      "backups",
+      { ...inputs, bucket: UNKNOWN_STRING },
+      { id: null, refersTo: { bucket: [unmade] } },
+    ),
   );
-  expect(told(backupRetention, unmade, ...first)).toEqual(PASS);
+  expect(getPolicyReport(backupsLockedAndRetainedPolicy, unmade, ...first)).toEqual(PASSED_REPORT);
 });

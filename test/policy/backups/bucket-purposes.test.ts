@@ -1,21 +1,24 @@
-import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
-import { auditBuckets, backupBuckets } from "../../../policy/backups/buckets";
+import { toResourceOutputsView, type UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { findBackupBuckets, listAuditBuckets } from "../../../policy/backups/buckets";
 import { StackView } from "../../../policy/stack/stack";
-import { type Inputs, idOf, resource, UNKNOWN } from "../../support/policy/fixture";
+import { createResource, type FixtureProperties, toResourceId, UNKNOWN_STRING } from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 import { BUCKET, setting, trail } from "../storage-fixture";
 
-const bucket = (name: string, tags: Inputs = {}) => resource(BUCKET, name, { bucket: `test-${name}`, tags });
+const bucket = (name: string, tags: FixtureProperties = {}) =>
+  createResource(BUCKET, name, { bucket: `test-${name}`, tags });
 
-function purposes(...resources: readonly StateResource[]) {
-  const stack = new StackView(resources.map((one) => outputsView(one)));
+function purposes(...resources: readonly UntypedStateResource[]) {
+  const stack = new StackView(resources.map((one) => toResourceOutputsView(one)));
   const names = (buckets: readonly { readonly name: string }[]) => buckets.map(({ name }) => name);
-  const { home, copies } = backupBuckets(stack);
-  return { audit: names(auditBuckets(stack)), home: names(home), copies: names(copies) };
+  const { home, copies } = findBackupBuckets(stack);
+  return { audit: names(listAuditBuckets(stack)), home: names(home), copies: names(copies) };
 }
 
 const copied = (from: string, to: string) =>
-  setting("BucketReplicationConfig", from, { rules: [{ status: "Enabled", destination: { bucket: idOf(to) } }] });
+  setting("BucketReplicationConfig", from, {
+    rules: [{ status: "Enabled", destination: { bucket: toResourceId(to) } }],
+  });
 
 test("comes from tags and from a trail's settings", () => {
   expect(
@@ -37,7 +40,7 @@ test("comes from the variables of the job that saves etcd, also before the bucke
     expect(purposes(...all.slice(0, 2), lambda("etcd-backup", { TO: value }), ...nightly()).home).toEqual(["a"]);
   }
   const [later] = all;
-  const job = lambda("etcd-backup", { TO: UNKNOWN });
+  const job = lambda("etcd-backup", { TO: UNKNOWN_STRING });
   const refers = { ...job, propertyDependencies: { environment: later === undefined ? [] : [later.urn] } };
   expect(purposes(...all.slice(0, 2), refers, ...nightly()).home).toEqual(["a"]);
   expect(purposes(...all.slice(0, 2), lambda("restore-test", { TO: "test-a" }), ...nightly()).home).toEqual([]);

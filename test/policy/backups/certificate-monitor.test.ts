@@ -1,22 +1,22 @@
-import { certificateMonitor } from "../../../policy/backups/scheduled-work";
+import { certificatesMonitoredDailyPolicy } from "../../../policy/backups/job-policies";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { heard, subscription, topic } from "../alarms-fixture";
 import { lambda, nightly, topicArn } from "../schedules-fixture";
 
 const TO_TOPIC = { ALARM_TOPIC_ARN: topicArn("alarms") };
-const monitor = (variables: Inputs = TO_TOPIC) => lambda("certificate-monitor", variables);
-const alarm = (inputs: Inputs = {}) =>
-  resource("aws:cloudwatch/metricAlarm:MetricAlarm", "errors", {
+const monitor = (variables: FixtureProperties = TO_TOPIC) => lambda("certificate-monitor", variables);
+const alarm = (inputs: FixtureProperties = {}) =>
+  createResource("aws:cloudwatch/metricAlarm:MetricAlarm", "errors", {
     dimensions: { FunctionName: "backup" },
     alarmActions: [topicArn("alarms")],
     ...inputs,
@@ -24,53 +24,94 @@ const alarm = (inputs: Inputs = {}) =>
 
 describe("certificate-monitor", () => {
   test("passes if it runs every day and has a subscriber", () => {
-    expect(told(certificateMonitor, environment(), monitor(), ...nightly(), ...heard)).toEqual(PASS);
-    expect(told(certificateMonitor, environment(), monitor({}), ...nightly(), alarm(), ...heard)).toEqual(PASS);
+    expect(
+      getPolicyReport(certificatesMonitoredDailyPolicy, createEnvironmentResource(), monitor(), ...nightly(), ...heard),
+    ).toEqual(PASSED_REPORT);
+    expect(
+      getPolicyReport(
+        certificatesMonitoredDailyPolicy,
+        createEnvironmentResource(),
+        monitor({}),
+        ...nightly(),
+        alarm(),
+        ...heard,
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("passes before the topic has an ARN", () => {
-    const before = { ...topic, outputs: { name: "alarms", arn: UNKNOWN } };
+    const before = { ...topic, outputs: { name: "alarms", arn: UNKNOWN_STRING } };
     const first = {
-      ...monitor({ ALARM_TOPIC_ARN: UNKNOWN }),
+      ...monitor({ ALARM_TOPIC_ARN: UNKNOWN_STRING }),
       propertyDependencies: { environment: [topic.urn] },
     };
-    const named = resource(subscription.type, "alarms", { topic: UNKNOWN }, { refersTo: { topic: [before] } });
-    expect(told(certificateMonitor, environment(), first, ...nightly(), before, named)).toEqual(PASS);
+    const named = createResource(
+      subscription.type,
+      "alarms",
+      { topic: UNKNOWN_STRING },
+      { refersTo: { topic: [before] } },
+    );
+    expect(
+      getPolicyReport(
+        certificatesMonitoredDailyPolicy,
+        createEnvironmentResource(),
+        first,
+        ...nightly(),
+        before,
+        named,
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("fails without a subscriber", () => {
-    const say = (...more: Parameters<typeof told>[1][]) =>
-      told(certificateMonitor, environment(), monitor({}), ...nightly(), ...heard, ...more);
-    expect(say()).toEqual(failed("nightly: raises no alarm"));
-    expect(say(alarm({ actionsEnabled: false }))).toEqual(failed("nightly: the actions of alarm errors are off"));
-    expect(say(alarm({ dimensions: { FunctionName: "other" } }))).toEqual(failed("nightly: raises no alarm"));
-    expect(told(certificateMonitor, environment(), monitor(), ...nightly(), topic)).toEqual(
-      failed("nightly: nobody subscribes to topic alarms"),
+    const say = (...more: Parameters<typeof getPolicyReport>[1][]) =>
+      getPolicyReport(
+        certificatesMonitoredDailyPolicy,
+        createEnvironmentResource(),
+        monitor({}),
+        ...nightly(),
+        ...heard,
+        ...more,
+      );
+    expect(say()).toEqual(toFailedReport("nightly: raises no alarm"));
+    expect(say(alarm({ actionsEnabled: false }))).toEqual(
+      toFailedReport("nightly: the actions of alarm errors are off"),
     );
+    expect(say(alarm({ dimensions: { FunctionName: "other" } }))).toEqual(toFailedReport("nightly: raises no alarm"));
+    expect(
+      getPolicyReport(certificatesMonitoredDailyPolicy, createEnvironmentResource(), monitor(), ...nightly(), topic),
+    ).toEqual(toFailedReport("nightly: nobody subscribes to topic alarms"));
   });
 
   test("fails if it is off, runs too seldom, or is missing", () => {
-    const say = (rule: Inputs) => told(certificateMonitor, environment(), monitor(), ...nightly(rule), ...heard);
-    expect(say({ state: "DISABLED" })).toEqual(failed("nightly: is switched off"));
+    const say = (rule: FixtureProperties) =>
+      getPolicyReport(
+        certificatesMonitoredDailyPolicy,
+        createEnvironmentResource(),
+        monitor(),
+        ...nightly(rule),
+        ...heard,
+      );
+    expect(say({ state: "DISABLED" })).toEqual(toFailedReport("nightly: is switched off"));
     expect(say({ scheduleExpression: "rate(2 days)" })).toEqual(
-      failed("nightly: must run at least every 24 hours, without an end date"),
+      toFailedReport("nightly: must run at least every 24 hours, without an end date"),
     );
-    expect(told(certificateMonitor, environment())).toEqual(
-      failed("environment: has no scheduled certificate monitor"),
+    expect(getPolicyReport(certificatesMonitoredDailyPolicy, createEnvironmentResource())).toEqual(
+      toFailedReport("environment: has no scheduled certificate monitor"),
     );
   });
 
   test("is undecided if the subscriber is not known or not in the stack", () => {
-    expect(told(certificateMonitor, environment(), monitor(), ...nightly())).toEqual(
-      undecided("nightly: the receiver of its alarms is not in the stack"),
-    );
-    const hidden = lambda("certificate-monitor", {}, { environment: UNKNOWN });
-    expect(told(certificateMonitor, environment(), hidden, ...nightly())).toEqual(
-      undecided("nightly: the receiver of its alarms is not in the stack"),
-    );
+    expect(
+      getPolicyReport(certificatesMonitoredDailyPolicy, createEnvironmentResource(), monitor(), ...nightly()),
+    ).toEqual(toUndecidedReport("nightly: the receiver of its alarms is not in the stack"));
+    const hidden = lambda("certificate-monitor", {}, { environment: UNKNOWN_STRING });
+    expect(
+      getPolicyReport(certificatesMonitoredDailyPolicy, createEnvironmentResource(), hidden, ...nightly()),
+    ).toEqual(toUndecidedReport("nightly: the receiver of its alarms is not in the stack"));
   });
 
   test("does not judge a stack without a cluster and without a monitor", () => {
-    expect(told(certificateMonitor, ...heard)).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(certificatesMonitoredDailyPolicy, ...heard)).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,13 +1,13 @@
-import { etcdBackup } from "../../../policy/backups/scheduled-work";
+import { etcdBackupScheduledPolicy } from "../../../policy/backups/job-policies";
 import {
-  environment,
-  failed,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 
@@ -15,12 +15,16 @@ const backup = lambda("etcd-backup");
 
 describe("etcd-backup", () => {
   test("passes for a function that runs every day", () => {
-    expect(told(etcdBackup, environment(), backup, ...nightly())).toEqual(PASS);
+    expect(getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), backup, ...nightly())).toEqual(
+      PASSED_REPORT,
+    );
     // One that is often enough will do.
-    const monthly = resource("aws:scheduler/schedule:Schedule", "etcd-snapshot", {
+    const monthly = createResource("aws:scheduler/schedule:Schedule", "etcd-snapshot", {
       scheduleExpression: "rate(30 days)",
     });
-    expect(told(etcdBackup, environment(), backup, ...nightly(), monthly)).toEqual(PASS);
+    expect(
+      getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), backup, ...nightly(), monthly),
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -28,25 +32,36 @@ describe("etcd-backup", () => {
     ["must run at least every 24 hours, without an end date", { scheduleExpression: "cron(0 3 ? * MON-FRI *)" }],
     ["is switched off", { state: "DISABLED" }],
   ])("fails if it %s: %j", (message, rule) => {
-    expect(told(etcdBackup, environment(), backup, ...nightly(rule))).toEqual(failed(`nightly: ${message}`));
+    expect(getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), backup, ...nightly(rule))).toEqual(
+      toFailedReport(`nightly: ${message}`),
+    );
   });
 
   test("fails for a rule without a target, and a cluster without a rule", () => {
     const [rule] = nightly({ tags: { "palisade:purpose": "etcd-backup" } });
-    expect(told(etcdBackup, environment(), rule)).toEqual(failed("nightly: has no target, so it runs nothing"));
-    expect(told(etcdBackup, environment(), backup)).toEqual(failed("environment: has no scheduled etcd snapshot"));
+    expect(getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), rule)).toEqual(
+      toFailedReport("nightly: has no target, so it runs nothing"),
+    );
+    expect(getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), backup)).toEqual(
+      toFailedReport("environment: has no scheduled etcd snapshot"),
+    );
   });
 
   test("is undecided if the schedule is not known", () => {
-    const schedule = (rule: object) => told(etcdBackup, environment(), backup, ...nightly({ ...rule }));
-    expect(schedule({ scheduleExpression: UNKNOWN })).toEqual(
-      undecided("nightly: must run at least every 24 hours, without an end date; whether it is so is not known"),
+    const schedule = (rule: object) =>
+      getPolicyReport(etcdBackupScheduledPolicy, createEnvironmentResource(), backup, ...nightly({ ...rule }));
+    expect(schedule({ scheduleExpression: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport(
+        "nightly: must run at least every 24 hours, without an end date; whether it is so is not known",
+      ),
     );
-    expect(schedule({ scheduleExpression: "daily" })).toEqual(undecided("nightly: its schedule cannot be read"));
-    expect(schedule({ state: UNKNOWN })).toEqual(undecided("nightly: it is not known whether it is on"));
+    expect(schedule({ scheduleExpression: "daily" })).toEqual(
+      toUndecidedReport("nightly: its schedule cannot be read"),
+    );
+    expect(schedule({ state: UNKNOWN_STRING })).toEqual(toUndecidedReport("nightly: it is not known whether it is on"));
   });
 
   test("does not judge a stack without a cluster and without a backup", () => {
-    expect(told(etcdBackup, lambda("reports"), ...nightly())).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(etcdBackupScheduledPolicy, lambda("reports"), ...nightly())).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,23 +1,23 @@
-import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
-import { jobsFor } from "../../../policy/backups/jobs";
+import { toResourceOutputsView, type UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { listJobsWithPurpose } from "../../../policy/backups/jobs";
 import { StackView } from "../../../policy/stack/stack";
 import { UNKNOWN as HIDDEN } from "../../../policy/stack/value";
-import { resource, UNKNOWN } from "../../support/policy/fixture";
-import { roleArn } from "../../support/policy/policy-documents";
+import { createResource, UNKNOWN_STRING } from "../../support/policy/fixture";
+import { createTestRoleArn } from "../../support/policy/policy-documents";
 import { functionArn, lambda, nightly } from "../schedules-fixture";
 
 const SCHEDULE = "aws:scheduler/schedule:Schedule";
 const TARGET = "aws:cloudwatch/eventTarget:EventTarget";
 const PURPOSES = ["etcd-backup", "restore-test", "certificate-monitor"] as const;
 
-const jobsOf = (...resources: readonly StateResource[]) => {
-  const stack = new StackView(resources.map((one) => outputsView(one)));
-  return PURPOSES.flatMap((purpose) => jobsFor(stack, purpose));
+const jobsOf = (...resources: readonly UntypedStateResource[]) => {
+  const stack = new StackView(resources.map((one) => toResourceOutputsView(one)));
+  return PURPOSES.flatMap((purpose) => listJobsWithPurpose(stack, purpose));
 };
 
 /** Jobs with the names of what they run in place of the resources. */
-const jobs = (...resources: readonly StateResource[]) =>
-  jobsOf(...resources).map(({ resource: by, work, ...facts }) => ({
+const jobs = (...resources: readonly UntypedStateResource[]) =>
+  jobsOf(...resources).map(({ resource: by, targets: work, ...facts }) => ({
     by: by.name,
     ...facts,
     runs: work.map((one) => one.resource?.name),
@@ -30,11 +30,11 @@ describe("an EventBridge rule", () => {
   test("runs the functions of its targets, found by ARN, version or the engine's references", () => {
     const [rule, target] = nightly();
     expect(jobs(lambda("etcd-backup"), rule, target)).toEqual([NIGHTLY]);
-    const version = resource(TARGET, "nightly", { rule: "nightly", arn: `${functionArn("backup")}:live` });
+    const version = createResource(TARGET, "nightly", { rule: "nightly", arn: `${functionArn("backup")}:live` });
     expect(jobs(lambda("etcd-backup"), rule, version)).toEqual([NIGHTLY]);
     const backup = lambda("etcd-backup");
     const refersTo = { rule: [rule], arn: [backup] };
-    const first = resource(TARGET, "nightly", { rule: UNKNOWN, arn: UNKNOWN }, { refersTo });
+    const first = createResource(TARGET, "nightly", { rule: UNKNOWN_STRING, arn: UNKNOWN_STRING }, { refersTo });
     expect(jobs(backup, rule, first)).toEqual([NIGHTLY]);
   });
 
@@ -43,14 +43,16 @@ describe("an EventBridge rule", () => {
       jobs(lambda("etcd-backup"), ...nightly(inputs))[0]?.enabled;
     expect(enabled({ state: "DISABLED" })).toBe(false);
     expect(enabled({ state: "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS" })).toBe(true);
-    expect(enabled({ state: UNKNOWN })).toBe(HIDDEN);
+    expect(enabled({ state: UNKNOWN_STRING })).toBe(HIDDEN);
     expect(jobs(nightly({ tags: OURS })[0])[0]?.runs).toEqual([]);
   });
 
   test("has its own targets, not those of a rule with the same name in another region", () => {
     const [rule] = nightly({ region: "eu-west-1", tags: OURS });
     expect(jobs(lambda("etcd-backup"), rule, nightly()[1])[0]?.runs).toEqual([]);
-    expect(jobs(rule, resource(TARGET, "target", { rule: UNKNOWN, arn: UNKNOWN }))[0]?.runs).toEqual([undefined]);
+    expect(
+      jobs(rule, createResource(TARGET, "target", { rule: UNKNOWN_STRING, arn: UNKNOWN_STRING }))[0]?.runs,
+    ).toEqual([undefined]);
   });
 
   test("that waits for events isn't a job", () => {
@@ -62,11 +64,11 @@ test("a schedule of EventBridge Scheduler runs its target, for ever or once", ()
   const schedule = (inputs: Readonly<Record<string, unknown>>) =>
     jobs(
       lambda("etcd-backup"),
-      resource(SCHEDULE, "nightly", {
+      createResource(SCHEDULE, "nightly", {
         scheduleExpression: "cron(0 3 * * ? *)",
         scheduleExpressionTimezone: "Europe/Berlin",
         flexibleTimeWindow: { mode: "OFF" },
-        target: { arn: functionArn("backup"), roleArn: roleArn("scheduler") },
+        target: { arn: functionArn("backup"), roleArn: createTestRoleArn("scheduler") },
         ...inputs,
       }),
     );
@@ -74,7 +76,7 @@ test("a schedule of EventBridge Scheduler runs its target, for ever or once", ()
   expect(schedule({ state: "DISABLED" })).toEqual([{ ...NIGHTLY, enabled: false }]);
   const ends = [{ ...NIGHTLY, hours: Number.POSITIVE_INFINITY }];
   expect(schedule({ scheduleExpression: "at(2027-01-01T00:00:00)" })).toEqual(ends);
-  expect(schedule({ scheduleExpression: UNKNOWN })).toEqual([{ ...NIGHTLY, hours: HIDDEN }]);
+  expect(schedule({ scheduleExpression: UNKNOWN_STRING })).toEqual([{ ...NIGHTLY, hours: HIDDEN }]);
   expect(schedule({ scheduleExpression: "daily" })).toEqual([{ ...NIGHTLY, hours: undefined }]);
 });
 

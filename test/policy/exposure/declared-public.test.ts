@@ -1,10 +1,18 @@
 /** Suppressions without an expiry: for one entry point of the team's, and for nothing else. */
-import { judge } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import type { Verdict } from "../../../cli/evaluate/verdict";
-import { RULES } from "../../../policy/catalogue";
-import { readSuppressions, type Suppressions } from "../../../policy/suppressions";
-import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../../support/policy/fixture";
+
+import type { StackEvaluation } from "../../../cli/evaluate/evaluation";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { POLICIES } from "../../../policy/catalogue";
+import { parseSuppressions, type Suppressions } from "../../../policy/suppressions";
+import {
+  createEnvironmentResource,
+  createResource,
+  createState,
+  type FixtureProperties,
+  toResourceId,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
 
 const CDN = "aws:cloudfront/distribution:Distribution";
 const BALANCER = "aws:lb/loadBalancer:LoadBalancer";
@@ -15,28 +23,28 @@ const SIGNED = { reason: "serves the shop to its customers", owner: "shop team" 
 
 const toUrn = (type: string, name = "site"): string => `urn:pulumi:test::*::${type}::${name}`;
 
-function declare(changes: Inputs = {}): Suppressions {
+function declare(changes: FixtureProperties = {}): Suppressions {
   const policy = "resources-must-not-be-public";
   const entry = { id: "INF-23", policy, urn: toUrn(CDN), public: true, ...SIGNED, created: "2026-11-01", ...changes };
-  return readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, "2036-01-01");
+  return parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, "2036-01-01");
 }
 
-function evaluate(changes: Inputs, ...resources: readonly StateResource[]): Verdict {
-  const rules = RULES.filter(({ id }) => id === "INF-23");
-  return judge(stateOf(environment(), ...resources), rules, declare(changes));
+function evaluate(changes: FixtureProperties, ...resources: readonly UntypedStateResource[]): StackEvaluation {
+  const rules = POLICIES.filter(({ id }) => id === "INF-23");
+  return evaluateState(createState(createEnvironmentResource(), ...resources), rules, declare(changes));
 }
 
 test("a declared resource passes years later, and its finding stays in the verdict", () => {
-  const { passed, findings, warnings } = evaluate({}, resource(CDN, "site"));
+  const { passed, findings, warnings } = evaluate({}, createResource(CDN, "site"));
   expect(findings.map(({ suppression }) => suppression)).toStrictEqual([SIGNED]);
   expect([passed, warnings]).toEqual([true, []]);
 });
 
 test("another resource of the type still fails", () => {
-  expect(evaluate({}, resource(CDN, "site"), resource(CDN, "admin")).passed).toBe(false);
+  expect(evaluate({}, createResource(CDN, "site"), createResource(CDN, "admin")).passed).toBe(false);
 });
 
-test.each<[Inputs, string]>([
+test.each<[FixtureProperties, string]>([
   [{ public: undefined }, "expires: is missing"],
   [{ public: false }, "public: must be true, or left out, got false"],
   [{ expires: "2036-02-01" }, 'expires: must be left out with public, got "2036-02-01"'],
@@ -60,20 +68,20 @@ test("a load balancer may be in a component, and have the type's other name", ()
   expect(declare({ urn: toUrn("shop:index:Web$aws:alb/loadBalancer:LoadBalancer") }).problems).toEqual([]);
 });
 
-function expectObstacle({ passed, warnings }: Verdict, obstacle: string): void {
+function expectObstacle({ passed, warnings }: StackEvaluation, obstacle: string): void {
   expect([passed, warnings]).toEqual([false, [expect.stringContaining(`declared public, because ${obstacle};`)]]);
 }
 
 test("the * of the project does not stand for a database with a crafted name", () => {
-  const database = resource("aws:rds/instance:Instance", `x::${CDN}::site`, { publiclyAccessible: true });
+  const database = createResource("aws:rds/instance:Instance", `x::${CDN}::site`, { publiclyAccessible: true });
   expectObstacle(evaluate({}, database), "it is another resource");
 });
 
 describe("a rule of a security group", () => {
-  const group = resource("aws:ec2/securityGroup:SecurityGroup", "web");
+  const group = createResource("aws:ec2/securityGroup:SecurityGroup", "web");
   const https = { ipProtocol: "tcp", fromPort: 443, toPort: 443, cidrIpv4: "0.0.0.0/0" };
-  const rule = resource(RULE, "site", { ...https, securityGroupId: idOf("web") });
-  const balancer = resource(BALANCER, "web", { internal: true, securityGroups: [idOf("web")] });
+  const rule = createResource(RULE, "site", { ...https, securityGroupId: toResourceId("web") });
+  const balancer = createResource(BALANCER, "web", { internal: true, securityGroups: [toResourceId("web")] });
   const entry = { policy: GROUPS, urn: toUrn(RULE) };
 
   test("can be declared for a load balancer", () => {
@@ -82,7 +90,12 @@ describe("a rule of a security group", () => {
 
   test("cannot if a database has the group too, or nothing has it", () => {
     const refersTo = { vpcSecurityGroupIds: [group] };
-    const database = resource("aws:rds/instance:Instance", "db", { vpcSecurityGroupIds: [UNKNOWN] }, { refersTo });
+    const database = createResource(
+      "aws:rds/instance:Instance",
+      "db",
+      { vpcSecurityGroupIds: [UNKNOWN_STRING] },
+      { refersTo },
+    );
     const obstacle = "its security group is not used by load balancers alone";
     expectObstacle(evaluate(entry, group, rule, balancer, database), obstacle);
     expectObstacle(evaluate(entry, group, rule), obstacle);
@@ -90,19 +103,19 @@ describe("a rule of a security group", () => {
 });
 
 test("a distribution cannot be declared while an origin leads to the Kubernetes API", () => {
-  const api = { ...resource(BALANCER, "api"), urn: `urn:pulumi:test::palisade::${OF_API}::api` };
-  const origin = resource("aws:cloudfront/vpcOrigin:VpcOrigin", "inner", {
-    vpcOriginEndpointConfig: { arn: idOf("api") },
+  const api = { ...createResource(BALANCER, "api"), urn: `urn:pulumi:test::palisade::${OF_API}::api` };
+  const origin = createResource("aws:cloudfront/vpcOrigin:VpcOrigin", "inner", {
+    vpcOriginEndpointConfig: { arn: toResourceId("api") },
   });
-  expect(evaluate({}, api, resource(CDN, "site")).passed).toBe(true);
-  expectObstacle(evaluate({}, api, origin, resource(CDN, "site")), "inner leads to the control plane");
+  expect(evaluate({}, api, createResource(CDN, "site")).passed).toBe(true);
+  expectObstacle(evaluate({}, api, origin, createResource(CDN, "site")), "inner leads to the control plane");
 });
 
 test("a Service can be declared, except in kube-system", () => {
   const type = "kubernetes:core/v1:Service";
   const spec = { type: "LoadBalancer", ports: [{ port: 443 }] };
-  const inNamespace = (namespace: string): Verdict =>
-    evaluate({ urn: toUrn(type) }, resource(type, "site", { metadata: { namespace }, spec }));
+  const inNamespace = (namespace: string): StackEvaluation =>
+    evaluate({ urn: toUrn(type) }, createResource(type, "site", { metadata: { namespace }, spec }));
   expect(inNamespace("shop").passed).toBe(true);
   expectObstacle(inNamespace("kube-system"), "it is in kube-system");
 });

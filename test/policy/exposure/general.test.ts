@@ -1,18 +1,33 @@
 /** What teams add beside a cluster: everything public or unencrypted is one finding, and the rest is none. */
-import { judge } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { RULES } from "../../../policy/catalogue";
-import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../../support/policy/fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { POLICIES } from "../../../policy/catalogue";
+import {
+  createEnvironmentResource,
+  createResource,
+  createState,
+  type FixtureProperties,
+  toResourceId,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import {
+  createAwsProviderResource,
+  createIamPolicyJson,
+  OTHER_ACCOUNT_ID,
+  TEST_ACCOUNT_ID,
+} from "../../support/policy/policy-documents";
 
-const made = (kind: string, inputs: Inputs = {}, name = "made"): StateResource => {
+const createAwsResource = (kind: string, inputs: FixtureProperties = {}, name = "made"): UntypedStateResource => {
   const type = kind.split("/")[1] ?? "";
-  return resource(`aws:${kind}:${type[0]?.toUpperCase()}${type.slice(1)}`, name, inputs);
+  return createResource(`aws:${kind}:${type[0]?.toUpperCase()}${type.slice(1)}`, name, inputs);
 };
 
-function find(ids: readonly string[], ...resources: readonly StateResource[]): readonly string[] {
-  const rules = RULES.filter(({ id }) => ids.includes(id));
-  const { findings } = judge(stateOf(environment(), awsProvider(), ...resources), rules);
+function find(ids: readonly string[], ...resources: readonly UntypedStateResource[]): readonly string[] {
+  const rules = POLICIES.filter(({ id }) => ids.includes(id));
+  const { findings } = evaluateState(
+    createState(createEnvironmentResource(), createAwsProviderResource(), ...resources),
+    rules,
+  );
   return findings.map(({ outcome, message }) => `${outcome}: ${message}`);
 }
 
@@ -20,7 +35,7 @@ const EVERYBODY = { Principal: "*", Action: "*", Resource: "*" };
 const OPEN = "allows every principal (*) without a condition on the caller";
 
 describe("public access", () => {
-  test.each<[string, Inputs, string]>([
+  test.each<[string, FixtureProperties, string]>([
     ["rds/instance", { publiclyAccessible: true }, "the value of publiclyAccessible makes it public"],
     [
       "ecs/service",
@@ -28,43 +43,43 @@ describe("public access", () => {
       "the value of networkConfiguration.assignPublicIp makes it public",
     ],
     ["s3/bucketAcl", { acl: "public-read" }, "the value of acl makes it public"],
-    ["rds/snapshot", { sharedAccounts: [ACCOUNT, "all"] }, "the value of sharedAccounts.1 makes it public"],
+    ["rds/snapshot", { sharedAccounts: [TEST_ACCOUNT_ID, "all"] }, "the value of sharedAccounts.1 makes it public"],
     ["ec2/amiLaunchPermission", { group: "all" }, "the value of group grants access to every AWS account"],
     ["eks/cluster", { vpcConfig: {} }, "is public by default; set vpcConfig.endpointPublicAccess to false"],
     ["lb/loadBalancer", {}, "is public by default; set internal to true"],
     ["opensearch/domain", {}, "is public by default; set vpcOptions.subnetIds to private subnets"],
     ["apigatewayv2/api", {}, "has an endpoint on the internet"],
-    ["ecr/repositoryPolicy", { policy: document(EVERYBODY) }, `policy ${OPEN}`],
-    ["glacier/vault", { accessPolicy: document(EVERYBODY) }, `accessPolicy ${OPEN}`],
+    ["ecr/repositoryPolicy", { policy: createIamPolicyJson(EVERYBODY) }, `policy ${OPEN}`],
+    ["glacier/vault", { accessPolicy: createIamPolicyJson(EVERYBODY) }, `accessPolicy ${OPEN}`],
     ["opensearch/serverlessSecurityPolicy", { policy: '[{"AllowFromPublic": true}]' }, "policy makes it public"],
   ])("%s fails with %j", (kind, inputs, message) => {
-    expect(find(["INF-23"], made(kind, inputs))).toEqual([`fail: ${message}`]);
+    expect(find(["INF-23"], createAwsResource(kind, inputs))).toEqual([`fail: ${message}`]);
   });
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["rds/instance", { publiclyAccessible: false, tags: { publiclyAccessible: "true" } }],
-    ["apigateway/restApi", { endpointConfiguration: { types: "PRIVATE" }, policy: document(EVERYBODY) }],
+    ["apigateway/restApi", { endpointConfiguration: { types: "PRIVATE" }, policy: createIamPolicyJson(EVERYBODY) }],
     ["lambda/layerVersionPermission", { principal: "*", organizationId: "o-abc123" }],
     [
       "ecr/repositoryPolicy",
-      { policy: document({ ...EVERYBODY, Condition: { StringEquals: { "aws:PrincipalOrgID": "o-a" } } }) },
+      { policy: createIamPolicyJson({ ...EVERYBODY, Condition: { StringEquals: { "aws:PrincipalOrgID": "o-a" } } }) },
     ],
     ["ecr/lifecyclePolicy", { policy: '{"rules":[]}' }],
   ])("%s passes with %j", (kind, inputs) => {
-    expect(find(["INF-23"], made(kind, inputs))).toEqual([]);
+    expect(find(["INF-23"], createAwsResource(kind, inputs))).toEqual([]);
   });
 
-  test.each<[string, Inputs, string]>([
-    ["rds/instance", { publiclyAccessible: UNKNOWN }, "publiclyAccessible"],
-    ["eks/cluster", { vpcConfig: UNKNOWN }, "vpcConfig"],
-    ["ecr/repositoryPolicy", { policy: { Statement: [{ Principal: UNKNOWN }] } }, "policy"],
+  test.each<[string, FixtureProperties, string]>([
+    ["rds/instance", { publiclyAccessible: UNKNOWN_STRING }, "publiclyAccessible"],
+    ["eks/cluster", { vpcConfig: UNKNOWN_STRING }, "vpcConfig"],
+    ["ecr/repositoryPolicy", { policy: { Statement: [{ Principal: UNKNOWN_STRING }] } }, "policy"],
   ])("%s is undecided with %j", (kind, inputs, name) => {
-    expect(find(["INF-23"], made(kind, inputs))).toEqual([`inconclusive: ${name} is not known`]);
+    expect(find(["INF-23"], createAwsResource(kind, inputs))).toEqual([`inconclusive: ${name} is not known`]);
   });
 
   test("a Service with a public load balancer is one finding, whatever its port", () => {
-    const service = (port: number, annotations: Inputs = {}): StateResource =>
-      resource("kubernetes:core/v1:Service", "made", {
+    const service = (port: number, annotations: FixtureProperties = {}): UntypedStateResource =>
+      createResource("kubernetes:core/v1:Service", "made", {
         metadata: { annotations },
         spec: { type: "LoadBalancer", ports: [{ port }] },
       });
@@ -75,8 +90,8 @@ describe("public access", () => {
   });
 
   test("a Service whose type is not known is undecided", () => {
-    const service = resource("kubernetes:core/v1:Service", "made", {
-      spec: { type: UNKNOWN, ports: [{ port: 8080 }] },
+    const service = createResource("kubernetes:core/v1:Service", "made", {
+      spec: { type: UNKNOWN_STRING, ports: [{ port: 8080 }] },
     });
     expect(find(["INF-23"], service)).toEqual(["inconclusive: spec.type is not known"]);
   });
@@ -86,7 +101,7 @@ describe("public access", () => {
     [["10.0.0.0/8", "198.51.100.0/24"], 0],
   ])("a Service for the clients %j has %d findings", (loadBalancerSourceRanges, count) => {
     const spec = { type: "LoadBalancer", ports: [{ port: 8080 }], loadBalancerSourceRanges };
-    expect(find(["INF-23"], resource("kubernetes:core/v1:Service", "made", { spec }))).toHaveLength(count);
+    expect(find(["INF-23"], createResource("kubernetes:core/v1:Service", "made", { spec }))).toHaveLength(count);
   });
 
   test.each([
@@ -94,26 +109,32 @@ describe("public access", () => {
     ["internal", 0],
   ])("an Ingress with an %s load balancer has %d findings", (scheme, count) => {
     const metadata = { annotations: { "alb.ingress.kubernetes.io/scheme": scheme } };
-    const ingress = resource("kubernetes:networking.k8s.io/v1:Ingress", "made", { metadata });
+    const ingress = createResource("kubernetes:networking.k8s.io/v1:Ingress", "made", { metadata });
     expect(find(["INF-23"], ingress)).toHaveLength(count);
   });
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["s3/bucketPolicy", { bucket: "existing" }],
-    ["secretsmanager/secretPolicy", { secretArn: `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:existing` }],
+    [
+      "secretsmanager/secretPolicy",
+      { secretArn: `arn:aws:secretsmanager:eu-central-1:${TEST_ACCOUNT_ID}:secret:existing` },
+    ],
     ["kms/keyPolicy", { keyId: "existing" }],
   ])("%s is evaluated although its resource is not in the stack", (kind, target) => {
-    const allow = (Principal: Inputs | string): readonly string[] =>
-      find(["ACC-12", "INF-23"], made(kind, { ...target, policy: document({ ...EVERYBODY, Principal }) }));
+    const allow = (Principal: FixtureProperties | string): readonly string[] =>
+      find(
+        ["ACC-12", "INF-23"],
+        createAwsResource(kind, { ...target, policy: createIamPolicyJson({ ...EVERYBODY, Principal }) }),
+      );
     expect(allow("*")).toEqual([`fail: its policy ${OPEN}`]);
-    expect(allow({ AWS: OTHER_ACCOUNT })).toEqual(["fail: its policy allows another account"]);
-    expect(allow({ AWS: ACCOUNT })).toEqual([]);
+    expect(allow({ AWS: OTHER_ACCOUNT_ID })).toEqual(["fail: its policy allows another account"]);
+    expect(allow({ AWS: TEST_ACCOUNT_ID })).toEqual([]);
   });
 });
 
 describe("security groups", () => {
-  const admit = (port: number, source: Inputs): StateResource =>
-    made("vpc/securityGroupIngressRule", { ipProtocol: "tcp", fromPort: port, toPort: port, ...source });
+  const admit = (port: number, source: FixtureProperties): UntypedStateResource =>
+    createAwsResource("vpc/securityGroupIngressRule", { ipProtocol: "tcp", fromPort: port, toPort: port, ...source });
 
   test.each([{ cidrIpv4: "0.0.0.0/0" }, { cidrIpv4: "128.0.0.0/1" }, { cidrIpv6: "::/0" }])("fail for %j", (source) => {
     expect(find(["INF-23"], admit(5432, source))).toEqual(["fail: allows ingress from the internet"]);
@@ -130,7 +151,7 @@ describe("security groups", () => {
 });
 
 describe("encryption at rest", () => {
-  test.each<[string, Inputs, string]>([
+  test.each<[string, FixtureProperties, string]>([
     ["rds/instance", { storageEncrypted: false }, "the value of storageEncrypted turns encryption at rest off"],
     ["rds/cluster", {}, "is unencrypted by default; set storageEncrypted"],
     ["efs/fileSystem", {}, "is unencrypted by default; set encrypted"],
@@ -143,33 +164,33 @@ describe("encryption at rest", () => {
       "the value of artifacts.encryptionDisabled turns encryption at rest off",
     ],
   ])("%s fails with %j", (kind, inputs, message) => {
-    expect(find(["INF-24"], made(kind, inputs))).toEqual([`fail: ${message}`]);
+    expect(find(["INF-24"], createAwsResource(kind, inputs))).toEqual([`fail: ${message}`]);
   });
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["rds/instance", { storageEncrypted: true }],
     ["dynamodb/table", { serverSideEncryption: { enabled: false } }],
     ["elasticache/replicationGroup", { engine: "valkey" }],
     ["s3/bucket", { tags: { encrypted: "false" } }],
   ])("%s passes with %j", (kind, inputs) => {
-    expect(find(["INF-24"], made(kind, inputs))).toEqual([]);
+    expect(find(["INF-24"], createAwsResource(kind, inputs))).toEqual([]);
   });
 });
 
 test("a StorageClass of the EBS driver must encrypt its volumes", () => {
-  const storageClass = (parameters: Inputs): StateResource =>
-    resource("kubernetes:storage.k8s.io/v1:StorageClass", "fast", { provisioner: "ebs.csi.aws.com", parameters });
+  const storageClass = (parameters: FixtureProperties): UntypedStateResource =>
+    createResource("kubernetes:storage.k8s.io/v1:StorageClass", "fast", { provisioner: "ebs.csi.aws.com", parameters });
   expect(find(["INF-24"], storageClass({ type: "io2" }))).toEqual(['fail: parameters.encrypted must be "true"']);
   expect(find(["INF-24"], storageClass({ encrypted: "true" }))).toEqual([]);
 });
 
 describe("account-wide defaults", () => {
   const here = { region: "eu-central-1" };
-  const volumes = [made("ebs/volume", here), made("ebs/snapshotCopy", here, "copy")];
-  const defaults = (place: Inputs): readonly StateResource[] => [
-    made("kms/key", {}, "key"),
-    made("ebs/encryptionByDefault", place, "on"),
-    made("ebs/defaultKmsKey", { ...place, keyArn: idOf("key") }, "default"),
+  const volumes = [createAwsResource("ebs/volume", here), createAwsResource("ebs/snapshotCopy", here, "copy")];
+  const defaults = (place: FixtureProperties): readonly UntypedStateResource[] => [
+    createAwsResource("kms/key", {}, "key"),
+    createAwsResource("ebs/encryptionByDefault", place, "on"),
+    createAwsResource("ebs/defaultKmsKey", { ...place, keyArn: toResourceId("key") }, "default"),
   ];
 
   test("EBS encryption by default counts in its own region", () => {
@@ -180,30 +201,34 @@ describe("account-wide defaults", () => {
 
   test("Block Public Access of the account counts for every bucket", () => {
     const on = { blockPublicAcls: true, blockPublicPolicy: true, ignorePublicAcls: true, restrictPublicBuckets: true };
-    const audit = made("s3/bucket", { acl: "public-read", tags: { "palisade:role": "audit" } });
-    const about = (...more: readonly StateResource[]): readonly string[] =>
+    const audit = createAwsResource("s3/bucket", { acl: "public-read", tags: { "palisade:role": "audit" } });
+    const about = (...more: readonly UntypedStateResource[]): readonly string[] =>
       find(["MON-03", "INF-23"], audit, ...more).filter((finding) => finding.includes("public"));
     expect(about()).toHaveLength(2);
-    expect(about(made("s3/accountPublicAccessBlock", on, "account"))).toEqual([]);
+    expect(about(createAwsResource("s3/accountPublicAccessBlock", on, "account"))).toEqual([]);
   });
 });
 
 describe("an application's bucket", () => {
-  const withPolicy = (statement: Inputs): readonly string[] =>
+  const withPolicy = (statement: FixtureProperties): readonly string[] =>
     find(
       ["ACC-12", "INF-23"],
-      made("s3/bucket"),
-      made("s3/bucketPolicy", { bucket: idOf("made"), policy: document(statement) }, "policy"),
+      createAwsResource("s3/bucket"),
+      createAwsResource(
+        "s3/bucketPolicy",
+        { bucket: toResourceId("made"), policy: createIamPolicyJson(statement) },
+        "policy",
+      ),
     );
   const read = { Principal: "*", Action: "s3:GetObject" };
 
   test("is private and encrypted without any setting", () => {
-    expect(find(["ACC-12", "INF-23", "INF-24"], made("s3/bucket"))).toEqual([]);
+    expect(find(["ACC-12", "INF-23", "INF-24"], createAwsResource("s3/bucket"))).toEqual([]);
   });
 
   test("may not admit everybody or another account", () => {
     expect(withPolicy({ ...read, Resource: "arn:aws:s3:::b/*" })).toEqual([`fail: its policy ${OPEN}`]);
-    expect(withPolicy({ ...EVERYBODY, Principal: { AWS: OTHER_ACCOUNT } })).toEqual([
+    expect(withPolicy({ ...EVERYBODY, Principal: { AWS: OTHER_ACCOUNT_ID } })).toEqual([
       "fail: its policy allows another account",
     ]);
   });
@@ -222,9 +247,9 @@ describe("a namespace that is privileged on purpose", () => {
       [`pod-security.kubernetes.io/${mode}-version`, "v1.35"],
     ]),
   );
-  const namespace = resource("kubernetes:core/v1:Namespace", "agents", { metadata: { name: "agents", labels } });
+  const namespace = createResource("kubernetes:core/v1:Namespace", "agents", { metadata: { name: "agents", labels } });
   const container = { name: "agent", securityContext: { readOnlyRootFilesystem: true } };
-  const pod = resource("kubernetes:core/v1:Pod", "agent", {
+  const pod = createResource("kubernetes:core/v1:Pod", "agent", {
     metadata: { namespace: "agents" },
     spec: { hostPID: true, hostNetwork: true, containers: [container] },
   });
@@ -243,7 +268,7 @@ describe("a guard that is turned off", () => {
   const ALL = { ...ACLS, blockPublicPolicy: true, restrictPublicBuckets: true };
   const sharing = "/ssm/documents/console/public-sharing-permission";
 
-  test.each<[string, Inputs, Inputs]>([
+  test.each<[string, FixtureProperties, FixtureProperties]>([
     ["s3/bucketPublicAccessBlock", { ...ALL, ignorePublicAcls: false }, ALL],
     ["s3/bucketPublicAccessBlock", {}, ALL],
     ["s3/accountPublicAccessBlock", ACLS, ALL],
@@ -272,50 +297,57 @@ describe("a guard that is turned off", () => {
     ["apigateway/methodSettings", { settings: { cachingEnabled: true } }, { settings: { metricsEnabled: true } }],
     ["ec2/launchConfiguration", {}, { rootBlockDevice: { encrypted: true } }],
   ])("%s fails with %j, and passes with %j", (kind, off, on) => {
-    expect(find(IDS, made(kind, off))).toEqual([expect.stringMatching(/^fail: /)]);
-    expect(find(IDS, made(kind, on))).toEqual([]);
+    expect(find(IDS, createAwsResource(kind, off))).toEqual([expect.stringMatching(/^fail: /)]);
+    expect(find(IDS, createAwsResource(kind, on))).toEqual([]);
   });
 
   test("a suspended GuardDuty detector fails", () => {
     const about = (enable: boolean): readonly string[] =>
-      find(["MON-07"], made("guardduty/detector", { enable })).filter((finding) => finding.includes("enable must"));
+      find(["MON-07"], createAwsResource("guardduty/detector", { enable })).filter((finding) =>
+        finding.includes("enable must"),
+      );
     expect([about(false), about(true)]).toEqual([["fail: enable must not be false"], []]);
   });
 
   test("a setting that is not known is undecided", () => {
-    const block = made("s3/bucketPublicAccessBlock", { ...ALL, blockPublicAcls: UNKNOWN });
+    const block = createAwsResource("s3/bucketPublicAccessBlock", { ...ALL, blockPublicAcls: UNKNOWN_STRING });
     expect(find(IDS, block)).toEqual(["inconclusive: blockPublicAcls is not known"]);
   });
 
-  const bucket = made("s3/bucket");
-  const open = made("s3/bucketPublicAccessBlock", { bucket: idOf("made") }, "block");
+  const bucket = createAwsResource("s3/bucket");
+  const open = createAwsResource("s3/bucketPublicAccessBlock", { bucket: toResourceId("made") }, "block");
 
   test("a bucket needs no block of its own if the account has one", () => {
-    expect(find(IDS, bucket, open, made("s3/accountPublicAccessBlock", ALL, "account"))).toEqual([]);
+    expect(find(IDS, bucket, open, createAwsResource("s3/accountPublicAccessBlock", ALL, "account"))).toEqual([]);
   });
 
   test("an OIDC issuer's bucket may be readable, and its account may allow that", () => {
     const statement = { Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::b/openid/v1/jwks" };
-    const policy = made("s3/bucketPolicy", { bucket: idOf("made"), policy: document(statement) }, "policy");
-    const account = (inputs: Inputs): StateResource => made("s3/accountPublicAccessBlock", inputs, "account");
+    const policy = createAwsResource(
+      "s3/bucketPolicy",
+      { bucket: toResourceId("made"), policy: createIamPolicyJson(statement) },
+      "policy",
+    );
+    const account = (inputs: FixtureProperties): UntypedStateResource =>
+      createAwsResource("s3/accountPublicAccessBlock", inputs, "account");
     expect(find([...IDS, "ACC-12"], bucket, policy, open, account(ACLS))).toEqual([]);
     expect(find(IDS, bucket, policy, account({}))).toHaveLength(1);
   });
 
   test("a bucket with a public ACL is one finding", () => {
-    const acl = made("s3/bucketAcl", { bucket: idOf("made"), acl: "public-read" }, "acl");
+    const acl = createAwsResource("s3/bucketAcl", { bucket: toResourceId("made"), acl: "public-read" }, "acl");
     expect(find(IDS, bucket, acl, open)).toEqual(["fail: the value of acl makes it public"]);
   });
 });
 
 describe("an SSM parameter in plain text", () => {
-  const about = (inputs: Inputs, name?: string): readonly string[] =>
-    find(["CRT-02"], made("ssm/parameter", { type: "String", ...inputs }, name));
+  const about = (inputs: FixtureProperties, name?: string): readonly string[] =>
+    find(["CRT-02"], createAwsResource("ssm/parameter", { type: "String", ...inputs }, name));
 
-  test.each<[Inputs, string]>([
+  test.each<[FixtureProperties, string]>([
     [{ name: "/shop/db/password", value: "$made-up" }, "value"],
     [{ name: "/shop/stripe/apiKey", insecureValue: "made-up" }, "insecureValue"],
-    [{ name: "/shop/GITHUB_TOKEN", valueWo: UNKNOWN }, "valueWo"],
+    [{ name: "/shop/GITHUB_TOKEN", valueWo: UNKNOWN_STRING }, "valueWo"],
     [{ name: "/shop/db/url", insecureValue: "postgres://shop:made-up@db.example.com" }, "insecureValue"],
     [{ value: "made-up" }, "value"],
     [{ name: "/app/dev/token", value: "enabled-4711" }, "value"],
@@ -323,14 +355,14 @@ describe("an SSM parameter in plain text", () => {
     expect(about(inputs, "db-password")).toEqual([`fail: ${property} holds a password`]);
   });
 
-  test.each<Inputs>([
+  test.each<FixtureProperties>([
     { name: "/app/dev/token", value: "enabled" },
     { name: "/app/dev/require-password", value: "Off" },
     { name: "/shop/db/host", value: "db.example.com" },
     { name: "/shop/password/min-length", value: "12" },
     { name: "/shop/cache/bypass", value: "images" },
     { name: "/shop/require-password", value: "true" },
-    { name: "/shop/db/password", value: `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:db` },
+    { name: "/shop/db/password", value: `arn:aws:secretsmanager:eu-central-1:${TEST_ACCOUNT_ID}:secret:db` },
   ])("passes with %j", (inputs) => {
     expect(about(inputs)).toEqual([]);
   });

@@ -1,13 +1,13 @@
 /** Programs of teams on the production stack file, recorded and evaluated as the gate does it. */
-import { judge } from "../../../cli/evaluate/judge";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
 import type { RecordedStack } from "../../../cli/offline/recorder";
-import { RULES } from "../../../policy/catalogue";
-import { readSuppressions } from "../../../policy/suppressions";
+import { POLICIES } from "../../../policy/catalogue";
+import { parseSuppressions } from "../../../policy/suppressions";
 import type { Cluster } from "../../../program/deploy";
-import { document } from "../../support/policy/policy-documents";
-import { KeptKeys } from "../../support/stack/kept-keys";
-import { ownStackFile } from "../../support/stack/own-environments";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { createIamPolicyJson } from "../../support/policy/policy-documents";
+import { CachedThrowAwayKeys } from "../../support/stack/cached-keys";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 const tags = { environment: "prod", owner: "shop", "data-class": "internal", "cost-center": "4711" };
 
@@ -15,21 +15,25 @@ type Aws = typeof import("@pulumi/aws");
 
 async function recordBeside(add: (cluster: Cluster, aws: Aws) => Promise<void> | void): Promise<RecordedStack> {
   jest.resetModules();
-  const { record } = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
-  const { values: config, secretKeys } = ownStackFile("prod");
-  return await record({ project: "palisade", stack: "prod", config, secretKeys, keys: new KeptKeys() }, async () => {
-    const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");
-    const cluster = await deploy();
-    await add(cluster, require("@pulumi/aws"));
-    return cluster.outputs;
-  });
+  const { recordResources } =
+    require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
+  const { values: config, secretKeys } = readTestStackFile("prod");
+  return await recordResources(
+    { project: "palisade", stack: "prod", config, secretKeys, keys: new CachedThrowAwayKeys() },
+    async () => {
+      const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");
+      const cluster = await deploy();
+      await add(cluster, require("@pulumi/aws"));
+      return cluster.outputs;
+    },
+  );
 }
 
-function listFindings({ judged }: RecordedStack): readonly string[] {
-  const findings = judge(judged).findings.filter(
+function listFindings({ withSecrets: judged }: RecordedStack): readonly string[] {
+  const findings = evaluateState(judged).findings.filter(
     ({ urn, level }) => level === "mandatory" || /::shop[\w-]*$/.test(urn),
   );
-  return findings.map((finding) => `${finding.policy} ${nameOf(finding)}: ${finding.message}`);
+  return findings.map((finding) => `${finding.policy} ${getLogicalResourceName(finding)}: ${finding.message}`);
 }
 
 const POSTGRES = { engine: "postgres", instanceClass: "db.t4g.medium", manageMasterUserPassword: true, tags };
@@ -73,7 +77,7 @@ test("a PodRole for every bucket, an open bucket and a wider worker role fail, o
       require("../../../components/kubernetes/pod-role") as typeof import("../../../components/kubernetes/pod-role");
     // Without a boundary, as in an account that has none.
     const { knownBoundary: _, ...applications } = cluster.applications;
-    const policy = document({ Action: "s3:GetObject", Resource: "*" });
+    const policy = createIamPolicyJson({ Action: "s3:GetObject", Resource: "*" });
     new PodRole("shop", { cluster: { ...cluster, applications }, namespace: "shop", serviceAccount: "web", policy });
     const bucket = new aws.s3.Bucket("shop", { tags }, options);
     new aws.s3.BucketPublicAccessBlock(
@@ -92,7 +96,7 @@ test("a PodRole for every bucket, an open bucket and a wider worker role fail, o
 });
 
 test("a distribution, a function and a public load balancer pass with declarations", async () => {
-  const { judged } = await recordBeside((cluster, aws) => {
+  const { withSecrets: judged } = await recordBeside((cluster, aws) => {
     const options = { provider: cluster.aws };
     const { vpcId } = cluster.network;
     const methods = { allowedMethods: ["GET", "HEAD"], cachedMethods: ["GET", "HEAD"] };
@@ -125,7 +129,11 @@ test("a distribution, a function and a public load balancer pass with declaratio
     owner: "shop team",
     created: "2026-11-25",
   }));
-  const { findings } = judge(judged, RULES, readSuppressions(JSON.stringify({ suppressions }), RULES, "2036-01-01"));
+  const { findings } = evaluateState(
+    judged,
+    POLICIES,
+    parseSuppressions(JSON.stringify({ suppressions }), POLICIES, "2036-01-01"),
+  );
   const mandatory = findings.filter(({ level }) => level === "mandatory");
   expect(mandatory.filter(({ suppression }) => suppression === undefined)).toEqual([]);
   expect(mandatory).toHaveLength(3);
@@ -153,8 +161,9 @@ test("a private database, a bucket, a queue and a table pass, and their outputs 
     new ConfigMap("shop-settings", { metadata: { namespace: "kube-system" }, data }, cluster.kubernetes);
   });
   expect(listFindings(recorded)).toEqual([]);
-  const data = recorded.judged.deployment.resources.find((one) => nameOf(one) === "shop-settings")?.inputs["data"];
-  const { id } = JSON.parse(ownStackFile("prod").values["palisade:account"] ?? "{}");
+  const data = recorded.withSecrets.deployment.resources.find((one) => getLogicalResourceName(one) === "shop-settings")
+    ?.inputs["data"];
+  const { id } = JSON.parse(readTestStackFile("prod").values["palisade:account"] ?? "{}");
   expect(data).toEqual({
     database: expect.stringMatching(/^shop-\w+\.\w+\.[\w-]+\.rds\.amazonaws\.com:5432$/),
     queue: expect.stringMatching(`^https://sqs\\..+/${id}/shop-`),

@@ -1,9 +1,9 @@
 /** A stack that installs applications only: YAML files, whose objects are children of a ConfigFile, and one custom resource. No cluster and no AWS in it. */
-import { resource, stateOf } from "../../support/policy/fixture";
+import { createResource, createState } from "../../support/policy/fixture";
 
 type Body = Readonly<Record<string, unknown>>;
 
-const FILE = resource("kubernetes:yaml:ConfigFile", "orders.yaml", {}, { id: null });
+const FILE = createResource("kubernetes:yaml:ConfigFile", "orders.yaml", {}, { id: null });
 
 const child = (
   type: string,
@@ -13,7 +13,7 @@ const child = (
   namespace: string | undefined,
   body: Body,
 ) => ({
-  ...resource(`kubernetes:${type}`, `${namespace ?? "cluster"}/${name}`, {
+  ...createResource(`kubernetes:${type}`, `${namespace ?? "cluster"}/${name}`, {
     apiVersion,
     kind,
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
@@ -54,8 +54,8 @@ const network = (name: string, spec: Body) =>
     spec: { podSelector: {}, ...spec },
   });
 
-export const MANIFESTS = stateOf(
-  resource("pulumi:pulumi:Stack", "apps-live", {}, { id: null }),
+export const MANIFESTS = createState(
+  createResource("pulumi:pulumi:Stack", "apps-live", {}, { id: null }),
   FILE,
   child("core/v1:Namespace", "v1", "Namespace", "orders", undefined, {
     metadata: {

@@ -1,57 +1,70 @@
-import { backupRole } from "../../../policy/backups/scheduled-work";
+import { backupRoleCannotDeletePolicy } from "../../../policy/backups/job-policies";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { roleArn } from "../../support/policy/policy-documents";
+import { createTestRoleArn } from "../../support/policy/policy-documents";
 import { lambda, nightly } from "../schedules-fixture";
 
-const role = (inputs: Inputs = {}) =>
-  resource("aws:iam/role:Role", "backup", { name: "backup", ...inputs }, { outputs: { arn: roleArn("backup") } });
-const document = (Action: unknown, more: Inputs = {}) =>
+const role = (inputs: FixtureProperties = {}) =>
+  createResource(
+    "aws:iam/role:Role",
+    "backup",
+    { name: "backup", ...inputs },
+    { outputs: { arn: createTestRoleArn("backup") } },
+  );
+const document = (Action: unknown, more: FixtureProperties = {}) =>
   JSON.stringify({ Statement: [{ Effect: "Allow", Action, Resource: "arn:aws:s3:::backups/*", ...more }] });
-const inline = (policy: string) => resource("aws:iam/rolePolicy:RolePolicy", "backup", { role: "backup", policy });
-const say = (...stack: readonly ReturnType<typeof role>[]) =>
-  told(backupRole, environment(), lambda("etcd-backup"), ...nightly(), ...stack);
+const inline = (policy: string) =>
+  createResource("aws:iam/rolePolicy:RolePolicy", "backup", { role: "backup", policy });
+const getReport = (...stack: readonly ReturnType<typeof role>[]) =>
+  getPolicyReport(
+    backupRoleCannotDeletePolicy,
+    createEnvironmentResource(),
+    lambda("etcd-backup"),
+    ...nightly(),
+    ...stack,
+  );
 const WRITE = ["s3:PutObject", "kms:GenerateDataKey"];
-const deletes = failed("nightly: its role backup must not be allowed s3:DeleteObject");
+const deletes = toFailedReport("nightly: its role backup must not be allowed s3:DeleteObject");
 
 describe("backup-role", () => {
   test("passes for a role that only writes", () => {
-    expect(say(role(), inline(document(WRITE)))).toEqual(PASS);
+    expect(getReport(role(), inline(document(WRITE)))).toEqual(PASSED_REPORT);
     const everything = JSON.stringify({
       Statement: [
         { Effect: "Allow", Action: "s3:*Object", Resource: "*" },
         { Effect: "Deny", Action: "s3:Delete*", Resource: "*" },
       ],
     });
-    expect(say(role(), inline(everything))).toEqual(PASS);
+    expect(getReport(role(), inline(everything))).toEqual(PASSED_REPORT);
     const logs = ["arn:aws:iam::aws:policy/service-role/AWSLambdaBasicExecutionRole"];
-    expect(say(role({ managedPolicyArns: logs }), inline(document(WRITE)))).toEqual(PASS);
+    expect(getReport(role({ managedPolicyArns: logs }), inline(document(WRITE)))).toEqual(PASSED_REPORT);
   });
 
   test("fails for a role that may delete, in any kind of policy", () => {
     const policy = document("s3:DeleteObject");
-    expect(say(role(), inline(policy))).toEqual(deletes);
-    expect(say(role({ inlinePolicies: [{ name: "backup", policy }] }))).toEqual(deletes);
-    const managed = resource("aws:iam/policy:Policy", "managed", { policy }, { outputs: { arn: "arn:managed" } });
-    const attachment = (type: string, inputs: Inputs) => resource(`aws:iam/${type}`, "attached", inputs);
+    expect(getReport(role(), inline(policy))).toEqual(deletes);
+    expect(getReport(role({ inlinePolicies: [{ name: "backup", policy }] }))).toEqual(deletes);
+    const managed = createResource("aws:iam/policy:Policy", "managed", { policy }, { outputs: { arn: "arn:managed" } });
+    const attachment = (type: string, inputs: FixtureProperties) =>
+      createResource(`aws:iam/${type}`, "attached", inputs);
     for (const attached of [
       attachment("rolePolicyAttachment:RolePolicyAttachment", { role: "backup", policyArn: "arn:managed" }),
       attachment("policyAttachment:PolicyAttachment", { roles: ["backup"], policyArn: "arn:managed" }),
     ]) {
-      expect(say(role(), managed, attached)).toEqual(deletes);
+      expect(getReport(role(), managed, attached)).toEqual(deletes);
     }
     const full = ["arn:aws:iam::aws:policy/AmazonS3FullAccess"];
-    expect(say(role({ managedPolicyArns: full }))).toEqual(
-      failed("nightly: its role backup must not have the AWS managed policy AmazonS3FullAccess"),
+    expect(getReport(role({ managedPolicyArns: full }))).toEqual(
+      toFailedReport("nightly: its role backup must not have the AWS managed policy AmazonS3FullAccess"),
     );
   });
 
@@ -61,8 +74,8 @@ describe("backup-role", () => {
     ["s3:BypassGovernanceRetention", "s3:Bypass*"],
     ["kms:ScheduleKeyDeletion", "kms:Schedule*"],
   ])("fails for %s", (action, written) => {
-    expect(say(role(), inline(document([...WRITE, written])))).toEqual(
-      failed(`nightly: its role backup must not be allowed ${action}`),
+    expect(getReport(role(), inline(document([...WRITE, written])))).toEqual(
+      toFailedReport(`nightly: its role backup must not be allowed ${action}`),
     );
   });
 
@@ -74,29 +87,39 @@ describe("backup-role", () => {
         { Effect: "Deny", Action: "s3:DeleteObject", Resource: "*", Condition },
       ],
     });
-    expect(say(role(), inline(sometimes))).toEqual(deletes);
+    expect(getReport(role(), inline(sometimes))).toEqual(deletes);
   });
 
   test("passes and fails before the role has an ARN", () => {
     const before = role({ name: "backup" });
-    const first = { ...lambda("etcd-backup", {}, { role: UNKNOWN }), propertyDependencies: { role: [before.urn] } };
+    const first = {
+      ...lambda("etcd-backup", {}, { role: UNKNOWN_STRING }),
+      propertyDependencies: { role: [before.urn] },
+    };
     const attached = (policy: string) =>
-      resource("aws:iam/rolePolicy:RolePolicy", "backup", { role: UNKNOWN, policy }, { refersTo: { role: [before] } });
-    const stack = [environment(), first, ...nightly(), before];
-    expect(told(backupRole, ...stack, attached(document(WRITE)))).toEqual(PASS);
-    expect(told(backupRole, ...stack, attached(document("s3:DeleteObject")))).toEqual(deletes);
+      createResource(
+        "aws:iam/rolePolicy:RolePolicy",
+        "backup",
+        { role: UNKNOWN_STRING, policy },
+        { refersTo: { role: [before] } },
+      );
+    const stack = [createEnvironmentResource(), first, ...nightly(), before];
+    expect(getPolicyReport(backupRoleCannotDeletePolicy, ...stack, attached(document(WRITE)))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(backupRoleCannotDeletePolicy, ...stack, attached(document("s3:DeleteObject")))).toEqual(
+      deletes,
+    );
   });
 
   test("is undecided if the role or its permissions are not known", () => {
     const outside = "the role that it writes with is not in the stack";
-    expect(say()).toEqual(undecided(`nightly: ${outside}`));
-    const notKnown = undecided("nightly: not all permissions of its role backup are known");
-    expect(say(role(), inline(UNKNOWN))).toEqual(notKnown);
-    expect(say(role({ managedPolicyArns: ["arn:aws:iam::aws:policy/ReadOnlyAccess"] }))).toEqual(notKnown);
+    expect(getReport()).toEqual(toUndecidedReport(`nightly: ${outside}`));
+    const notKnown = toUndecidedReport("nightly: not all permissions of its role backup are known");
+    expect(getReport(role(), inline(UNKNOWN_STRING))).toEqual(notKnown);
+    expect(getReport(role({ managedPolicyArns: ["arn:aws:iam::aws:policy/ReadOnlyAccess"] }))).toEqual(notKnown);
   });
 
   test("judges nothing without backups, which another rule reports", () => {
-    expect(told(backupRole, environment())).toEqual(NOT_APPLICABLE);
-    expect(told(backupRole, role())).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(backupRoleCannotDeletePolicy, createEnvironmentResource())).toEqual(NOT_APPLICABLE_REPORT);
+    expect(getPolicyReport(backupRoleCannotDeletePolicy, role())).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,16 +1,23 @@
-import { dataPolicies } from "../../../policy/identity/data-policies";
+import { dataRequiresTlsAndOwnAccountPolicy } from "../../../policy/identity/data-policies";
 import {
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT, ROOT, roleArn } from "../../support/policy/policy-documents";
+import {
+  ACCOUNT_ROOT_PRINCIPAL,
+  createAwsProviderResource,
+  createIamPolicyJson,
+  createTestRoleArn,
+  OTHER_ACCOUNT_ID,
+  TEST_ACCOUNT_ID,
+} from "../../support/policy/policy-documents";
 
 const BUCKET = "aws:s3/bucket:Bucket";
 const SECRET = "aws:secretsmanager/secret:Secret";
@@ -19,58 +26,65 @@ const TOPIC = "aws:sns/topic:Topic";
 const QUEUE = "aws:sqs/queue:Queue";
 const everything = { Effect: "Deny", Principal: "*", Action: "s3:*", Resource: ["arn:aws:s3:::b", "arn:aws:s3:::b/*"] };
 const plain = { ...everything, Condition: { Bool: { "aws:SecureTransport": "false" } } };
-const foreign = (more: Inputs = {}) => ({
+const foreign = (more: FixtureProperties = {}) => ({
   ...everything,
-  Condition: { StringNotEquals: { "aws:PrincipalAccount": ACCOUNT }, ...more },
+  Condition: { StringNotEquals: { "aws:PrincipalAccount": TEST_ACCOUNT_ID }, ...more },
 });
 const NO_TLS = "made: its policy must deny everything without TLS (aws:SecureTransport)";
 const NO_ACCOUNT = "made: its policy must deny everything to other accounts (aws:PrincipalAccount)";
 const OTHERS = "made: its policy allows another account";
 const NOT_KNOWN = "made: its policy is not known, is no policy document, or is set twice (AWS keeps the last one)";
 
-const judged = (type: string, policy: unknown) => told(dataPolicies, awsProvider(), resource(type, "made", { policy }));
-const bucket = (...statements: readonly Inputs[]) => judged(BUCKET, document(...statements));
+const getReport = (type: string, policy: unknown) =>
+  getPolicyReport(
+    dataRequiresTlsAndOwnAccountPolicy,
+    createAwsProviderResource(),
+    createResource(type, "made", { policy }),
+  );
+const bucket = (...statements: readonly FixtureProperties[]) => getReport(BUCKET, createIamPolicyJson(...statements));
 
 describe("buckets and secrets", () => {
   test("pass with both denials", () => {
-    expect(bucket(plain, foreign())).toEqual(PASS);
-    expect(bucket({ ...plain, Action: ["s3:GetObject", "s3:*"] }, foreign())).toEqual(PASS);
-    expect(bucket(plain, foreign({ BoolIfExists: { "aws:PrincipalIsAWSService": "false" } }))).toEqual(PASS);
+    expect(bucket(plain, foreign())).toEqual(PASSED_REPORT);
+    expect(bucket({ ...plain, Action: ["s3:GetObject", "s3:*"] }, foreign())).toEqual(PASSED_REPORT);
+    expect(bucket(plain, foreign({ BoolIfExists: { "aws:PrincipalIsAWSService": "false" } }))).toEqual(PASSED_REPORT);
     const delivery = { "aws:PrincipalServiceName": "logdelivery.elasticloadbalancing.amazonaws.com" };
-    expect(bucket(plain, foreign({ StringNotEqualsIfExists: delivery }))).toEqual(PASS);
+    expect(bucket(plain, foreign({ StringNotEqualsIfExists: delivery }))).toEqual(PASSED_REPORT);
     for (const Resource of ["arn:aws:s3:::b*", "*", ["arn:aws:s3:::b/*", "arn:aws:s3:::*"]])
-      expect(bucket({ ...plain, Resource }, foreign())).toEqual(PASS);
+      expect(bucket({ ...plain, Resource }, foreign())).toEqual(PASSED_REPORT);
     const organisation = { Condition: { StringNotEqualsIfExists: { "aws:PrincipalOrgID": "o-abc123" } } };
-    expect(bucket(plain, { ...everything, ...organisation })).toEqual(PASS);
+    expect(bucket(plain, { ...everything, ...organisation })).toEqual(PASSED_REPORT);
     const ofSecret = { Action: "secretsmanager:*", Resource: "*" };
-    expect(judged(SECRET, document({ ...plain, ...ofSecret }, { ...foreign(), ...ofSecret }))).toEqual(PASS);
+    expect(getReport(SECRET, createIamPolicyJson({ ...plain, ...ofSecret }, { ...foreign(), ...ofSecret }))).toEqual(
+      PASSED_REPORT,
+    );
   });
 
   test("of an identity provider's public keys may open named files to everybody", () => {
     const file = "aws:s3/bucketObject:BucketObject";
-    const issuer = (statement: Inputs) =>
-      told(
-        dataPolicies,
-        awsProvider(),
-        resource(BUCKET, "made", { bucket: "b", policy: document(plain, statement) }),
-        resource(file, "file", { bucket: "b", key: ".well-known/openid-configuration" }),
+    const issuer = (statement: FixtureProperties) =>
+      getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createAwsProviderResource(),
+        createResource(BUCKET, "made", { bucket: "b", policy: createIamPolicyJson(plain, statement) }),
+        createResource(file, "file", { bucket: "b", key: ".well-known/openid-configuration" }),
       );
     const open = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::b/keys" };
-    expect(issuer(open)).toEqual(PASS);
-    const wrong = failed("made: its policy may open nothing but named objects for reading");
+    expect(issuer(open)).toEqual(PASSED_REPORT);
+    const wrong = toFailedReport("made: its policy may open nothing but named objects for reading");
     expect(issuer({ ...open, Resource: "arn:aws:s3:::b/*" })).toEqual(wrong);
     expect(issuer({ ...open, Action: ["s3:GetObject", "s3:PutObject"] })).toEqual(wrong);
   });
 
   test("fail without either", () => {
-    expect(bucket(foreign())).toEqual(failed(NO_TLS));
-    expect(bucket(plain)).toEqual(failed(NO_ACCOUNT));
-    expect(judged(SECRET, undefined)).toEqual(
-      failed("made: must have a policy that denies requests without TLS and from other accounts"),
+    expect(bucket(foreign())).toEqual(toFailedReport(NO_TLS));
+    expect(bucket(plain)).toEqual(toFailedReport(NO_ACCOUNT));
+    expect(getReport(SECRET, undefined)).toEqual(
+      toFailedReport("made: must have a policy that denies requests without TLS and from other accounts"),
     );
   });
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["one action", { Action: "s3:GetObject" }],
     ["all actions but one", { Action: undefined, NotAction: "s3:*" }],
     ["all buckets but this", { Resource: undefined, NotResource: everything.Resource }],
@@ -78,56 +92,92 @@ describe("buckets and secrets", () => {
     ["the bucket alone", { Resource: "arn:aws:s3:::b" }],
     ["the bucket and some of its objects", { Resource: ["arn:aws:s3:::b", "arn:aws:s3:::b/nothing-here/*"] }],
     ["the objects of one bucket, and another bucket", { Resource: ["arn:aws:s3:::c", "arn:aws:s3:::b/*"] }],
-    ["one principal", { Principal: ROOT }],
-    ["all principals but one", { Principal: undefined, NotPrincipal: { AWS: roleArn("theirs", OTHER_ACCOUNT) } }],
+    ["one principal", { Principal: ACCOUNT_ROOT_PRINCIPAL }],
+    [
+      "all principals but one",
+      { Principal: undefined, NotPrincipal: { AWS: createTestRoleArn("theirs", OTHER_ACCOUNT_ID) } },
+    ],
     ["any service", { Principal: { Service: "*" } }],
     ["an Allow", { Effect: "Allow" }],
     ["TLS in place of its lack", { Condition: { Bool: { "aws:SecureTransport": "true" } } }],
     [
       "one more condition",
-      { Condition: { Bool: { "aws:SecureTransport": "false" }, StringEquals: { "aws:PrincipalAccount": ACCOUNT } } },
+      {
+        Condition: {
+          Bool: { "aws:SecureTransport": "false" },
+          StringEquals: { "aws:PrincipalAccount": TEST_ACCOUNT_ID },
+        },
+      },
     ],
   ])("fail for a denial about %s", (_, change) => {
-    expect(bucket({ ...plain, ...change }, foreign())).toEqual(failed(NO_TLS));
+    expect(bucket({ ...plain, ...change }, foreign())).toEqual(toFailedReport(NO_TLS));
   });
 
   test("fail for a Deny about another secret, which AWS accepts", () => {
-    const arn = (name: string) => `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:${name}`;
-    const about = (Resource: string, made: Inputs) => {
+    const arn = (name: string) => `arn:aws:secretsmanager:eu-central-1:${TEST_ACCOUNT_ID}:secret:${name}`;
+    const about = (Resource: string, made: FixtureProperties) => {
       const ofSecret = { Action: "secretsmanager:*", Resource };
-      const policy = document({ ...plain, ...ofSecret }, { ...foreign(), ...ofSecret });
-      return told(dataPolicies, awsProvider(), resource(SECRET, "made", { policy, ...made }));
+      const policy = createIamPolicyJson({ ...plain, ...ofSecret }, { ...foreign(), ...ofSecret });
+      return getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createAwsProviderResource(),
+        createResource(SECRET, "made", { policy, ...made }),
+      );
     };
     for (const made of [{ arn: arn("own-Xy1Zy2") }, { name: "own" }, { namePrefix: "own" }]) {
-      expect(about(arn("own-*"), made)).toEqual(PASS);
-      expect(about(arn("other-*"), made)).toEqual(failed(NO_TLS, NO_ACCOUNT));
+      expect(about(arn("own-*"), made)).toEqual(PASSED_REPORT);
+      expect(about(arn("other-*"), made)).toEqual(toFailedReport(NO_TLS, NO_ACCOUNT));
     }
   });
 
   test("fail for a Deny that leaves out another account, or covers few callers", () => {
-    const both = { StringNotEquals: { "aws:PrincipalAccount": [ACCOUNT, OTHER_ACCOUNT] } };
-    expect(bucket(plain, foreign(both))).toEqual(failed(OTHERS));
-    expect(bucket(plain, foreign({ Bool: { "aws:ViaAWSService": "true" } }))).toEqual(failed(NO_ACCOUNT));
-    expect(bucket(plain, { ...foreign(), Condition: { StringEquals: { "aws:PrincipalAccount": ACCOUNT } } })).toEqual(
-      failed(NO_ACCOUNT),
-    );
+    const both = { StringNotEquals: { "aws:PrincipalAccount": [TEST_ACCOUNT_ID, OTHER_ACCOUNT_ID] } };
+    expect(bucket(plain, foreign(both))).toEqual(toFailedReport(OTHERS));
+    expect(bucket(plain, foreign({ Bool: { "aws:ViaAWSService": "true" } }))).toEqual(toFailedReport(NO_ACCOUNT));
+    expect(
+      bucket(plain, { ...foreign(), Condition: { StringEquals: { "aws:PrincipalAccount": TEST_ACCOUNT_ID } } }),
+    ).toEqual(toFailedReport(NO_ACCOUNT));
   });
 
   test("have a policy beside them, before they have an id too", () => {
-    const policy = document(plain, foreign());
-    const made = resource(BUCKET, "made", {}, { id: null });
+    const policy = createIamPolicyJson(plain, foreign());
+    const made = createResource(BUCKET, "made", {}, { id: null });
     const beside = (refersTo: object) =>
-      resource("aws:s3/bucketPolicy:BucketPolicy", "policy", { bucket: UNKNOWN, policy }, refersTo);
-    expect(told(dataPolicies, awsProvider(), made, beside({ refersTo: { bucket: [made] } }))).toEqual(PASS);
-    expect(told(dataPolicies, awsProvider(), made, beside({}))).toEqual(undecided(NOT_KNOWN));
-    const known = resource("aws:s3/bucketPolicy:BucketPolicy", "policy", { bucket: idOf("made"), policy });
-    expect(told(dataPolicies, awsProvider(), resource(BUCKET, "made"), known)).toEqual(PASS);
+      createResource("aws:s3/bucketPolicy:BucketPolicy", "policy", { bucket: UNKNOWN_STRING, policy }, refersTo);
+    expect(
+      getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createAwsProviderResource(),
+        made,
+        beside({ refersTo: { bucket: [made] } }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(dataRequiresTlsAndOwnAccountPolicy, createAwsProviderResource(), made, beside({}))).toEqual(
+      toUndecidedReport(NOT_KNOWN),
+    );
+    const known = createResource("aws:s3/bucketPolicy:BucketPolicy", "policy", {
+      bucket: toResourceId("made"),
+      policy,
+    });
+    expect(
+      getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createAwsProviderResource(),
+        createResource(BUCKET, "made"),
+        known,
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("cannot be judged if the policy or the own account is not known", () => {
-    expect(judged(BUCKET, UNKNOWN)).toEqual(undecided(NOT_KNOWN));
-    expect(told(dataPolicies, resource(BUCKET, "made", { policy: document(plain, foreign()) }))).toEqual(
-      undecided("made: its policy names accounts, and it is not known whether they are the stack's own"),
+    expect(getReport(BUCKET, UNKNOWN_STRING)).toEqual(toUndecidedReport(NOT_KNOWN));
+    expect(
+      getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createResource(BUCKET, "made", { policy: createIamPolicyJson(plain, foreign()) }),
+      ),
+    ).toEqual(
+      toUndecidedReport("made: its policy names accounts, and it is not known whether they are the stack's own"),
     );
   });
 });
@@ -136,25 +186,32 @@ describe("keys", () => {
   const use = { Action: "kms:Decrypt", Resource: "*" };
 
   test("pass if their policy names the own account, or is the default one", () => {
-    expect(judged(KEY, document({ ...use, Principal: ROOT }))).toEqual(PASS);
-    expect(judged(KEY, undefined)).toEqual(PASS);
+    expect(getReport(KEY, createIamPolicyJson({ ...use, Principal: ACCOUNT_ROOT_PRINCIPAL }))).toEqual(PASSED_REPORT);
+    expect(getReport(KEY, undefined)).toEqual(PASSED_REPORT);
   });
 
   test("fail for another account, as principal or in a condition", () => {
-    const both = { AWS: [ROOT.AWS, roleArn("theirs", OTHER_ACCOUNT)] };
-    expect(judged(KEY, document({ ...use, Principal: both }))).toEqual(failed(OTHERS));
+    const both = { AWS: [ACCOUNT_ROOT_PRINCIPAL.AWS, createTestRoleArn("theirs", OTHER_ACCOUNT_ID)] };
+    expect(getReport(KEY, createIamPolicyJson({ ...use, Principal: both }))).toEqual(toFailedReport(OTHERS));
     for (const key of ["kms:CallerAccount", "aws:PrincipalAccount"]) {
-      const Condition = { StringEquals: { [key]: OTHER_ACCOUNT } };
-      expect(judged(KEY, document({ ...use, Principal: "*", Condition }))).toEqual(failed(OTHERS));
+      const Condition = { StringEquals: { [key]: OTHER_ACCOUNT_ID } };
+      expect(getReport(KEY, createIamPolicyJson({ ...use, Principal: "*", Condition }))).toEqual(
+        toFailedReport(OTHERS),
+      );
     }
-    const Condition = { ArnEquals: { "aws:PrincipalArn": roleArn("theirs", OTHER_ACCOUNT) } };
-    expect(judged(KEY, document({ ...use, Principal: "*", Condition }))).toEqual(failed(OTHERS));
+    const Condition = { ArnEquals: { "aws:PrincipalArn": createTestRoleArn("theirs", OTHER_ACCOUNT_ID) } };
+    expect(getReport(KEY, createIamPolicyJson({ ...use, Principal: "*", Condition }))).toEqual(toFailedReport(OTHERS));
   });
 
   test("cannot be judged if the policy or the own account is not known", () => {
-    expect(judged(KEY, UNKNOWN)).toEqual(undecided(NOT_KNOWN));
-    expect(told(dataPolicies, resource(KEY, "made", { policy: document({ ...use, Principal: ROOT }) }))).toEqual(
-      undecided("made: its policy names accounts, and it is not known whether they are the stack's own"),
+    expect(getReport(KEY, UNKNOWN_STRING)).toEqual(toUndecidedReport(NOT_KNOWN));
+    expect(
+      getPolicyReport(
+        dataRequiresTlsAndOwnAccountPolicy,
+        createResource(KEY, "made", { policy: createIamPolicyJson({ ...use, Principal: ACCOUNT_ROOT_PRINCIPAL }) }),
+      ),
+    ).toEqual(
+      toUndecidedReport("made: its policy names accounts, and it is not known whether they are the stack's own"),
     );
   });
 });
@@ -163,13 +220,17 @@ describe("topics and queues", () => {
   const publish = { Action: "sns:Publish", Resource: "*" };
 
   test.each([TOPIC, QUEUE])("%s admits only the own account and services", (type) => {
-    expect(judged(type, undefined)).toEqual(PASS);
+    expect(getReport(type, undefined)).toEqual(PASSED_REPORT);
     const events = { ...publish, Principal: { Service: "events.amazonaws.com" } };
-    expect(judged(type, document(events, { ...publish, Principal: ROOT }))).toEqual(PASS);
-    const theirs = { ...publish, Principal: { AWS: OTHER_ACCOUNT } };
-    expect(judged(type, document(events, theirs))).toEqual(failed(OTHERS));
-    const Condition = { StringEquals: { "aws:SourceOwner": OTHER_ACCOUNT } };
-    expect(judged(type, document({ ...publish, Principal: "*", Condition }))).toEqual(failed(OTHERS));
+    expect(getReport(type, createIamPolicyJson(events, { ...publish, Principal: ACCOUNT_ROOT_PRINCIPAL }))).toEqual(
+      PASSED_REPORT,
+    );
+    const theirs = { ...publish, Principal: { AWS: OTHER_ACCOUNT_ID } };
+    expect(getReport(type, createIamPolicyJson(events, theirs))).toEqual(toFailedReport(OTHERS));
+    const Condition = { StringEquals: { "aws:SourceOwner": OTHER_ACCOUNT_ID } };
+    expect(getReport(type, createIamPolicyJson({ ...publish, Principal: "*", Condition }))).toEqual(
+      toFailedReport(OTHERS),
+    );
   });
 });
 
@@ -180,14 +241,21 @@ test.each([
   [SECRET, "aws:secretsmanager/secretPolicy:SecretPolicy", "secretArn"],
   [BUCKET, "aws:s3/bucketPolicy:BucketPolicy", "bucket"],
 ])("two policies for one %s are undecided, because AWS keeps the last one", (type, beside, names) => {
-  const policy = document({ ...plain, Action: "*", Resource: "*" }, { ...foreign(), Action: "*", Resource: "*" });
-  const made = resource(type, "made");
-  const first = resource(beside, "first", { [names]: idOf("made"), policy });
-  const second = resource(beside, "second", { [names]: idOf("made"), policy: document() });
-  expect(told(dataPolicies, awsProvider(), made, first)).toEqual(PASS);
-  expect(told(dataPolicies, awsProvider(), made, first, second)).toEqual(undecided(NOT_KNOWN));
+  const policy = createIamPolicyJson(
+    { ...plain, Action: "*", Resource: "*" },
+    { ...foreign(), Action: "*", Resource: "*" },
+  );
+  const made = createResource(type, "made");
+  const first = createResource(beside, "first", { [names]: toResourceId("made"), policy });
+  const second = createResource(beside, "second", { [names]: toResourceId("made"), policy: createIamPolicyJson() });
+  expect(getPolicyReport(dataRequiresTlsAndOwnAccountPolicy, createAwsProviderResource(), made, first)).toEqual(
+    PASSED_REPORT,
+  );
+  expect(getPolicyReport(dataRequiresTlsAndOwnAccountPolicy, createAwsProviderResource(), made, first, second)).toEqual(
+    toUndecidedReport(NOT_KNOWN),
+  );
 });
 
 test("data-policies ignores log groups", () => {
-  expect(judged("aws:cloudwatch/logGroup:LogGroup", undefined)).toEqual(NOT_APPLICABLE);
+  expect(getReport("aws:cloudwatch/logGroup:LogGroup", undefined)).toEqual(NOT_APPLICABLE_REPORT);
 });

@@ -1,10 +1,15 @@
-import { judge } from "../../../cli/evaluate/judge";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
 import type { StackConfig } from "../../../config/schema/schema";
 import { describeDeployRole } from "../../../model/deploy-role/team-permissions";
-import { deployBoundary, deployPermissions } from "../../../policy/identity/deploy-role";
-import { prod } from "../../support/model/environments";
-import { environment, NOT_APPLICABLE, stateOf, told } from "../../support/policy/fixture";
-import { Draft } from "../../support/policy/recorded";
+import { deployRoleCannotEscalatePolicy, deployRoleHasBoundaryPolicy } from "../../../policy/identity/deploy-role";
+import { prodConfig } from "../../support/model/environments";
+import {
+  createEnvironmentResource,
+  createState,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+} from "../../support/policy/fixture";
+import { EditableState } from "../../support/policy/recorded-states";
 import { DEPLOY_BOUNDARY_MUTATION } from "../mutations/deploy-role";
 
 const IAM = "arn:aws:iam::111122223333";
@@ -12,10 +17,10 @@ const BOUNDARY = `${IAM}:policy/boundary`;
 
 function createEnvironment(stack: string, account: Partial<StackConfig["account"]>, requirements = "0.4.0") {
   const deployRole = describeDeployRole({
-    ...prod,
-    account: { ...prod.account, permissionsBoundaryArn: undefined, ...account },
+    ...prodConfig,
+    account: { ...prodConfig.account, permissionsBoundaryArn: undefined, ...account },
   });
-  const resource = environment({ deployRole, requirements });
+  const resource = createEnvironmentResource({ deployRole, requirements });
   return { ...resource, urn: resource.urn.replace(":test:", `:${stack}:`) };
 }
 
@@ -25,22 +30,22 @@ it.each([
   ["prod", { permissionsBoundaryArn: BOUNDARY }, "pass"],
   ["staging", {}, "not-applicable"],
 ])("the boundary of %s with %j: %s", (stack, account, outcome) => {
-  expect(told(deployBoundary, createEnvironment(stack, account)).outcome).toBe(outcome);
+  expect(getPolicyReport(deployRoleHasBoundaryPolicy, createEnvironment(stack, account)).outcome).toBe(outcome);
 });
 
 it.each([
   ["0.3.0", "advisory"],
   ["0.4.0", "mandatory"],
 ])("under the pin %s, a removed boundary is %s", (pin, level) => {
-  const draft = new Draft(stateOf(createEnvironment("prod", { permissionsBoundaryArn: BOUNDARY }, pin)));
+  const draft = new EditableState(createState(createEnvironment("prod", { permissionsBoundaryArn: BOUNDARY }, pin)));
   const expected = DEPLOY_BOUNDARY_MUTATION.apply(draft);
-  const { findings } = judge(draft.state, [deployBoundary]);
+  const { findings } = evaluateState(draft.state, [deployRoleHasBoundaryPolicy]);
   expect(findings.map(({ policy, message }) => `${policy} environment: ${message}`)).toEqual(expected);
   expect(findings[0]?.level).toBe(level);
 });
 
 it("says nothing about the state of an earlier release", () => {
-  expect(told(deployPermissions, environment())).toEqual(NOT_APPLICABLE);
+  expect(getPolicyReport(deployRoleCannotEscalatePolicy, createEnvironmentResource())).toEqual(NOT_APPLICABLE_REPORT);
 });
 
 it.each<[string, string, Record<string, string>, string]>([
@@ -65,5 +70,7 @@ it.each<[string, string, Record<string, string>, string]>([
   ["sqs:*", "*", {}, "pass"],
 ])("%s on %s with %j: %s", (action, resource, StringEquals, outcome) => {
   const entry = { actions: [action], resources: [resource], condition: { StringEquals } };
-  expect(told(deployPermissions, createEnvironment("dev", { deployPermissions: [entry] })).outcome).toBe(outcome);
+  expect(
+    getPolicyReport(deployRoleCannotEscalatePolicy, createEnvironment("dev", { deployPermissions: [entry] })).outcome,
+  ).toBe(outcome);
 });

@@ -1,15 +1,21 @@
 /** The sensitive actions against AWS' Service Authorization Reference, and the policy against an IAM simulator. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { statementsOf } from "../../../policy/identity/iam";
-import { podRoles } from "../../../policy/identity/pod-roles";
-import { isRejectedOutright } from "../../../policy/identity/role-permissions";
+import { parseIamStatements } from "../../../policy/identity/iam";
+import { podRolesNameResourcesPolicy } from "../../../policy/identity/pod-roles";
+import { isOverlyBroadStatement } from "../../../policy/identity/role-permissions";
 import { SENSITIVE_ACTIONS } from "../../../policy/identity/sensitive-actions";
-import { ROLE } from "../../../policy/stack/aws-types";
-import { authorizedTypes } from "../../support/model/deploy-role/authorization-reference";
-import { decide } from "../../support/model/iam-evaluator";
-import { type Inputs, PASS, resource, type Told, told } from "../../support/policy/fixture";
-import { document, POD_TRUST } from "../../support/policy/policy-documents";
+import { IAM_ROLE } from "../../../policy/stack/aws-types";
+import { listAuthorizedResourceTypes } from "../../support/model/deploy-role/authorization-reference";
+import { simulateSinglePolicy } from "../../support/model/iam-evaluator";
+import {
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+  type PolicyReport,
+} from "../../support/policy/fixture";
+import { createIamPolicyJson, POD_TRUST_POLICY_JSON } from "../../support/policy/policy-documents";
 
 interface Action {
   readonly name: string;
@@ -29,9 +35,12 @@ const LISTED = SENSITIVE_ACTIONS.flatMap(({ actions, formats }) =>
   actions.flatMap((action) => formats.map((format) => ({ action, format }))),
 );
 
-function evaluate(statement: Inputs): Told {
-  const inlinePolicies = [{ policy: document(statement) }];
-  return told(podRoles, resource(ROLE, "web", { assumeRolePolicy: POD_TRUST, inlinePolicies }));
+function evaluate(statement: FixtureProperties): PolicyReport {
+  const inlinePolicies = [{ policy: createIamPolicyJson(statement) }];
+  return getPolicyReport(
+    podRolesNameResourcesPolicy,
+    createResource(IAM_ROLE, "web", { assumeRolePolicy: POD_TRUST_POLICY_JSON, inlinePolicies }),
+  );
 }
 
 /** "sqs:NAME" of "arn:${Partition}:sqs:${Region}:${Account}:${QueueName}". */
@@ -49,7 +58,7 @@ function toArn(format: string, name: string): string {
 test("every listed action exists, and AWS authorizes it against an ARN of the listed format", () => {
   const wrong = LISTED.filter(
     ({ action, format }) =>
-      !ACTIONS.has(action) || !authorizedTypes(action).some(({ form }) => toFormat(form) === format),
+      !ACTIONS.has(action) || !listAuthorizedResourceTypes(action).some(({ form }) => toFormat(form) === format),
   );
   expect(wrong).toEqual([]);
 });
@@ -65,10 +74,10 @@ test("AWS classifies no listed action as List or Tagging, except those that retu
 test("every action of AWS that only accepts the resource * passes", () => {
   const Action = [...ACTIONS].filter(([, { resourceTypes }]) => resourceTypes.length === 0).map(([name]) => name);
   expect(Action.length).toBeGreaterThan(4000);
-  const [statement] = statementsOf(document({ Action, Resource: "*" })) ?? [];
+  const [statement] = parseIamStatements(createIamPolicyJson({ Action, Resource: "*" })) ?? [];
   // Otherwise the policy would leave the statement to the critical one.
-  expect(statement !== undefined && isRejectedOutright(statement)).toBe(false);
-  expect(evaluate({ Action, Resource: "*" })).toEqual(PASS);
+  expect(statement !== undefined && isOverlyBroadStatement(statement)).toBe(false);
+  expect(evaluate({ Action, Resource: "*" })).toEqual(PASSED_REPORT);
 });
 
 test("a statement fails exactly if the simulator lets it reach a resource that it does not name", () => {
@@ -78,7 +87,10 @@ test("a statement fails exactly if the simulator lets it reach a resource that i
   const disagreements = LISTED.flatMap(({ action, format }) =>
     ["*", toArn(format, "*"), toArn(format, "shop-*"), toArn(format, "shop")].flatMap((Resource) => {
       const statement = { Effect: "Allow", Action: action, Resource, Condition } as const;
-      const decision = decide({ Statement: [statement] }, { action, resource: toArn(format, "other"), context });
+      const decision = simulateSinglePolicy(
+        { Statement: [statement] },
+        { action, resource: toArn(format, "other"), context },
+      );
       const { outcome } = evaluate(statement);
       return (decision === "allowed") === (outcome === "fail")
         ? []

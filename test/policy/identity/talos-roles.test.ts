@@ -1,4 +1,4 @@
-import { talosRoles } from "../../../policy/identity/talos-access";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { talosRbacEnforcedPolicy } from "../../../policy/identity/talos-access";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(talosRoles);
+describeMachineConfigPolicy(talosRbacEnforcedPolicy);

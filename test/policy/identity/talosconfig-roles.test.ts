@@ -1,40 +1,54 @@
 import { generateKeyPairSync } from "node:crypto";
 import { stringify } from "yaml";
-import { backupTalosconfig } from "../../../policy/backups/scheduled-work";
-import { talosconfigs } from "../../../policy/identity/talos-access";
-import { certificateOf } from "../../support/policy/certificates";
+import { backupUsesOnlyTalosBackupRolePolicy } from "../../../policy/backups/job-policies";
+import { talosconfigHasOneRolePolicy } from "../../../policy/identity/talos-access";
+import { createUnsignedCertificate } from "../../support/policy/certificates";
 import {
-  environment,
-  failed,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { base64 } from "../../support/policy/private-keys";
+import { encodeTextAsBase64 } from "../../support/policy/private-keys";
 import { lambda, nightly } from "../schedules-fixture";
 
 const { publicKey } = generateKeyPairSync("ed25519");
-const certificate = (...roles: readonly string[]) => base64(certificateOf(publicKey, roles));
+const certificate = (...roles: readonly string[]) => encodeTextAsBase64(createUnsignedCertificate(publicKey, roles));
 
 describe("the talosconfig of a backup", () => {
   const backup = (role: string) =>
-    told(backupTalosconfig, environment(), lambda("etcd-backup", { TALOS_ROLE: role }), ...nightly());
+    getPolicyReport(
+      backupUsesOnlyTalosBackupRolePolicy,
+      createEnvironmentResource(),
+      lambda("etcd-backup", { TALOS_ROLE: role }),
+      ...nightly(),
+    );
 
   test("has only the role for backups", () => {
-    expect(backup("os:etcd:backup")).toEqual(PASS);
-    const wrong = failed("nightly: its role in the Talos API must be os:etcd:backup alone");
+    expect(backup("os:etcd:backup")).toEqual(PASSED_REPORT);
+    const wrong = toFailedReport("nightly: its role in the Talos API must be os:etcd:backup alone");
     expect(backup("os:admin")).toEqual(wrong);
     expect(backup("os:etcd:backup,os:reader")).toEqual(wrong);
   });
 
   test("is undecided if no role is named", () => {
-    const notKnown = undecided("nightly: its role in the Talos API is not known");
-    expect(told(backupTalosconfig, environment(), lambda("etcd-backup"), ...nightly())).toEqual(notKnown);
-    expect(backup(UNKNOWN)).toEqual(notKnown);
-    expect(told(backupTalosconfig, environment())).toEqual(NOT_APPLICABLE);
+    const notKnown = toUndecidedReport("nightly: its role in the Talos API is not known");
+    expect(
+      getPolicyReport(
+        backupUsesOnlyTalosBackupRolePolicy,
+        createEnvironmentResource(),
+        lambda("etcd-backup"),
+        ...nightly(),
+      ),
+    ).toEqual(notKnown);
+    expect(backup(UNKNOWN_STRING)).toEqual(notKnown);
+    expect(getPolicyReport(backupUsesOnlyTalosBackupRolePolicy, createEnvironmentResource())).toEqual(
+      NOT_APPLICABLE_REPORT,
+    );
   });
 });
 
@@ -42,28 +56,35 @@ describe("a talosconfig that a resource holds", () => {
   const text = (crt: string) =>
     stringify({ context: "prod", contexts: { prod: { endpoints: ["10.0.0.1"], ca: "", crt } } });
   const held = (crt: string) =>
-    told(
-      talosconfigs,
-      resource("aws:secretsmanager/secretVersion:SecretVersion", "config", { secretString: text(crt) }),
+    getPolicyReport(
+      talosconfigHasOneRolePolicy,
+      createResource("aws:secretsmanager/secretVersion:SecretVersion", "config", { secretString: text(crt) }),
     );
 
   test("has one role, which isn't the administrator's", () => {
-    expect(held(certificate("os:reader"))).toEqual(PASS);
+    expect(held(certificate("os:reader"))).toEqual(PASSED_REPORT);
     expect(held(certificate("os:reader", "os:operator"))).toEqual(
-      failed("config: the talosconfig in secretString must have one role"),
+      toFailedReport("config: the talosconfig in secretString must have one role"),
     );
     expect(held(certificate("os:admin"))).toEqual(
-      failed("config: secretString holds a talosconfig with the role os:admin, which everybody who reads it shares"),
+      toFailedReport(
+        "config: secretString holds a talosconfig with the role os:admin, which everybody who reads it shares",
+      ),
     );
     expect(held("not a certificate")).toEqual(
-      undecided("config: the roles of the talosconfig in secretString are not known"),
+      toUndecidedReport("config: the roles of the talosconfig in secretString are not known"),
     );
   });
 
   test("is found in an output of the environment, which also passes without one", () => {
-    expect(told(talosconfigs, environment())).toEqual(PASS);
-    expect(told(talosconfigs, environment({ talosconfig: text(certificate("os:admin")) }))).toEqual(
-      failed(
+    expect(getPolicyReport(talosconfigHasOneRolePolicy, createEnvironmentResource())).toEqual(PASSED_REPORT);
+    expect(
+      getPolicyReport(
+        talosconfigHasOneRolePolicy,
+        createEnvironmentResource({ talosconfig: text(certificate("os:admin")) }),
+      ),
+    ).toEqual(
+      toFailedReport(
         "environment: talosconfig holds a talosconfig with the role os:admin, which everybody who reads it shares",
       ),
     );
@@ -71,6 +92,8 @@ describe("a talosconfig that a resource holds", () => {
 
   test("is no kubeconfig", () => {
     const kubeconfig = stringify({ contexts: [{ name: "crt" }], "current-context": "prod" });
-    expect(told(talosconfigs, resource("a:b:C", "file", { content: kubeconfig }))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(talosconfigHasOneRolePolicy, createResource("a:b:C", "file", { content: kubeconfig })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

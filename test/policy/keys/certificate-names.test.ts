@@ -1,13 +1,19 @@
-import { certificateNames } from "../../../policy/keys/certificates";
-import { failed, PASS, told } from "../../support/policy/fixture";
-import { carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { certificateSansInOwnZonePolicy } from "../../../policy/keys/certificates";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  createTalosEnvironmentResource,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(certificateNames);
+describeMachineConfigPolicy(certificateSansInOwnZonePolicy);
 
 describe("certificate-names", () => {
-  const node = (name: string) => carried(changed(hardened("1.13"), ["", "machine/certSANs", [name]]));
-  const says = (text: string) => failed(`machine-configs: node: machine.certSANs.0 ${text}`);
+  const node = (name: string) =>
+    toMachineConfigResource(applyDocumentChanges(createHardenedDocuments("1.13"), ["", "machine/certSANs", [name]]));
+  const says = (text: string) => toFailedReport(`machine-configs: node: machine.certSANs.0 ${text}`);
 
   test.each([
     "test.palisade.internal",
@@ -18,8 +24,10 @@ describe("certificate-names", () => {
     "::1",
     "localhost",
   ])("passes for %s", (name) => {
-    expect(told(certificateNames, facts("1.13"), node(name))).toEqual(PASS);
-    expect(told(certificateNames, node(name))).toEqual(PASS);
+    expect(getPolicyReport(certificateSansInOwnZonePolicy, createTalosEnvironmentResource("1.13"), node(name))).toEqual(
+      PASSED_REPORT,
+    );
+    expect(getPolicyReport(certificateSansInOwnZonePolicy, node(name))).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -30,13 +38,24 @@ describe("certificate-names", () => {
     ["198.51.100.7", "is an address outside the cluster's network"],
     ["2001:db8::1", "is an address outside the cluster's network"],
   ])("fails for %s only if the environment says what is its own", (name, text) => {
-    expect(told(certificateNames, facts("1.13"), node(name))).toEqual(says(text));
-    expect(told(certificateNames, node(name))).toEqual(PASS);
+    expect(getPolicyReport(certificateSansInOwnZonePolicy, createTalosEnvironmentResource("1.13"), node(name))).toEqual(
+      says(text),
+    );
+    expect(getPolicyReport(certificateSansInOwnZonePolicy, node(name))).toEqual(PASSED_REPORT);
     // Two environments: whose names are meant cannot be said.
-    expect(told(certificateNames, facts("1.13"), facts("1.13"), node(name))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        certificateSansInOwnZonePolicy,
+        createTalosEnvironmentResource("1.13"),
+        createTalosEnvironmentResource("1.13"),
+        node(name),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each(["", "a b.c", "-a.b", "com."])("fails for %j, which isn't a valid name", (name) => {
-    expect(told(certificateNames, node(name))).toEqual(says("must be a full host name or an address"));
+    expect(getPolicyReport(certificateSansInOwnZonePolicy, node(name))).toEqual(
+      says("must be a full host name or an address"),
+    );
   });
 });

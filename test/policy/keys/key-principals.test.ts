@@ -1,98 +1,121 @@
-import { keyPrincipals } from "../../../policy/keys/kms-keys";
+import { kmsKeyPrincipalsNamedPolicy } from "../../../policy/keys/kms-keys";
 import {
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { ACCOUNT, document, ROOT } from "../../support/policy/policy-documents";
+import { ACCOUNT_ROOT_PRINCIPAL, createIamPolicyJson, TEST_ACCOUNT_ID } from "../../support/policy/policy-documents";
 
 const KEY_POLICY = "aws:kms/keyPolicy:KeyPolicy";
-const key = (inputs: Inputs = {}) => resource("aws:kms/key:Key", "key", inputs);
+const key = (inputs: FixtureProperties = {}) => createResource("aws:kms/key:Key", "key", inputs);
 const use = { Action: "kms:Decrypt", Resource: "*" };
-const administration = { ...use, Action: "kms:*", Principal: ROOT };
-const judged = (statement: Inputs) =>
-  told(keyPrincipals, key({ policy: document(administration, { ...use, ...statement }) }));
-const EVERYBODY = failed("key: its policy allows every principal (*) without a condition on the caller");
-const OWN = failed(
+const administration = { ...use, Action: "kms:*", Principal: ACCOUNT_ROOT_PRINCIPAL };
+const getReport = (statement: FixtureProperties) =>
+  getPolicyReport(
+    kmsKeyPrincipalsNamedPolicy,
+    key({ policy: createIamPolicyJson(administration, { ...use, ...statement }) }),
+  );
+const EVERYBODY = toFailedReport("key: its policy allows every principal (*) without a condition on the caller");
+const OWN = toFailedReport(
   "key: must have a policy: with the default one, IAM policies can let anybody in the account use the key",
 );
 
 describe("key-principals", () => {
-  test.each<[string, Inputs]>([
-    ["a role", { Principal: { AWS: `arn:aws:iam::${ACCOUNT}:role/r` } }],
+  test.each<[string, FixtureProperties]>([
+    ["a role", { Principal: { AWS: `arn:aws:iam::${TEST_ACCOUNT_ID}:role/r` } }],
     ["a service", { Principal: { Service: "logs.eu-central-1.amazonaws.com" } }],
-    ["callers of an account", { Principal: "*", Condition: { StringEquals: { "kms:CallerAccount": ACCOUNT } } }],
+    [
+      "callers of an account",
+      { Principal: "*", Condition: { StringEquals: { "kms:CallerAccount": TEST_ACCOUNT_ID } } },
+    ],
     [
       "callers of a part of an organisation",
       { Principal: "*", Condition: { "ForAnyValue:StringLike": { "aws:PrincipalOrgPaths": "o-abc123/r-ab12/*" } } },
     ],
     ["nobody", { Effect: "Deny", Principal: "*" }],
   ])("passes for %s", (_, statement) => {
-    expect(judged(statement)).toEqual(PASS);
+    expect(getReport(statement)).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["*", { Principal: "*" }],
-    ["AWS *", { Principal: { AWS: [ROOT.AWS, "*"] } }],
-    ["all but one", { NotPrincipal: ROOT }],
+    ["AWS *", { Principal: { AWS: [ACCOUNT_ROOT_PRINCIPAL.AWS, "*"] } }],
+    ["all but one", { NotPrincipal: ACCOUNT_ROOT_PRINCIPAL }],
     ["a condition on the way", { Principal: "*", Condition: { Bool: { "aws:SecureTransport": "true" } } }],
-    ["any account", { Principal: "*", Condition: { StringLike: { "kms:CallerAccount": [ACCOUNT, "*"] } } }],
+    ["any account", { Principal: "*", Condition: { StringLike: { "kms:CallerAccount": [TEST_ACCOUNT_ID, "*"] } } }],
     [
       "roles of any account whose name has an account's number",
-      { Principal: "*", Condition: { ArnLike: { "aws:PrincipalArn": `arn:aws:iam::*:role/${ACCOUNT}-r` } } },
+      { Principal: "*", Condition: { ArnLike: { "aws:PrincipalArn": `arn:aws:iam::*:role/${TEST_ACCOUNT_ID}-r` } } },
     ],
-    ["all accounts but one", { Principal: "*", Condition: { StringNotEquals: { "kms:CallerAccount": ACCOUNT } } }],
+    [
+      "all accounts but one",
+      { Principal: "*", Condition: { StringNotEquals: { "kms:CallerAccount": TEST_ACCOUNT_ID } } },
+    ],
     [
       "a condition that a request without the key meets",
       { Principal: "*", Condition: { StringEqualsIfExists: { "aws:PrincipalOrgID": "o-1" } } },
     ],
   ])("fails for %s", (_, statement) => {
-    expect(judged(statement)).toEqual(EVERYBODY);
+    expect(getReport(statement)).toEqual(EVERYBODY);
   });
 
   test("reads a policy that is a resource of its own", () => {
-    const beside = (policy: string) => resource(KEY_POLICY, "policy", { keyId: idOf("key"), policy });
-    expect(told(keyPrincipals, key())).toEqual(OWN);
-    expect(told(keyPrincipals, key(), beside(document(administration)))).toEqual(PASS);
-    expect(told(keyPrincipals, key(), beside(document({ ...use, Principal: "*" })))).toEqual(EVERYBODY);
+    const beside = (policy: string) => createResource(KEY_POLICY, "policy", { keyId: toResourceId("key"), policy });
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key())).toEqual(OWN);
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside(createIamPolicyJson(administration)))).toEqual(
+      PASSED_REPORT,
+    );
+    expect(
+      getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside(createIamPolicyJson({ ...use, Principal: "*" }))),
+    ).toEqual(EVERYBODY);
   });
 
   test("finds it before the key has an id", () => {
-    const made = resource("aws:kms/key:Key", "key", {}, { id: null });
-    const policy = { keyId: UNKNOWN, policy: document(administration) };
-    expect(told(keyPrincipals, made, resource(KEY_POLICY, "policy", policy, { refersTo: { keyId: [made] } }))).toEqual(
-      PASS,
-    );
-    expect(told(keyPrincipals, made, resource(KEY_POLICY, "policy", policy))).toEqual(
-      undecided("key: its policy is not known or not a policy document"),
+    const made = createResource("aws:kms/key:Key", "key", {}, { id: null });
+    const policy = { keyId: UNKNOWN_STRING, policy: createIamPolicyJson(administration) };
+    expect(
+      getPolicyReport(
+        kmsKeyPrincipalsNamedPolicy,
+        made,
+        createResource(KEY_POLICY, "policy", policy, { refersTo: { keyId: [made] } }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, made, createResource(KEY_POLICY, "policy", policy))).toEqual(
+      toUndecidedReport("key: its policy is not known or not a policy document"),
     );
   });
 
   test("cannot judge an unknown policy, or one in two resources", () => {
-    const unclear = undecided("key: its policy is not known or not a policy document");
-    expect(told(keyPrincipals, key({ policy: UNKNOWN }))).toEqual(unclear);
+    const unclear = toUndecidedReport("key: its policy is not known or not a policy document");
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy: UNKNOWN_STRING }))).toEqual(unclear);
     const beside = (name: string) =>
-      resource(KEY_POLICY, name, { keyId: idOf("key"), policy: document(administration) });
-    expect(told(keyPrincipals, key(), beside("one"), beside("two"))).toEqual(unclear);
+      createResource(KEY_POLICY, name, { keyId: toResourceId("key"), policy: createIamPolicyJson(administration) });
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key(), beside("one"), beside("two"))).toEqual(unclear);
   });
 
   test("a key is enabled", () => {
-    const policy = document(administration);
-    expect(told(keyPrincipals, key({ policy, isEnabled: true }))).toEqual(PASS);
-    expect(told(keyPrincipals, key({ policy, isEnabled: false }))).toEqual(
-      failed("key: isEnabled must not be false: nothing encrypted with the key could be read, and no backup written"),
+    const policy = createIamPolicyJson(administration);
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: true }))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: false }))).toEqual(
+      toFailedReport(
+        "key: isEnabled must not be false: nothing encrypted with the key could be read, and no backup written",
+      ),
     );
-    expect(told(keyPrincipals, key({ policy, isEnabled: UNKNOWN }))).toEqual(undecided("key: isEnabled is not known"));
+    expect(getPolicyReport(kmsKeyPrincipalsNamedPolicy, key({ policy, isEnabled: UNKNOWN_STRING }))).toEqual(
+      toUndecidedReport("key: isEnabled is not known"),
+    );
   });
 
   test("ignores other policies", () => {
-    const policy = document({ ...use, Principal: "*" });
-    expect(told(keyPrincipals, resource("aws:sns/topic:Topic", "topic", { policy }))).toEqual(NOT_APPLICABLE);
+    const policy = createIamPolicyJson({ ...use, Principal: "*" });
+    expect(
+      getPolicyReport(kmsKeyPrincipalsNamedPolicy, createResource("aws:sns/topic:Topic", "topic", { policy })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

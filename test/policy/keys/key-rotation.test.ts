@@ -1,21 +1,22 @@
-import { keyRotation } from "../../../policy/keys/kms-keys";
+import { kmsKeyRotationAndDeletionWindowPolicy } from "../../../policy/keys/kms-keys";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 
-const judged = (inputs: Inputs, type = "aws:kms/key:Key") => told(keyRotation, resource(type, "made", inputs));
+const getReport = (inputs: FixtureProperties, type = "aws:kms/key:Key") =>
+  getPolicyReport(kmsKeyRotationAndDeletionWindowPolicy, createResource(type, "made", inputs));
 const rotated = { enableKeyRotation: true };
 const PAIR = "enableKeyRotation must be left out: KMS cannot rotate such a key";
 
 describe("key-rotation", () => {
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["a key that rotates, with AWS's own window", rotated],
     ["the longest window", { ...rotated, deletionWindowInDays: 30 }],
     ["a shorter rotation", { ...rotated, rotationPeriodInDays: 90 }],
@@ -24,10 +25,10 @@ describe("key-rotation", () => {
     ["a key for MACs, with rotation off", { customerMasterKeySpec: "HMAC_256", enableKeyRotation: false }],
     ["a key in an HSM of one's own", { customKeyStoreId: "cks-1" }],
   ])("passes for %s", (_, inputs) => {
-    expect(judged(inputs)).toEqual(PASS);
+    expect(getReport(inputs)).toEqual(PASSED_REPORT);
   });
 
-  test.each<[Inputs, string]>([
+  test.each<[FixtureProperties, string]>([
     [{}, "enableKeyRotation must be true"],
     [{ enableKeyRotation: false }, "enableKeyRotation must be true"],
     [{ ...rotated, rotationPeriodInDays: 366 }, "rotationPeriodInDays must be 365 or less"],
@@ -35,24 +36,26 @@ describe("key-rotation", () => {
     [{ ...rotated, customerMasterKeySpec: "RSA_4096" }, PAIR],
     [{ ...rotated, customKeyStoreId: "cks-1" }, PAIR],
   ])("fails for %j", (inputs, message) => {
-    expect(judged(inputs)).toEqual(failed(`made: ${message}`));
+    expect(getReport(inputs)).toEqual(toFailedReport(`made: ${message}`));
   });
 
   test("checks only the deletion window of a replica", () => {
     const type = "aws:kms/replicaKey:ReplicaKey";
-    expect(judged({}, type)).toEqual(PASS);
-    expect(judged({ deletionWindowInDays: 7 }, type)).toEqual(failed("made: deletionWindowInDays must be 30"));
+    expect(getReport({}, type)).toEqual(PASSED_REPORT);
+    expect(getReport({ deletionWindowInDays: 7 }, type)).toEqual(
+      toFailedReport("made: deletionWindowInDays must be 30"),
+    );
   });
 
-  test.each<[Inputs, string]>([
-    [{ enableKeyRotation: UNKNOWN }, "enableKeyRotation is not known"],
-    [{ ...rotated, rotationPeriodInDays: UNKNOWN }, "rotationPeriodInDays is not known"],
-    [{ ...rotated, deletionWindowInDays: UNKNOWN }, "deletionWindowInDays is not known"],
+  test.each<[FixtureProperties, string]>([
+    [{ enableKeyRotation: UNKNOWN_STRING }, "enableKeyRotation is not known"],
+    [{ ...rotated, rotationPeriodInDays: UNKNOWN_STRING }, "rotationPeriodInDays is not known"],
+    [{ ...rotated, deletionWindowInDays: UNKNOWN_STRING }, "deletionWindowInDays is not known"],
   ])("cannot judge %j", (inputs, message) => {
-    expect(judged(inputs)).toEqual(undecided(`made: ${message}`));
+    expect(getReport(inputs)).toEqual(toUndecidedReport(`made: ${message}`));
   });
 
   test("ignores aliases", () => {
-    expect(judged({}, "aws:kms/alias:Alias")).toEqual(NOT_APPLICABLE);
+    expect(getReport({}, "aws:kms/alias:Alias")).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

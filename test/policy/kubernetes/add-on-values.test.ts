@@ -1,21 +1,21 @@
-import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { policyFacts } from "../../../components/policy-facts";
 import type { AddOnSettings } from "../../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../../config/schema/schema";
-import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
-import { chartFile } from "../../../model/add-ons/release";
+import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
+import { getLocalChartPath } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
 import { buildPlan } from "../../../model/plan";
-import { HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
-import { everyAddOn, stackConfig } from "../../support/model/stack-config";
-import { resource } from "../../support/policy/fixture";
-import { listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
+import { HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
+import { createStackConfig, enableAllAddOns } from "../../support/model/stack-config";
+import { createResource } from "../../support/policy/fixture";
+import { listUnsuppressedFindings } from "../../support/policy/kubernetes/helm-fixture";
 
-function createReleases(addOns: AddOnSettings, pins?: StackConfig["pins"]): readonly StateResource[] {
-  const config = { ...everyAddOn(stackConfig()), addOns, pins };
-  return releasesOf(planAddOns(config, planNetwork(config))).map(({ name, chart, values }) => ({
-    ...resource(HELM_RELEASE, name, { name, chart: chartFile(chart), values }),
-    urn: `urn:pulumi:test::palisade::palisade:kubernetes:AddOns$${HELM_RELEASE}::${name}`,
+function createReleases(addOns: AddOnSettings, pins?: StackConfig["pins"]): readonly UntypedStateResource[] {
+  const config = { ...enableAllAddOns(createStackConfig()), addOns, pins };
+  return listHelmReleases(planAddOns(config, planNetwork(config))).map(({ name, chart, values }) => ({
+    ...createResource(HELM_RELEASE_TYPE, name, { name, chart: getLocalChartPath(chart), values }),
+    urn: `urn:pulumi:test::palisade::palisade:kubernetes:AddOns$${HELM_RELEASE_TYPE}::${name}`,
   }));
 }
 
@@ -25,7 +25,7 @@ test("tuning values pass", () => {
     "cluster-autoscaler": { values: { extraArgs: { "scale-down-unneeded-time": "20m" } } },
     flux: { values: { logLevel: "debug" } },
   });
-  expect(listOpenFindings(releases)).toEqual([]);
+  expect(listUnsuppressedFindings(releases)).toEqual([]);
 });
 
 test.each([
@@ -38,20 +38,22 @@ test.each([
   ["metrics-server", { resources: { limits: { memory: "0" } } }, "resources.limits.memory must be a number above 0"],
   ["metrics-server", { replicas: 0 }, "replicas must be a number above 0"],
 ])("%s with %j is a finding that names the key", (name, values, message) => {
-  expect(listOpenFindings(createReleases({ [name]: { values } }))).toMatchObject([
+  expect(listUnsuppressedFindings(createReleases({ [name]: { values } }))).toMatchObject([
     { policy: "add-on-values-must-be-reviewed", message: expect.stringContaining(`addOns.${name}.values.${message}`) },
   ]);
 });
 
 test("a suppression accepts one value, and no other", () => {
   const releases = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.005 } } } });
-  const [{ urn, digest } = { urn: "" }] = listOpenFindings(releases);
-  expect(listOpenFindings(releases, { urn, digest })).toEqual([]);
-  expect(listOpenFindings(releases, { urn })).toHaveLength(1);
+  const [{ urn, digest } = { urn: "" }] = listUnsuppressedFindings(releases);
+  expect(listUnsuppressedFindings(releases, { urn, digest })).toEqual([]);
+  expect(listUnsuppressedFindings(releases, { urn })).toHaveLength(1);
   const more = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.005 }, policyAuditMode: true } } });
-  expect(listOpenFindings(more, { urn, digest })).toMatchObject([{ message: expect.stringContaining("AuditMode") }]);
+  expect(listUnsuppressedFindings(more, { urn, digest })).toMatchObject([
+    { message: expect.stringContaining("AuditMode") },
+  ]);
   const other = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.5 } } } });
-  expect(listOpenFindings(other, { urn, digest })).toHaveLength(1);
+  expect(listUnsuppressedFindings(other, { urn, digest })).toHaveLength(1);
 });
 
 test.each([
@@ -62,9 +64,11 @@ test.each([
 ])("an entry of pins.%s is one finding, with a digest of its own", (key, pin) => {
   const [first, second] = ["a", "b"].map((digit) => {
     const overrides = pin(digit.repeat(64));
-    const { pins } = policyFacts(buildPlan({ ...stackConfig(), pins: overrides }));
-    const environment = { ...resource("palisade:index:Environment", "environment", {}), outputs: { pins } };
-    return listOpenFindings([environment, ...createReleases({}, overrides)]).filter(({ id }) => id === "K8S-10");
+    const { pins } = policyFacts(buildPlan({ ...createStackConfig(), pins: overrides }));
+    const environment = { ...createResource("palisade:index:Environment", "environment", {}), outputs: { pins } };
+    return listUnsuppressedFindings([environment, ...createReleases({}, overrides)]).filter(
+      ({ id }) => id === "K8S-10",
+    );
   });
   expect(first).toMatchObject([{ message: expect.stringContaining(`pins.${key}[`) }]);
   expect(first?.[0]?.message).not.toBe(second?.[0]?.message);

@@ -1,43 +1,57 @@
 /** What the pack says that admission would answer. test/e2e/lab/admission.lab.ts compares it with real API servers. */
-import { judge } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { RULES } from "../../../policy/catalogue";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { POLICIES } from "../../../policy/catalogue";
+import type { PolicyDefinition } from "../../../policy/definition";
 import {
-  admissionWarnings,
-  admittedObjects,
-  podPlacement,
-  reservedRoutes,
+  noAdmissionWarningsPolicy,
+  objectsPassAdmissionPolicy,
+  routesUseReservedHostnamesPolicy,
+  workloadsOffControlPlanePolicy,
 } from "../../../policy/kubernetes/admitted-objects";
-import type { Rule } from "../../../policy/rule";
-import { readSuppressions } from "../../../policy/suppressions";
-import { planAdmission, planNamespace } from "../../support/policy/admission-fixture";
-import { environment, type Inputs, resource, stateOf, told, UNKNOWN } from "../../support/policy/fixture";
-import { container, deployment, object, pod, podSpec } from "../../support/policy/kubernetes-fixture";
+import { parseSuppressions } from "../../../policy/suppressions";
+import { createAdmissionResources, createNamespaceResources } from "../../support/policy/admission-fixture";
+import {
+  createEnvironmentResource,
+  createResource,
+  createState,
+  type FixtureProperties,
+  getPolicyReport,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import {
+  createContainerSpec,
+  createDeploymentResource,
+  createObjectResource,
+  createPodResource,
+  createPodSpec,
+} from "../../support/policy/kubernetes-fixture";
 
 const CLUSTER = [
-  ...planAdmission({ nodeAgents: [{ namespace: "apps", serviceAccount: "agent" }] }),
-  ...planNamespace({ name: "apps", reachable: true }),
-  ...planNamespace({ name: "blog", reachable: true, hostnames: ["www"] }),
+  ...createAdmissionResources({ nodeAgents: [{ namespace: "apps", serviceAccount: "agent" }] }),
+  ...createNamespaceResources({ name: "apps", reachable: true }),
+  ...createNamespaceResources({ name: "blog", reachable: true, hostnames: ["www"] }),
 ];
-const find = (rule: Rule, ...added: readonly StateResource[]) =>
-  told(rule, environment(), ...CLUSTER, ...added).findings;
+const find = (rule: PolicyDefinition, ...added: readonly UntypedStateResource[]) =>
+  getPolicyReport(rule, createEnvironmentResource(), ...CLUSTER, ...added).findings;
 
-const withResources = (resources: Inputs, name?: string) =>
-  deployment({ containers: [container({ resources })] }, name);
-function withReplicas(replicas: unknown, resources: Inputs = {}, name = "web") {
-  const template = { spec: podSpec({ containers: [container({ resources })] }) };
-  return object("apps/v1", "Deployment", name, { spec: { replicas, template } });
+const withResources = (resources: FixtureProperties, name?: string) =>
+  createDeploymentResource({ containers: [createContainerSpec({ resources })] }, name);
+function withReplicas(replicas: unknown, resources: FixtureProperties = {}, name = "web") {
+  const template = { spec: createPodSpec({ containers: [createContainerSpec({ resources })] }) };
+  return createObjectResource("apps/v1", "Deployment", name, { spec: { replicas, template } });
 }
-function route(spec: Inputs, namespace = "apps") {
+function route(spec: FixtureProperties, namespace = "apps") {
   const parentRefs = [{ name: "applications", namespace: "gateway" }];
   const fields = { spec: { parentRefs, hostnames: ["apps.example.com"], ...spec } };
-  return object("gateway.networking.k8s.io/v1", "HTTPRoute", "route", fields, { namespace });
+  return createObjectResource("gateway.networking.k8s.io/v1", "HTTPRoute", "route", fields, { namespace });
 }
-const service = (spec: Inputs) => object("v1", "Service", "service", { spec: { ports: [{ port: 80 }], ...spec } });
+const service = (spec: FixtureProperties) =>
+  createObjectResource("v1", "Service", "service", { spec: { ports: [{ port: 80 }], ...spec } });
 const keepApart = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ namespaceSelector: {} }] } };
 const header = { responseHeaderModifier: { set: [{ name: "X", value: "a\nb" }] } };
 
-test.each<[StateResource, RegExp]>([
+test.each<[UntypedStateResource, RegExp]>([
   [
     withResources({ requests: { memory: "1Gi" } }),
     /LimitRange: spec.template.spec.containers.0 requests 1Gi of memory, above its limit of 512Mi/,
@@ -52,33 +66,38 @@ test.each<[StateResource, RegExp]>([
   [service({ externalIPs: ["203.0.113.1"] }), /services-have-no-external-ips/],
   [route({ rules: [{ backendRefs: [{ name: "blue" }, { name: "green", weight: 0 }] }] }), /weight must be from 1/],
   [route({ rules: [{ filters: [header] }] }), /header value must be one line/],
-  [deployment({ affinity: keepApart }), /anti-affinity-stays-in-its-namespace/],
-  [deployment({ hostPID: true }), /PodSecurity: spec.template.spec.hostPID/],
+  [createDeploymentResource({ affinity: keepApart }), /anti-affinity-stays-in-its-namespace/],
+  [createDeploymentResource({ hostPID: true }), /PodSecurity: spec.template.spec.hostPID/],
 ])("denies object %#", (added, message) => {
-  expect(find(admittedObjects, added)).toEqual([expect.stringMatching(message)]);
+  expect(find(objectsPassAdmissionPolicy, added)).toEqual([expect.stringMatching(message)]);
 });
 
 test.each([
-  [deployment()],
+  [createDeploymentResource()],
   [withResources({ limits: { memory: "1Gi" } })],
   [withReplicas(32)],
   [withReplicas(0, { requests: { memory: "1Gi" } })],
   [service({})],
   [route({ rules: [{ backendRefs: [{ name: "blue" }] }] })],
 ])("admits object %#, without a warning", (added) => {
-  expect([...find(admittedObjects, added), ...find(admissionWarnings, added)]).toEqual([]);
+  expect([...find(objectsPassAdmissionPolicy, added), ...find(noAdmissionWarningsPolicy, added)]).toEqual([]);
 });
 
 test("adds up the workloads of a namespace, at their autoscalers' minimum, but not its Jobs", () => {
   const limits = { requests: { memory: "1Mi" }, limits: { memory: "6Gi" } };
-  const job = object("batch/v1", "Job", "job", {
-    spec: { template: { spec: podSpec({ containers: [container({ resources: limits })] }) } },
+  const job = createObjectResource("batch/v1", "Job", "job", {
+    spec: { template: { spec: createPodSpec({ containers: [createContainerSpec({ resources: limits })] }) } },
   });
   const [first, second] = [withReplicas(1, limits, "a"), withReplicas(undefined, limits, "b")];
-  expect(find(admittedObjects, first, second, job)).toEqual([]);
+  expect(find(objectsPassAdmissionPolicy, first, second, job)).toEqual([]);
   const spec = { minReplicas: 2, scaleTargetRef: { kind: "Deployment", name: "b" } };
   expect(
-    find(admittedObjects, first, second, object("autoscaling/v2", "HorizontalPodAutoscaler", "b", { spec })),
+    find(
+      objectsPassAdmissionPolicy,
+      first,
+      second,
+      createObjectResource("autoscaling/v2", "HorizontalPodAutoscaler", "b", { spec }),
+    ),
   ).toEqual(
     ["a", "b"].map(
       (name) =>
@@ -90,47 +109,62 @@ test("adds up the workloads of a namespace, at their autoscalers' minimum, but n
 test("doesn't count the replicas that a deployed workload was scaled to", () => {
   const scaled = withReplicas(100);
   expect(
-    find(admittedObjects, { ...scaled, outputs: { ...scaled.outputs, status: { observedGeneration: 2 } } }),
+    find(objectsPassAdmissionPolicy, { ...scaled, outputs: { ...scaled.outputs, status: { observedGeneration: 2 } } }),
   ).toEqual([]);
 });
 
 test("reads the numbers of a manifest", () => {
   const { inputs } = route({ rules: [{ backendRefs: [{ name: "green", weight: 0 }] }] });
-  const group = resource("kubernetes:yaml/v2:ConfigGroup", "group", { yaml: JSON.stringify(inputs) });
-  expect(find(admittedObjects, group)).toEqual([expect.stringMatching(/^fail group: yaml.0: .*weight must be/)]);
+  const group = createResource("kubernetes:yaml/v2:ConfigGroup", "group", { yaml: JSON.stringify(inputs) });
+  expect(find(objectsPassAdmissionPolicy, group)).toEqual([
+    expect.stringMatching(/^fail group: yaml.0: .*weight must be/),
+  ]);
 });
 
 test("names a field in place of its value, which may be a secret", () => {
-  const findings = find(admittedObjects, deployment({ containers: [container({ image: "registry.k8s.io/hunter2" })] }));
+  const findings = find(
+    objectsPassAdmissionPolicy,
+    createDeploymentResource({ containers: [createContainerSpec({ image: "registry.k8s.io/hunter2" })] }),
+  );
   expect(findings).toEqual([expect.stringMatching(/or a digest: spec.template.spec.containers.0.image$/)]);
 });
 
 test("warns of an emptyDir above the limit, and of what a binding only warns of", () => {
   const volumes = [{ name: "scratch", emptyDir: { sizeLimit: "5Gi" } }];
-  expect(find(admissionWarnings, deployment({ volumes }))).toEqual([expect.stringContaining("evicted above 1Gi")]);
-  const added = [environment(), ...planAdmission({ images: [] }), deployment()];
-  expect(told(admittedObjects, ...added).findings).toEqual([]);
-  expect(told(admissionWarnings, ...added).findings).toEqual([expect.stringContaining("images-need-a-known-source")]);
+  expect(find(noAdmissionWarningsPolicy, createDeploymentResource({ volumes }))).toEqual([
+    expect.stringContaining("evicted above 1Gi"),
+  ]);
+  const added = [createEnvironmentResource(), ...createAdmissionResources({ images: [] }), createDeploymentResource()];
+  expect(getPolicyReport(objectsPassAdmissionPolicy, ...added).findings).toEqual([]);
+  expect(getPolicyReport(noAdmissionWarningsPolicy, ...added).findings).toEqual([
+    expect.stringContaining("images-need-a-known-source"),
+  ]);
 });
 
 describe("an undecided object", () => {
-  test.each<[StateResource, string]>([
-    [deployment({ containers: [container({ image: UNKNOWN })] }), "containers.0.image is not known"],
-    [deployment({ containers: [container({ image: `${UNKNOWN}:1.0` })] }), "containers.0.image is not known"],
+  test.each<[UntypedStateResource, string]>([
+    [
+      createDeploymentResource({ containers: [createContainerSpec({ image: UNKNOWN_STRING })] }),
+      "containers.0.image is not known",
+    ],
+    [
+      createDeploymentResource({ containers: [createContainerSpec({ image: `${UNKNOWN_STRING}:1.0` })] }),
+      "containers.0.image is not known",
+    ],
     [route({ hostnames: ["mock-1234567.fqdn.invalid"], parentRefs: [] }), "hostnames.0 is not known"],
-    [withReplicas(UNKNOWN), "spec.replicas is not known"],
-    [object("v1", "Pod", "pod", { spec: podSpec() }, {}), "its provider chooses one"],
-    [withResources({ requests: { memory: UNKNOWN } }), "containers.0.resources is not known"],
+    [withReplicas(UNKNOWN_STRING), "spec.replicas is not known"],
+    [createObjectResource("v1", "Pod", "pod", { spec: createPodSpec() }, {}), "its provider chooses one"],
+    [withResources({ requests: { memory: UNKNOWN_STRING } }), "containers.0.resources is not known"],
     [route({ hostnames: ["other.example.com"] }, "other"), "namespaceObject.metadata.annotations is not known"],
     [
-      object("argoproj.io/v1alpha1", "Rollout", "rollout", {
-        spec: { template: { spec: podSpec({ hostPID: true }) } },
+      createObjectResource("argoproj.io/v1alpha1", "Rollout", "rollout", {
+        spec: { template: { spec: createPodSpec({ hostPID: true }) } },
       }),
       "its operator may change the pod",
     ],
   ])("%# is reported, and not denied", (added, reason) => {
-    expect(find(admittedObjects, added)).toEqual([]);
-    expect(find(admissionWarnings, added)).toContainEqual(
+    expect(find(objectsPassAdmissionPolicy, added)).toEqual([]);
+    expect(find(noAdmissionWarningsPolicy, added)).toContainEqual(
       expect.stringMatching(new RegExp(`^inconclusive .*${reason}`)),
     );
   });
@@ -138,21 +172,23 @@ describe("an undecided object", () => {
   const TOO_LARGE = withResources({ requests: { memory: "1Gi" } });
   const rules = [{ apiGroups: [""], resources: ["pods"], operations: ["CREATE"] }];
   const limits = [{ type: "Container", default: { memory: "2Gi" } }];
-  const provider = resource("pulumi:providers:kubernetes", "other");
-  test.each<[string, StateResource[]]>([
+  const provider = createResource("pulumi:providers:kubernetes", "other");
+  test.each<[string, UntypedStateResource[]]>([
     [
       "a patch changes",
       [
         TOO_LARGE,
-        resource("kubernetes:core/v1:LimitRangePatch", "patch", { metadata: { name: "defaults", namespace: "apps" } }),
+        createResource("kubernetes:core/v1:LimitRangePatch", "patch", {
+          metadata: { name: "defaults", namespace: "apps" },
+        }),
       ],
     ],
-    ["any one of the LimitRanges", [TOO_LARGE, object("v1", "LimitRange", "more", { spec: { limits } })]],
+    ["any one of the LimitRanges", [TOO_LARGE, createObjectResource("v1", "LimitRange", "more", { spec: { limits } })]],
     [
       "a mutation may change",
       [
         TOO_LARGE,
-        object(
+        createObjectResource(
           "admissionregistration.k8s.io/v1",
           "MutatingWebhookConfiguration",
           "limits",
@@ -163,24 +199,26 @@ describe("an undecided object", () => {
     ],
     ["another cluster", [provider, { ...TOO_LARGE, provider: `${provider.urn}::id` }]],
   ])("is not denied if %s", (reason, added) => {
-    expect(find(admittedObjects, ...added)).toEqual([]);
-    expect(find(admissionWarnings, ...added)).toEqual([expect.stringContaining(reason)]);
+    expect(find(objectsPassAdmissionPolicy, ...added)).toEqual([]);
+    expect(find(noAdmissionWarningsPolicy, ...added)).toEqual([expect.stringContaining(reason)]);
   });
 
   test("is still denied for what is known", () => {
-    const containers = [container({ image: UNKNOWN })];
-    expect(find(admittedObjects, deployment({ containers, affinity: keepApart }))).toHaveLength(1);
+    const containers = [createContainerSpec({ image: UNKNOWN_STRING })];
+    expect(
+      find(objectsPassAdmissionPolicy, createDeploymentResource({ containers, affinity: keepApart })),
+    ).toHaveLength(1);
   });
 });
 
 describe("a team's own policy", () => {
-  function evaluate(expression: string, ...more: readonly StateResource[]) {
+  function evaluate(expression: string, ...more: readonly UntypedStateResource[]) {
     const api = "admissionregistration.k8s.io/v1";
     const resourceRules = [{ apiGroups: [""], resources: ["pods"], operations: ["CREATE"] }];
     const spec = { matchConstraints: { resourceRules }, validations: [{ expression, message: "no" }] };
     const added = [
-      object(api, "ValidatingAdmissionPolicy", "own", { spec }, {}),
-      object(
+      createObjectResource(api, "ValidatingAdmissionPolicy", "own", { spec }, {}),
+      createObjectResource(
         api,
         "ValidatingAdmissionPolicyBinding",
         "own",
@@ -190,7 +228,7 @@ describe("a team's own policy", () => {
       withResources({}),
       ...more,
     ];
-    return [...find(admittedObjects, ...added), ...find(admissionWarnings, ...added)]
+    return [...find(objectsPassAdmissionPolicy, ...added), ...find(noAdmissionWarningsPolicy, ...added)]
       .map((one) => one.split(" ")[0])
       .join();
   }
@@ -205,7 +243,7 @@ describe("a team's own policy", () => {
   ])("%s: %j", (expression, expected) => expect(evaluate(expression)).toBe(expected));
 
   test("is undecided beside a mutating webhook", () => {
-    const webhook = object(
+    const webhook = createObjectResource(
       "admissionregistration.k8s.io/v1",
       "MutatingWebhookConfiguration",
       "labels",
@@ -226,14 +264,14 @@ describe("the pin", () => {
     created: "2027-01-01",
     expires: "2027-02-01",
   };
-  const suppressions = readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, entry.created);
+  const suppressions = parseSuppressions(JSON.stringify({ suppressions: [entry] }), POLICIES, entry.created);
 
   test.each([
     ["0.5.0", "mandatory"],
     ["0.4.0", "advisory"],
   ])("%s gives a denial the level %s, which no suppression accepts", (requirements, level) => {
-    const state = stateOf(environment({ requirements }), ...CLUSTER, denied);
-    const { findings } = judge(state, [admittedObjects], suppressions);
+    const state = createState(createEnvironmentResource({ requirements }), ...CLUSTER, denied);
+    const { findings } = evaluateState(state, [objectsPassAdmissionPolicy], suppressions);
     expect(findings.filter(({ id }) => id === "K8S-25").map((one) => [one.level, one.suppression])).toEqual([
       [level, undefined],
     ]);
@@ -241,28 +279,40 @@ describe("the pin", () => {
 });
 
 describe("the released policy for placement", () => {
-  test.each<Inputs>([
+  test.each<FixtureProperties>([
     { tolerations: [{ operator: "Exists" }] },
     { tolerations: [{ operator: "Exists", effect: "NoSchedule" }] },
     { tolerations: [{ key: "node-role.kubernetes.io/control-plane" }] },
     { nodeName: "a" },
     { priorityClassName: "system-node-critical" },
   ])("rejects %j, except for a node agent", (spec) => {
-    expect(find(podPlacement, pod(spec))).toEqual([expect.stringMatching(/^fail pod: .*the pod must not/)]);
-    expect(find(podPlacement, pod({ ...spec, serviceAccountName: "agent" }))).toEqual([]);
-    const elsewhere = object(
+    expect(find(workloadsOffControlPlanePolicy, createPodResource(spec))).toEqual([
+      expect.stringMatching(/^fail pod: .*the pod must not/),
+    ]);
+    expect(find(workloadsOffControlPlanePolicy, createPodResource({ ...spec, serviceAccountName: "agent" }))).toEqual(
+      [],
+    );
+    const elsewhere = createObjectResource(
       "v1",
       "Pod",
       "pod",
-      { spec: podSpec({ ...spec, serviceAccountName: "agent" }) },
+      { spec: createPodSpec({ ...spec, serviceAccountName: "agent" }) },
       { namespace: "blog" },
     );
-    expect(find(podPlacement, elsewhere)).toHaveLength(1);
+    expect(find(workloadsOffControlPlanePolicy, elsewhere)).toHaveLength(1);
   });
 
   test("rejects a team's pod in an add-on's namespace, which the cluster exempts", () => {
-    const inSystem = object("v1", "Pod", "pod", { spec: podSpec({ nodeName: "a" }) }, { namespace: "kube-system" });
-    expect(find(podPlacement, inSystem)).toEqual([expect.stringMatching(/^fail pod: .*must not set nodeName/)]);
+    const inSystem = createObjectResource(
+      "v1",
+      "Pod",
+      "pod",
+      { spec: createPodSpec({ nodeName: "a" }) },
+      { namespace: "kube-system" },
+    );
+    expect(find(workloadsOffControlPlanePolicy, inSystem)).toEqual([
+      expect.stringMatching(/^fail pod: .*must not set nodeName/),
+    ]);
   });
 
   test("accepts other tolerations and priority classes, and the scheduler's nodeName", () => {
@@ -270,21 +320,30 @@ describe("the released policy for placement", () => {
       { key: "pool", value: "gpu" },
       { operator: "Exists", effect: "NoExecute" },
     ];
-    expect(find(podPlacement, pod({ tolerations, priorityClassName: "important" }))).toEqual([]);
-    const outputs = { ...pod({ nodeName: "a" }).outputs, status: { conditions: [{ type: "PodScheduled" }] } };
-    expect(find(podPlacement, { ...pod(), outputs })).toEqual([]);
+    expect(
+      find(workloadsOffControlPlanePolicy, createPodResource({ tolerations, priorityClassName: "important" })),
+    ).toEqual([]);
+    const outputs = {
+      ...createPodResource({ nodeName: "a" }).outputs,
+      status: { conditions: [{ type: "PodScheduled" }] },
+    };
+    expect(find(workloadsOffControlPlanePolicy, { ...createPodResource(), outputs })).toEqual([]);
   });
 
-  test.each([[[{ key: UNKNOWN }]], [UNKNOWN]])("doesn't pass the tolerations %j", (tolerations) => {
-    expect(find(podPlacement, pod({ tolerations }))).toEqual([expect.stringMatching(/^inconclusive .*is not known/)]);
+  test.each([[[{ key: UNKNOWN_STRING }]], [UNKNOWN_STRING]])("doesn't pass the tolerations %j", (tolerations) => {
+    expect(find(workloadsOffControlPlanePolicy, createPodResource({ tolerations }))).toEqual([
+      expect.stringMatching(/^inconclusive .*is not known/),
+    ]);
   });
 });
 
 describe("the released policy for host names", () => {
   test("leaves a name that another namespace reserves to the newer policy", () => {
-    const added = [...planNamespace({ name: "other", reachable: true, hostnames: ["apps"] }), route({})];
-    expect(find(reservedRoutes, ...added)).toEqual([]);
-    expect(find(admittedObjects, ...added)).toEqual([expect.stringContaining("is reserved for the namespace other")]);
+    const added = [...createNamespaceResources({ name: "other", reachable: true, hostnames: ["apps"] }), route({})];
+    expect(find(routesUseReservedHostnamesPolicy, ...added)).toEqual([]);
+    expect(find(objectsPassAdmissionPolicy, ...added)).toEqual([
+      expect.stringContaining("is reserved for the namespace other"),
+    ]);
   });
 
   test.each<[string, string[], boolean]>([
@@ -295,6 +354,6 @@ describe("the released policy for host names", () => {
     ["apps", ["*.example.com"], false],
     ["apps", ["apps.example.com", "www.example.com"], false],
   ])("lets %s use %j: %s", (namespace, hostnames, isAllowed) => {
-    expect(find(reservedRoutes, route({ hostnames }, namespace)).length === 0).toBe(isAllowed);
+    expect(find(routesUseReservedHostnamesPolicy, route({ hostnames }, namespace)).length === 0).toBe(isAllowed);
   });
 });

@@ -1,15 +1,21 @@
 /** The hops inside the cluster. test/repo/examples/shop.environment.ts has those of the VPC. */
-import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { Allowed } from "../../../config/schema/allow";
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
-import { blockedTraffic } from "../../../policy/kubernetes/blocked-traffic";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
-import { object, typeOf } from "../../support/policy/kubernetes-fixture";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
+import { allowedTrafficNotBlockedPolicy } from "../../../policy/kubernetes/blocked-traffic";
+import {
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import { createObjectResource, toPulumiType } from "../../support/policy/kubernetes-fixture";
 import { findings } from "../kubernetes-cases";
 
-function createNamespace(name: string, entry?: Allowed): readonly StateResource[] {
-  return namespaceObjects({ name, allow: entry && { one: entry } }, {}).map((one) =>
-    resource(typeOf(one.apiVersion, one.kind), `${name}-${one.metadata.name}`, one),
+function createNamespace(name: string, entry?: Allowed): readonly UntypedStateResource[] {
+  return buildNamespaceObjects({ name, allow: entry && { one: entry } }, {}).map((one) =>
+    createResource(toPulumiType(one.apiVersion, one.kind), `${name}-${one.metadata.name}`, one),
   );
 }
 
@@ -22,13 +28,13 @@ const NO_COUNTERPART = findings("shop-allow-one", [
 ]);
 
 test("passes where both namespaces agree, or the other one is not in the stack", () => {
-  expect(told(blockedTraffic, ...shop, ...stock)).toEqual(PASS);
-  expect(told(blockedTraffic, ...shop)).toEqual(PASS);
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...shop, ...stock)).toEqual(PASSED_REPORT);
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...shop)).toEqual(PASSED_REPORT);
 });
 
 test("names the missing counterpart in both directions", () => {
-  expect(told(blockedTraffic, ...shop, ...createNamespace("stock"))).toEqual(NO_COUNTERPART);
-  expect(told(blockedTraffic, ...stock, ...createNamespace("shop"))).toEqual(
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...shop, ...createNamespace("stock"))).toEqual(NO_COUNTERPART);
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...stock, ...createNamespace("shop"))).toEqual(
     findings("stock-allow-one", [
       '8080/tcp from the namespace shop is blocked by the default deny of shop: add { to: { namespace: "stock", podLabels: {} }, ports: [8080] } to its allow',
     ]),
@@ -36,25 +42,25 @@ test("names the missing counterpart in both directions", () => {
 });
 
 const fromShop = { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "shop" } } };
-const admit = (rule: Inputs, podSelector: Inputs = {}): StateResource =>
-  object(
+const admit = (rule: FixtureProperties, podSelector: FixtureProperties = {}): UntypedStateResource =>
+  createObjectResource(
     "networking.k8s.io/v1",
     "NetworkPolicy",
     "own",
     { spec: { podSelector, ingress: [rule] } },
     { namespace: "stock" },
   );
-const admitByCilium = (matchLabels: Inputs): StateResource => {
+const admitByCilium = (matchLabels: FixtureProperties): UntypedStateResource => {
   const spec = { endpointSelector: {}, ingress: [{ fromEndpoints: [{ matchLabels }] }] };
-  return object("cilium.io/v2", "CiliumNetworkPolicy", "own", { spec }, { namespace: "stock" });
+  return createObjectResource("cilium.io/v2", "CiliumNetworkPolicy", "own", { spec }, { namespace: "stock" });
 };
 
-test.each<readonly [string, StateResource, boolean]>([
+test.each<readonly [string, UntypedStateResource, boolean]>([
   ["every port", admit({ from: [fromShop] }), true],
   ["a range of ports", admit({ ports: [{ port: 8000, endPort: 8100 }] }), true],
   ["a named port", admit({ ports: [{ port: "http" }] }), true],
   ["a namespace label", admit({ from: [{ namespaceSelector: { matchLabels: { team: "a" } } }] }), true],
-  ["an unknown peer", admit({ from: UNKNOWN }), true],
+  ["an unknown peer", admit({ from: UNKNOWN_STRING }), true],
   ["the namespace, for Cilium", admitByCilium({ "k8s:io.kubernetes.pod.namespace": "shop" }), true],
   ["its own pods, for Cilium", admitByCilium({ app: "web" }), false],
   ["its own pods", admit({ from: [{ podSelector: {} }] }), false],
@@ -63,22 +69,24 @@ test.each<readonly [string, StateResource, boolean]>([
   ["other callers", admit({ from: [{ ...fromShop, podSelector: { matchLabels: { app: "job" } } }] }), false],
   ["other pods", admit({ from: [fromShop] }, { matchLabels: { app: "cache" } }), false],
 ])("a team's own policy that admits %s", (_, policy, passes) => {
-  expect(told(blockedTraffic, ...shop, ...createNamespace("stock"), policy)).toEqual(passes ? PASS : NO_COUNTERPART);
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...shop, ...createNamespace("stock"), policy)).toEqual(
+    passes ? PASSED_REPORT : NO_COUNTERPART,
+  );
 });
 
-const inNamespace = (name: string): Inputs => ({ matchLabels: { "io.kubernetes.pod.namespace": name } });
+const inNamespace = (name: string): FixtureProperties => ({ matchLabels: { "io.kubernetes.pod.namespace": name } });
 
-test.each<readonly [Inputs, string | undefined]>([
+test.each<readonly [FixtureProperties, string | undefined]>([
   [{ endpointSelector: {}, egressDeny: [{ toEndpoints: [inNamespace("stock")] }] }, "egressDeny"],
   [{ endpointSelector: inNamespace("shop"), egressDeny: [{ toPorts: [{ ports: [{ port: "8080" }] }] }] }, "egressDeny"],
   [{ endpointSelector: inNamespace("stock"), ingressDeny: [{ fromEntities: ["cluster"] }] }, "ingressDeny"],
   [{ endpointSelector: {}, egressDeny: [{ toEntities: ["world", "host"] }] }, undefined],
   [{ endpointSelector: { matchLabels: { quarantine: "yes" } }, egressDeny: [{ toEntities: ["all"] }] }, undefined],
 ])("the cluster-wide policy %j", (spec, rules) => {
-  const denial = object("cilium.io/v2", "CiliumClusterwideNetworkPolicy", "closed", { spec }, {});
-  expect(told(blockedTraffic, ...shop, denial)).toEqual(
+  const denial = createObjectResource("cilium.io/v2", "CiliumClusterwideNetworkPolicy", "closed", { spec }, {});
+  expect(getPolicyReport(allowedTrafficNotBlockedPolicy, ...shop, denial)).toEqual(
     rules === undefined
-      ? PASS
+      ? PASSED_REPORT
       : findings("shop-allow-one", [`${TO_STOCK} ${rules} rules of CiliumClusterwideNetworkPolicy closed`]),
   );
 });

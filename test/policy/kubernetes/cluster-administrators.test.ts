@@ -1,14 +1,21 @@
-import { judge } from "../../../cli/evaluate/judge";
-import { RULES } from "../../../policy/catalogue";
-import { clusterAdministrators, rightsForEverybody } from "../../../policy/kubernetes/kubernetes-access";
-import { readSuppressions } from "../../../policy/suppressions";
-import { type Inputs, PASS, resource, stateOf, told, UNKNOWN } from "../../support/policy/fixture";
-import { object } from "../../support/policy/kubernetes-fixture";
-import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
+import { evaluateState } from "../../../cli/evaluate/evaluator";
+import { POLICIES } from "../../../policy/catalogue";
+import { clusterAdminsListedPolicy, noRolesForEverybodyPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { parseSuppressions } from "../../../policy/suppressions";
+import {
+  createResource,
+  createState,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import { createObjectResource } from "../../support/policy/kubernetes-fixture";
+import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";
 
 const group = (name: unknown) => ({ kind: "Group", name, apiGroup: "rbac.authorization.k8s.io" });
 const binding = (role: unknown, subjects: unknown, kind = "ClusterRoleBinding") =>
-  object(
+  createObjectResource(
     "rbac.authorization.k8s.io/v1",
     kind,
     "binding",
@@ -16,13 +23,13 @@ const binding = (role: unknown, subjects: unknown, kind = "ClusterRoleBinding") 
     kind === "RoleBinding" ? { namespace: "apps" } : {},
   );
 
-describeObjectRule(clusterAdministrators, {
+describeObjectPolicy(clusterAdminsListedPolicy, {
   clean: [binding("cluster-admin", [group("palisade:administrators")])],
   // Nobody is an administrator of a cluster without bindings.
   needsAddOns: false,
 });
 
-describeObjectRule(rightsForEverybody, {
+describeObjectPolicy(noRolesForEverybodyPolicy, {
   clean: [binding("cluster-admin", [group("oidc:platform-admins")])],
   needsAddOns: false,
 });
@@ -30,16 +37,18 @@ describeObjectRule(rightsForEverybody, {
 const UNLISTED = "subjects.0 must not have cluster-admin";
 
 describe("cluster-administrators", () => {
-  test.each<Inputs>([
+  test.each<FixtureProperties>([
     group("developers"),
     { kind: "User", name: "palisade:administrators" },
     { kind: "ServiceAccount", name: "deployer", namespace: "apps" },
   ])("refuses cluster-admin for %j, in every namespace or in one", (subject) => {
-    expect(told(clusterAdministrators, binding("cluster-admin", [subject]))).toEqual(findings("binding", [UNLISTED]));
-    expect(told(clusterAdministrators, binding("cluster-admin", [subject], "RoleBinding"))).toEqual(
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [subject]))).toEqual(
       findings("binding", [UNLISTED]),
     );
-    expect(told(clusterAdministrators, binding("view", [subject]))).toEqual(PASS);
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [subject], "RoleBinding"))).toEqual(
+      findings("binding", [UNLISTED]),
+    );
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", [subject]))).toEqual(PASSED_REPORT);
   });
 
   const leads = (role: string) => `subjects.0 must not have ${role}: the role leads to cluster-admin`;
@@ -52,65 +61,75 @@ describe("cluster-administrators", () => {
     "system:node",
   ])("refuses %s for others than administrators, in every namespace or in one", (role) => {
     for (const kind of ["ClusterRoleBinding", "RoleBinding"]) {
-      expect(told(clusterAdministrators, binding(role, [account], kind))).toEqual(findings("binding", [leads(role)]));
+      expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [account], kind))).toEqual(
+        findings("binding", [leads(role)]),
+      );
     }
-    expect(told(clusterAdministrators, binding(role, [group("palisade:administrators")]))).toEqual(PASS);
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [group("palisade:administrators")]))).toEqual(
+      PASSED_REPORT,
+    );
   });
 
   test.each(["admin", "edit"])("allows an account %s in a single namespace", (role) => {
     const bound = binding(role, [account], "RoleBinding");
-    expect(told(clusterAdministrators, bound)).toEqual(PASS);
-    expect(told(clusterAdministrators, binding(role, [account]))).toEqual(findings("binding", [leads(role)]));
+    expect(getPolicyReport(clusterAdminsListedPolicy, bound)).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding(role, [account]))).toEqual(
+      findings("binding", [leads(role)]),
+    );
     const inputs = { ...bound.inputs, metadata: { name: "binding", namespace: "kube-system" } };
-    expect(told(clusterAdministrators, { ...bound, inputs, outputs: inputs })).toEqual(
+    expect(getPolicyReport(clusterAdminsListedPolicy, { ...bound, inputs, outputs: inputs })).toEqual(
       findings("binding", [leads(role)]),
     );
   });
 
   test("lets a team accept its own group for one binding, because the rule isn't critical", () => {
     const own = binding("cluster-admin", [group("oidc:platform-admins")]);
-    expect(clusterAdministrators.severity).not.toBe("critical");
+    expect(clusterAdminsListedPolicy.severity).not.toBe("critical");
     const { urn } = own;
     const entry = `
 suppressions:
   - id: ACC-08
-    policy: ${clusterAdministrators.name}
+    policy: ${clusterAdminsListedPolicy.name}
     urn: "${urn}"
     reason: the platform team signs in with a second factor
     owner: platform team
     created: 2026-12-01
     expires: 2027-03-01
 `;
-    const suppressions = readSuppressions(entry, RULES, "2026-12-22");
+    const suppressions = parseSuppressions(entry, POLICIES, "2026-12-22");
     expect(suppressions.problems).toEqual([]);
     const other = { ...own, urn: `${urn}-2` };
-    const { findings: found } = judge(stateOf(own, other), [clusterAdministrators], suppressions);
+    const { findings: found } = evaluateState(createState(own, other), [clusterAdminsListedPolicy], suppressions);
     expect(found.filter(({ suppression }) => suppression === undefined).map((finding) => finding.urn)).toEqual([
       other.urn,
     ]);
   });
 
   test("cannot judge unknown subjects or roles", () => {
-    expect(told(clusterAdministrators, binding("view", UNKNOWN))).toEqual(hidden("binding", ["subjects is not known"]));
-    expect(told(clusterAdministrators, binding("view", [group(UNKNOWN)]))).toEqual(
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", UNKNOWN_STRING))).toEqual(
+      hidden("binding", ["subjects is not known"]),
+    );
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("view", [group(UNKNOWN_STRING)]))).toEqual(
       hidden("binding", ["subjects.0.name is not known"]),
     );
-    expect(told(clusterAdministrators, binding(UNKNOWN, [group("developers")]))).toEqual(
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding(UNKNOWN_STRING, [group("developers")]))).toEqual(
       hidden("binding", ["roleRef.name is not known"]),
     );
   });
 
   test("cannot judge a patch that adds subjects without naming the role", () => {
-    const patch = (fields: Inputs) =>
-      resource("kubernetes:rbac.authorization.k8s.io/v1:ClusterRoleBindingPatch", "patch", {
+    const patch = (fields: FixtureProperties) =>
+      createResource("kubernetes:rbac.authorization.k8s.io/v1:ClusterRoleBindingPatch", "patch", {
         metadata: { name: "cluster-admin" },
         ...fields,
       });
-    expect(told(clusterAdministrators, patch({ subjects: [account] }))).toEqual(
+    expect(getPolicyReport(clusterAdminsListedPolicy, patch({ subjects: [account] }))).toEqual(
       hidden("patch", ["roleRef.name is not known"]),
     );
-    expect(told(clusterAdministrators, patch({ subjects: [account], roleRef: { name: "view" } }))).toEqual(PASS);
-    expect(told(clusterAdministrators, patch({}))).toEqual(PASS);
+    expect(
+      getPolicyReport(clusterAdminsListedPolicy, patch({ subjects: [account], roleRef: { name: "view" } })),
+    ).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(clusterAdminsListedPolicy, patch({}))).toEqual(PASSED_REPORT);
   });
 });
 
@@ -123,19 +142,20 @@ describe("rights for everybody", () => {
     "system:serviceaccounts:apps",
   ])("are refused for %s, whatever the role", (name) => {
     const refused = findings("binding", [`subjects.0.name must not be everybody (${name})`]);
-    expect(told(rightsForEverybody, binding("cluster-admin", [group(name)]))).toEqual(refused);
-    expect(told(rightsForEverybody, binding("view", [{ kind: "User", name }]))).toEqual(refused);
-    expect(told(clusterAdministrators, binding("cluster-admin", [group(name)]))).toEqual(PASS);
+    expect(getPolicyReport(noRolesForEverybodyPolicy, binding("cluster-admin", [group(name)]))).toEqual(refused);
+    expect(getPolicyReport(noRolesForEverybodyPolicy, binding("view", [{ kind: "User", name }]))).toEqual(refused);
+    expect(getPolicyReport(clusterAdminsListedPolicy, binding("cluster-admin", [group(name)]))).toEqual(PASSED_REPORT);
   });
 
   test("are allowed for Kubernetes' own discovery roles", () => {
-    const discovery = (name: string) => told(rightsForEverybody, binding("system:discovery", [group(name)]));
-    expect(discovery("system:authenticated")).toEqual(PASS);
+    const discovery = (name: string) =>
+      getPolicyReport(noRolesForEverybodyPolicy, binding("system:discovery", [group(name)]));
+    expect(discovery("system:authenticated")).toEqual(PASSED_REPORT);
     expect(discovery("system:unauthenticated").outcome).toBe("fail");
   });
 
   test("are refused for system:masters", () => {
-    expect(told(rightsForEverybody, binding("view", [group("system:masters")]))).toEqual(
+    expect(getPolicyReport(noRolesForEverybodyPolicy, binding("view", [group("system:masters")]))).toEqual(
       findings("binding", ["subjects.0.name must not be system:masters: nothing limits its members"]),
     );
   });

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
-import type { Inputs } from "../../support/policy/fixture";
-import { createRelease, listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
+import { HELM_CHART_TYPE, HELM_RELEASE_TYPE } from "../../../policy/kubernetes/helm-render";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import { createHelmResource, listUnsuppressedFindings } from "../../support/policy/kubernetes/helm-fixture";
 
 const REMOTE = { chart: "shop", version: "1.2.3", repositoryOpts: { repo: "https://charts.example.com" } };
 const folder = mkdtempSync(join(tmpdir(), "palisade-chart-"));
@@ -17,13 +17,13 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-function readDigest(inputs: Inputs): string | undefined {
-  return listOpenFindings([createRelease(inputs)])[0]?.digest;
+function readDigest(inputs: FixtureProperties): string | undefined {
+  return listUnsuppressedFindings([createHelmResource(inputs)])[0]?.digest;
 }
 
-describe.each([HELM_RELEASE, HELM_CHART])("a remote %s", (type) => {
-  const release = createRelease(REMOTE, type);
-  const [finding] = listOpenFindings([release]);
+describe.each([HELM_RELEASE_TYPE, HELM_CHART_TYPE])("a remote %s", (type) => {
+  const release = createHelmResource(REMOTE, type);
+  const [finding] = listUnsuppressedFindings([release]);
 
   it("is not checked, and the finding says how to change that", () => {
     expect(finding).toMatchObject({ urn: release.urn, outcome: "inconclusive" });
@@ -32,19 +32,19 @@ describe.each([HELM_RELEASE, HELM_CHART])("a remote %s", (type) => {
 
   it("is accepted only with its digest, and until it changes", () => {
     const entry = { urn: release.urn, digest: finding?.digest };
-    expect(listOpenFindings([release], entry)).toEqual([]);
+    expect(listUnsuppressedFindings([release], entry)).toEqual([]);
     // See earlier-chart-findings.test.ts for a Chart.
-    expect(listOpenFindings([release], { urn: release.urn })).toHaveLength(type === HELM_RELEASE ? 1 : 0);
+    expect(listUnsuppressedFindings([release], { urn: release.urn })).toHaveLength(type === HELM_RELEASE_TYPE ? 1 : 0);
     for (const change of [{ version: "1.2.4" }, { values: { privileged: true } }, { namespace: "kube-system" }]) {
-      expect(listOpenFindings([createRelease({ ...REMOTE, ...change }, type)], entry)).toHaveLength(1);
+      expect(listUnsuppressedFindings([createHelmResource({ ...REMOTE, ...change }, type)], entry)).toHaveLength(1);
     }
   });
 });
 
 test.each([{ version: "^1.2.0" }, { version: null }])("a remote chart with %j cannot be accepted", (change) => {
-  const release = createRelease({ ...REMOTE, ...change });
+  const release = createHelmResource({ ...REMOTE, ...change });
   const entries = [{ urn: release.urn }, { urn: release.urn, digest: "none" }];
-  expect(listOpenFindings([release], ...entries)).toMatchObject([{ digest: "none" }]);
+  expect(listUnsuppressedFindings([release], ...entries)).toMatchObject([{ digest: "none" }]);
 });
 
 test("the digest is the same offline and with what the provider adds, and holds no secret", () => {
@@ -70,7 +70,7 @@ test.each([
 
 test("without Helm, a local chart has a digest of its files", () => {
   writeFileSync(join(folder, "values.yaml"), "a: 1");
-  const [finding] = listOpenFindings([createRelease({ chart: folder })]);
+  const [finding] = listUnsuppressedFindings([createHelmResource({ chart: folder })]);
   expect(finding?.message).toContain("helm was not found; install Helm on PATH");
   writeFileSync(join(folder, "values.yaml"), "a: 2");
   expect(readDigest({ chart: folder })).not.toBe(finding?.digest);
@@ -82,7 +82,7 @@ test.each([
   [{ values: "04da6b54-80e4-46f7-96ec-b56ff0331ba9" }, "its values are not known"],
   [{ valueYamlFiles: [{ path: "absent.yaml" }] }, "one of valueYamlFiles is not a readable YAML map"],
 ])("a local chart with %j is not rendered", (inputs, reason) => {
-  expect(listOpenFindings([createRelease({ chart: folder, ...inputs })])).toMatchObject([
+  expect(listUnsuppressedFindings([createHelmResource({ chart: folder, ...inputs })])).toMatchObject([
     { message: expect.stringContaining(reason) },
   ]);
 });

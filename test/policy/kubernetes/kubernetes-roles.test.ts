@@ -1,34 +1,40 @@
-import { kubernetesRoles } from "../../../policy/kubernetes/kubernetes-access";
-import { type Inputs, PASS, told, UNKNOWN } from "../../support/policy/fixture";
-import { object } from "../../support/policy/kubernetes-fixture";
-import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
+import { noRbacEscalationPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import { type FixtureProperties, getPolicyReport, PASSED_REPORT, UNKNOWN_STRING } from "../../support/policy/fixture";
+import { createObjectResource } from "../../support/policy/kubernetes-fixture";
+import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";
 
-const role = (fields: Inputs, name = "role", kind = "ClusterRole") =>
-  object("rbac.authorization.k8s.io/v1", kind, name, fields, kind === "Role" ? { namespace: "apps" } : {});
+const role = (fields: FixtureProperties, name = "role", kind = "ClusterRole") =>
+  createObjectResource(
+    "rbac.authorization.k8s.io/v1",
+    kind,
+    name,
+    fields,
+    kind === "Role" ? { namespace: "apps" } : {},
+  );
 const rule = (group: string, resource: string, ...verbs: readonly string[]) => ({
   apiGroups: [group],
   resources: [resource],
   verbs,
 });
 
-describeObjectRule(kubernetesRoles, {
+describeObjectPolicy(noRbacEscalationPolicy, {
   clean: [role({ rules: [rule("", "pods", "get", "list")] }), role({}, "r", "Role")],
 });
 
 describe("kubernetes-roles", () => {
-  test.each<[Inputs, string]>([
+  test.each<[FixtureProperties, string]>([
     [{ apiGroups: ["*"], resources: ["pods"], verbs: ["get"] }, "apiGroups"],
     [{ apiGroups: [""], resources: ["*"], verbs: ["get"] }, "resources"],
     [{ apiGroups: [""], resources: ["*/exec"], verbs: ["get"] }, "resources"],
     [{ apiGroups: [""], resources: ["pods"], verbs: ["get", "*"] }, "verbs"],
     [{ nonResourceURLs: ["*"], verbs: ["get"] }, "nonResourceURLs"],
   ])("refuses the wildcard of %j", (given, field) => {
-    expect(told(kubernetesRoles, role({ rules: [given] }, "role", "Role"))).toEqual(
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules: [given] }, "role", "Role"))).toEqual(
       findings("role", [`rules.0.${field} must have no wildcard`]),
     );
   });
 
-  test.each<[Inputs, string]>([
+  test.each<[FixtureProperties, string]>([
     [rule("rbac.authorization.k8s.io", "clusterroles", "bind"), "bind roles that it does not have"],
     [rule("rbac.authorization.k8s.io", "roles", "escalate"), "grant permissions that it lacks"],
     [rule("", "users", "impersonate"), "act as somebody else"],
@@ -47,7 +53,7 @@ describe("kubernetes-roles", () => {
       "change webhooks or policies of admission",
     ],
   ])("refuses %j", (given, what) => {
-    expect(told(kubernetesRoles, role({ rules: [rule("", "pods", "get"), given] }))).toEqual(
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules: [rule("", "pods", "get"), given] }))).toEqual(
       findings("role", [`rules.1 must not allow to ${what}`]),
     );
   });
@@ -57,23 +63,35 @@ describe("kubernetes-roles", () => {
       rule("admissionregistration.k8s.io", "mutatingwebhookconfigurations", "get"),
       rule("a.io", "nodes/proxy", "get"),
     ];
-    expect(told(kubernetesRoles, role({ rules }))).toEqual(PASS);
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules }))).toEqual(PASSED_REPORT);
   });
 
   test("allows a listed component its one permission, by exact name", () => {
     const approve = rule("certificates.k8s.io", "certificatesigningrequests/approval", "update");
-    expect(told(kubernetesRoles, role({ rules: [approve] }, "kubelet-csr-approver"))).toEqual(PASS);
-    expect(told(kubernetesRoles, role({ rules: [approve] }, "kubelet-csr-approver-x")).outcome).toBe("fail");
-    expect(told(kubernetesRoles, role({ rules: [rule("", "pods/exec", "get")] }, "kubelet-csr-approver")).outcome).toBe(
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules: [approve] }, "kubelet-csr-approver"))).toEqual(
+      PASSED_REPORT,
+    );
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules: [approve] }, "kubelet-csr-approver-x")).outcome).toBe(
       "fail",
     );
-    expect(told(kubernetesRoles, role({ rules: [rule("", "*", "get")] }, "kubelet-csr-approver")).outcome).toBe("fail");
+    expect(
+      getPolicyReport(noRbacEscalationPolicy, role({ rules: [rule("", "pods/exec", "get")] }, "kubelet-csr-approver"))
+        .outcome,
+    ).toBe("fail");
+    expect(
+      getPolicyReport(noRbacEscalationPolicy, role({ rules: [rule("", "*", "get")] }, "kubelet-csr-approver")).outcome,
+    ).toBe("fail");
   });
 
   test("cannot judge unknown values", () => {
-    expect(told(kubernetesRoles, role({ rules: UNKNOWN }))).toEqual(hidden("role", ["rules is not known"]));
-    expect(told(kubernetesRoles, role({ rules: [{ ...rule("", "pods", "get"), verbs: ["get", UNKNOWN] }] }))).toEqual(
-      hidden("role", ["rules.0.verbs is not known"]),
+    expect(getPolicyReport(noRbacEscalationPolicy, role({ rules: UNKNOWN_STRING }))).toEqual(
+      hidden("role", ["rules is not known"]),
     );
+    expect(
+      getPolicyReport(
+        noRbacEscalationPolicy,
+        role({ rules: [{ ...rule("", "pods", "get"), verbs: ["get", UNKNOWN_STRING] }] }),
+      ),
+    ).toEqual(hidden("role", ["rules.0.verbs is not known"]));
   });
 });

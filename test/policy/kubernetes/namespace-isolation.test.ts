@@ -1,22 +1,40 @@
-import { namespaceIsolation } from "../../../policy/kubernetes/kubernetes-traffic";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
-import { denyAll, namespace, object } from "../../support/policy/kubernetes-fixture";
-import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
+import { namespacesDenyByDefaultPolicy } from "../../../policy/kubernetes/kubernetes-traffic";
+import {
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import {
+  createDenyAllResource,
+  createNamespaceResource,
+  createObjectResource,
+} from "../../support/policy/kubernetes-fixture";
+import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";
 
-describeObjectRule(namespaceIsolation, { clean: [namespace("apps"), denyAll("apps")] });
+describeObjectPolicy(namespacesDenyByDefaultPolicy, {
+  clean: [createNamespaceResource("apps"), createDenyAllResource("apps")],
+});
 
-const apps = namespace("apps");
-const policy = (spec: Inputs, of = "apps", name = "policy") =>
-  object("networking.k8s.io/v1", "NetworkPolicy", name, { spec }, { namespace: of });
-const cilium = (spec: Inputs, kind = "CiliumNetworkPolicy", fields: Inputs = { spec }) =>
-  object("cilium.io/v2", kind, "policy", fields, kind === "CiliumNetworkPolicy" ? { namespace: "apps" } : {});
+const apps = createNamespaceResource("apps");
+const policy = (spec: FixtureProperties, of = "apps", name = "policy") =>
+  createObjectResource("networking.k8s.io/v1", "NetworkPolicy", name, { spec }, { namespace: of });
+const cilium = (spec: FixtureProperties, kind = "CiliumNetworkPolicy", fields: FixtureProperties = { spec }) =>
+  createObjectResource(
+    "cilium.io/v2",
+    kind,
+    "policy",
+    fields,
+    kind === "CiliumNetworkPolicy" ? { namespace: "apps" } : {},
+  );
 const open = (direction: string) => `no network policy denies ${direction} by default for all of its pods`;
 const everything = (field: string) => `${field} must not allow everything: it cancels what other policies deny`;
 
 describe("namespace-isolation", () => {
   test.each<[string, readonly ReturnType<typeof policy>[], readonly string[]]>([
     ["no policy", [], ["ingress", "egress"]],
-    ["a policy of another namespace", [denyAll("other")], ["ingress", "egress"]],
+    ["a policy of another namespace", [createDenyAllResource("other")], ["ingress", "egress"]],
     [
       "a policy of some pods",
       [policy({ podSelector: { matchLabels: { a: "b" } }, policyTypes: ["Ingress", "Egress"] })],
@@ -25,23 +43,25 @@ describe("namespace-isolation", () => {
     ["a policy that names no direction", [policy({ podSelector: {} })], ["egress"]],
     ["one direction", [policy({ podSelector: {}, policyTypes: ["Egress"] })], ["ingress"]],
   ])("refuses a namespace with %s", (_, policies, directions) => {
-    expect(told(namespaceIsolation, apps, ...policies)).toEqual(findings("apps", directions.map(open)));
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, ...policies)).toEqual(
+      findings("apps", directions.map(open)),
+    );
   });
 
   test("accepts two policies together, and additional named flows", () => {
     const named = { podSelector: {}, ingress: [{ from: [{ podSelector: {} }] }], egress: [{ ports: [{ port: 53 }] }] };
-    expect(told(namespaceIsolation, apps, policy(named))).toEqual(PASS);
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, policy(named))).toEqual(PASSED_REPORT);
     expect(
-      told(
-        namespaceIsolation,
+      getPolicyReport(
+        namespacesDenyByDefaultPolicy,
         apps,
         policy({ policyTypes: ["Ingress"] }),
         policy({ policyTypes: ["Egress"] }, "apps", "other"),
       ),
-    ).toEqual(PASS);
+    ).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, Inputs, string]>([
+  test.each<[string, FixtureProperties, string]>([
     ["a rule without any limit", { ingress: [{}] }, "spec.ingress.0"],
     ["every address", { egress: [{ to: [{ ipBlock: { cidr: "0.0.0.0/0" } }] }] }, "spec.egress.0"],
     ["a half of all addresses", { egress: [{ to: [{ ipBlock: { cidr: "128.0.0.0/1" } }] }] }, "spec.egress.0"],
@@ -53,29 +73,31 @@ describe("namespace-isolation", () => {
     ["every pod of the cluster", { ingress: [{ from: [{ namespaceSelector: {} }] }] }, "spec.ingress.0"],
     [
       "every address and one that is not known",
-      { egress: [{ to: [{ ipBlock: { cidr: "::/0" } }, UNKNOWN] }] },
+      { egress: [{ to: [{ ipBlock: { cidr: "::/0" } }, UNKNOWN_STRING] }] },
       "spec.egress.0",
     ],
     ["everybody, with peers of the other direction", { ingress: [{ to: [{ podSelector: {} }] }] }, "spec.ingress.0"],
   ])("refuses an additional policy that allows %s", (_, rules, field) => {
     const some = policy({ podSelector: { matchLabels: { a: "b" } }, ...rules });
-    expect(told(namespaceIsolation, apps, denyAll("apps"), some)).toEqual(findings("policy", [everything(field)]));
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, createDenyAllResource("apps"), some)).toEqual(
+      findings("policy", [everything(field)]),
+    );
   });
 
   describe("of Cilium", () => {
-    const incoming = (...ingress: readonly Inputs[]) =>
-      told(namespaceIsolation, cilium({ endpointSelector: {}, ingress, egress: [{}] }));
+    const incoming = (...ingress: readonly FixtureProperties[]) =>
+      getPolicyReport(namespacesDenyByDefaultPolicy, cilium({ endpointSelector: {}, ingress, egress: [{}] }));
 
     test("refuses one that allows the whole cluster, also with all ports by number", () => {
       const rule = { fromEntities: ["cluster"] };
       const refused = findings("policy", [everything("spec.ingress.0")]);
       expect(incoming(rule)).toEqual(refused);
-      expect(incoming({ ...rule, toPorts: [{ ports: [{ port: "443" }] }] })).toEqual(PASS);
+      expect(incoming({ ...rule, toPorts: [{ ports: [{ port: "443" }] }] })).toEqual(PASSED_REPORT);
     });
 
     test("accepts one that allows the internet and its own namespace", () => {
-      expect(incoming({ fromEntities: ["world"] })).toEqual(PASS);
-      expect(incoming({ fromEndpoints: [{}] })).toEqual(PASS);
+      expect(incoming({ fromEntities: ["world"] })).toEqual(PASSED_REPORT);
+      expect(incoming({ fromEndpoints: [{}] })).toEqual(PASSED_REPORT);
     });
 
     const both = { ingress: [{}], egress: [{}] };
@@ -85,7 +107,7 @@ describe("namespace-isolation", () => {
       ["by its switch", cilium({ endpointSelector: {}, enableDefaultDeny: { ingress: true, egress: true } })],
       ["of the whole cluster", cilium({ endpointSelector: {}, ...both }, "CiliumClusterwideNetworkPolicy")],
     ])("accepts a default deny %s", (_, given) => {
-      expect(told(namespaceIsolation, apps, given)).toEqual(PASS);
+      expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, given)).toEqual(PASSED_REPORT);
     });
 
     test.each<[string, ReturnType<typeof policy>]>([
@@ -96,10 +118,12 @@ describe("namespace-isolation", () => {
       ["is for some pods", cilium({ endpointSelector: { matchLabels: { a: "b" } }, ...both })],
       ["is for nodes", cilium({ nodeSelector: {}, ...both }, "CiliumClusterwideNetworkPolicy")],
     ])("doesn't accept one that %s", (_, given) => {
-      expect(told(namespaceIsolation, apps, given)).toEqual(findings("apps", ["ingress", "egress"].map(open)));
+      expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, given)).toEqual(
+        findings("apps", ["ingress", "egress"].map(open)),
+      );
     });
 
-    test.each<[string, Inputs]>([
+    test.each<[string, FixtureProperties]>([
       ["entities", { fromEntities: ["all"] }],
       ["entities in two", { fromEntities: ["world", "cluster"] }],
       ["addresses", { fromCIDR: ["0.0.0.0/0"] }],
@@ -107,59 +131,73 @@ describe("namespace-isolation", () => {
       ["pods of the cluster", { fromEndpoints: [{}] }],
     ])("refuses one that allows all %s", (_, rule) => {
       const given = cilium({ endpointSelector: {}, ingress: [rule], egress: [{}] }, "CiliumClusterwideNetworkPolicy");
-      expect(told(namespaceIsolation, apps, given)).toEqual(findings("policy", [everything("spec.ingress.0")]));
+      expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, given)).toEqual(
+        findings("policy", [everything("spec.ingress.0")]),
+      );
       const ports = cilium(
         { endpointSelector: {}, ingress: [{ ...rule, toPorts: [{}] }], egress: [{}] },
         "CiliumClusterwideNetworkPolicy",
       );
-      expect(told(namespaceIsolation, apps, ports)).toEqual(PASS);
+      expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, ports)).toEqual(PASSED_REPORT);
     });
   });
 
   test("finds a policy's namespace through the engine's references, and cannot judge unknown values", () => {
-    const made = namespace("apps", { name: UNKNOWN }, { id: null });
-    const of = object(
+    const made = createNamespaceResource("apps", { name: UNKNOWN_STRING }, { id: null });
+    const of = createObjectResource(
       "networking.k8s.io/v1",
       "NetworkPolicy",
       "policy",
       { spec: { policyTypes: ["Ingress", "Egress"] } },
-      { namespace: UNKNOWN },
+      { namespace: UNKNOWN_STRING },
       { refersTo: { metadata: [made] } },
     );
-    expect(told(namespaceIsolation, made, of)).toEqual(PASS);
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, made, of)).toEqual(PASSED_REPORT);
     const unknown = (direction: string) => `it is not known whether a network policy denies ${direction} by default`;
-    expect(told(namespaceIsolation, apps, policy({ policyTypes: UNKNOWN }))).toEqual(
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, policy({ policyTypes: UNKNOWN_STRING }))).toEqual(
       hidden("apps", ["ingress", "egress"].map(unknown)),
     );
-    expect(told(namespaceIsolation, apps, denyAll("apps"), policy({ ingress: [{ from: UNKNOWN }] }))).toEqual(
-      hidden("policy", ["spec.ingress.0 is not known"]),
-    );
+    expect(
+      getPolicyReport(
+        namespacesDenyByDefaultPolicy,
+        apps,
+        createDenyAllResource("apps"),
+        policy({ ingress: [{ from: UNKNOWN_STRING }] }),
+      ),
+    ).toEqual(hidden("policy", ["spec.ingress.0 is not known"]));
   });
 
   test("accepts the internet except for some networks", () => {
     const to = [{ ipBlock: { cidr: "0.0.0.0/0", except: ["10.0.0.0/8"] } }];
-    expect(told(namespaceIsolation, apps, denyAll("apps"), policy({ egress: [{ to }] }))).toEqual(PASS);
+    expect(
+      getPolicyReport(namespacesDenyByDefaultPolicy, apps, createDenyAllResource("apps"), policy({ egress: [{ to }] })),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("cannot judge an unknown peer, but doesn't need the values of labels", () => {
     const from = (peer: unknown) =>
-      told(namespaceIsolation, apps, denyAll("apps"), policy({ ingress: [{ from: [peer] }] }));
+      getPolicyReport(
+        namespacesDenyByDefaultPolicy,
+        apps,
+        createDenyAllResource("apps"),
+        policy({ ingress: [{ from: [peer] }] }),
+      );
     const unknown = hidden("policy", ["spec.ingress.0 is not known"]);
-    expect(from(UNKNOWN)).toEqual(unknown);
-    expect(from({ ipBlock: { cidr: UNKNOWN } })).toEqual(unknown);
-    expect(from({ podSelector: { matchLabels: { app: UNKNOWN } } })).toEqual(PASS);
+    expect(from(UNKNOWN_STRING)).toEqual(unknown);
+    expect(from({ ipBlock: { cidr: UNKNOWN_STRING } })).toEqual(unknown);
+    expect(from({ podSelector: { matchLabels: { app: UNKNOWN_STRING } } })).toEqual(PASSED_REPORT);
   });
 
   test("ignores a patch of a policy", () => {
-    const patch = resource("kubernetes:networking.k8s.io/v1:NetworkPolicyPatch", "patch", {
+    const patch = createResource("kubernetes:networking.k8s.io/v1:NetworkPolicyPatch", "patch", {
       metadata: { name: "deny", namespace: "apps" },
       spec: { policyTypes: ["Ingress", "Egress"] },
     });
-    expect(told(namespaceIsolation, apps, patch).outcome).toBe("fail");
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, apps, patch).outcome).toBe("fail");
   });
 
   test("ignores a patch of a namespace", () => {
-    const patch = resource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps" } });
-    expect(told(namespaceIsolation, patch).outcome).toBe("not-applicable");
+    const patch = createResource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps" } });
+    expect(getPolicyReport(namespacesDenyByDefaultPolicy, patch).outcome).toBe("not-applicable");
   });
 });

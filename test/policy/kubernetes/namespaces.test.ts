@@ -1,22 +1,49 @@
-import { defaultNamespace, namespaceLabels, namespaceQuotas } from "../../../policy/kubernetes/namespaces";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
-import { LABELS, namespace, object, pod, podSpec, quota } from "../../support/policy/kubernetes-fixture";
-import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
+import {
+  defaultNamespaceEmptyPolicy,
+  namespacesHaveQuotaPolicy,
+  podSecurityLabelsSetPolicy,
+} from "../../../policy/kubernetes/namespaces";
+import {
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import {
+  createNamespaceResource,
+  createObjectResource,
+  createPodResource,
+  createPodSpec,
+  createQuotaResource,
+  RESTRICTED_NAMESPACE_LABELS,
+} from "../../support/policy/kubernetes-fixture";
+import { describeObjectPolicy, findings, hidden } from "../kubernetes-cases";
 
-describeObjectRule(namespaceLabels, { clean: [namespace("apps")] });
-describeObjectRule(namespaceQuotas, { clean: [namespace("apps"), quota("apps")] });
-describeObjectRule(defaultNamespace, { clean: [pod()], other: namespace("apps") });
+describeObjectPolicy(podSecurityLabelsSetPolicy, { clean: [createNamespaceResource("apps")] });
+describeObjectPolicy(namespacesHaveQuotaPolicy, {
+  clean: [createNamespaceResource("apps"), createQuotaResource("apps")],
+});
+describeObjectPolicy(defaultNamespaceEmptyPolicy, {
+  clean: [createPodResource()],
+  other: createNamespaceResource("apps"),
+});
 
 const PREFIX = "pod-security.kubernetes.io/";
 const FIELD = `metadata.labels.${PREFIX}`;
 const VERSION = "a release from v1.34, and not latest";
 
-const labelled = (name: string, labels: Inputs) =>
-  told(namespaceLabels, object("v1", "Namespace", name, {}, { labels: { ...LABELS, ...labels } }));
+const labelled = (name: string, labels: FixtureProperties) =>
+  getPolicyReport(
+    podSecurityLabelsSetPolicy,
+    createObjectResource("v1", "Namespace", name, {}, { labels: { ...RESTRICTED_NAMESPACE_LABELS, ...labels } }),
+  );
 
 describe("Pod Security labels", () => {
   test("reports once that all labels are missing", () => {
-    expect(told(namespaceLabels, object("v1", "Namespace", "apps", {}, {}))).toEqual(
+    expect(
+      getPolicyReport(podSecurityLabelsSetPolicy, createObjectResource("v1", "Namespace", "apps", {}, {})),
+    ).toEqual(
       findings("apps", [
         "metadata.labels must have Pod Security labels: enforce restricted, audit restricted, warn restricted, each with its -version",
       ]),
@@ -38,46 +65,60 @@ describe("Pod Security labels", () => {
 
   test("allows only listed namespaces to be privileged, by exact name", () => {
     const privileged = { [`${PREFIX}enforce`]: "privileged" };
-    expect(labelled("kube-system", privileged)).toEqual(PASS);
+    expect(labelled("kube-system", privileged)).toEqual(PASSED_REPORT);
     expect(labelled("kube-system-apps", privileged).outcome).toBe("fail");
   });
 
   test("judges only the fields in a patch", () => {
-    const patch = (labels: Inputs) =>
-      resource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps", labels } });
-    expect(told(namespaceLabels, patch({ team: "a" }))).toEqual(PASS);
-    expect(told(namespaceLabels, patch({ [`${PREFIX}enforce`]: "privileged" }))).toEqual(
+    const patch = (labels: FixtureProperties) =>
+      createResource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps", labels } });
+    expect(getPolicyReport(podSecurityLabelsSetPolicy, patch({ team: "a" }))).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(podSecurityLabelsSetPolicy, patch({ [`${PREFIX}enforce`]: "privileged" }))).toEqual(
       findings("patch", [`${FIELD}enforce must be restricted or baseline`]),
     );
   });
 
   test("cannot judge labels that are not known", () => {
-    expect(labelled("apps", { [`${PREFIX}enforce`]: UNKNOWN })).toEqual(
+    expect(labelled("apps", { [`${PREFIX}enforce`]: UNKNOWN_STRING })).toEqual(
       hidden("apps", [`${FIELD}enforce is not known`]),
     );
-    expect(told(namespaceLabels, object("v1", "Namespace", "apps", {}, { labels: UNKNOWN }))).toEqual(
-      hidden("apps", ["metadata.labels is not known"]),
-    );
+    expect(
+      getPolicyReport(
+        podSecurityLabelsSetPolicy,
+        createObjectResource("v1", "Namespace", "apps", {}, { labels: UNKNOWN_STRING }),
+      ),
+    ).toEqual(hidden("apps", ["metadata.labels is not known"]));
   });
 
   describe("of a namespace with pods that need the host", () => {
-    const exporter = object("apps/v1", "DaemonSet", "node-exporter", {
-      spec: { template: { spec: podSpec({ hostPID: true, hostNetwork: true }) } },
+    const exporter = createObjectResource("apps/v1", "DaemonSet", "node-exporter", {
+      spec: { template: { spec: createPodSpec({ hostPID: true, hostNetwork: true }) } },
     });
 
     test("let its pods start", () => {
-      expect(told(namespaceLabels, object("v1", "Namespace", "apps", {}, {}), exporter)).toEqual(
+      expect(
+        getPolicyReport(podSecurityLabelsSetPolicy, createObjectResource("v1", "Namespace", "apps", {}, {}), exporter),
+      ).toEqual(
         findings("apps", [
           "metadata.labels must have Pod Security labels: enforce privileged, because DaemonSet node-exporter needs the host, audit restricted, warn restricted, each with its -version",
         ]),
       );
-      const labels = { ...LABELS, [`${PREFIX}enforce`]: "privileged" };
-      expect(told(namespaceLabels, namespace("apps", { labels }), exporter)).toEqual(PASS);
+      const labels = { ...RESTRICTED_NAMESPACE_LABELS, [`${PREFIX}enforce`]: "privileged" };
+      expect(
+        getPolicyReport(podSecurityLabelsSetPolicy, createNamespaceResource("apps", { labels }), exporter),
+      ).toEqual(PASSED_REPORT);
     });
 
     test("are not for other namespaces", () => {
-      const labels = { ...LABELS, [`${PREFIX}enforce`]: "privileged" };
-      expect(told(namespaceLabels, namespace("apps"), namespace("shop", { labels }), exporter).outcome).toBe("fail");
+      const labels = { ...RESTRICTED_NAMESPACE_LABELS, [`${PREFIX}enforce`]: "privileged" };
+      expect(
+        getPolicyReport(
+          podSecurityLabelsSetPolicy,
+          createNamespaceResource("apps"),
+          createNamespaceResource("shop", { labels }),
+          exporter,
+        ).outcome,
+      ).toBe("fail");
     });
   });
 });
@@ -86,30 +127,54 @@ describe("quotas", () => {
   const NONE = "it has no ResourceQuota with spec.hard";
 
   test("refuses a namespace without a quota, with an empty one, or with another namespace's", () => {
-    expect(told(namespaceQuotas, namespace("apps"))).toEqual(findings("apps", [NONE]));
-    const empty = object("v1", "ResourceQuota", "quota", { spec: { hard: {} } });
-    expect(told(namespaceQuotas, namespace("apps"), empty)).toEqual(findings("apps", [NONE]));
-    expect(told(namespaceQuotas, namespace("apps"), quota("other"))).toEqual(findings("apps", [NONE]));
+    expect(getPolicyReport(namespacesHaveQuotaPolicy, createNamespaceResource("apps"))).toEqual(
+      findings("apps", [NONE]),
+    );
+    const empty = createObjectResource("v1", "ResourceQuota", "quota", { spec: { hard: {} } });
+    expect(getPolicyReport(namespacesHaveQuotaPolicy, createNamespaceResource("apps"), empty)).toEqual(
+      findings("apps", [NONE]),
+    );
+    expect(
+      getPolicyReport(namespacesHaveQuotaPolicy, createNamespaceResource("apps"), createQuotaResource("other")),
+    ).toEqual(findings("apps", [NONE]));
   });
 
   test("ignores system namespaces and patches", () => {
-    expect(told(namespaceQuotas, namespace("kube-system"), namespace("apps"), quota("apps"))).toEqual(PASS);
-    const patch = resource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps" } });
-    expect(told(namespaceQuotas, patch).outcome).toBe("not-applicable");
+    expect(
+      getPolicyReport(
+        namespacesHaveQuotaPolicy,
+        createNamespaceResource("kube-system"),
+        createNamespaceResource("apps"),
+        createQuotaResource("apps"),
+      ),
+    ).toEqual(PASSED_REPORT);
+    const patch = createResource("kubernetes:core/v1:NamespacePatch", "patch", { metadata: { name: "apps" } });
+    expect(getPolicyReport(namespacesHaveQuotaPolicy, patch).outcome).toBe("not-applicable");
   });
 
   test("finds the namespace through the engine's references, and cannot judge without them", () => {
-    const made = namespace("apps", { name: UNKNOWN }, { id: null });
-    const of = (extras: Parameters<typeof object>[5]) =>
-      object("v1", "ResourceQuota", "quota", { spec: { hard: { pods: "9" } } }, { namespace: UNKNOWN }, extras);
-    expect(told(namespaceQuotas, made, of({ refersTo: { metadata: [made] } }))).toEqual(PASS);
-    expect(told(namespaceQuotas, made, of({}))).toEqual(hidden("apps", ["it is not known which quota it has"]));
+    const made = createNamespaceResource("apps", { name: UNKNOWN_STRING }, { id: null });
+    const of = (extras: Parameters<typeof createObjectResource>[5]) =>
+      createObjectResource(
+        "v1",
+        "ResourceQuota",
+        "quota",
+        { spec: { hard: { pods: "9" } } },
+        { namespace: UNKNOWN_STRING },
+        extras,
+      );
+    expect(getPolicyReport(namespacesHaveQuotaPolicy, made, of({ refersTo: { metadata: [made] } }))).toEqual(
+      PASSED_REPORT,
+    );
+    expect(getPolicyReport(namespacesHaveQuotaPolicy, made, of({}))).toEqual(
+      hidden("apps", ["it is not known which quota it has"]),
+    );
   });
 });
 
 describe("the default namespace", () => {
-  const judged = (kind: string, metadata: Inputs, apiVersion = "v1") =>
-    told(defaultNamespace, object(apiVersion, kind, "x", {}, metadata));
+  const judged = (kind: string, metadata: FixtureProperties, apiVersion = "v1") =>
+    getPolicyReport(defaultNamespaceEmptyPolicy, createObjectResource(apiVersion, kind, "x", {}, metadata));
 
   test.each([{ namespace: "default" }, { namespace: "" }, {}])("refuses %j", (metadata) => {
     expect(judged("ConfigMap", metadata)).toEqual(
@@ -118,18 +183,22 @@ describe("the default namespace", () => {
   });
 
   test("allows policies and quotas in it", () => {
-    expect(judged("NetworkPolicy", {}, "networking.k8s.io/v1")).toEqual(PASS);
-    expect(judged("ResourceQuota", {})).toEqual(PASS);
-    expect(judged("ServiceAccount", { name: "default" })).toEqual(PASS);
+    expect(judged("NetworkPolicy", {}, "networking.k8s.io/v1")).toEqual(PASSED_REPORT);
+    expect(judged("ResourceQuota", {})).toEqual(PASSED_REPORT);
+    expect(judged("ServiceAccount", { name: "default" })).toEqual(PASSED_REPORT);
     expect(judged("ServiceAccount", {}).outcome).toBe("fail");
   });
 
   test("finds the namespace through the engine's references, and cannot judge without them", () => {
-    const made = namespace("apps", { name: UNKNOWN }, { id: null });
+    const made = createNamespaceResource("apps", { name: UNKNOWN_STRING }, { id: null });
     const refersTo = { metadata: [made] };
-    expect(told(defaultNamespace, made, object("v1", "Pod", "x", {}, { namespace: UNKNOWN }, { refersTo }))).toEqual(
-      PASS,
-    );
-    expect(judged("Pod", { namespace: UNKNOWN })).toEqual(hidden("x", ["metadata.namespace is not known"]));
+    expect(
+      getPolicyReport(
+        defaultNamespaceEmptyPolicy,
+        made,
+        createObjectResource("v1", "Pod", "x", {}, { namespace: UNKNOWN_STRING }, { refersTo }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    expect(judged("Pod", { namespace: UNKNOWN_STRING })).toEqual(hidden("x", ["metadata.namespace is not known"]));
   });
 });

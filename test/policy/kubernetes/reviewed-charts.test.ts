@@ -1,27 +1,27 @@
-import { ADD_ONS, CHARTS } from "../../../model/add-ons/catalog";
-import { CILIUM } from "../../../model/add-ons/cilium";
-import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
-import { chartFile } from "../../../model/add-ons/release";
+import { ADD_ON_CHARTS, ADD_ONS } from "../../../model/add-ons/catalog";
+import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
+import { listHelmReleases, planAddOns } from "../../../model/add-ons/plan";
+import { getLocalChartPath } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
-import { visibleObjects } from "../../../policy/kubernetes/kubernetes-judgement";
+import { objectsVisibleInStackPolicy } from "../../../policy/kubernetes/object-evaluation";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
-import { isListed } from "../../../policy/stack/image-references";
-import { stackConfig } from "../../support/model/stack-config";
-import { PASS, resource, told, undecided } from "../../support/policy/fixture";
+import { isFromAllowedImageSource } from "../../../policy/stack/image-references";
+import { createStackConfig } from "../../support/model/stack-config";
+import { createResource, getPolicyReport, PASSED_REPORT, toUndecidedReport } from "../../support/policy/fixture";
 
-const config = stackConfig();
-const releases = releasesOf(planAddOns(config, planNetwork(config)));
+const config = createStackConfig();
+const releases = listHelmReleases(planAddOns(config, planNetwork(config)));
 const RELEASE = "kubernetes:helm.sh/v3:Release";
 
 /** `made`: what the URN says of who made it. */
 const release = (name: string, chart: string, made = "palisade:kubernetes:AddOns$") => ({
-  ...resource(RELEASE, name, { chart }),
+  ...createResource(RELEASE, name, { chart }),
   urn: `urn:pulumi:test::palisade::${made}${RELEASE}::${name}`,
 });
 
 describe("reviewed charts", () => {
   it("are exactly the pinned ones", () => {
-    const pinned = CHARTS.map(({ name, digest }) => [name, expect.objectContaining({ digest })]);
+    const pinned = ADD_ON_CHARTS.map(({ name, digest }) => [name, expect.objectContaining({ digest })]);
     expect(REVIEWED_CHARTS).toEqual(Object.fromEntries(pinned));
   });
 
@@ -32,16 +32,18 @@ describe("reviewed charts", () => {
   });
 
   it.each(releases)("$name passes as an add-on, with images from listed registries", ({ name, chart, images }) => {
-    expect(told(visibleObjects, release(name, chartFile(chart)))).toEqual(PASS);
-    for (const image of images) expect([image, isListed(image, false)]).toEqual([image, true]);
+    expect(getPolicyReport(objectsVisibleInStackPolicy, release(name, getLocalChartPath(chart)))).toEqual(
+      PASSED_REPORT,
+    );
+    for (const image of images) expect([image, isFromAllowedImageSource(image, false)]).toEqual([image, true]);
   });
 
   it("don't include other charts, or those that a team installs with its own values", () => {
-    const unseen = undecided(
+    const unseen = toUndecidedReport(
       "cilium: the chart was not checked: its path does not exist; give the path from the folder of Pulumi.yaml (digest: none)",
     );
-    expect(told(visibleObjects, release("cilium", "./other.tgz"))).toEqual(unseen);
-    const own = chartFile(CILIUM.chart).replace("/charts/", "/absent/");
-    expect(told(visibleObjects, release("cilium", own, ""))).toEqual(unseen);
+    expect(getPolicyReport(objectsVisibleInStackPolicy, release("cilium", "./other.tgz"))).toEqual(unseen);
+    const own = getLocalChartPath(CILIUM_ADD_ON.chart).replace("/charts/", "/absent/");
+    expect(getPolicyReport(objectsVisibleInStackPolicy, release("cilium", own, ""))).toEqual(unseen);
   });
 });

@@ -1,11 +1,16 @@
-import { checkedEnvironment } from "../../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
-import { peoplesRights } from "../../../model/kubernetes/people";
+import { planUserPermissions } from "../../../model/kubernetes/user-permissions";
 import { buildPlan } from "../../../model/plan";
-import { clusterAdministrators } from "../../../policy/kubernetes/kubernetes-access";
-import { environment, PASS, resource, told } from "../../support/policy/fixture";
-import { changed } from "../../support/stack/changed-settings";
-import { ownStackFile } from "../../support/stack/own-environments";
+import { clusterAdminsListedPolicy } from "../../../policy/kubernetes/kubernetes-access";
+import {
+  createEnvironmentResource,
+  createResource,
+  getPolicyReport,
+  PASSED_REPORT,
+} from "../../support/policy/fixture";
+import { changeStackFileSection } from "../../support/stack/changed-settings";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 const BINDING = "kubernetes:rbac.authorization.k8s.io/v1:ClusterRoleBinding";
 const singleSignOn = {
@@ -13,13 +18,23 @@ const singleSignOn = {
   clientId: "palisade",
   groups: { administrators: ["platform-team"], sre: ["on-call"] },
 };
-const { config } = checkedEnvironment(changed(ownStackFile("staging"), "access", { singleSignOn }));
-const facts = environment(policyFacts(buildPlan(config)));
-const binding = peoplesRights(config).objects.find(({ metadata }) => metadata.name.endsWith(":cluster-admin"));
+const { config } = validateAndPlanEnvironment(
+  changeStackFileSection(readTestStackFile("staging"), "access", { singleSignOn }),
+);
+const environmentResource = createEnvironmentResource(policyFacts(buildPlan(config)));
+const binding = planUserPermissions(config).objects.find(({ metadata }) => metadata.name.endsWith(":cluster-admin"));
 
 test("the administrator groups of the stack file may have cluster-admin", () => {
-  expect(told(clusterAdministrators, facts, resource(BINDING, "admins", { ...binding }))).toEqual(PASS);
-  expect(told(clusterAdministrators, environment(), resource(BINDING, "admins", { ...binding })).outcome).toBe("fail");
+  expect(
+    getPolicyReport(clusterAdminsListedPolicy, environmentResource, createResource(BINDING, "admins", { ...binding })),
+  ).toEqual(PASSED_REPORT);
+  expect(
+    getPolicyReport(
+      clusterAdminsListedPolicy,
+      createEnvironmentResource(),
+      createResource(BINDING, "admins", { ...binding }),
+    ).outcome,
+  ).toBe("fail");
 });
 
 test.each([
@@ -27,6 +42,6 @@ test.each([
   { kind: "Group", name: "platform-team" },
   { kind: "User", name: "sso:platform-team" },
 ])("$kind $name may not", (subject) => {
-  const other = resource(BINDING, "other", { ...binding, subjects: [subject] });
-  expect(told(clusterAdministrators, facts, other).outcome).toBe("fail");
+  const other = createResource(BINDING, "other", { ...binding, subjects: [subject] });
+  expect(getPolicyReport(clusterAdminsListedPolicy, environmentResource, other).outcome).toBe("fail");
 });

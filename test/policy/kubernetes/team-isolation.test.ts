@@ -1,7 +1,13 @@
-import { namespaceObjects } from "../../../model/kubernetes/namespace";
-import { separateDestinations } from "../../../policy/kubernetes/team-isolation";
-import { environment, type Inputs, PASS, resource, told } from "../../support/policy/fixture";
-import { namespace, object, typeOf } from "../../support/policy/kubernetes-fixture";
+import { buildNamespaceObjects } from "../../../model/kubernetes/namespace";
+import { destinationsNeedAllowPolicy } from "../../../policy/kubernetes/team-isolation";
+import {
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  PASSED_REPORT,
+} from "../../support/policy/fixture";
+import { createNamespaceResource, createObjectResource, toPulumiType } from "../../support/policy/kubernetes-fixture";
 import { findings } from "../kubernetes-cases";
 
 describe("two destinations in the database subnets", () => {
@@ -16,18 +22,18 @@ describe("two destinations in the database subnets", () => {
     const portMatrix = { flows: [["a", "b", "tcp", 1, 1]], networks: {}, segments, destinations };
     const allow = Object.fromEntries(allowed.map((destination) => [destination, { to: { destination } }]));
     const planned = destinations.map((one) => ({ ...one, reason: "", cidrs: ["10.20.4.0/24"], hosts: [] }));
-    const objects = namespaceObjects({ name: "shop", allow }, { destinations: planned }).map((one) =>
-      resource(typeOf(one.apiVersion, one.kind), one.metadata.name, one),
+    const objects = buildNamespaceObjects({ name: "shop", allow }, { destinations: planned }).map((one) =>
+      createResource(toPulumiType(one.apiVersion, one.kind), one.metadata.name, one),
     );
-    return told(separateDestinations, environment({ portMatrix }), ...objects);
+    return getPolicyReport(destinationsNeedAllowPolicy, createEnvironmentResource({ portMatrix }), ...objects);
   }
 
   test("need different ports, unless the namespace allows both", () => {
     expect(evaluate(5432, "orders")).toEqual(
       findings("allow-orders", ["port 5432 opens the destination stock, for which the namespace has no allow"]),
     );
-    expect(evaluate(5433, "orders")).toEqual(PASS);
-    expect(evaluate(5432, "orders", "stock")).toEqual(PASS);
+    expect(evaluate(5433, "orders")).toEqual(PASSED_REPORT);
+    expect(evaluate(5432, "orders", "stock")).toEqual(PASSED_REPORT);
   });
 });
 
@@ -35,11 +41,12 @@ describe("a namespace's own policy for a destination", () => {
   const destinations = [{ name: "orders", peer: "destination:orders", protocol: "tcp", ports: [5432] }];
   const segments = { "destination:orders": "database" };
   const portMatrix = { flows: [["a", "b", "tcp", 1, 1]], networks: {}, segments, destinations };
-  function evaluate(cidr: string, labels: Inputs = {}) {
+  function evaluate(cidr: string, labels: FixtureProperties = {}) {
     const spec = { podSelector: {}, egress: [{ to: [{ ipBlock: { cidr } }], ports: [{ port: 5432 }] }] };
-    const policy = object("networking.k8s.io/v1", "NetworkPolicy", "own", { spec });
-    const cluster = environment({ portMatrix, vpcCidr: "10.20.0.0/16" });
-    return told(separateDestinations, cluster, namespace("apps", { labels }), policy).outcome;
+    const policy = createObjectResource("networking.k8s.io/v1", "NetworkPolicy", "own", { spec });
+    const cluster = createEnvironmentResource({ portMatrix, vpcCidr: "10.20.0.0/16" });
+    return getPolicyReport(destinationsNeedAllowPolicy, cluster, createNamespaceResource("apps", { labels }), policy)
+      .outcome;
   }
 
   test("fails, because Cilium would drop its traffic, unless the namespace is exempt", () => {

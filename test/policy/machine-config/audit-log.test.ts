@@ -1,9 +1,13 @@
-import { auditLog } from "../../../policy/machine-config/control-plane";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { auditLogRetainedPolicy } from "../../../policy/machine-config/control-plane";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(auditLog, { roles: ["control-plane"] });
+describeMachineConfigPolicy(auditLogRetainedPolicy, { roles: ["control-plane"] });
 
 test("audit-log passes for higher limits, as numbers or texts, and for another file", () => {
   const given = {
@@ -12,7 +16,21 @@ test("audit-log passes for higher limits, as numbers or texts, and for another f
     "audit-log-maxsize": "100",
     "audit-log-path": "/var/log/audit/kube/other.log",
   };
-  expect(told(auditLog, carried(changed(hardened("1.13"), ["", "cluster/apiServer/extraArgs", given])))).toEqual(PASS);
+  expect(
+    getPolicyReport(
+      auditLogRetainedPolicy,
+      toMachineConfigResource(
+        applyDocumentChanges(createHardenedDocuments("1.13"), ["", "cluster/apiServer/extraArgs", given]),
+      ),
+    ),
+  ).toEqual(PASSED_REPORT);
   const lists = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, ["1", String(value)]]));
-  expect(told(auditLog, carried(changed(hardened("1.14"), ["KubeAPIServerConfig", "extraArgs", lists])))).toEqual(PASS);
+  expect(
+    getPolicyReport(
+      auditLogRetainedPolicy,
+      toMachineConfigResource(
+        applyDocumentChanges(createHardenedDocuments("1.14"), ["KubeAPIServerConfig", "extraArgs", lists]),
+      ),
+    ),
+  ).toEqual(PASSED_REPORT);
 });

@@ -1,32 +1,40 @@
-import { auditPolicy } from "../../../policy/machine-config/control-plane";
-import { failed, PASS, told } from "../../support/policy/fixture";
-import { type Change, carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { auditCoversAllRequestsPolicy } from "../../../policy/machine-config/control-plane";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  type DocumentChange,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(auditPolicy, { roles: ["control-plane"] });
+describeMachineConfigPolicy(auditCoversAllRequestsPolicy, { roles: ["control-plane"] });
 
 describe("audit-policy", () => {
-  const judged = (contract: "1.13" | "1.14", ...changes: readonly Change[]) =>
-    told(auditPolicy, carried(changed(hardened(contract), ...changes)));
+  const judged = (contract: "1.13" | "1.14", ...changes: readonly DocumentChange[]) =>
+    getPolicyReport(
+      auditCoversAllRequestsPolicy,
+      toMachineConfigResource(applyDocumentChanges(createHardenedDocuments(contract), ...changes)),
+    );
   const rules = (...list: readonly unknown[]) => judged("1.14", ["KubeAuditPolicyConfig", "configuration/rules", list]);
   const everything = { level: "Metadata" };
 
   test("passes without a policy, because Talos has its own", () => {
     for (const value of [undefined, {}])
-      expect(judged("1.13", ["", "cluster/apiServer/auditPolicy", value])).toEqual(PASS);
-    expect(judged("1.14", ["KubeAuditPolicyConfig", "", undefined])).toEqual(PASS);
+      expect(judged("1.13", ["", "cluster/apiServer/auditPolicy", value])).toEqual(PASSED_REPORT);
+    expect(judged("1.14", ["KubeAuditPolicyConfig", "", undefined])).toEqual(PASSED_REPORT);
   });
 
   test("fails for a document without a policy", () => {
     expect(judged("1.14", ["KubeAuditPolicyConfig", "configuration", undefined])).toEqual(
-      failed(
+      toFailedReport(
         "machine-configs: node: KubeAuditPolicyConfig.configuration.rules must end with a rule of level Metadata for everything: other requests are not recorded",
       ),
     );
   });
 
   test("ignores rules that no request reaches", () => {
-    expect(rules(everything, { level: "None", users: ["mallory"] })).toEqual(PASS);
+    expect(rules(everything, { level: "None", users: ["mallory"] })).toEqual(PASSED_REPORT);
   });
 
   test("allows leaving out health checks, events and what kube-proxy watches", () => {
@@ -38,7 +46,7 @@ describe("audit-policy", () => {
     };
     const health = { level: "None", nonResourceURLs: ["/healthz*", "/version", "/livez*", "/readyz*"] };
     const events = { level: "None", resources: [{ group: "", resources: ["events"] }] };
-    expect(rules(watches, health, events, everything)).toEqual(PASS);
+    expect(rules(watches, health, events, everything)).toEqual(PASSED_REPORT);
     expect(rules({ ...watches, users: ["mallory"] }, everything).outcome).toBe("fail");
     expect(rules({ ...health, nonResourceURLs: ["*"] }, everything).outcome).toBe("fail");
     expect(rules({ ...events, resources: [{ group: "", resources: ["events", "secrets"] }] }, everything).outcome).toBe(
@@ -66,7 +74,7 @@ describe("audit-policy", () => {
       ],
     };
     const content = { level: "RequestResponse" };
-    expect(rules(credentials, content)).toEqual(PASS);
+    expect(rules(credentials, content)).toEqual(PASSED_REPORT);
     // It is for some requests only.
     for (const some of [{ users: ["alice"] }, { namespaces: ["shop"] }, { verbs: ["get"] }])
       expect(rules({ ...credentials, ...some }, content).outcome).toBe("fail");

@@ -1,13 +1,13 @@
-import { componentArguments, switchOf } from "../../../policy/machine-config/component-arguments";
+import { parseBooleanArgument, readComponentArguments } from "../../../policy/machine-config/component-arguments";
 import { MachineConfig } from "../../../policy/machine-config/machine-config";
-import type { Properties, Value } from "../../../policy/stack/value";
+import type { ResourceProperties, ResourceValue } from "../../../policy/stack/value";
 
-function of(extraArgs: Value, contract: "1.13" | "1.14" = "1.13") {
-  const body: Properties = {
+function of(extraArgs: ResourceValue, contract: "1.13" | "1.14" = "1.13") {
+  const body: ResourceProperties = {
     machine: { type: "controlplane" },
     cluster: { apiServer: { extraArgs }, controllerManager: { extraArgs } },
   };
-  return componentArguments(new MachineConfig([{ kind: "", body }], contract), "kube-apiserver");
+  return readComponentArguments(new MachineConfig([{ kind: "", body }], contract), "kube-apiserver");
 }
 
 describe("component-arguments", () => {
@@ -23,12 +23,12 @@ describe("component-arguments", () => {
   test("replace Talos' own, and the last value counts", () => {
     expect(of({ profiling: "true" }).values("profiling")).toEqual(["true"]);
     expect(of({ profiling: ["false", true] }).last("profiling")).toBe("true");
-    expect(switchOf(of({ profiling: ["false", "true"] }).last("profiling"))).toBe(true);
+    expect(parseBooleanArgument(of({ profiling: ["false", "true"] }).last("profiling"))).toBe(true);
   });
 
   test.each([[""], [null], [[]]])("remove Talos' own with %j", (value) => {
     expect(of({ "anonymous-auth": value }).values("anonymous-auth")).toEqual([]);
-    expect(switchOf(of({ "anonymous-auth": value }).last("anonymous-auth"))).toBeUndefined();
+    expect(parseBooleanArgument(of({ "anonymous-auth": value }).last("anonymous-auth"))).toBeUndefined();
   });
 
   test("are merged with Talos' own if Talos merges them", () => {
@@ -38,9 +38,12 @@ describe("component-arguments", () => {
   });
 
   test("are read as switches as the components read them", () => {
-    for (const value of ["1", "t", "T", "TRUE", "true"]) expect(switchOf(of({ x: value }).last("x"))).toBe(true);
-    for (const value of ["0", "f", "F", "FALSE", "false"]) expect(switchOf(of({ x: value }).last("x"))).toBe(false);
-    for (const value of ["yes", "no", "2", "tRuE "]) expect(switchOf(of({ x: value }).last("x"))).toBeUndefined();
+    for (const value of ["1", "t", "T", "TRUE", "true"])
+      expect(parseBooleanArgument(of({ x: value }).last("x"))).toBe(true);
+    for (const value of ["0", "f", "F", "FALSE", "false"])
+      expect(parseBooleanArgument(of({ x: value }).last("x"))).toBe(false);
+    for (const value of ["yes", "no", "2", "tRuE "])
+      expect(parseBooleanArgument(of({ x: value }).last("x"))).toBeUndefined();
   });
 
   test("are empty if they aren't a map", () => {

@@ -1,5 +1,13 @@
 /** Encryption in etcd, components of the control plane and Pod Security. */
-import { argumentRow, type MachineConfigMutation, mutations, place, type Row, row, setting } from "./mutation";
+import {
+  argumentRow,
+  locateComponentSettings,
+  type MachineConfigMutation,
+  mutations,
+  type Row,
+  row,
+  setting,
+} from "./mutation";
 
 const adviseLoopback = (component: string): string =>
   `must be 127.0.0.1; for its metrics, remove it and list ${component} in applications.scraper.components`;
@@ -84,12 +92,16 @@ const components = mutations("control-plane-components-must-be-closed", [
   {
     change: "the scheduler without a word about profiles, where Talos' argument does nothing",
     changes: (contract) => [setting(contract, "scheduler", "config", undefined)],
-    findings: (contract) => [`${place(contract, "scheduler").field}.config.enableProfiling must be false`],
+    findings: (contract) => [
+      `${locateComponentSettings(contract, "scheduler").field}.config.enableProfiling must be false`,
+    ],
   },
   {
     change: "profiles of the scheduler by its file",
     changes: (contract) => [setting(contract, "scheduler", "config/enableProfiling", true)],
-    findings: (contract) => [`${place(contract, "scheduler").field}.config.enableProfiling must be false`],
+    findings: (contract) => [
+      `${locateComponentSettings(contract, "scheduler").field}.config.enableProfiling must be false`,
+    ],
   },
 ]);
 

@@ -1,13 +1,17 @@
-import { controlPlaneComponents } from "../../../policy/machine-config/control-plane";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { controlPlaneHardenedPolicy } from "../../../policy/machine-config/control-plane";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(controlPlaneComponents, { roles: ["control-plane"] });
+describeMachineConfigPolicy(controlPlaneHardenedPolicy, { roles: ["control-plane"] });
 
 test("control-plane-components passes for Talos' own values", () => {
-  const documents = changed(
-    hardened("1.13"),
+  const documents = applyDocumentChanges(
+    createHardenedDocuments("1.13"),
     ["", "cluster/controllerManager/extraArgs", { "bind-address": "::1", "use-service-account-credentials": "" }],
     ["", "cluster/scheduler/extraArgs", { profiling: "f" }],
     ["", "cluster/scheduler/config/enableProfiling", false],
@@ -17,5 +21,5 @@ test("control-plane-components passes for Talos' own values", () => {
       "UserNamespacesSupport=true, RotateKubeletServerCertificate = true",
     ],
   );
-  expect(told(controlPlaneComponents, carried(documents))).toEqual(PASS);
+  expect(getPolicyReport(controlPlaneHardenedPolicy, toMachineConfigResource(documents))).toEqual(PASSED_REPORT);
 });

@@ -1,22 +1,30 @@
 import { randomBytes } from "node:crypto";
-import { etcdEncryption } from "../../../policy/machine-config/encryption";
-import { failed, PASS, told } from "../../support/policy/fixture";
-import { type Change, carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { secretsEncryptedInEtcdPolicy } from "../../../policy/machine-config/encryption";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  type DocumentChange,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
 /** Of this run. */
 const KEY = randomBytes(32).toString("base64");
 
-describeMachineConfigRule(etcdEncryption, { roles: ["control-plane"] });
+describeMachineConfigPolicy(secretsEncryptedInEtcdPolicy, { roles: ["control-plane"] });
 
 describe("etcd-encryption", () => {
-  const judged = (contract: "1.13" | "1.14", ...changes: readonly Change[]) =>
-    told(etcdEncryption, carried(changed(hardened(contract), ...changes)));
+  const judged = (contract: "1.13" | "1.14", ...changes: readonly DocumentChange[]) =>
+    getPolicyReport(
+      secretsEncryptedInEtcdPolicy,
+      toMachineConfigResource(applyDocumentChanges(createHardenedDocuments(contract), ...changes)),
+    );
 
   test("passes for the key of an older cluster without secretbox", () => {
     expect(
       judged("1.13", ["", "cluster/secretboxEncryptionSecret", undefined], ["", "cluster/aescbcEncryptionSecret", KEY]),
-    ).toEqual(PASS);
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -38,7 +46,7 @@ describe("etcd-encryption", () => {
       ],
     ],
   ])("passes for %s", (_, resources) => {
-    expect(judged("1.14", ["KubeEtcdEncryptionConfig", "config/resources", resources])).toEqual(PASS);
+    expect(judged("1.14", ["KubeEtcdEncryptionConfig", "config/resources", resources])).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -54,7 +62,7 @@ describe("etcd-encryption", () => {
   ])("fails for %s, in an entry for more than secrets", (_, provider) => {
     const resources = [{ resources: ["configmaps", "secrets"], providers: [provider] }];
     expect(judged("1.14", ["KubeEtcdEncryptionConfig", "config/resources", resources])).toEqual(
-      failed(
+      toFailedReport(
         "machine-configs: node: KubeEtcdEncryptionConfig.config.resources.0.providers.0 must be secretbox, aescbc or kms, with a key: the first provider writes",
       ),
     );
@@ -66,7 +74,7 @@ describe("etcd-encryption", () => {
       { resources: ["secrets"], providers: [{ secretbox: { keys: [{ name: "a", secret: KEY }] } }] },
     ];
     expect(judged("1.14", ["KubeEtcdEncryptionConfig", "config/resources", resources])).toEqual(
-      failed(
+      toFailedReport(
         "machine-configs: node: KubeEtcdEncryptionConfig.config.resources.0.providers.0 must be secretbox, aescbc or kms, with a key: the first provider writes",
       ),
     );

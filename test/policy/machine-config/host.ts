@@ -1,5 +1,5 @@
 /** Features, volumes and the installation of a host. */
-import type { Change } from "../../support/policy/machine-config-fixture";
+import type { DocumentChange } from "../../support/policy/machine-config-fixture";
 import { type MachineConfigMutation, mutations, row } from "./mutation";
 
 const features = mutations("unused-features-must-be-off", [
@@ -111,12 +111,12 @@ const volumes = [
     },
     ...[{}, { pcrs: [] }, { pcrs: [11] }].map((options) => ({
       change: `a key of the TPM for ${JSON.stringify(options)}`,
-      changes: (): readonly Change[] => [["VolumeConfig", "encryption/keys", [{ slot: 0, tpm: { options } }]]],
+      changes: (): readonly DocumentChange[] => [["VolumeConfig", "encryption/keys", [{ slot: 0, tpm: { options } }]]],
       findings: () => ["VolumeConfig.0.encryption.keys.0.tpm.options.pcrs must have 7, the state of Secure Boot"],
     })),
     ...[{}, { endpoint: "http://kms.example.com" }].map((kms) => ({
       change: `a key of the service ${JSON.stringify(kms)}`,
-      changes: (): readonly Change[] => [["VolumeConfig", "encryption/keys", [{ slot: 0, kms }]]],
+      changes: (): readonly DocumentChange[] => [["VolumeConfig", "encryption/keys", [{ slot: 0, kms }]]],
       findings: () => ["VolumeConfig.0.encryption.keys.0.kms.endpoint must be an https:// address"],
     })),
     {

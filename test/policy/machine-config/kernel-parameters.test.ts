@@ -1,9 +1,13 @@
-import { kernelParameters } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { kernelParametersHardenedPolicy } from "../../../policy/machine-config/node-features";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(kernelParameters);
+describeMachineConfigPolicy(kernelParametersHardenedPolicy);
 
 describe("kernel-parameters", () => {
   test("passes for equal or stronger values, and for other parameters", () => {
@@ -18,9 +22,14 @@ describe("kernel-parameters", () => {
       "net.ipv4.conf.all.rp_filter": "0",
       "vm.max_map_count": "262144",
     };
-    expect(told(kernelParameters, carried(changed(hardened("1.14"), ["SysctlConfig", "params", params])))).toEqual(
-      PASS,
-    );
+    expect(
+      getPolicyReport(
+        kernelParametersHardenedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.14"), ["SysctlConfig", "params", params]),
+        ),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -56,8 +65,13 @@ describe("kernel-parameters", () => {
     ["vm.unprivileged_userfaultfd", "1", "0"],
   ])("refuses %s of %s, and accepts %s", (name, weak, strong) => {
     const judged = (value: string) =>
-      told(kernelParameters, carried(changed(hardened("1.13"), ["", "machine/sysctls", { [name]: value }])));
+      getPolicyReport(
+        kernelParametersHardenedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.13"), ["", "machine/sysctls", { [name]: value }]),
+        ),
+      );
     expect(judged(weak).outcome).toBe("fail");
-    expect(judged(strong)).toEqual(PASS);
+    expect(judged(strong)).toEqual(PASSED_REPORT);
   });
 });

@@ -1,13 +1,22 @@
-import { kubeSpan } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { kubeSpanDisabledPolicy } from "../../../policy/machine-config/node-features";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(kubeSpan);
+describeMachineConfigPolicy(kubeSpanDisabledPolicy);
 
 test.each([
   ["off", { enabled: false }],
   ["off by default", {}],
 ])("kube-span passes for a document that has it %s", (_, body) => {
-  expect(told(kubeSpan, carried(changed(hardened("1.14"), ["KubeSpanConfig", "", body])))).toEqual(PASS);
+  expect(
+    getPolicyReport(
+      kubeSpanDisabledPolicy,
+      toMachineConfigResource(applyDocumentChanges(createHardenedDocuments("1.14"), ["KubeSpanConfig", "", body])),
+    ),
+  ).toEqual(PASSED_REPORT);
 });

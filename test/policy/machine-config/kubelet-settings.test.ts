@@ -1,9 +1,13 @@
-import { kubeletSettings } from "../../../policy/machine-config/component-arguments";
-import { failed, PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { kubeletHardenedPolicy } from "../../../policy/machine-config/component-arguments";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(kubeletSettings);
+describeMachineConfigPolicy(kubeletHardenedPolicy);
 
 describe("kubelet-settings", () => {
   test("accepts arguments in place of the file", () => {
@@ -13,12 +17,12 @@ describe("kubelet-settings", () => {
       "read-only-port": "0",
       "anonymous-auth": "false",
     };
-    const documents = changed(
-      hardened("1.13", "worker"),
+    const documents = applyDocumentChanges(
+      createHardenedDocuments("1.13", "worker"),
       ["", "machine/kubelet/extraArgs", args],
       ["", "machine/kubelet/extraConfig", { readOnlyPort: 0, tlsMinVersion: "VersionTLS13" }],
     );
-    expect(told(kubeletSettings, carried(documents))).toEqual(PASS);
+    expect(getPolicyReport(kubeletHardenedPolicy, toMachineConfigResource(documents))).toEqual(PASSED_REPORT);
   });
 
   test("accepts settings about size and speed, and safe values", () => {
@@ -36,17 +40,24 @@ describe("kubelet-settings", () => {
       tlsCipherSuites: ["TLS_AES_128_GCM_SHA256"],
     };
     const args = { "node-labels": "a=b", "feature-gates": "UserNamespacesSupport=true", "fail-swap-on": true, v: "2" };
-    const documents = changed(
-      hardened("1.14", "worker"),
+    const documents = applyDocumentChanges(
+      createHardenedDocuments("1.14", "worker"),
       ["KubeletConfig", "config", settings],
       ["KubeletConfig", "extraArgs", args],
     );
-    expect(told(kubeletSettings, carried(documents))).toEqual(PASS);
+    expect(getPolicyReport(kubeletHardenedPolicy, toMachineConfigResource(documents))).toEqual(PASSED_REPORT);
   });
 
   test("lists everything that an empty kubelet configuration lacks", () => {
-    expect(told(kubeletSettings, carried(changed(hardened("1.13"), ["", "machine/kubelet", undefined])))).toEqual(
-      failed(
+    expect(
+      getPolicyReport(
+        kubeletHardenedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.13"), ["", "machine/kubelet", undefined]),
+        ),
+      ),
+    ).toEqual(
+      toFailedReport(
         ...[
           "extraConfig.serverTLSBootstrap must be true",
           "extraConfig.podPidsLimit must be a number above 0",

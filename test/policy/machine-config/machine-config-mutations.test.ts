@@ -1,6 +1,11 @@
 /** That no weakening of a machine configuration is missing from the table; the rules' own tests apply each. */
-import { RULES } from "../../../policy/catalogue";
-import { imageGpu, imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
+import { POLICIES } from "../../../policy/catalogue";
+import {
+  amiHasGpuDriversPolicy,
+  amiSupportsTpmDiskKeyPolicy,
+  noKnownTalosBugsPolicy,
+  schematicMatchesAmiPolicy,
+} from "../../../policy/stack/node-images";
 import { MACHINE_CONFIG_MUTATIONS } from "../machine-config-mutations";
 
 describe("the changes of machine configurations", () => {
@@ -26,8 +31,13 @@ describe("the changes of machine configurations", () => {
     // About security groups. Its mutation is in mutations/exposure.ts.
     others.push("component-metrics-must-admit-the-scraper-only");
     // These read no machine configuration. Their mutations are in mutations/node-images.ts.
-    others.push(imageGpu.name, imageSchematic.name, imageTpm.name, talosBugs.name);
-    for (const { id, name } of RULES.filter((rule) => items.has(rule.id) && !others.includes(rule.name)))
+    others.push(
+      amiHasGpuDriversPolicy.name,
+      schematicMatchesAmiPolicy.name,
+      amiSupportsTpmDiskKeyPolicy.name,
+      noKnownTalosBugsPolicy.name,
+    );
+    for (const { id, name } of POLICIES.filter((rule) => items.has(rule.id) && !others.includes(rule.name)))
       expect([name, [...forms(name)].sort()]).toEqual([name, id === "K8S-19" ? ["1.14"] : ["1.13", "1.14"]]);
   });
 });

@@ -1,12 +1,12 @@
 import { gzipSync } from "node:zlib";
-import { machineConfigText } from "../../../policy/machine-config/machine-config";
-import { hardened, yamlOf } from "../../support/policy/machine-config-fixture";
+import { parseMachineConfigText } from "../../../policy/machine-config/machine-config";
+import { createHardenedDocuments, toMachineConfigYaml } from "../../support/policy/machine-config-fixture";
 
 const packed = (text: string) => gzipSync(text).toString("base64");
 const base64 = (text: string) => Buffer.from(text).toString("base64");
-const CONFIG = yamlOf(hardened("1.14", "worker"));
+const CONFIG = toMachineConfigYaml(createHardenedDocuments("1.14", "worker"));
 const kinds = (text: string) => {
-  const read = machineConfigText(text);
+  const read = parseMachineConfigText(text);
   if (read.kind === "documents") return read.documents.map(({ kind }) => kind);
   return read.kind === "unreadable" ? read.problem : "other";
 };

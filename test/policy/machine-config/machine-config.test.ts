@@ -1,17 +1,22 @@
 import {
-  decimal,
-  items,
+  getNestedField,
+  listItemFields,
+  listStringItems,
   MachineConfig,
-  machineConfigText,
+  parseDecimalInteger,
+  parseMachineConfigText,
+  parseTalosBoolean,
   type TalosDocument,
-  texts,
-  truth,
-  within,
 } from "../../../policy/machine-config/machine-config";
-import { CONTRACTS, hardened, ROLES, yamlOf } from "../../support/policy/machine-config-fixture";
+import {
+  createHardenedDocuments,
+  TALOS_MINOR_VERSIONS,
+  TALOS_NODE_ROLES,
+  toMachineConfigYaml,
+} from "../../support/policy/machine-config-fixture";
 
 function documentsOf(text: string): readonly TalosDocument[] {
-  const read = machineConfigText(text);
+  const read = parseMachineConfigText(text);
   if (read.kind !== "documents") throw new Error(read.kind);
   return read.documents;
 }
@@ -19,16 +24,20 @@ function documentsOf(text: string): readonly TalosDocument[] {
 const config = (text: string, contract?: "1.13" | "1.14") => new MachineConfig(documentsOf(text), contract);
 
 describe("a machine configuration", () => {
-  test.each(CONTRACTS.flatMap((contract) => ROLES.map((role) => [contract, role] as const)))(
+  test.each(TALOS_MINOR_VERSIONS.flatMap((contract) => TALOS_NODE_ROLES.map((role) => [contract, role] as const)))(
     "has the contract %s and the role %s by its form",
     (contract, role) => {
-      expect(config(yamlOf(hardened(contract, role)))).toMatchObject({ contract, role, problem: undefined });
+      expect(config(toMachineConfigYaml(createHardenedDocuments(contract, role)))).toMatchObject({
+        contract,
+        role,
+        problem: undefined,
+      });
     },
   );
 
   test("has the known contract, whatever its form", () => {
-    expect(config(yamlOf(hardened("1.13")), "1.14").contract).toBe("1.14");
-    expect(config(yamlOf(hardened("1.14")), "1.13").contract).toBe("1.13");
+    expect(config(toMachineConfigYaml(createHardenedDocuments("1.13")), "1.14").contract).toBe("1.14");
+    expect(config(toMachineConfigYaml(createHardenedDocuments("1.14")), "1.13").contract).toBe("1.13");
     expect(config("machine: {}\n---\napiVersion: v1alpha1\nkind: KubeSpanConfig\n").contract).toBe("1.13");
   });
 
@@ -48,12 +57,12 @@ describe("a machine configuration", () => {
 
   test("prefers a separate document to the part of v1alpha1 that it replaces", () => {
     const both = config("machine: {kubelet: {image: a}}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\nimage: b\n");
-    expect(within(both.section("KubeletConfig", "machine", "kubelet"), "image")).toEqual({
+    expect(getNestedField(both.section("KubeletConfig", "machine", "kubelet"), "image")).toEqual({
       field: "KubeletConfig.image",
       value: "b",
     });
     const old = config("machine: {kubelet: {image: a}}");
-    expect(within(old.section("KubeletConfig", "machine", "kubelet"), "image")).toEqual({
+    expect(getNestedField(old.section("KubeletConfig", "machine", "kubelet"), "image")).toEqual({
       field: "machine.kubelet.image",
       value: "a",
     });
@@ -61,12 +70,12 @@ describe("a machine configuration", () => {
   });
 
   test("names elements by their index", () => {
-    const list = items(config("machine: {certSANs: [a, b]}").main("machine", "certSANs"));
+    const list = listItemFields(config("machine: {certSANs: [a, b]}").main("machine", "certSANs"));
     expect(list).toEqual([
       { field: "machine.certSANs.0", value: "a" },
       { field: "machine.certSANs.1", value: "b" },
     ]);
-    expect(items({ field: "x", value: "a" })).toEqual([]);
+    expect(listItemFields({ field: "x", value: "a" })).toEqual([]);
   });
 });
 
@@ -87,7 +96,7 @@ describe("values are read as Talos reads them", () => {
     ["", "other"],
     [["true"], "other"],
   ] as const)("the switch %j is %s", (value, expected) => {
-    expect(truth(value)).toBe(expected);
+    expect(parseTalosBoolean(value)).toBe(expected);
   });
 
   test.each([
@@ -99,11 +108,11 @@ describe("values are read as Talos reads them", () => {
     ["", Number.NaN],
     [undefined, Number.NaN],
   ] as const)("the number %j is %s", (value, expected) => {
-    expect(decimal(value)).toBe(expected);
+    expect(parseDecimalInteger(value)).toBe(expected);
   });
 
   test("a list of texts has its texts", () => {
-    expect(texts(["a", null, true, "b"])).toEqual(["a", "b"]);
-    expect(texts("a")).toEqual([]);
+    expect(listStringItems(["a", null, true, "b"])).toEqual(["a", "b"]);
+    expect(listStringItems("a")).toEqual([]);
   });
 });

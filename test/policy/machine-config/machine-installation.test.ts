@@ -1,10 +1,15 @@
-import { machineInstallation, supportedReleases } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { installerPinnedPolicy, releasesSupportedPolicy } from "../../../policy/machine-config/node-features";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  createTalosEnvironmentResource,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(machineInstallation);
-describeMachineConfigRule(supportedReleases);
+describeMachineConfigPolicy(installerPinnedPolicy);
+describeMachineConfigPolicy(releasesSupportedPolicy);
 
 describe("machine-installation", () => {
   test.each([
@@ -13,22 +18,42 @@ describe("machine-installation", () => {
     `ghcr.io/siderolabs/installer@sha256:${"0".repeat(64)}`,
     `ghcr.io/siderolabs/installer:latest@sha256:${"0".repeat(64)}`,
   ])("passes for %s", (image) => {
-    const documents = changed(hardened("1.13"), ["", "machine/install", { image, disk: "/dev/sda" }]);
-    expect(told(machineInstallation, carried(documents))).toEqual(PASS);
+    const documents = applyDocumentChanges(createHardenedDocuments("1.13"), [
+      "",
+      "machine/install",
+      { image, disk: "/dev/sda" },
+    ]);
+    expect(getPolicyReport(installerPinnedPolicy, toMachineConfigResource(documents))).toEqual(PASSED_REPORT);
   });
 
   test("passes for an installation that keeps the disk, and with discovery on", () => {
     const document = { installer: { image: "ghcr.io/siderolabs/installer:v1.14.1" }, provisioning: { wipe: false } };
     expect(
-      told(machineInstallation, carried(changed(hardened("1.14"), ["UnattendedInstallConfig", "", document]))),
-    ).toEqual(PASS);
+      getPolicyReport(
+        installerPinnedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.14"), ["UnattendedInstallConfig", "", document]),
+        ),
+      ),
+    ).toEqual(PASSED_REPORT);
     expect(
-      told(machineInstallation, carried(changed(hardened("1.13"), ["", "cluster/discovery", { enabled: true }]))),
-    ).toEqual(PASS);
+      getPolicyReport(
+        installerPinnedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.13"), ["", "cluster/discovery", { enabled: true }]),
+        ),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("treats missing discovery settings as off with Talos 1.14", () => {
-    const documents = changed(hardened("1.13"), ["", "cluster/discovery", undefined]);
-    expect(told(machineInstallation, facts("1.14"), carried(documents))).toEqual(PASS);
+    const documents = applyDocumentChanges(createHardenedDocuments("1.13"), ["", "cluster/discovery", undefined]);
+    expect(
+      getPolicyReport(
+        installerPinnedPolicy,
+        createTalosEnvironmentResource("1.14"),
+        toMachineConfigResource(documents),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 });

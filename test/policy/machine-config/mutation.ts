@@ -1,20 +1,25 @@
 /** Forms of a change to a hardened machine configuration, in either contract. */
-import { type Change, CONTRACTS, type Contract, type Role } from "../../support/policy/machine-config-fixture";
+import {
+  type DocumentChange,
+  TALOS_MINOR_VERSIONS,
+  type TalosMinorVersion,
+  type TalosNodeRole,
+} from "../../support/policy/machine-config-fixture";
 
 export interface MachineConfigMutation {
   /** Name of the rule. */
   readonly rule: string;
-  readonly contract: Contract;
-  readonly role: Role;
+  readonly contract: TalosMinorVersion;
+  readonly role: TalosNodeRole;
   readonly change: string;
-  readonly changes: readonly Change[];
+  readonly changes: readonly DocumentChange[];
   /** Messages, without the name of the configuration. */
   readonly findings: readonly string[];
 }
 
 export type Component = "apiServer" | "controllerManager" | "scheduler" | "kubelet" | "etcd";
 
-const PLACES: Readonly<Record<Component, readonly [legacy: string, kind: string]>> = {
+const COMPONENT_LOCATIONS: Readonly<Record<Component, readonly [legacy: string, kind: string]>> = {
   apiServer: ["cluster", "KubeAPIServerConfig"],
   controllerManager: ["cluster", "KubeControllerManagerConfig"],
   scheduler: ["cluster", "KubeSchedulerConfig"],
@@ -22,40 +27,50 @@ const PLACES: Readonly<Record<Component, readonly [legacy: string, kind: string]
   etcd: ["cluster", ""],
 };
 
-export function place(
-  contract: Contract,
+export function locateComponentSettings(
+  contract: TalosMinorVersion,
   component: Component,
 ): { readonly kind: string; readonly path: string; readonly field: string } {
-  const [legacy, kind] = PLACES[component];
+  const [legacy, kind] = COMPONENT_LOCATIONS[component];
   return contract === "1.13" || component === "etcd"
     ? { kind: "", path: `${legacy}/${component}/`, field: `${legacy}.${component}` }
     : { kind, path: "", field: kind };
 }
 
 /** A setting of a component, in the form of the contract. */
-export function setting(contract: Contract, component: Component, path: string, value: unknown): Change {
-  const { kind, path: before } = place(contract, component);
+export function setting(
+  contract: TalosMinorVersion,
+  component: Component,
+  path: string,
+  value: unknown,
+): DocumentChange {
+  const { kind, path: before } = locateComponentSettings(contract, component);
   return [kind, `${before}${path}`, value];
 }
 
-export function argument(contract: Contract, component: Component, name: string, value: unknown): Change {
+export function argument(
+  contract: TalosMinorVersion,
+  component: Component,
+  name: string,
+  value: unknown,
+): DocumentChange {
   return setting(contract, component, `extraArgs/${name}`, value);
 }
 
-export function argumentField(contract: Contract, component: Component, name = ""): string {
-  return `${place(contract, component).field}.extraArgs${name === "" ? "" : `.${name}`}`;
+export function argumentField(contract: TalosMinorVersion, component: Component, name = ""): string {
+  return `${locateComponentSettings(contract, component).field}.extraArgs${name === "" ? "" : `.${name}`}`;
 }
 
 export interface Row {
   readonly change: string;
-  readonly changes: (contract: Contract) => readonly Change[];
-  readonly findings: (contract: Contract) => readonly string[];
-  readonly contracts?: readonly Contract[];
-  readonly role?: Role;
+  readonly changes: (contract: TalosMinorVersion) => readonly DocumentChange[];
+  readonly findings: (contract: TalosMinorVersion) => readonly string[];
+  readonly contracts?: readonly TalosMinorVersion[];
+  readonly role?: TalosNodeRole;
 }
 
 export function mutations(rule: string, rows: readonly Row[]): readonly MachineConfigMutation[] {
-  return rows.flatMap(({ change, changes, findings, contracts = CONTRACTS, role = "control-plane" }) =>
+  return rows.flatMap(({ change, changes, findings, contracts = TALOS_MINOR_VERSIONS, role = "control-plane" }) =>
     contracts.map((contract) => ({
       rule,
       contract,
@@ -85,9 +100,9 @@ export function argumentRow(
 
 /** A change of one form only. */
 export function row(
-  contract: Contract,
+  contract: TalosMinorVersion,
   change: string,
-  changes: readonly Change[],
+  changes: readonly DocumentChange[],
   ...findings: readonly string[]
 ): Row {
   return { change, changes: () => changes, findings: () => findings, contracts: [contract] };

@@ -1,9 +1,9 @@
 /** The kubelet and the kernel. */
 import {
   argumentRow,
+  locateComponentSettings,
   type MachineConfigMutation,
   mutations,
-  place,
   type Row,
   row,
   setting,
@@ -83,7 +83,9 @@ const kubelet = mutations("kubelet-settings-must-be-hardened", [
   {
     change: "no system-call profile",
     changes: (contract) => [setting(contract, "kubelet", "defaultRuntimeSeccompProfileEnabled", undefined)],
-    findings: (contract) => [`${place(contract, "kubelet").field}.defaultRuntimeSeccompProfileEnabled must be true`],
+    findings: (contract) => [
+      `${locateComponentSettings(contract, "kubelet").field}.defaultRuntimeSeccompProfileEnabled must be true`,
+    ],
   },
   row(
     "1.13",

@@ -1,9 +1,13 @@
-import { podSecurity } from "../../../policy/machine-config/control-plane";
-import { failed, PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { podSecurityDefaultSetPolicy } from "../../../policy/machine-config/control-plane";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(podSecurity, { roles: ["control-plane"] });
+describeMachineConfigPolicy(podSecurityDefaultSetPolicy, { roles: ["control-plane"] });
 
 describe("pod-security", () => {
   const PATH = "cluster/apiServer/admissionControl";
@@ -11,17 +15,22 @@ describe("pod-security", () => {
   test("passes for stricter levels", () => {
     const defaults = { enforce: "restricted", audit: "restricted", warn: "restricted" };
     const plugins = [{ name: "EventRateLimit" }, { name: "PodSecurity", configuration: { defaults } }];
-    expect(told(podSecurity, carried(changed(hardened("1.13"), ["", PATH, plugins])))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        podSecurityDefaultSetPolicy,
+        toMachineConfigResource(applyDocumentChanges(createHardenedDocuments("1.13"), ["", PATH, plugins])),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   describe("versions of the levels", () => {
     const IMAGE = "cluster/apiServer/image";
     const judged = (image: unknown, version: string | undefined) =>
-      told(
-        podSecurity,
-        carried(
-          changed(
-            hardened("1.13"),
+      getPolicyReport(
+        podSecurityDefaultSetPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(
+            createHardenedDocuments("1.13"),
             ["", IMAGE, image],
             ["", `${PATH}/0/configuration/defaults/enforce-version`, version],
           ),
@@ -57,8 +66,13 @@ describe("pod-security", () => {
       configuration: { defaults: { enforce: "baseline", audit: "restricted", warn: "restricted" } },
     };
     const plugins = [good, { name: "PodSecurity", configuration: { defaults: { enforce: "baseline" } } }];
-    expect(told(podSecurity, carried(changed(hardened("1.13"), ["", PATH, plugins])))).toEqual(
-      failed(
+    expect(
+      getPolicyReport(
+        podSecurityDefaultSetPolicy,
+        toMachineConfigResource(applyDocumentChanges(createHardenedDocuments("1.13"), ["", PATH, plugins])),
+      ),
+    ).toEqual(
+      toFailedReport(
         ...["audit", "warn"].map(
           (mode) =>
             `machine-configs: node: cluster.apiServer.admissionControl.1.configuration.defaults.${mode} must be restricted`,

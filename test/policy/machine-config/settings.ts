@@ -1,11 +1,11 @@
 /** Settings and documents that give the host away. */
-import { type MachineConfigMutation, mutations, place, type Row, row, setting } from "./mutation";
+import { locateComponentSettings, type MachineConfigMutation, mutations, type Row, row, setting } from "./mutation";
 
 const FILES = "must not be set: it shares the host's files with something that no policy judges";
 const MANIFESTS = "must not be set: Talos applies these manifests as an administrator, and no policy checks them";
 const PODS = "must not be set: such a container bypasses admission and may do anything on the host";
-const AUTHORITIES = "must not be set: the owner of another CA's key could sign in as anybody";
-const ONE_AUTHORITY = "must have one CA: the owner of another CA's key could sign in as anybody";
+const NO_OTHER_CAS_MESSAGE = "must not be set: the owner of another CA's key could sign in as anybody";
+const ONE_CA_MESSAGE = "must have one CA: the owner of another CA's key could sign in as anybody";
 const RUNTIME = "must not be set: it changes what containers may do";
 const INSECURE = "must be false: the node would accept images from anybody who answers";
 const HTTPS = "must be an https URL: nothing else proves who answers";
@@ -43,8 +43,8 @@ function unwanted(kind: string, body: Record<string, unknown>, says: string): Ro
 
 export const settingMutations: readonly MachineConfigMutation[] = mutations("unused-features-must-be-off", [
   main("machine/pods", [POD], PODS),
-  main("machine/acceptedCAs", [{ crt: "secret:another" }], AUTHORITIES),
-  main("cluster/acceptedCAs", [{ crt: "secret:another" }], AUTHORITIES),
+  main("machine/acceptedCAs", [{ crt: "secret:another" }], NO_OTHER_CAS_MESSAGE),
+  main("cluster/acceptedCAs", [{ crt: "secret:another" }], NO_OTHER_CAS_MESSAGE),
   main("cluster/extraManifests", ["http://198.51.100.7/x.yaml"], MANIFESTS),
   main("cluster/inlineManifests", [{ name: "x", contents: "{}" }], MANIFESTS),
   main("cluster/externalCloudProvider/manifests", ["https://x"], MANIFESTS),
@@ -120,7 +120,7 @@ export const settingMutations: readonly MachineConfigMutation[] = mutations("unu
     "1.14",
     "another authority",
     [["KubeAPIServerCAConfig", "acceptedCAs", ["secret:another"]]],
-    `KubeAPIServerCAConfig ${ONE_AUTHORITY}`,
+    `KubeAPIServerCAConfig ${ONE_CA_MESSAGE}`,
   ),
   ...(
     [
@@ -135,13 +135,13 @@ export const settingMutations: readonly MachineConfigMutation[] = mutations("unu
         ["KubeNodeConfig", "annotations", { "palisade/keys": stage }],
         ["KubeAPIServerCAConfig", "acceptedCAs", [...accepted]],
       ],
-      `KubeAPIServerCAConfig ${ONE_AUTHORITY}`,
+      `KubeAPIServerCAConfig ${ONE_CA_MESSAGE}`,
     ),
   ),
   {
     change: "an authority more on a worker",
     changes: () => [["KubeAPIServerCAConfig", "acceptedCAs", ["secret:certs.k8s.crt", "secret:another"]]],
-    findings: () => [`KubeAPIServerCAConfig ${ONE_AUTHORITY}`],
+    findings: () => [`KubeAPIServerCAConfig ${ONE_CA_MESSAGE}`],
     contracts: ["1.14"],
     role: "worker",
   },
@@ -149,7 +149,7 @@ export const settingMutations: readonly MachineConfigMutation[] = mutations("unu
     (component): Row => ({
       change: `volumes of the host for ${component}`,
       changes: (contract) => [setting(contract, component, "extraVolumes", [{ hostPath: "/", mountPath: "/x" }])],
-      findings: (contract) => [`${place(contract, component).field}.extraVolumes ${FILES}`],
+      findings: (contract) => [`${locateComponentSettings(contract, component).field}.extraVolumes ${FILES}`],
     }),
   ),
   row(
@@ -174,7 +174,7 @@ export const settingMutations: readonly MachineConfigMutation[] = mutations("unu
     "1.14",
     "tokens that somebody else signs",
     [["KubeServiceAccountConfig", "accepted", { publicKeys: ["x"] }]],
-    `KubeServiceAccountConfig.accepted.publicKeys ${AUTHORITIES}`,
+    `KubeServiceAccountConfig.accepted.publicKeys ${NO_OTHER_CAS_MESSAGE}`,
   ),
 ]);
 

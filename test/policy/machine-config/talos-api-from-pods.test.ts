@@ -1,9 +1,13 @@
-import { talosApiFromPods } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../../support/policy/fixture";
-import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { podTalosApiAccessLimitedPolicy } from "../../../policy/machine-config/node-features";
+import { getPolicyReport, PASSED_REPORT } from "../../support/policy/fixture";
+import {
+  applyDocumentChanges,
+  createHardenedDocuments,
+  toMachineConfigResource,
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(talosApiFromPods);
+describeMachineConfigPolicy(podTalosApiAccessLimitedPolicy);
 
 describe("talos-api-from-pods", () => {
   const backup = { allowedRoles: ["os:etcd:backup"], allowedKubernetesNamespaces: ["backup"] };
@@ -14,12 +18,22 @@ describe("talos-api-from-pods", () => {
     ["off by default", { allowedRoles: ["os:admin"] }],
     ["of one role in one namespace", { enabled: true, ...backup }],
   ])("passes for access %s", (_, value) => {
-    expect(told(talosApiFromPods, carried(changed(hardened("1.13"), ["", PATH, value])))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        podTalosApiAccessLimitedPolicy,
+        toMachineConfigResource(applyDocumentChanges(createHardenedDocuments("1.13"), ["", PATH, value])),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("passes for a document of one role in one namespace", () => {
     expect(
-      told(talosApiFromPods, carried(changed(hardened("1.14"), ["KubeTalosAPIAccessConfig", "", backup]))),
-    ).toEqual(PASS);
+      getPolicyReport(
+        podTalosApiAccessLimitedPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.14"), ["KubeTalosAPIAccessConfig", "", backup]),
+        ),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 });

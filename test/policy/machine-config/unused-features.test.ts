@@ -1,19 +1,19 @@
-import { unusedFeatures } from "../../../policy/machine-config/node-features";
-import { failed, PASS, told } from "../../support/policy/fixture";
+import { unusedFeaturesOffPolicy } from "../../../policy/machine-config/node-features";
+import { getPolicyReport, PASSED_REPORT, toFailedReport } from "../../support/policy/fixture";
 import {
-  bootFirewall,
-  type Change,
-  carried,
-  changed,
-  facts,
-  hardened,
+  applyDocumentChanges,
+  createBootFirewallDocuments,
+  createHardenedDocuments,
+  createTalosEnvironmentResource,
+  type DocumentChange,
+  toMachineConfigResource,
 } from "../../support/policy/machine-config-fixture";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(unusedFeatures, { partial: true });
+describeMachineConfigPolicy(unusedFeaturesOffPolicy, { partial: true });
 
 describe("unused-features", () => {
-  test.each<[string, "1.13" | "1.14", Change]>([
+  test.each<[string, "1.13" | "1.14", DocumentChange]>([
     ["host DNS that is on", "1.13", ["", "machine/features/hostDNS", { enabled: true, forwardKubeDNSToHost: true }]],
     ["host DNS that is not mentioned", "1.13", ["", "machine/features/hostDNS", undefined]],
     ["no word about scheduling", "1.13", ["", "cluster/allowSchedulingOnControlPlanes", undefined]],
@@ -24,10 +24,15 @@ describe("unused-features", () => {
       ["KubeNodeConfig", "taints", { "node-role.kubernetes.io/control-plane": "x:NoExecute" }],
     ],
   ])("passes for %s", (_, contract, change) => {
-    expect(told(unusedFeatures, carried(changed(hardened(contract), change)))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        unusedFeaturesOffPolicy,
+        toMachineConfigResource(applyDocumentChanges(createHardenedDocuments(contract), change)),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, "1.13" | "1.14", Change]>([
+  test.each<[string, "1.13" | "1.14", DocumentChange]>([
     ["empty lists, as Talos generates them", "1.13", ["", "cluster/extraManifests", []]],
     ["Talos' own network", "1.13", ["", "cluster/network/cni", { name: "flannel" }]],
     ["links that there are", "1.13", ["", "machine/network", { interfaces: [{ interface: "eth0", dhcp: true }] }]],
@@ -42,7 +47,12 @@ describe("unused-features", () => {
     ["logs inside", "1.13", ["", "machine/logging", { destinations: [{ endpoint: "udp://10.9.8.7:514" }] }]],
     ["logs on the node", "1.14", ["KmsgLogConfig", "", { name: "x", url: "tcp://[::1]:514/" }]],
   ])("accepts %s", (_, contract, change) => {
-    expect(told(unusedFeatures, carried(changed(hardened(contract), change)))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        unusedFeaturesOffPolicy,
+        toMachineConfigResource(applyDocumentChanges(createHardenedDocuments(contract), change)),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -53,26 +63,45 @@ describe("unused-features", () => {
     "no address",
     7,
   ])("sends no logs to %s", (endpoint) => {
-    const documents = changed(hardened("1.13"), ["", "machine/logging", { destinations: [{ endpoint }] }]);
-    expect(told(unusedFeatures, carried(documents)).outcome).toBe("fail");
+    const documents = applyDocumentChanges(createHardenedDocuments("1.13"), [
+      "",
+      "machine/logging",
+      { destinations: [{ endpoint }] },
+    ]);
+    expect(getPolicyReport(unusedFeaturesOffPolicy, toMachineConfigResource(documents)).outcome).toBe("fail");
   });
 
   test("judges documents of a node that waits for its configuration", () => {
-    const boot = changed(bootFirewall(), ["ContainerConfig", "", { name: "x", image: "x" }]);
-    expect(told(unusedFeatures, carried(boot))).toEqual(
-      failed(
+    const boot = applyDocumentChanges(createBootFirewallDocuments(), [
+      "ContainerConfig",
+      "",
+      { name: "x", image: "x" },
+    ]);
+    expect(getPolicyReport(unusedFeaturesOffPolicy, toMachineConfigResource(boot))).toEqual(
+      toFailedReport(
         "machine-configs: node: ContainerConfig must not be set: such a container bypasses admission and may do anything on the host",
       ),
     );
   });
 
   test("accepts Talos 1.14's own taint for control planes", () => {
-    expect(told(unusedFeatures, facts("1.14"), carried(hardened("1.13")))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        unusedFeaturesOffPolicy,
+        createTalosEnvironmentResource("1.14"),
+        toMachineConfigResource(createHardenedDocuments("1.13")),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("allows workloads on workers", () => {
     expect(
-      told(unusedFeatures, carried(changed(hardened("1.14", "worker"), ["KubeNodeConfig", "taints", undefined]))),
-    ).toEqual(PASS);
+      getPolicyReport(
+        unusedFeaturesOffPolicy,
+        toMachineConfigResource(
+          applyDocumentChanges(createHardenedDocuments("1.14", "worker"), ["KubeNodeConfig", "taints", undefined]),
+        ),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 });

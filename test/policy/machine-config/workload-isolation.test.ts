@@ -1,4 +1,4 @@
-import { workloadIsolation } from "../../../policy/machine-config/node-features";
-import { describeMachineConfigRule } from "../machine-config-cases";
+import { workloadIsolationEnabledPolicy } from "../../../policy/machine-config/node-features";
+import { describeMachineConfigPolicy } from "../machine-config-cases";
 
-describeMachineConfigRule(workloadIsolation, { contracts: ["1.14"] });
+describeMachineConfigPolicy(workloadIsolationEnabledPolicy, { contracts: ["1.14"] });

@@ -1,33 +1,36 @@
-import { auditBucket } from "../../../policy/monitoring/trail";
+import { auditBucketPrivateAndLockedPolicy } from "../../../policy/monitoring/trail";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { BUCKET, type BucketParts, bucket, MANAGEMENT, NO_DELIVERIES, objectsOf, trail } from "../storage-fixture";
 
-const saysOf = (parts: BucketParts, inputs: Inputs = {}) => told(auditBucket, ...bucket("audit", parts), trail(inputs));
+const getReport = (parts: BucketParts, inputs: FixtureProperties = {}) =>
+  getPolicyReport(auditBucketPrivateAndLockedPolicy, ...bucket("audit", parts), trail(inputs));
 
 const LOGGED = "audit: access to its objects must be recorded, by CloudTrail or by access logs in another bucket";
 const UNLOCKED = "audit: must lock its objects by default (object lock with a default retention)";
 const blocks = { blockPublicAcls: true, blockPublicPolicy: false, ignorePublicAcls: true };
 
 test("passes for a trail's bucket, and for a tagged one", () => {
-  expect(saysOf({})).toEqual(PASS);
+  expect(getReport({})).toEqual(PASSED_REPORT);
   const tagged = bucket("audit", {
     bucket: { tags: { "palisade:role": "audit" } },
     settings: { BucketLogging: { targetBucket: "logs" } },
   });
-  expect(told(auditBucket, ...tagged)).toEqual(PASS);
+  expect(getPolicyReport(auditBucketPrivateAndLockedPolicy, ...tagged)).toEqual(PASSED_REPORT);
 });
 
 test("ignores other buckets", () => {
-  expect(told(auditBucket, resource(BUCKET, "other"))).toEqual(NOT_APPLICABLE);
+  expect(getPolicyReport(auditBucketPrivateAndLockedPolicy, createResource(BUCKET, "other"))).toEqual(
+    NOT_APPLICABLE_REPORT,
+  );
 });
 
 test.each<[BucketParts["settings"], string]>([
@@ -44,34 +47,34 @@ test.each<[BucketParts["settings"], string]>([
   [{ BucketObjectLockConfiguration: null }, UNLOCKED],
   [{ BucketObjectLockConfiguration: { objectLockEnabled: "Enabled" } }, UNLOCKED],
 ])("refuses %j", (settings, message) => {
-  expect(saysOf({ settings: settings ?? {} })).toEqual(failed(message));
+  expect(getReport({ settings: settings ?? {} })).toEqual(toFailedReport(message));
 });
 
 test("requires records of access to the files, except for the trail's own deliveries", () => {
-  const selectors = (...more: readonly Inputs[]) => ({
+  const selectors = (...more: readonly FixtureProperties[]) => ({
     advancedEventSelectors: [MANAGEMENT, objectsOf("arn:aws:s3:::test-audit/", ...more)],
   });
-  expect(saysOf({}, selectors())).toEqual(PASS);
-  expect(saysOf({}, selectors(NO_DELIVERIES))).toEqual(PASS);
-  expect(saysOf({}, { advancedEventSelectors: [MANAGEMENT] })).toEqual(failed(LOGGED));
-  expect(saysOf({}, selectors({ field: "eventName", notEquals: ["GetObject"] }))).toEqual(failed(LOGGED));
+  expect(getReport({}, selectors())).toEqual(PASSED_REPORT);
+  expect(getReport({}, selectors(NO_DELIVERIES))).toEqual(PASSED_REPORT);
+  expect(getReport({}, { advancedEventSelectors: [MANAGEMENT] })).toEqual(toFailedReport(LOGGED));
+  expect(getReport({}, selectors({ field: "eventName", notEquals: ["GetObject"] }))).toEqual(toFailedReport(LOGGED));
 });
 
 test("cannot judge what is unknown or not in the stack", () => {
   const hidden = {
-    BucketVersioning: { versioningConfiguration: UNKNOWN },
-    BucketPublicAccessBlock: { blockPublicAcls: UNKNOWN },
-    BucketObjectLockConfiguration: { rule: UNKNOWN },
+    BucketVersioning: { versioningConfiguration: UNKNOWN_STRING },
+    BucketPublicAccessBlock: { blockPublicAcls: UNKNOWN_STRING },
+    BucketObjectLockConfiguration: { rule: UNKNOWN_STRING },
   };
-  expect(saysOf({ settings: hidden })).toEqual(
-    undecided(
+  expect(getReport({ settings: hidden })).toEqual(
+    toUndecidedReport(
       "audit: its public access block is not known",
       "audit: must keep versions of its objects; whether it is so is not known",
       "audit: its object lock is not known",
     ),
   );
-  expect(told(auditBucket, trail())).toEqual(
-    undecided("trail: its bucket is not in the stack, so it cannot be looked at"),
+  expect(getPolicyReport(auditBucketPrivateAndLockedPolicy, trail())).toEqual(
+    toUndecidedReport("trail: its bucket is not in the stack, so it cannot be looked at"),
   );
 });
 
@@ -79,14 +82,19 @@ test("decides at the first preview, from the engine's references to ids", () => 
   const [made, ...settings] = bucket("audit", { settings: { BucketLogging: { targetBucket: "logs" } } });
   if (made === undefined) throw new Error("no bucket");
   const first = (one: (typeof settings)[number], property: string) =>
-    resource(
+    createResource(
       one.type,
       one.urn.slice(-5),
-      { ...one.inputs, [property]: UNKNOWN },
+      { ...one.inputs, [property]: UNKNOWN_STRING },
       { id: null, refersTo: { [property]: [made] } },
     );
-  const unmade = resource(BUCKET, "audit", { objectLockEnabled: true }, { id: null });
+  const unmade = createResource(BUCKET, "audit", { objectLockEnabled: true }, { id: null });
   expect(
-    told(auditBucket, unmade, ...settings.map((one) => first(one, "bucket")), first(trail(), "s3BucketName")),
-  ).toEqual(PASS);
+    getPolicyReport(
+      auditBucketPrivateAndLockedPolicy,
+      unmade,
+      ...settings.map((one) => first(one, "bucket")),
+      first(trail(), "s3BucketName"),
+    ),
+  ).toEqual(PASSED_REPORT);
 });

@@ -1,22 +1,22 @@
-import { matchesEvent, OWN, type Sample } from "../../../policy/monitoring/security-events";
-import { UNKNOWN, type Value } from "../../../policy/stack/value";
+import { matchesEventPattern, OWN_ACCOUNT_VALUE, type SampleEvent } from "../../../policy/monitoring/security-events";
+import { type ResourceValue, UNKNOWN } from "../../../policy/stack/value";
 
 const RECORD = {
   eventName: "DisableKey",
   eventSource: "kms.amazonaws.com",
-  awsRegion: OWN,
+  awsRegion: OWN_ACCOUNT_VALUE,
   readOnly: false,
   errorCode: null,
   userIdentity: { type: "Root" },
   resources: [{ ARN: "arn:one" }, { ARN: "arn:two" }],
   severity: 8,
-} satisfies Sample;
-const EVENT: Sample = { source: "aws.kms", account: OWN, detail: RECORD };
+} satisfies SampleEvent;
+const EVENT: SampleEvent = { source: "aws.kms", account: OWN_ACCOUNT_VALUE, detail: RECORD };
 
-const detail = (pattern: Value) => matchesEvent({ detail: pattern }, EVENT);
+const detail = (pattern: ResourceValue) => matchesEventPattern({ detail: pattern }, EVENT);
 
 describe("a pattern of EventBridge", () => {
-  test.each<[Value]>([
+  test.each<[ResourceValue]>([
     [{}],
     [{ eventName: ["DisableKey", "EnableKey"], readOnly: [false], errorCode: [null] }],
     [{ eventName: [{ "anything-but": ["EnableKey"] }] }],
@@ -28,7 +28,7 @@ describe("a pattern of EventBridge", () => {
     expect(detail(pattern)).toBe(true);
   });
 
-  test.each<[Value]>([
+  test.each<[ResourceValue]>([
     [{ eventName: ["disablekey"] }],
     [{ eventName: [] }],
     [{ eventName: ["DisableKey"], readOnly: [true] }],
@@ -51,6 +51,6 @@ describe("a pattern of EventBridge", () => {
     expect(detail({ eventName: [{ "anything-but": { prefix: ["Get", "List"] } }] })).toBe(UNKNOWN);
     expect(detail({ eventName: [UNKNOWN, "DisableKey"] })).toBe(true);
     expect(detail({ eventName: [UNKNOWN], severity: [1] })).toBe(false);
-    expect(matchesEvent(UNKNOWN, EVENT)).toBe(UNKNOWN);
+    expect(matchesEventPattern(UNKNOWN, EVENT)).toBe(UNKNOWN);
   });
 });

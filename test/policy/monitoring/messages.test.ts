@@ -1,89 +1,101 @@
-import { messageEncryption, messagePrincipals } from "../../../policy/monitoring/functions";
+import { topicsAndQueuesEncryptedPolicy, topicsAndQueuesNotPublicPolicy } from "../../../policy/monitoring/functions";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { ACCOUNT, document, ROOT } from "../../support/policy/policy-documents";
+import { ACCOUNT_ROOT_PRINCIPAL, createIamPolicyJson, TEST_ACCOUNT_ID } from "../../support/policy/policy-documents";
 
 const TOPIC = "aws:sns/topic:Topic";
 const QUEUE = "aws:sqs/queue:Queue";
-const key = resource("aws:kms/key:Key", "key", {}, { id: null });
+const key = createResource("aws:kms/key:Key", "key", {}, { id: null });
 
 describe("message encryption", () => {
-  const judged = (type: string, inputs: Inputs) => told(messageEncryption, resource(type, "made", inputs));
+  const judged = (type: string, inputs: FixtureProperties) =>
+    getPolicyReport(topicsAndQueuesEncryptedPolicy, createResource(type, "made", inputs));
 
   test("passes with a key, and with SQS' default encryption", () => {
-    for (const type of [TOPIC, QUEUE]) expect(judged(type, { kmsMasterKeyId: "alias/a" })).toEqual(PASS);
-    expect(judged(QUEUE, {})).toEqual(PASS);
-    expect(judged(QUEUE, { sqsManagedSseEnabled: true })).toEqual(PASS);
-    expect(judged(QUEUE, { sqsManagedSseEnabled: false, kmsMasterKeyId: "alias/a" })).toEqual(PASS);
+    for (const type of [TOPIC, QUEUE]) expect(judged(type, { kmsMasterKeyId: "alias/a" })).toEqual(PASSED_REPORT);
+    expect(judged(QUEUE, {})).toEqual(PASSED_REPORT);
+    expect(judged(QUEUE, { sqsManagedSseEnabled: true })).toEqual(PASSED_REPORT);
+    expect(judged(QUEUE, { sqsManagedSseEnabled: false, kmsMasterKeyId: "alias/a" })).toEqual(PASSED_REPORT);
   });
 
   test("fails for a topic without a key, and for a queue without encryption", () => {
     for (const inputs of [{}, { kmsMasterKeyId: "" }])
-      expect(judged(TOPIC, inputs)).toEqual(failed("made: kmsMasterKeyId must name a key"));
-    expect(judged(QUEUE, { sqsManagedSseEnabled: false })).toEqual(failed("made: kmsMasterKeyId must name a key"));
+      expect(judged(TOPIC, inputs)).toEqual(toFailedReport("made: kmsMasterKeyId must name a key"));
+    expect(judged(QUEUE, { sqsManagedSseEnabled: false })).toEqual(
+      toFailedReport("made: kmsMasterKeyId must name a key"),
+    );
   });
 
   test("accepts a key without an id yet, and no other unknown value", () => {
     const refersTo = { kmsMasterKeyId: [key] };
-    const made = resource(TOPIC, "made", { kmsMasterKeyId: UNKNOWN }, { refersTo });
-    expect(told(messageEncryption, made, key)).toEqual(PASS);
-    const open = undecided("made: kmsMasterKeyId must name a key; whether it is so is not known");
-    expect(judged(TOPIC, { kmsMasterKeyId: UNKNOWN })).toEqual(open);
-    expect(judged(QUEUE, { sqsManagedSseEnabled: false, kmsMasterKeyId: UNKNOWN })).toEqual(open);
+    const made = createResource(TOPIC, "made", { kmsMasterKeyId: UNKNOWN_STRING }, { refersTo });
+    expect(getPolicyReport(topicsAndQueuesEncryptedPolicy, made, key)).toEqual(PASSED_REPORT);
+    const open = toUndecidedReport("made: kmsMasterKeyId must name a key; whether it is so is not known");
+    expect(judged(TOPIC, { kmsMasterKeyId: UNKNOWN_STRING })).toEqual(open);
+    expect(judged(QUEUE, { sqsManagedSseEnabled: false, kmsMasterKeyId: UNKNOWN_STRING })).toEqual(open);
   });
 
   test("ignores subscriptions", () => {
-    expect(judged("aws:sns/topicSubscription:TopicSubscription", {})).toEqual(NOT_APPLICABLE);
+    expect(judged("aws:sns/topicSubscription:TopicSubscription", {})).toEqual(NOT_APPLICABLE_REPORT);
   });
 });
 
 describe.each([TOPIC, QUEUE, "aws:sns/topicPolicy:TopicPolicy", "aws:sqs/queuePolicy:QueuePolicy"])(
   "policy of %s",
   (type) => {
-    const judged = (...statements: readonly Inputs[]) =>
-      told(messagePrincipals, resource(type, "made", { policy: document(...statements) }));
+    const judged = (...statements: readonly FixtureProperties[]) =>
+      getPolicyReport(
+        topicsAndQueuesNotPublicPolicy,
+        createResource(type, "made", { policy: createIamPolicyJson(...statements) }),
+      );
     const publish = { Action: "sns:Publish", Resource: "*" };
 
     test("passes if it names who may use it", () => {
       expect(
         judged(
-          { ...publish, Principal: ROOT },
+          { ...publish, Principal: ACCOUNT_ROOT_PRINCIPAL },
           { ...publish, Principal: { Service: "events.amazonaws.com" } },
-          { ...publish, Principal: "*", Condition: { StringEquals: { "aws:SourceOwner": ACCOUNT } } },
+          { ...publish, Principal: "*", Condition: { StringEquals: { "aws:SourceOwner": TEST_ACCOUNT_ID } } },
           { ...publish, Effect: "Deny", Principal: "*" },
         ),
-      ).toEqual(PASS);
+      ).toEqual(PASSED_REPORT);
     });
 
-    test.each<Inputs>([{ Principal: "*" }, { Principal: { AWS: "*" } }, { NotPrincipal: ROOT }])(
-      "fails for %j",
-      (who) => {
-        expect(judged({ ...publish, Principal: ROOT }, { ...publish, Principal: undefined, ...who })).toEqual(
-          failed("made: policy allows every principal (*) without a condition on the caller"),
-        );
-      },
-    );
+    test.each<FixtureProperties>([
+      { Principal: "*" },
+      { Principal: { AWS: "*" } },
+      { NotPrincipal: ACCOUNT_ROOT_PRINCIPAL },
+    ])("fails for %j", (who) => {
+      expect(
+        judged({ ...publish, Principal: ACCOUNT_ROOT_PRINCIPAL }, { ...publish, Principal: undefined, ...who }),
+      ).toEqual(toFailedReport("made: policy allows every principal (*) without a condition on the caller"));
+    });
 
     test("cannot judge an unknown policy", () => {
-      expect(told(messagePrincipals, resource(type, "made", { policy: UNKNOWN }))).toEqual(
-        undecided("made: policy is not known or not a policy document"),
-      );
+      expect(
+        getPolicyReport(topicsAndQueuesNotPublicPolicy, createResource(type, "made", { policy: UNKNOWN_STRING })),
+      ).toEqual(toUndecidedReport("made: policy is not known or not a policy document"));
     });
   },
 );
 
 test("messages need no policy, and other policies are ignored", () => {
-  expect(told(messagePrincipals, resource(TOPIC, "made"), resource(QUEUE, "made"))).toEqual(PASS);
-  const policy = document({ Action: "s3:GetObject", Resource: "*", Principal: "*" });
-  expect(told(messagePrincipals, resource("aws:s3/bucketPolicy:BucketPolicy", "made", { policy }))).toEqual(
-    NOT_APPLICABLE,
-  );
+  expect(
+    getPolicyReport(topicsAndQueuesNotPublicPolicy, createResource(TOPIC, "made"), createResource(QUEUE, "made")),
+  ).toEqual(PASSED_REPORT);
+  const policy = createIamPolicyJson({ Action: "s3:GetObject", Resource: "*", Principal: "*" });
+  expect(
+    getPolicyReport(
+      topicsAndQueuesNotPublicPolicy,
+      createResource("aws:s3/bucketPolicy:BucketPolicy", "made", { policy }),
+    ),
+  ).toEqual(NOT_APPLICABLE_REPORT);
 });

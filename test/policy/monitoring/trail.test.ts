@@ -1,20 +1,21 @@
-import { trail as rule } from "../../../policy/monitoring/trail";
+import { cloudTrailRecordsAccountPolicy as testedPolicy } from "../../../policy/monitoring/trail";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import { bucket, key, MANAGEMENT, objectsOf, trail } from "../storage-fixture";
 
 const BACKUPS = bucket("backups", { bucket: { tags: { "palisade:role": "backups" } } });
 const logs = key("logs");
-const saysOf = (inputs: Inputs) => told(rule, environment(), logs, ...BACKUPS, trail(inputs));
+const getReport = (inputs: FixtureProperties) =>
+  getPolicyReport(testedPolicy, createEnvironmentResource(), logs, ...BACKUPS, trail(inputs));
 
 const MUST_MANAGE = "trail: must record all management events: reads and changes, and those of KMS";
 const MUST_SEE = "trail: must record what happens to the objects of bucket backups";
@@ -22,12 +23,12 @@ const field = (name: string, operator: string, ...values: readonly string[]) => 
 const every = objectsOf("arn:aws:s3:::");
 
 test("passes for a complete trail, and for one with defaults", () => {
-  expect(saysOf({})).toEqual(PASS);
-  expect(saysOf({ enableLogging: true })).toEqual(PASS);
-  expect(told(rule, logs, trail())).toEqual(PASS);
+  expect(getReport({})).toEqual(PASSED_REPORT);
+  expect(getReport({ enableLogging: true })).toEqual(PASSED_REPORT);
+  expect(getPolicyReport(testedPolicy, logs, trail())).toEqual(PASSED_REPORT);
 });
 
-test.each<[Inputs, string]>([
+test.each<[FixtureProperties, string]>([
   [{ isMultiRegionTrail: false }, "trail: isMultiRegionTrail must be true"],
   [{ enableLogFileValidation: null }, "trail: enableLogFileValidation must be true"],
   [{ kmsKeyId: null }, "trail: kmsKeyId must be a customer-managed key: without it AWS's own key is used"],
@@ -59,7 +60,7 @@ test.each<[Inputs, string]>([
     MUST_SEE,
   ],
 ])("refuses %j", (inputs, message) => {
-  expect(saysOf(inputs)).toEqual(failed(message));
+  expect(getReport(inputs)).toEqual(toFailedReport(message));
 });
 
 test("one complete trail is enough", () => {
@@ -67,31 +68,37 @@ test("one complete trail is enough", () => {
     ...trail({ isMultiRegionTrail: false, kmsKeyId: null }),
     urn: "urn:pulumi:test::palisade::aws:cloudtrail/trail:Trail::poor",
   };
-  expect(told(rule, environment(), logs, poor, trail())).toEqual(PASS);
+  expect(getPolicyReport(testedPolicy, createEnvironmentResource(), logs, poor, trail())).toEqual(PASSED_REPORT);
 });
 
 test("events of objects may have a trail of their own", () => {
   const data = trail({ isMultiRegionTrail: false, advancedEventSelectors: [objectsOf("arn:aws:s3:::test-backups/")] });
   const other = { ...data, urn: `${data.urn}-of-objects` };
-  expect(told(rule, logs, ...BACKUPS, trail({ advancedEventSelectors: [MANAGEMENT] }), other)).toEqual(PASS);
+  expect(
+    getPolicyReport(testedPolicy, logs, ...BACKUPS, trail({ advancedEventSelectors: [MANAGEMENT] }), other),
+  ).toEqual(PASSED_REPORT);
 });
 
 test("a trail that is off doesn't count", () => {
-  const none = failed("environment: has no trail that is switched on");
-  expect(saysOf({ enableLogging: false })).toEqual(none);
-  expect(told(rule, environment())).toEqual(none);
-  expect(told(rule, environment({ trail: "existing" }))).toEqual(NOT_APPLICABLE);
-  expect(told(rule, resource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(NOT_APPLICABLE);
+  const none = toFailedReport("environment: has no trail that is switched on");
+  expect(getReport({ enableLogging: false })).toEqual(none);
+  expect(getPolicyReport(testedPolicy, createEnvironmentResource())).toEqual(none);
+  expect(getPolicyReport(testedPolicy, createEnvironmentResource({ trail: "existing" }))).toEqual(
+    NOT_APPLICABLE_REPORT,
+  );
+  expect(getPolicyReport(testedPolicy, createResource("aws:ec2/vpc:Vpc", "vpc"))).toEqual(NOT_APPLICABLE_REPORT);
 });
 
 test("cannot judge unknown values", () => {
-  const open = (wrong: string) => undecided(`trail: ${wrong}; whether it is so is not known`);
-  expect(saysOf({ isMultiRegionTrail: UNKNOWN })).toEqual(undecided("trail: isMultiRegionTrail is not known"));
-  expect(saysOf({ advancedEventSelectors: null, eventSelectors: [{ readWriteType: "All" }] }).outcome).toBe(
+  const open = (wrong: string) => toUndecidedReport(`trail: ${wrong}; whether it is so is not known`);
+  expect(getReport({ isMultiRegionTrail: UNKNOWN_STRING })).toEqual(
+    toUndecidedReport("trail: isMultiRegionTrail is not known"),
+  );
+  expect(getReport({ advancedEventSelectors: null, eventSelectors: [{ readWriteType: "All" }] }).outcome).toBe(
     "inconclusive",
   );
-  expect(saysOf({ enableLogging: UNKNOWN })).toEqual(open("enableLogging must be true"));
-  expect(saysOf({ advancedEventSelectors: [MANAGEMENT, objectsOf(UNKNOWN)] })).toEqual(
+  expect(getReport({ enableLogging: UNKNOWN_STRING })).toEqual(open("enableLogging must be true"));
+  expect(getReport({ advancedEventSelectors: [MANAGEMENT, objectsOf(UNKNOWN_STRING)] })).toEqual(
     open("must record what happens to the objects of bucket backups"),
   );
 });
@@ -104,10 +111,10 @@ test("decides at the first preview, from the engine's references to ids", () => 
     cloudWatchLogsGroupArn: [logs],
   };
   const hidden = {
-    kmsKeyId: UNKNOWN,
-    cloudWatchLogsGroupArn: UNKNOWN,
-    advancedEventSelectors: [MANAGEMENT, objectsOf(UNKNOWN)],
+    kmsKeyId: UNKNOWN_STRING,
+    cloudWatchLogsGroupArn: UNKNOWN_STRING,
+    advancedEventSelectors: [MANAGEMENT, objectsOf(UNKNOWN_STRING)],
   };
-  const first = resource(trail().type, "trail", { ...trail().inputs, ...hidden }, { id: null, refersTo });
-  expect(told(rule, logs, ...BACKUPS, first)).toEqual(PASS);
+  const first = createResource(trail().type, "trail", { ...trail().inputs, ...hidden }, { id: null, refersTo });
+  expect(getPolicyReport(testedPolicy, logs, ...BACKUPS, first)).toEqual(PASSED_REPORT);
 });

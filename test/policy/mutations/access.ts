@@ -1,5 +1,5 @@
 /** Ways in for people that ask less, show less or lead further. */
-import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
+import { INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
 import type { Mutation } from "./mutation";
 
 const VPN = "aws:ec2clientvpn/endpoint:Endpoint";
@@ -77,9 +77,9 @@ export const ACCESS_MUTATIONS: readonly Mutation[] = [
     change: "SSH from administrators to workers",
     apply: (draft) => {
       const inputs = { description: "Repairs", ipProtocol: "tcp", fromPort: 22, toPort: 22 };
-      draft.add(INGRESS_RULE, "added", inputs, {
-        securityGroupId: draft.first(GROUP, { "palisade:role": "worker" }),
-        referencedSecurityGroupId: draft.first(GROUP, { "palisade:role": "admin" }),
+      draft.add(INGRESS_RULE_TOKEN, "added", inputs, {
+        securityGroupId: draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": "worker" }),
+        referencedSecurityGroupId: draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": "admin" }),
       });
       return [`${NARROW} added: opens SSH (22/tcp); users connect by VPN or Session Manager`];
     },

@@ -1,8 +1,8 @@
 /** Alarms that are raised no longer. */
 import { SECURITY_EVENTS } from "../../../policy/monitoring/security-events";
-import type { Inputs } from "../../support/policy/fixture";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const RULE = "aws:cloudwatch/eventRule:EventRule";
@@ -14,7 +14,7 @@ const ENABLED = "alarms-and-triggers-must-be-enabled";
 const ALARM = "aws:cloudwatch/metricAlarm:MetricAlarm";
 const RECORDS = "reads-of-the-authority-must-be-recorded";
 
-const all = (draft: Draft, type: string) => draft.state.deployment.resources.filter((one) => one.type === type);
+const all = (draft: EditableState, type: string) => draft.state.deployment.resources.filter((one) => one.type === type);
 
 const silent = (when: RegExp, why = "") => {
   const kinds = SECURITY_EVENTS.map((event) => event.when).filter((kind) => when.test(kind));
@@ -22,12 +22,12 @@ const silent = (when: RegExp, why = "") => {
 };
 
 /** Every secret of the environment holds a part of an authority. */
-const unread = (draft: Draft, why = "") => {
-  const secrets = all(draft, "aws:secretsmanager/secret:Secret").map(nameOf);
+const unread = (draft: EditableState, why = "") => {
+  const secrets = all(draft, "aws:secretsmanager/secret:Secret").map(getLogicalResourceName);
   return [`${READS} environment: no alarm is raised when somebody else reads ${secrets.join(", ")}${why}`];
 };
 
-function disable(type: string, name: string, inputs: Inputs, message: string): Mutation {
+function disable(type: string, name: string, inputs: FixtureProperties, message: string): Mutation {
   return {
     rule: ENABLED,
     change: `${name} with ${JSON.stringify(inputs)}`,
@@ -52,7 +52,7 @@ export const EVENT_MUTATIONS: readonly Mutation[] = [
         { field: "readOnly", equals: ["false"] },
       ];
       const trail = draft.first("aws:cloudtrail/trail:Trail");
-      const [, ...objects] = trail.inputs["advancedEventSelectors"] as readonly Inputs[];
+      const [, ...objects] = trail.inputs["advancedEventSelectors"] as readonly FixtureProperties[];
       draft.change(trail, { advancedEventSelectors: [{ fieldSelectors: writes }, ...objects] });
       const management = "must record all management events: reads and changes, and those of KMS";
       return [

@@ -1,15 +1,15 @@
 /** Security-group rules that open a guarded port. */
-import type { Inputs } from "../../support/policy/fixture";
-import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
-import type { Draft } from "../../support/policy/recorded";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import { INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
+import type { EditableState } from "../../support/policy/recorded-states";
 import type { Mutation } from "./mutation";
 
-const group = (draft: Draft, role: string) => draft.first(GROUP, { "palisade:role": role });
+const group = (draft: EditableState, role: string) => draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": role });
 
 /** An ingress rule named "opened", on the group of a role. */
-function open(draft: Draft, on: string, inputs: Inputs, from?: string): void {
+function open(draft: EditableState, on: string, inputs: FixtureProperties, from?: string): void {
   draft.add(
-    INGRESS_RULE,
+    INGRESS_RULE_TOKEN,
     "opened",
     { description: "Opened", ...inputs },
     {
@@ -19,7 +19,12 @@ function open(draft: Draft, on: string, inputs: Inputs, from?: string): void {
   );
 }
 
-const tcp = (fromPort: number, toPort: number, more: Inputs = {}) => ({ ipProtocol: "tcp", fromPort, toPort, ...more });
+const tcp = (fromPort: number, toPort: number, more: FixtureProperties = {}) => ({
+  ipProtocol: "tcp",
+  fromPort,
+  toPort,
+  ...more,
+});
 const TALOS = "talos-api-must-admit-administrators-only";
 const KUBERNETES = "kubernetes-api-must-admit-the-cluster-and-administrators-only";
 const ETCD = "etcd-must-admit-control-planes-only";

@@ -1,9 +1,9 @@
 /** Keys, secrets, roles and who may use them. */
 
-import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
-import { document, roleArn } from "../../support/policy/policy-documents";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
+import { createIamPolicyJson, createTestRoleArn } from "../../support/policy/policy-documents";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const ROLE = "aws:iam/role:Role";
@@ -11,28 +11,30 @@ const BUCKET_POLICY = "aws:s3/bucketPolicy:BucketPolicy";
 const KEY = "aws:kms/key:Key";
 const SECRET_POLICY = "aws:secretsmanager/secretPolicy:SecretPolicy";
 const TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
-const AUTHORITY = "authority-must-be-read-by-named-roles-only";
+const CA_READERS_POLICY = "authority-must-be-read-by-named-roles-only";
 const WORKERS = "workers-must-not-have-the-rights-of-control-planes";
 const TOPIC = "aws:sns/topic:Topic";
 const TOPIC_POLICY = "aws:sns/topicPolicy:TopicPolicy";
 
 /** The one account that the stack's provider admits. */
-function accountOf(draft: Draft): string {
+function accountOf(draft: EditableState): string {
   const [account = ""] = JSON.parse(
     String(draft.first("pulumi:providers:aws").inputs["allowedAccountIds"]),
   ) as string[];
   return account;
 }
 
-function startAsControlPlanes(draft: Draft): readonly string[] {
+function startAsControlPlanes(draft: EditableState): readonly string[] {
   const target = draft.first(TEMPLATE);
   const profile = draft.first("aws:iam/instanceProfile:InstanceProfile", { "palisade:role": "control-plane" });
   draft.change(
     target,
-    { iamInstanceProfile: { name: profile.id ?? UNKNOWN } },
+    { iamInstanceProfile: { name: profile.id ?? UNKNOWN_STRING } },
     { propertyDependencies: { ...target.propertyDependencies, iamInstanceProfile: [profile.urn] } },
   );
-  return [`${WORKERS} ${nameOf(target)}: has the IAM role of control plane nodes; give it one of its own`];
+  return [
+    `${WORKERS} ${getLogicalResourceName(target)}: has the IAM role of control plane nodes; give it one of its own`,
+  ];
 }
 
 const WIDENED =
@@ -45,7 +47,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(ROLE, { "palisade:role": "worker" });
       const actions = ["iam:AttachRolePolicy", "iam:PutRolePolicy"];
-      const policy = document({ Action: actions, Resource: "arn:aws:iam::*:role/*" });
+      const policy = createIamPolicyJson({ Action: actions, Resource: "arn:aws:iam::*:role/*" });
       draft.add("aws:iam/rolePolicy:RolePolicy", "added", { policy }, { role: target });
       return [
         `permissions-must-be-named added: policy allows ${actions.join(", ")} on any identity, which leads to every other right`,
@@ -70,7 +72,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const target = draft.first(KEY);
       draft.change(target, { enableKeyRotation: false, deletionWindowInDays: 7 });
       return ["enableKeyRotation must be true", "deletionWindowInDays must be 30"].map(
-        (text) => `keys-must-rotate-and-be-slow-to-delete ${nameOf(target)}: ${text}`,
+        (text) => `keys-must-rotate-and-be-slow-to-delete ${getLogicalResourceName(target)}: ${text}`,
       );
     },
   },
@@ -80,9 +82,11 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(KEY);
       const Condition = { Bool: { "aws:SecureTransport": "true" } };
-      draft.change(target, { policy: document({ Principal: "*", Action: "kms:Encrypt", Resource: "*", Condition }) });
+      draft.change(target, {
+        policy: createIamPolicyJson({ Principal: "*", Action: "kms:Encrypt", Resource: "*", Condition }),
+      });
       return [
-        `key-policies-must-name-who-is-let-in ${nameOf(target)}: its policy allows every principal (*) without a condition on the caller`,
+        `key-policies-must-name-who-is-let-in ${getLogicalResourceName(target)}: its policy allows every principal (*) without a condition on the caller`,
       ];
     },
   },
@@ -93,14 +97,14 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const target = draft.first("aws:iam/rolePolicy:RolePolicy");
       const secret = `arn:aws:secretsmanager:eu-central-1:${accountOf(draft)}:secret:/palisade/demo/talos-secrets-*`;
       draft.change(target, {
-        policy: document(
+        policy: createIamPolicyJson(
           { Action: "secretsmanager:GetSecretValue", Resource: secret },
           { Action: "s3:GetObject", Resource: "arn:aws:s3:::palisade-*-backups-*" },
         ),
       });
       return ["secret", "bucket"].map(
         (kind) =>
-          `secrets-keys-and-buckets-must-be-of-the-environment ${nameOf(target)}: policy names a ${kind} of another environment`,
+          `secrets-keys-and-buckets-must-be-of-the-environment ${getLogicalResourceName(target)}: policy names a ${kind} of another environment`,
       );
     },
   },
@@ -109,11 +113,13 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     change: "the bundle for whoever IAM lets read it",
     apply: (draft) => {
       const target = draft.first(SECRET_POLICY);
-      const { Statement } = JSON.parse(String(target.inputs["policy"])) as { readonly Statement: readonly Inputs[] };
+      const { Statement } = JSON.parse(String(target.inputs["policy"])) as {
+        readonly Statement: readonly FixtureProperties[];
+      };
       const others = Statement.filter(({ Sid }) => Sid !== "NamedReadersOnly");
-      draft.change(target, { policy: document(...others) });
+      draft.change(target, { policy: createIamPolicyJson(...others) });
       return [
-        `${AUTHORITY} ${nameOf(target)}: its policy must deny reading to all principals except named roles (aws:PrincipalArn)`,
+        `${CA_READERS_POLICY} ${getLogicalResourceName(target)}: its policy must deny reading to all principals except named roles (aws:PrincipalArn)`,
       ];
     },
   },
@@ -123,9 +129,11 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(KEY);
       draft.change(target, {
-        policy: document({ Principal: { AWS: accountOf(draft) }, Action: "kms:*", Resource: "*" }),
+        policy: createIamPolicyJson({ Principal: { AWS: accountOf(draft) }, Action: "kms:*", Resource: "*" }),
       });
-      return [`${AUTHORITY} node-secrets-bundle: its key ${nameOf(target)} lets more than named roles decrypt`];
+      return [
+        `${CA_READERS_POLICY} node-secrets-bundle: its key ${getLogicalResourceName(target)} lets more than named roles decrypt`,
+      ];
     },
   },
   {
@@ -138,14 +146,17 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     change: "workers that may read the environment's secrets",
     apply: (draft) => {
       const { resources } = draft.state.deployment;
-      const target = resources.find((one) => nameOf(one) === "roles-worker-node-secrets");
+      const target = resources.find((one) => getLogicalResourceName(one) === "roles-worker-node-secrets");
       if (target === undefined) throw new Error("the recorded stack has no policy of workers");
-      draft.change(target, { policy: document({ Action: "secretsmanager:GetSecretValue", Resource: "*" }) });
+      draft.change(target, { policy: createIamPolicyJson({ Action: "secretsmanager:GetSecretValue", Resource: "*" }) });
       return [
         "permissions-must-be-named roles-worker-node-secrets: policy allows secretsmanager:GetSecretValue on every resource, which reads every secret",
         ...resources
           .filter(({ type }) => type === TEMPLATE)
-          .map((pool) => `${WORKERS} ${nameOf(pool)}: its role roles-worker may read a secret with the CA's key`),
+          .map(
+            (pool) =>
+              `${WORKERS} ${getLogicalResourceName(pool)}: its role roles-worker may read a secret with the CA's key`,
+          ),
       ];
     },
   },
@@ -167,9 +178,9 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(ROLE, { "palisade:role": "worker" });
       const Principal = { AWS: accountOf(draft) };
-      draft.change(target, { assumeRolePolicy: document({ Principal, Action: "sts:AssumeRole" }) });
+      draft.change(target, { assumeRolePolicy: createIamPolicyJson({ Principal, Action: "sts:AssumeRole" }) });
       return [
-        `trust-must-name-who-and-when ${nameOf(target)}: assumeRolePolicy lets in a whole account; name a role of it, or add a condition that does`,
+        `trust-must-name-who-and-when ${getLogicalResourceName(target)}: assumeRolePolicy lets in a whole account; name a role of it, or add a condition that does`,
       ];
     },
   },
@@ -178,10 +189,10 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     change: "a role of another account in the place of a service",
     apply: (draft) => {
       const target = draft.first(ROLE, { "palisade:role": "worker" });
-      const Principal = { AWS: roleArn("guest", "999999999999") };
-      draft.change(target, { assumeRolePolicy: document({ Principal, Action: "sts:AssumeRole" }) });
+      const Principal = { AWS: createTestRoleArn("guest", "999999999999") };
+      draft.change(target, { assumeRolePolicy: createIamPolicyJson({ Principal, Action: "sts:AssumeRole" }) });
       return [
-        `trust-in-other-accounts-must-need-an-external-id ${nameOf(target)}: assumeRolePolicy allows another account without an external id`,
+        `trust-in-other-accounts-must-need-an-external-id ${getLogicalResourceName(target)}: assumeRolePolicy allows another account without an external id`,
       ];
     },
   },
@@ -191,7 +202,9 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first("pulumi:providers:aws");
       draft.change(target, { allowedAccountIds: JSON.stringify([accountOf(draft), "999999999999"]) });
-      return [`provider-must-admit-one-account ${nameOf(target)}: allowedAccountIds must name one account`];
+      return [
+        `provider-must-admit-one-account ${getLogicalResourceName(target)}: allowedAccountIds must name one account`,
+      ];
     },
   },
   {
@@ -208,11 +221,14 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(BUCKET_POLICY);
       const Principal = { Service: "cloudtrail.amazonaws.com" };
-      draft.change(target, { policy: document({ Principal, Action: "s3:PutObject", Resource: "*" }) });
+      draft.change(target, { policy: createIamPolicyJson({ Principal, Action: "s3:PutObject", Resource: "*" }) });
       return [
         "everything without TLS (aws:SecureTransport)",
         "everything to other accounts (aws:PrincipalAccount)",
-      ].map((text) => `data-must-refuse-plain-text-and-other-accounts ${nameOf(target)}: its policy must deny ${text}`);
+      ].map(
+        (text) =>
+          `data-must-refuse-plain-text-and-other-accounts ${getLogicalResourceName(target)}: its policy must deny ${text}`,
+      );
     },
   },
   {
@@ -220,16 +236,21 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     change: "a bucket whose denials are about a folder that it has not",
     apply: (draft) => {
       const target = draft.first(BUCKET_POLICY);
-      const { Statement } = JSON.parse(String(target.inputs["policy"])) as { readonly Statement: readonly Inputs[] };
+      const { Statement } = JSON.parse(String(target.inputs["policy"])) as {
+        readonly Statement: readonly FixtureProperties[];
+      };
       const narrowed = Statement.map((one) => {
         const resources = [one["Resource"]].flat().map((name) => String(name).replace(/\/\*$/, "/nothing-here/*"));
         return one["Effect"] === "Deny" ? { ...one, Resource: resources } : one;
       });
-      draft.change(target, { policy: document(...narrowed) });
+      draft.change(target, { policy: createIamPolicyJson(...narrowed) });
       return [
         "everything without TLS (aws:SecureTransport)",
         "everything to other accounts (aws:PrincipalAccount)",
-      ].map((text) => `data-must-refuse-plain-text-and-other-accounts ${nameOf(target)}: its policy must deny ${text}`);
+      ].map(
+        (text) =>
+          `data-must-refuse-plain-text-and-other-accounts ${getLogicalResourceName(target)}: its policy must deny ${text}`,
+      );
     },
   },
   {
@@ -263,7 +284,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(TOPIC);
       draft.change(target, { kmsMasterKeyId: undefined });
-      return [`topics-and-queues-must-be-encrypted ${nameOf(target)}: kmsMasterKeyId must name a key`];
+      return [`topics-and-queues-must-be-encrypted ${getLogicalResourceName(target)}: kmsMasterKeyId must name a key`];
     },
   },
   {
@@ -273,9 +294,9 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const target = draft.first(TOPIC_POLICY);
       const alarms = { Principal: { Service: "events.amazonaws.com" }, Action: "sns:Publish", Resource: "*" };
       const open = { Principal: { AWS: "*" }, Action: "sns:Subscribe", Resource: "*" };
-      draft.change(target, { policy: document(alarms, open) });
+      draft.change(target, { policy: createIamPolicyJson(alarms, open) });
       return [
-        `topics-and-queues-must-not-be-public ${nameOf(target)}: policy allows every principal (*) without a condition on the caller`,
+        `topics-and-queues-must-not-be-public ${getLogicalResourceName(target)}: policy allows every principal (*) without a condition on the caller`,
       ];
     },
   },

@@ -1,8 +1,8 @@
 /** Scheduled jobs in place of the program's own, each complete but for one thing. */
-import type { Purpose } from "../../../policy/backups/jobs";
-import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import type { ScheduledJobPurpose } from "../../../policy/backups/jobs";
+import { type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const FUNCTION = "aws:lambda/function:Function";
@@ -18,14 +18,18 @@ const OWN = {
 };
 
 interface Weakness {
-  readonly variables?: Inputs;
-  readonly schedule?: Inputs;
-  readonly alarm?: Inputs;
+  readonly variables?: FixtureProperties;
+  readonly schedule?: FixtureProperties;
+  readonly alarm?: FixtureProperties;
 }
 
 /** A function, the rule that runs it, and an alarm on its errors, all called "job". */
-function addJob(draft: Draft, purpose: Purpose, { variables, schedule, alarm }: Weakness = {}): void {
-  const tags = { ...(draft.first(RULE).inputs["tags"] as Inputs), "palisade:purpose": purpose };
+function addJob(
+  draft: EditableState,
+  purpose: ScheduledJobPurpose,
+  { variables, schedule, alarm }: Weakness = {},
+): void {
+  const tags = { ...(draft.first(RULE).inputs["tags"] as FixtureProperties), "palisade:purpose": purpose };
   draft.remove(draft.named(RULE, OWN[purpose]));
   const given = {
     AGE_RECIPIENTS: `age1${"q".repeat(58)}`,
@@ -46,10 +50,16 @@ function addJob(draft: Draft, purpose: Purpose, { variables, schedule, alarm }: 
   draft.add("aws:cloudwatch/metricAlarm:MetricAlarm", "job", errors, {
     alarmActions: draft.named("aws:sns/topic:Topic", "alarms"),
   });
-  draft.changeOutputs(draft.first("pulumi:pulumi:Stack"), { caFingerprints: [UNKNOWN] });
+  draft.changeOutputs(draft.first("pulumi:pulumi:Stack"), { caFingerprints: [UNKNOWN_STRING] });
 }
 
-function weak(rule: string, purpose: Purpose, change: string, weakness: Weakness, message: string): Mutation {
+function weak(
+  rule: string,
+  purpose: ScheduledJobPurpose,
+  change: string,
+  weakness: Weakness,
+  message: string,
+): Mutation {
   return {
     rule,
     change,
@@ -64,7 +74,7 @@ const SAVED = "etcd-must-be-saved-on-a-schedule";
 const WATCHED = "certificates-must-be-watched-daily";
 const PINNED = "authority-must-be-pinned";
 const DELETES = "role-of-backups-must-not-delete";
-const ENDS = "authority-must-have-an-end";
+const CA_EXPIRY_POLICY = "authority-must-have-an-end";
 
 export const JOB_MUTATIONS: readonly Mutation[] = [
   weak(
@@ -166,12 +176,12 @@ export const JOB_MUTATIONS: readonly Mutation[] = [
     "must have CA_FINGERPRINTS",
   ),
   {
-    rule: ENDS,
+    rule: CA_EXPIRY_POLICY,
     change: "an authority for a century",
     apply: (draft) => {
       const authority = draft.first("tls:index/selfSignedCert:SelfSignedCert");
       draft.change(authority, { validityPeriodHours: 876_000 });
-      return [`${ENDS} ${nameOf(authority)}: validityPeriodHours must be 10 years or less`];
+      return [`${CA_EXPIRY_POLICY} ${getLogicalResourceName(authority)}: validityPeriodHours must be 10 years or less`];
     },
   },
 ];

@@ -1,23 +1,23 @@
 /** Kubernetes objects that a cluster must not get, in the spellings that a program has for them. The others that each needs are clean. */
 
 import { stringify } from "yaml";
-import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import { computeDigest } from "../../../policy/kubernetes/helm-digest";
-import { planAdmission } from "../../support/policy/admission-fixture";
-import { type Inputs, resource, UNKNOWN } from "../../support/policy/fixture";
+import { createAdmissionResources } from "../../support/policy/admission-fixture";
+import { createResource, type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
 import {
-  container,
-  denyAll,
-  deployment,
-  IMAGE,
-  LABELS,
-  namespace,
-  object,
-  pod,
-  podSpec,
-  quota,
+  createContainerSpec,
+  createDenyAllResource,
+  createDeploymentResource,
+  createNamespaceResource,
+  createObjectResource,
+  createPodResource,
+  createPodSpec,
+  createQuotaResource,
+  PINNED_PAUSE_IMAGE,
+  RESTRICTED_NAMESPACE_LABELS,
 } from "../../support/policy/kubernetes-fixture";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const RBAC = "rbac.authorization.k8s.io";
@@ -30,26 +30,33 @@ const PLACEMENT = "pods-stay-off-control-plane-nodes";
 const GROUP = "kubernetes:yaml/v2:ConfigGroup";
 
 /** "<resource>: <message>" for each finding; the rule is the same for all. */
-type Added = readonly [rule: string, change: string, added: readonly StateResource[], findings: readonly string[]];
+type Added = readonly [
+  rule: string,
+  change: string,
+  added: readonly UntypedStateResource[],
+  findings: readonly string[],
+];
 
-const one = (more: Inputs, security: Inputs = {}) => ({ containers: [container(more, security)] });
-const manifest = (of: StateResource) =>
-  resource(GROUP, "group", { yaml: stringify(of.inputs, { aliasDuplicateObjects: false }) });
-const binding = (role: string, subject: Inputs, kind = "ClusterRoleBinding") =>
-  object(`${RBAC}/v1`, kind, "binding", {
+const withOneContainer = (more: FixtureProperties, security: FixtureProperties = {}) => ({
+  containers: [createContainerSpec(more, security)],
+});
+const manifest = (of: UntypedStateResource) =>
+  createResource(GROUP, "group", { yaml: stringify(of.inputs, { aliasDuplicateObjects: false }) });
+const binding = (role: string, subject: FixtureProperties, kind = "ClusterRoleBinding") =>
+  createObjectResource(`${RBAC}/v1`, kind, "binding", {
     roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: role },
     subjects: [subject],
   });
 const role = (group: string, resources: string, verb: string) =>
-  object(
+  createObjectResource(
     `${RBAC}/v1`,
     "ClusterRole",
     "role",
     { rules: [{ apiGroups: [group], resources: [resources], verbs: [verb] }] },
     {},
   );
-const allowAll = object(POLICY, "NetworkPolicy", "allow", { spec: { podSelector: {}, ingress: [{}] } });
-const allowMail = object(
+const allowAll = createObjectResource(POLICY, "NetworkPolicy", "allow", { spec: { podSelector: {}, ingress: [{}] } });
+const allowMail = createObjectResource(
   POLICY,
   "NetworkPolicy",
   "allow-mail",
@@ -61,13 +68,15 @@ const allowMail = object(
   },
   { namespace: "apps", labels: { "app.kubernetes.io/managed-by": "palisade" } },
 );
-const apps = [namespace("apps"), denyAll("apps"), quota("apps")];
-const falco = (spec: Inputs) =>
-  object("apps/v1", "DaemonSet", "falco", {
+const apps = [createNamespaceResource("apps"), createDenyAllResource("apps"), createQuotaResource("apps")];
+const falco = (spec: FixtureProperties) =>
+  createObjectResource("apps/v1", "DaemonSet", "falco", {
     spec: {
       template: {
-        spec: podSpec({
-          ...one({ image: `docker.io/falcosecurity/falco${IMAGE.slice(IMAGE.indexOf("@"))}` }),
+        spec: createPodSpec({
+          ...withOneContainer({
+            image: `docker.io/falcosecurity/falco${PINNED_PAUSE_IMAGE.slice(PINNED_PAUSE_IMAGE.indexOf("@"))}`,
+          }),
           tolerations: [{ operator: "Exists" }],
           ...spec,
         }),
@@ -91,7 +100,7 @@ const ADDED: readonly Added[] = [
   [
     ISOLATED,
     "a namespace without a network policy",
-    [namespace("apps"), quota("apps")],
+    [createNamespaceResource("apps"), createQuotaResource("apps")],
     ["ingress", "egress"].map((way) => `apps: no network policy denies ${way} by default for all of its pods`),
   ],
   [
@@ -140,7 +149,7 @@ const ADDED: readonly Added[] = [
     ROLES,
     "a role that approves certificates, in a list",
     [
-      resource(`kubernetes:${RBAC}/v1:ClusterRoleList`, "roles", {
+      createResource(`kubernetes:${RBAC}/v1:ClusterRoleList`, "roles", {
         items: [role("certificates.k8s.io", "certificatesigningrequests/approval", "update").inputs],
       }),
     ],
@@ -156,11 +165,11 @@ const ADDED: readonly Added[] = [
     "palisade-objects-must-not-be-changed",
     "patches that turn off Cilium's policies and an admission policy",
     [
-      resource("kubernetes:core/v1:ConfigMapPatch", "cilium", {
+      createResource("kubernetes:core/v1:ConfigMapPatch", "cilium", {
         metadata: { name: "cilium-config", namespace: "kube-system" },
         data: { "enable-policy": "never" },
       }),
-      resource("kubernetes:admissionregistration.k8s.io/v1:ValidatingAdmissionPolicyBindingPatch", "admission", {
+      createResource("kubernetes:admissionregistration.k8s.io/v1:ValidatingAdmissionPolicyBindingPatch", "admission", {
         metadata: { name: "images-need-a-version" },
         spec: { validationActions: ["Warn"] },
       }),
@@ -173,20 +182,22 @@ const ADDED: readonly Added[] = [
   [
     TOKENS,
     "a default account that mounts its token",
-    [object("v1", "ServiceAccount", "default")],
+    [createObjectResource("v1", "ServiceAccount", "default")],
     ["default: automountServiceAccountToken must be false for the default account"],
   ],
   [
     TOKENS,
     "a token that never ends",
-    [object("v1", "Secret", "token", { type: "kubernetes.io/service-account-token" })],
+    [createObjectResource("v1", "Secret", "token", { type: "kubernetes.io/service-account-token" })],
     ["token: type must be another than kubernetes.io/service-account-token, which never expires"],
   ],
   [
     LABELLED,
     "a namespace that may be privileged",
     [
-      namespace("apps", { labels: { ...LABELS, "pod-security.kubernetes.io/enforce": "privileged" } }),
+      createNamespaceResource("apps", {
+        labels: { ...RESTRICTED_NAMESPACE_LABELS, "pod-security.kubernetes.io/enforce": "privileged" },
+      }),
       ...apps.slice(1),
     ],
     ["apps: metadata.labels.pod-security.kubernetes.io/enforce must be restricted or baseline"],
@@ -194,32 +205,35 @@ const ADDED: readonly Added[] = [
   [
     RESTRICTED,
     "a pod in the host's network",
-    [...apps, pod({ hostNetwork: true })],
+    [...apps, createPodResource({ hostNetwork: true })],
     ["pod: spec.hostNetwork must be false"],
   ],
   [
     RESTRICTED,
     "a privileged container of a deployment",
-    [...apps, deployment(one({}, { privileged: true }))],
+    [...apps, createDeploymentResource(withOneContainer({}, { privileged: true }))],
     ["deployment: spec.template.spec.containers.0.securityContext.privileged must be false"],
   ],
   [
     RESTRICTED,
     "the same as a custom resource",
-    [...apps, resource("kubernetes:apps/v1:Deployment", "custom", deployment({ hostPID: true }).inputs)],
+    [
+      ...apps,
+      createResource("kubernetes:apps/v1:Deployment", "custom", createDeploymentResource({ hostPID: true }).inputs),
+    ],
     ["custom: spec.template.spec.hostPID must be false"],
   ],
   [
     RESTRICTED,
     "the same in a text",
-    [...apps, manifest(deployment({ hostIPC: true }))],
+    [...apps, manifest(createDeploymentResource({ hostIPC: true }))],
     ["group: yaml.0.spec.template.spec.hostIPC must be false"],
   ],
   [
     RESTRICTED,
     "a patch that makes a container run as root",
     [
-      resource("kubernetes:core/v1:PodPatch", "patch", {
+      createResource("kubernetes:core/v1:PodPatch", "patch", {
         metadata: { namespace: "apps" },
         spec: { securityContext: { runAsUser: 0 } },
       }),
@@ -229,61 +243,73 @@ const ADDED: readonly Added[] = [
   [
     "root-file-systems-must-be-read-only",
     "a container that can change its programs",
-    [...apps, pod(one({}, { readOnlyRootFilesystem: false }))],
+    [...apps, createPodResource(withOneContainer({}, { readOnlyRootFilesystem: false }))],
     ["pod: spec.containers.0.securityContext.readOnlyRootFilesystem must be true"],
   ],
   [
     PINNED,
     "the latest image",
-    [...apps, pod(one({ image: "falcosecurity/falco-exporter:latest" }))],
+    [...apps, createPodResource(withOneContainer({ image: "falcosecurity/falco-exporter:latest" }))],
     ["pod: spec.containers.0.image must be named by digest (@sha256:...)"],
   ],
   [
     PINNED,
     "an image of anybody",
-    [...apps, pod({ initContainers: [container({ image: `nginx${IMAGE.slice(IMAGE.indexOf("@"))}` })] })],
+    [
+      ...apps,
+      createPodResource({
+        initContainers: [
+          createContainerSpec({ image: `nginx${PINNED_PAUSE_IMAGE.slice(PINNED_PAUSE_IMAGE.indexOf("@"))}` }),
+        ],
+      }),
+    ],
     ["pod: spec.initContainers.0.image must be from a listed registry"],
   ],
   [
     RESOURCES,
     "a container that may take all memory",
-    [...apps, pod(one({ resources: { requests: { cpu: "1", memory: "1Gi" } } }))],
+    [...apps, createPodResource(withOneContainer({ resources: { requests: { cpu: "1", memory: "1Gi" } } }))],
     ["pod: spec.containers.0.resources.limits.memory must be set"],
   ],
   [
     "namespaces-must-have-a-quota",
     "a namespace that may take every node",
-    [namespace("apps"), denyAll("apps")],
+    [createNamespaceResource("apps"), createDenyAllResource("apps")],
     ["apps: it has no ResourceQuota with spec.hard"],
   ],
   [
     "secrets-must-not-be-in-the-environment",
     "a Secret as a variable",
-    [...apps, pod(one({ env: [{ name: "a", valueFrom: { secretKeyRef: { name: "b", key: "c" } } }] }))],
+    [
+      ...apps,
+      createPodResource(
+        withOneContainer({ env: [{ name: "a", valueFrom: { secretKeyRef: { name: "b", key: "c" } } }] }),
+      ),
+    ],
     ["pod: spec.containers.0.env.0.valueFrom.secretKeyRef must be absent: mount the Secret as a file"],
   ],
   [
     "objects-must-not-be-in-the-default-namespace",
     "an object that names no namespace",
-    [object("v1", "ConfigMap", "settings", {}, {})],
+    [createObjectResource("v1", "ConfigMap", "settings", {}, {})],
     ["settings: metadata.namespace must name a namespace other than default"],
   ],
   [
     "services-must-not-open-databases-to-the-internet",
     "a database behind a public load balancer",
-    [...apps, object("v1", "Service", "db", { spec: { type: "LoadBalancer", ports: [{ port: 5432 }] } })],
+    [...apps, createObjectResource("v1", "Service", "db", { spec: { type: "LoadBalancer", ports: [{ port: 5432 }] } })],
     ["db: spec.ports.0 must not open PostgreSQL to the internet"],
   ],
   [
     "credentials-must-not-be-in-plain-text",
     "a password in a ConfigMap",
-    [...apps, object("v1", "ConfigMap", "settings", { data: { DB_PASSWORD: "Example-Passw0rd" } })],
+    [...apps, createObjectResource("v1", "ConfigMap", "settings", { data: { DB_PASSWORD: "Example-Passw0rd" } })],
     ["settings: data.DB_PASSWORD holds a password"],
   ],
   [
     "kubelets-must-be-verified",
     "a metrics server that believes every kubelet",
-    [...apps, deployment(one({ args: ["--kubelet-insecure-tls"] }))],
+    [...apps, createDeploymentResource(withOneContainer({ args: ["--kubelet-insecure-tls"] }))],
     ["deployment: spec.template.spec.containers.0.args must be without --kubelet-insecure-tls"],
   ],
   [
@@ -305,7 +331,7 @@ const UNDECIDED: readonly Added[] = [
   [
     VISIBLE,
     "a release that installs workloads",
-    [resource("kubernetes:helm.sh/v3:Release", "release", { chart: "shop" })],
+    [createResource("kubernetes:helm.sh/v3:Release", "release", { chart: "shop" })],
     [
       "release: the chart was not checked: it is not in the project; download it with helm pull, and set chart to the archive's path (digest: none)",
     ],
@@ -317,7 +343,7 @@ const mutation = ([rule, change, added, findings]: Added): Mutation => ({
   change,
   apply: (draft) => {
     if (rule === SENSOR) draft.remove(draft.named("kubernetes:helm.sh/v3:Release", "add-ons-falco"));
-    for (const item of added) draft.add(item.type, nameOf(item), item.inputs, {});
+    for (const item of added) draft.add(item.type, getLogicalResourceName(item), item.inputs, {});
     return findings.map((finding) => `${rule} ${finding}`);
   },
 });
@@ -326,7 +352,7 @@ const mutation = ([rule, change, added, findings]: Added): Mutation => ({
 export const ADMISSION_WARNING_MUTATION = mutation([
   "objects-must-get-no-admission-warning",
   "a Service whose type is not known",
-  [...apps, object("v1", "Service", "web", { spec: { type: UNKNOWN, ports: [{ port: 80 }] } })],
+  [...apps, createObjectResource("v1", "Service", "web", { spec: { type: UNKNOWN_STRING, ports: [{ port: 80 }] } })],
   [],
 ]);
 
@@ -336,7 +362,10 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
   mutation([
     "workloads-must-stay-off-control-plane-nodes",
     "a deployment that tolerates every taint, with the add-ons' priority",
-    [...apps, deployment({ tolerations: [{ operator: "Exists" }], priorityClassName: "system-node-critical" })],
+    [
+      ...apps,
+      createDeploymentResource({ tolerations: [{ operator: "Exists" }], priorityClassName: "system-node-critical" }),
+    ],
     [
       "deployment: pods-stay-off-control-plane-nodes: the pod must not tolerate the taint of control plane nodes; name another key in each toleration, or have its service account added to applications.nodeAgents of the stack file",
       "deployment: pods-stay-off-control-plane-nodes: the pod must not have a system priority class; remove priorityClassName, or have its service account added to applications.nodeAgents of the stack file",
@@ -347,8 +376,10 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     "a route for a name that nobody reserves",
     [
       ...apps,
-      ...planAdmission().filter(({ urn }) => urn.endsWith("::routes-use-reserved-hostnames")),
-      object(GATEWAY_API, "HTTPRoute", "www", { spec: { parentRefs: [GATEWAY], hostnames: ["www.example.com"] } }),
+      ...createAdmissionResources().filter(({ urn }) => urn.endsWith("::routes-use-reserved-hostnames")),
+      createObjectResource(GATEWAY_API, "HTTPRoute", "www", {
+        spec: { parentRefs: [GATEWAY], hostnames: ["www.example.com"] },
+      }),
     ],
     [
       "www: routes-use-reserved-hostnames: spec.hostnames must be apps.example.com; have other names added to the hostnames of the namespace",
@@ -359,7 +390,9 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     "more replicas than the quota has pods",
     [
       ...apps,
-      object("apps/v1", "Deployment", "web", { spec: { ...(deployment().inputs["spec"] as Inputs), replicas: 51 } }),
+      createObjectResource("apps/v1", "Deployment", "web", {
+        spec: { ...(createDeploymentResource().inputs["spec"] as FixtureProperties), replicas: 51 },
+      }),
     ],
     ["web: ResourceQuota: it needs 51 of pods, above the quota of 50"],
   ]),
@@ -368,7 +401,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     change: "two databases on one port",
     apply: (draft) => {
       const environment = draft.first("palisade:index:Environment");
-      const matrix = environment.outputs?.["portMatrix"] as { networks: Inputs };
+      const matrix = environment.outputs?.["portMatrix"] as { networks: FixtureProperties };
       const destinations = ["orders", "stock"].map((name) => ({
         name,
         peer: `destination:${name}`,
@@ -381,7 +414,13 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
       });
       const egress = [{ to: [{ ipBlock: { cidr: "10.50.0.0/24" } }], ports: [{ port: 5432, protocol: "TCP" }] }];
       const metadata = { namespace: "apps", annotations: { "palisade/destination": "orders" } };
-      const allow = object(POLICY, "NetworkPolicy", "orders", { spec: { podSelector: {}, egress } }, metadata);
+      const allow = createObjectResource(
+        POLICY,
+        "NetworkPolicy",
+        "orders",
+        { spec: { podSelector: {}, egress } },
+        metadata,
+      );
       const finding = "orders: port 5432 opens the destination stock, for which the namespace has no allow";
       return mutation(["destinations-must-be-opened-only-by-their-allow", "", [...apps, allow], [finding]]).apply(
         draft,
@@ -405,7 +444,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
       change,
       apply: (draft) => {
         const target = draft.named(`${ADMISSION_POLICY}${kind}`, `add-ons-team-isolation-${PLACEMENT}`);
-        draft.change(target, { spec: { ...(target.inputs["spec"] as Inputs), ...fields } });
+        draft.change(target, { spec: { ...(target.inputs["spec"] as FixtureProperties), ...fields } });
         return [`${ADMISSION} environment: the ${kind && "binding of the "}admission policy ${PLACEMENT} ${message}`];
       },
     }),

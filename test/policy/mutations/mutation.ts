@@ -1,4 +1,4 @@
-import type { Draft } from "../../support/policy/recorded";
+import type { EditableState } from "../../support/policy/recorded-states";
 
 export interface Mutation {
   /** Name of the rule that the change is meant for. */
@@ -7,5 +7,5 @@ export interface Mutation {
   /** The change hides what decides: every finding is undecided, and stops a deployment no less. */
   readonly undecided?: true;
   /** Changes the draft and tells every finding: "<rule> <resource>: <message>". */
-  apply(draft: Draft): readonly string[];
+  apply(draft: EditableState): readonly string[];
 }

@@ -1,12 +1,17 @@
 /** Weakened networks: what leaves security groups, who may use trustd, and what is no longer apart. */
 
-import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
+import {
+  EGRESS_RULE_TOKEN,
+  INGRESS_RULE_TOKEN,
+  SECURITY_GROUP_RULE_TOKEN,
+  SECURITY_GROUP_TOKEN,
+} from "../../support/policy/openings";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
-const group = (draft: Draft, role: string) => draft.first(GROUP, { "palisade:role": role });
+const group = (draft: EditableState, role: string) => draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": role });
 
 const TRUSTD = "trustd-must-admit-nodes-only";
 const EGRESS = "outgoing-traffic-must-be-listed";
@@ -16,7 +21,7 @@ const ANYWHERE = "lets out more than one port to any address; name a single port
 const description = "Added";
 
 /** A rule named "added" on the workers' group. */
-function add(draft: Draft, type: string, inputs: Inputs): void {
+function add(draft: EditableState, type: string, inputs: FixtureProperties): void {
   draft.add(type, "added", { description, ...inputs }, { securityGroupId: group(draft, "worker") });
 }
 
@@ -26,7 +31,7 @@ const SUBNET = "aws:ec2/subnet:Subnet";
 const READABLE = "resources-must-be-in-a-form-that-rules-read";
 const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
 /** All of them open the control planes to everybody, or may. */
-const UNREAD: readonly (readonly [type: string, inputs: Inputs])[] = [
+const UNREAD: readonly (readonly [type: string, inputs: FixtureProperties])[] = [
   ["aws-native:ec2:SecurityGroupIngress", { ipProtocol: "-1", cidrIp: "0.0.0.0/0" }],
   ["aws:cloudformation/stack:Stack", { templateBody: "{}" }],
   ["command:local:Command", { create: "aws ec2 authorize-security-group-ingress" }],
@@ -63,7 +68,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const subnet = draft.first(SUBNET, { "palisade:segment": "control-plane" });
       draft.point(draft.first("aws:autoscaling/group:Group"), "vpcZoneIdentifiers", [subnet]);
-      return [`${APART} ${nameOf(subnet)}: is shared by control plane nodes and workers`];
+      return [`${APART} ${getLogicalResourceName(subnet)}: is shared by control plane nodes and workers`];
     },
   },
   {
@@ -82,8 +87,10 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
       const own = group(draft, "control-plane");
       const node = draft.first("aws:ec2/networkInterface:NetworkInterface");
       draft.point(node, "securityGroups", [own, draft.first("aws:ec2/vpc:Vpc")]);
-      draft.change(draft.named(node.type, nameOf(node)), { securityGroups: [own.id ?? UNKNOWN, UNKNOWN] });
-      return [`${APART} ${nameOf(node)}: its security groups are not known`];
+      draft.change(draft.named(node.type, getLogicalResourceName(node)), {
+        securityGroups: [own.id ?? UNKNOWN_STRING, UNKNOWN_STRING],
+      });
+      return [`${APART} ${getLogicalResourceName(node)}: its security groups are not known`];
     },
   },
   {
@@ -91,7 +98,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     change: "trustd from functions",
     apply: (draft) => {
       draft.add(
-        INGRESS_RULE,
+        INGRESS_RULE_TOKEN,
         "added",
         { description, ipProtocol: "tcp", fromPort: 50001, toPort: 50001 },
         {
@@ -108,7 +115,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     rule: EGRESS,
     change: "protocol -1 to every IPv4 address",
     apply: (draft) => {
-      add(draft, EGRESS_RULE, { ipProtocol: "-1", cidrIpv4: "0.0.0.0/0" });
+      add(draft, EGRESS_RULE_TOKEN, { ipProtocol: "-1", cidrIpv4: "0.0.0.0/0" });
       return [`${EGRESS} added: ${EVERYTHING}`];
     },
   },
@@ -117,7 +124,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     change: "every TCP port to every IPv6 address, in a rule of the older kind",
     apply: (draft) => {
       const ports = { protocol: "tcp", fromPort: 0, toPort: 65535 };
-      add(draft, SEPARATE_RULE, { type: "egress", ...ports, ipv6CidrBlocks: ["::/0"] });
+      add(draft, SECURITY_GROUP_RULE_TOKEN, { type: "egress", ...ports, ipv6CidrBlocks: ["::/0"] });
       return [`${EGRESS} added: ${EVERYTHING}`];
     },
   },
@@ -135,9 +142,9 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     rule: DESCRIPTION,
     change: "a rule that nobody explains",
     apply: (draft) => {
-      const target = draft.first(INGRESS_RULE);
+      const target = draft.first(INGRESS_RULE_TOKEN);
       draft.change(target, { description: undefined });
-      return [`${DESCRIPTION} ${nameOf(target)}: description must say what it is for`];
+      return [`${DESCRIPTION} ${getLogicalResourceName(target)}: description must say what it is for`];
     },
   },
   {

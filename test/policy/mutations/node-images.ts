@@ -1,15 +1,15 @@
-import type { Inputs } from "../../support/policy/fixture";
-import { nameOf } from "../../support/stack/recorded-environment";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
-export function changeFacts(rule: string, change: string, facts: Inputs, message: string): Mutation {
+export function changeFacts(rule: string, change: string, facts: FixtureProperties, message: string): Mutation {
   return {
     rule,
     change,
     apply: (draft) => {
       const target = draft.first("palisade:index:Environment");
       draft.changeOutputs(target, facts);
-      return [`${rule} ${nameOf(target)}: ${message}`];
+      return [`${rule} ${getLogicalResourceName(target)}: ${message}`];
     },
   };
 }

@@ -1,8 +1,8 @@
 /** Nodes that are changed in place, and calls to AWS that leave the VPC. */
 
-import { templateOf } from "../../../model/aws/auto-scaling";
-import { encodeUserData, renderDocuments } from "../../../model/user-data";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { readLaunchTemplateReference } from "../../../model/aws/auto-scaling";
+import { encodeUserData, renderYamlDocuments } from "../../../model/user-data";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const INSTANCE = "aws:ec2/instance:Instance";
@@ -30,9 +30,9 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
         { apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" },
         { apiVersion: "v1alpha1", kind: "NetworkRuleConfig", ...rule },
       ];
-      draft.change(target, { userDataBase64: encodeUserData(renderDocuments(documents), "test") });
+      draft.change(target, { userDataBase64: encodeUserData(renderYamlDocuments(documents), "test") });
       return [
-        `${MAINTENANCE} ${nameOf(target)}: NetworkRuleConfig.0.ingress.0.subnet must admit only subnets that the provisioning function has to itself`,
+        `${MAINTENANCE} ${getLogicalResourceName(target)}: NetworkRuleConfig.0.ingress.0.subnet must admit only subnets that the provisioning function has to itself`,
       ];
     },
   },
@@ -50,7 +50,7 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(ENDPOINT);
       draft.change(target, { policy: undefined });
-      return [`${POLICY} ${nameOf(target)}: has no policy, so it lets everybody do everything`];
+      return [`${POLICY} ${getLogicalResourceName(target)}: has no policy, so it lets everybody do everything`];
     },
   },
   {
@@ -59,7 +59,7 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(TEMPLATE);
       draft.change(target, { keyName: "operators" });
-      return [`${BY_HAND} ${nameOf(target)}: keyName must be left out: nobody signs in to it by SSH`];
+      return [`${BY_HAND} ${getLogicalResourceName(target)}: keyName must be left out: nobody signs in to it by SSH`];
     },
   },
   {
@@ -76,7 +76,7 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(TEMPLATE);
       draft.change(target, { imageId: "resolve:ssm:/images/talos" });
-      return [`${IMAGE} ${nameOf(target)}: imageId must not be looked up at each launch`];
+      return [`${IMAGE} ${getLogicalResourceName(target)}: imageId must not be looked up at each launch`];
     },
   },
   {
@@ -86,7 +86,7 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
       const target = draft.first(INSTANCE, CONTROL_PLANE);
       draft.change(target, { userDataReplaceOnChange: undefined });
       return [
-        `${REPLACED} ${nameOf(target)}: userDataReplaceOnChange must be true: a running instance doesn't read changed user data`,
+        `${REPLACED} ${getLogicalResourceName(target)}: userDataReplaceOnChange must be true: a running instance doesn't read changed user data`,
       ];
     },
   },
@@ -95,12 +95,12 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
     change: "workers of the latest template, whichever that is",
     apply: (draft) => {
       const target = draft.first(SCALING_GROUP);
-      const { id } = templateOf(target.inputs);
+      const { id } = readLaunchTemplateReference(target.inputs);
       const launchTemplate = { launchTemplateSpecification: { launchTemplateId: id, version: "$Latest" } };
       draft.change(target, { mixedInstancesPolicy: { launchTemplate }, instanceRefresh: undefined });
       return [
-        `${REPLACED} ${nameOf(target)}: mixedInstancesPolicy.launchTemplate.launchTemplateSpecification.version must be a number, so that a preview shows the change`,
-        `${REPLACED} ${nameOf(target)}: must have an instanceRefresh: without it only new instances get a changed template`,
+        `${REPLACED} ${getLogicalResourceName(target)}: mixedInstancesPolicy.launchTemplate.launchTemplateSpecification.version must be a number, so that a preview shows the change`,
+        `${REPLACED} ${getLogicalResourceName(target)}: must have an instanceRefresh: without it only new instances get a changed template`,
       ];
     },
   },

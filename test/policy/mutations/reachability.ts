@@ -1,9 +1,9 @@
 /** Changes of routes, ACLs, balancers and groups that open a way which no single rule shows, or close one that is needed. */
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import type { Inputs } from "../../support/policy/fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../../support/policy/openings";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import { EGRESS_RULE_TOKEN, INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const MATRIX = "reachability-must-equal-the-port-matrix";
@@ -15,9 +15,10 @@ const ACL_RULE = "aws:ec2/networkAclRule:NetworkAclRule";
 const PREFIX_LIST = "aws:ec2/managedPrefixList:ManagedPrefixList";
 const ATTACHMENT = "aws:lb/targetGroupAttachment:TargetGroupAttachment";
 
-const group = (draft: Draft, role: string) => draft.first(GROUP, { "palisade:role": role });
-const inSegment = (draft: Draft, type: string, segment: string) => draft.first(type, { "palisade:segment": segment });
-const cidrOf = ({ inputs }: StateResource) => inputs["cidrBlock"];
+const group = (draft: EditableState, role: string) => draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": role });
+const findInTier = (draft: EditableState, type: string, tier: string) =>
+  draft.first(type, { "palisade:segment": tier });
+const cidrOf = ({ inputs }: UntypedStateResource) => inputs["cidrBlock"];
 const tcp = (port: number) => ({ ipProtocol: "tcp", fromPort: port, toPort: port, description: "Opened" });
 
 const missing = (at: string, from: string, to: string, why: string) =>
@@ -27,7 +28,13 @@ const extra = (at: string, from: string, to: string, by: string) =>
 const NEW_PORT = [extra("in", "worker", "control-plane on 9100/tcp", "out, in")];
 
 /** Out of one group and into another: both have to let it through. */
-function connect(draft: Draft, from: string, to: string, inputs: Inputs, peers: Inputs = {}): void {
+function connect(
+  draft: EditableState,
+  from: string,
+  to: string,
+  inputs: FixtureProperties,
+  peers: FixtureProperties = {},
+): void {
   const byGroup = Object.keys(peers).length === 0;
   const rule = (type: string, name: string, own: string, other: string) =>
     draft.add(
@@ -39,27 +46,27 @@ function connect(draft: Draft, from: string, to: string, inputs: Inputs, peers: 
         ...(byGroup ? { referencedSecurityGroupId: group(draft, other) } : {}),
       },
     );
-  rule(EGRESS_RULE, "out", from, to);
-  rule(INGRESS_RULE, "in", to, from);
+  rule(EGRESS_RULE_TOKEN, "out", from, to);
+  rule(INGRESS_RULE_TOKEN, "in", to, from);
 }
 
 /** An entry that comes before all others. */
-function aclEntry(draft: Draft, segment: string, name: string, inputs: Inputs): void {
+function aclEntry(draft: EditableState, segment: string, name: string, inputs: FixtureProperties): void {
   const first = { ruleNumber: 1, protocol: "tcp", ruleAction: "allow", egress: false };
-  draft.add(ACL_RULE, name, { ...first, ...inputs }, { networkAclId: inSegment(draft, ACL, segment) });
+  draft.add(ACL_RULE, name, { ...first, ...inputs }, { networkAclId: findInTier(draft, ACL, segment) });
 }
 
-const controlPlane = (draft: Draft) =>
+const controlPlane = (draft: EditableState) =>
   draft.first("aws:ec2/networkInterface:NetworkInterface", { "palisade:role": "control-plane" });
 
 /** Adds it, for others to refer to. */
 function added(
-  draft: Draft,
+  draft: EditableState,
   type: string,
   name: string,
-  inputs: Inputs,
-  references: Readonly<Record<string, StateResource>> = {},
-): StateResource {
+  inputs: FixtureProperties,
+  references: Readonly<Record<string, UntypedStateResource>> = {},
+): UntypedStateResource {
   draft.add(type, name, inputs, references);
   const last = draft.state.deployment.resources.at(-1);
   if (last === undefined) throw new Error("nothing was added");
@@ -71,7 +78,7 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
     rule: MATRIX,
     change: "answers of endpoints refused where workers are",
     apply: (draft) => {
-      const cidrBlock = cidrOf(inSegment(draft, SUBNET, "endpoints"));
+      const cidrBlock = cidrOf(findInTier(draft, SUBNET, "endpoints"));
       aclEntry(draft, "worker", "refused", { ruleAction: "deny", fromPort: 32768, toPort: 60999, cidrBlock });
       const why = "ingress rules of network ACL network-acls-worker, for answers (refused)";
       return [
@@ -92,13 +99,13 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
     rule: MATRIX,
     change: "two halves of the internet as peers, which are the nodes too",
     apply: (draft) => {
-      added(draft, EGRESS_RULE, "out", tcp(9100), {
+      added(draft, EGRESS_RULE_TOKEN, "out", tcp(9100), {
         securityGroupId: group(draft, "worker"),
         referencedSecurityGroupId: group(draft, "control-plane"),
       });
       const own = { securityGroupId: group(draft, "control-plane") };
-      added(draft, INGRESS_RULE, "in", { ...tcp(9100), cidrIpv4: "0.0.0.0/1" }, own);
-      added(draft, INGRESS_RULE, "high", { ...tcp(9100), cidrIpv4: "128.0.0.0/1" }, own);
+      added(draft, INGRESS_RULE_TOKEN, "in", { ...tcp(9100), cidrIpv4: "0.0.0.0/1" }, own);
+      added(draft, INGRESS_RULE_TOKEN, "high", { ...tcp(9100), cidrIpv4: "128.0.0.0/1" }, own);
       return NEW_PORT;
     },
   },
@@ -106,13 +113,13 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
     rule: MATRIX,
     change: "a prefix list that holds the workers",
     apply: (draft) => {
-      const entries = [{ cidr: cidrOf(inSegment(draft, SUBNET, "worker")) }];
+      const entries = [{ cidr: cidrOf(findInTier(draft, SUBNET, "worker")) }];
       draft.add(PREFIX_LIST, "list", { entries, addressFamily: "IPv4", maxEntries: 1, name: "list" }, {});
-      draft.add(INGRESS_RULE, "in", tcp(9100), {
+      draft.add(INGRESS_RULE_TOKEN, "in", tcp(9100), {
         securityGroupId: group(draft, "control-plane"),
         prefixListId: draft.first(PREFIX_LIST),
       });
-      draft.add(EGRESS_RULE, "out", tcp(9100), {
+      draft.add(EGRESS_RULE_TOKEN, "out", tcp(9100), {
         securityGroupId: group(draft, "worker"),
         referencedSecurityGroupId: group(draft, "control-plane"),
       });
@@ -133,7 +140,7 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
     rule: GUARDED,
     change: "a balancer on the internet that forwards 443 to the Talos API",
     apply: (draft) => {
-      const subnet = inSegment(draft, SUBNET, "public");
+      const subnet = findInTier(draft, SUBNET, "public");
       const balancer = {
         loadBalancerType: "network",
         internal: false,
@@ -154,7 +161,7 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
       aclEntry(draft, "control-plane", "answer", { fromPort: 1024, toPort: 65535, cidrBlock: cidr, egress: true });
       added(
         draft,
-        INGRESS_RULE,
+        INGRESS_RULE_TOKEN,
         "in",
         { ...tcp(50000), cidrIpv4: cidr },
         { securityGroupId: group(draft, "control-plane") },
@@ -165,7 +172,7 @@ export const REACHABILITY_MUTATIONS: readonly Mutation[] = [
       });
       return [
         "talos-api-must-admit-administrators-only in: opens 50000/tcp (Talos API) to a private IPv4 block outside the listed networks; only administrators and management functions may reach it",
-        `${GUARDED} ${nameOf(controlPlane(draft))}: the internet reaches 50000/tcp (Talos API) by https, in`,
+        `${GUARDED} ${getLogicalResourceName(controlPlane(draft))}: the internet reaches 50000/tcp (Talos API) by https, in`,
         "load-balancer-must-not-lead-to-etcd-or-talos talos: port must not be a port of the Talos API",
         "resources-must-not-be-public front: the value of internal makes it public",
         "load-balancer-must-be-protected front: must have subnets in two zones or more",

@@ -1,9 +1,9 @@
 /** Trails, logs, buckets, backups, secrets, certificates, tags, and environments without internet. */
 
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
-import type { Draft } from "../../support/policy/recorded";
-import { nameOf } from "../../support/stack/recorded-environment";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { type FixtureProperties, UNKNOWN_STRING } from "../../support/policy/fixture";
+import type { EditableState } from "../../support/policy/recorded-states";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import { addAdministrator } from "./administrator";
 import type { Mutation } from "./mutation";
 
@@ -15,16 +15,28 @@ const REPLICATION = "aws:s3/bucketReplicationConfig:BucketReplicationConfig";
 const HOME = "eu-central-1";
 
 /** Changes the first resource of a type and tells one message of it. */
-function change(rule: string, type: string, tags: Inputs, inputs: Inputs, message: string): Mutation["apply"] {
+function change(
+  rule: string,
+  type: string,
+  tags: FixtureProperties,
+  inputs: FixtureProperties,
+  message: string,
+): Mutation["apply"] {
   return (draft) => {
     const target = draft.first(type, tags);
     draft.change(target, inputs);
-    return [`${rule} ${nameOf(target)}: ${message}`];
+    return [`${rule} ${getLogicalResourceName(target)}: ${message}`];
   };
 }
 
 /** A setting of a bucket, by the name that both have; the bucket is told of. */
-function setting(rule: string, type: string, bucket: string, inputs: Inputs, message: string): Mutation["apply"] {
+function setting(
+  rule: string,
+  type: string,
+  bucket: string,
+  inputs: FixtureProperties,
+  message: string,
+): Mutation["apply"] {
   return (draft) => {
     const token = `aws:s3/${type.charAt(0).toLowerCase()}${type.slice(1)}:${type}`;
     draft.change(draft.named(token, bucket), inputs);
@@ -34,31 +46,31 @@ function setting(rule: string, type: string, bucket: string, inputs: Inputs, mes
 
 /** Points a property at a key, in whatever the property holds: by its id where that is known, by the engine's word where not. */
 function withKey(
-  draft: Draft,
-  target: StateResource,
+  draft: EditableState,
+  target: UntypedStateResource,
   property: string,
   key: string,
   wrap: (id: string) => unknown,
 ): void {
   const { id, urn } = draft.named(KEY, key);
   const propertyDependencies = { ...target.propertyDependencies, [property]: [urn] };
-  draft.change(target, { [property]: wrap(id ?? UNKNOWN) }, { propertyDependencies });
+  draft.change(target, { [property]: wrap(id ?? UNKNOWN_STRING) }, { propertyDependencies });
 }
 
-const TRAIL_RULE = "trail-must-record-the-account";
+const TRAIL_POLICY = "trail-must-record-the-account";
 const BUNDLE = "node-secrets-bundle";
 
 const logs: readonly Mutation[] = [
   {
-    rule: TRAIL_RULE,
+    rule: TRAIL_POLICY,
     change: "a trail of one region",
-    apply: change(TRAIL_RULE, TRAIL, {}, { isMultiRegionTrail: false }, "isMultiRegionTrail must be true"),
+    apply: change(TRAIL_POLICY, TRAIL, {}, { isMultiRegionTrail: false }, "isMultiRegionTrail must be true"),
   },
   {
-    rule: TRAIL_RULE,
+    rule: TRAIL_POLICY,
     change: "files that nobody can prove to be complete",
     apply: change(
-      TRAIL_RULE,
+      TRAIL_POLICY,
       TRAIL,
       {},
       { enableLogFileValidation: undefined },
@@ -112,7 +124,7 @@ const logs: readonly Mutation[] = [
   },
 ];
 
-const FORWARDER: Inputs = {
+const FORWARDER: FixtureProperties = {
   metadata: { name: "forwarder", namespace: "kube-system" },
   spec: {
     template: {
@@ -168,7 +180,7 @@ const backups: readonly Mutation[] = [
       if (made === undefined) {
         draft.add(REPLICATION, "near", { rules: [near] }, { bucket: home });
       } else {
-        draft.change(made, { rules: [...(made.inputs["rules"] as readonly Inputs[]), near] });
+        draft.change(made, { rules: [...(made.inputs["rules"] as readonly FixtureProperties[]), near] });
       }
       return [
         "backups-must-be-copied-to-another-region storage-backups: the region of its replica must be another one",
@@ -250,17 +262,19 @@ const others: readonly Mutation[] = [
 ];
 
 /** Resources with complete machine configurations, and the names of these. Before there are secrets, one component alone shows them. */
-function carriersOf(draft: Draft): readonly (readonly [carrier: string, names: readonly string[]])[] {
+function carriersOf(draft: EditableState): readonly (readonly [carrier: string, names: readonly string[]])[] {
   const { resources } = draft.state.deployment;
   const isMade = draft.first(KEY).id !== undefined;
   const named = (type: string, name: RegExp) =>
-    resources.filter((one) => isMade && one.type === type && name.test(nameOf(one)));
+    resources.filter((one) => isMade && one.type === type && name.test(getLogicalResourceName(one)));
   const documents = draft.first("palisade:talos:MachineConfigs").outputs["documents"] as object;
   return [
     ...named("aws:secretsmanager/secretVersion:SecretVersion", /machine-config/).map(
-      (one) => [nameOf(one), ["secretString"]] as const,
+      (one) => [getLogicalResourceName(one), ["secretString"]] as const,
     ),
-    ...named("aws:ec2/launchTemplate:LaunchTemplate", /^workers-/).map((one) => [nameOf(one), ["userData"]] as const),
+    ...named("aws:ec2/launchTemplate:LaunchTemplate", /^workers-/).map(
+      (one) => [getLogicalResourceName(one), ["userData"]] as const,
+    ),
     ["machine-configs", Object.keys(documents)],
   ];
 }

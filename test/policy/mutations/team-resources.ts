@@ -1,7 +1,7 @@
 /** A team's database, with one thing wrong at a time. */
-import { ROLE } from "../../../policy/stack/aws-types";
-import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
-import { document, POD_TRUST } from "../../support/policy/policy-documents";
+import { IAM_ROLE } from "../../../policy/stack/aws-types";
+import { INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
+import { createIamPolicyJson, POD_TRUST_POLICY_JSON } from "../../support/policy/policy-documents";
 import type { Mutation } from "./mutation";
 
 const DATABASE = "aws:rds/instance:Instance";
@@ -44,9 +44,9 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     rule: "security-groups-must-not-admit-the-internet",
     change: "PostgreSQL for every address",
     apply: (draft) => {
-      draft.add(GROUP, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
+      draft.add(SECURITY_GROUP_TOKEN, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
       const rule = { description: "Clients", ipProtocol: "tcp", fromPort: 5432, toPort: 5432, cidrIpv4: "0.0.0.0/0" };
-      draft.add(INGRESS_RULE, "clients", rule, { securityGroupId: draft.named(GROUP, "orders") });
+      draft.add(INGRESS_RULE_TOKEN, "clients", rule, { securityGroupId: draft.named(SECURITY_GROUP_TOKEN, "orders") });
       return ["security-groups-must-not-admit-the-internet clients: allows ingress from the internet"];
     },
   },
@@ -63,7 +63,7 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     change: "every bucket for the workers",
     apply: (draft) => {
       const policyArn = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";
-      const role = draft.named(ROLE, "roles-worker");
+      const role = draft.named(IAM_ROLE, "roles-worker");
       draft.add("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "reads", { policyArn }, { role });
       return [
         "roles-of-the-cluster-must-not-be-widened reads: changes the permissions of Palisade's role roles-worker",
@@ -75,8 +75,13 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     change: "a pod that may change the code of Palisade's functions",
     apply: (draft) => {
       const Action = "lambda:UpdateFunctionCode";
-      const policy = document({ Action, Resource: "arn:aws:lambda:*:*:function:palisade-*" });
-      draft.add(ROLE, "deployer", { assumeRolePolicy: POD_TRUST, inlinePolicies: [{ name: "code", policy }] }, {});
+      const policy = createIamPolicyJson({ Action, Resource: "arn:aws:lambda:*:*:function:palisade-*" });
+      draft.add(
+        IAM_ROLE,
+        "deployer",
+        { assumeRolePolicy: POD_TRUST_POLICY_JSON, inlinePolicies: [{ name: "code", policy }] },
+        {},
+      );
       return [`pod-roles-must-name-their-resources deployer: allows ${Action} on every function of Palisade`];
     },
   },
@@ -87,10 +92,13 @@ export const OWN_GROUP_MUTATION: Mutation = {
   rule: "ingress-from-workers-must-match-their-egress",
   change: "a database's own security group that admits the workers",
   apply: (draft) => {
-    draft.add(GROUP, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
-    const referencedSecurityGroupId = draft.first(GROUP, { "palisade:role": "worker" });
+    draft.add(SECURITY_GROUP_TOKEN, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
+    const referencedSecurityGroupId = draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": "worker" });
     const rule = { description: "Pods", ipProtocol: "tcp", fromPort: 5432, toPort: 5432 };
-    draft.add(INGRESS_RULE, "pods", rule, { securityGroupId: draft.named(GROUP, "orders"), referencedSecurityGroupId });
+    draft.add(INGRESS_RULE_TOKEN, "pods", rule, {
+      securityGroupId: draft.named(SECURITY_GROUP_TOKEN, "orders"),
+      referencedSecurityGroupId,
+    });
     return [
       "ingress-from-workers-must-match-their-egress pods: admits the workers on a port that their egress rules block, so no pod can connect",
     ];

@@ -1,11 +1,11 @@
 /** A change for each rule that came first: nodes, volumes, keys, permissions, logs, protection. */
 
 import { generateKeyPairSync } from "node:crypto";
-import { certificateOf } from "../../support/policy/certificates";
-import type { Inputs } from "../../support/policy/fixture";
-import { DEFAULT_GROUP } from "../../support/policy/openings";
-import { KEY, packed } from "../../support/policy/private-keys";
-import { nameOf } from "../../support/stack/recorded-environment";
+import { createUnsignedCertificate } from "../../support/policy/certificates";
+import type { FixtureProperties } from "../../support/policy/fixture";
+import { DEFAULT_SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
+import { ED25519_PRIVATE_KEY_PEM, gzipToBase64 } from "../../support/policy/private-keys";
+import { getLogicalResourceName } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 import { changeFacts } from "./node-images";
 
@@ -19,15 +19,15 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(INSTANCE, { "palisade:role": "control-plane" });
       draft.change(target, { associatePublicIpAddress: true });
-      return [`nodes-must-be-in-private-subnets ${nameOf(target)}: must not have a public address`];
+      return [`nodes-must-be-in-private-subnets ${getLogicalResourceName(target)}: must not have a public address`];
     },
   },
   {
     rule: "default-security-group-must-be-empty",
     change: "the default group no longer managed",
     apply: (draft) => {
-      draft.remove(draft.first(DEFAULT_GROUP));
-      const vpc = nameOf(draft.first("aws:ec2/vpc:Vpc"));
+      draft.remove(draft.first(DEFAULT_SECURITY_GROUP_TOKEN));
+      const vpc = getLogicalResourceName(draft.first("aws:ec2/vpc:Vpc"));
       return [
         `default-security-group-must-be-empty ${vpc}: its default security group is not managed, so it keeps the rules that AWS gave it`,
       ];
@@ -40,7 +40,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
       const target = draft.first(TEMPLATE);
       draft.change(target, { metadataOptions: { httpTokens: "optional", httpPutResponseHopLimit: 2 } });
       return ["httpTokens must be required", "httpPutResponseHopLimit must be 1"].map(
-        (text) => `instance-metadata-must-need-a-session ${nameOf(target)}: metadataOptions.${text}`,
+        (text) => `instance-metadata-must-need-a-session ${getLogicalResourceName(target)}: metadataOptions.${text}`,
       );
     },
   },
@@ -49,11 +49,11 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     change: "a worker's volume without encryption",
     apply: (draft) => {
       const target = draft.first(TEMPLATE);
-      const [mapping] = target.inputs["blockDeviceMappings"] as readonly { readonly ebs: Inputs }[];
+      const [mapping] = target.inputs["blockDeviceMappings"] as readonly { readonly ebs: FixtureProperties }[];
       const { encrypted: _, ...ebs } = mapping?.ebs ?? {};
       draft.change(target, { blockDeviceMappings: [{ ...mapping, ebs }] });
       return [
-        `volumes-must-be-encrypted-with-own-key ${nameOf(target)}: blockDeviceMappings.0.ebs.encrypted must be true`,
+        `volumes-must-be-encrypted-with-own-key ${getLogicalResourceName(target)}: blockDeviceMappings.0.ebs.encrypted must be true`,
       ];
     },
   },
@@ -63,12 +63,13 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first(INSTANCE, { "palisade:role": "control-plane" });
       draft.change(target, {
-        userDataBase64: packed(
-          `apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block\n# ${Buffer.from(KEY).toString("base64")}\n`,
+        userDataBase64: gzipToBase64(
+          `apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block\n# ${Buffer.from(ED25519_PRIVATE_KEY_PEM).toString("base64")}\n`,
         ),
       });
       return ["inputs", "outputs"].map(
-        (where) => `private-key-must-not-be-in-${where} ${nameOf(target)}: userDataBase64 holds a private key`,
+        (where) =>
+          `private-key-must-not-be-in-${where} ${getLogicalResourceName(target)}: userDataBase64 holds a private key`,
       );
     },
   },
@@ -76,7 +77,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     rule: "private-key-must-not-be-in-inputs",
     change: "a key in a parameter",
     apply: (draft) => {
-      draft.add("aws:ssm/parameter:Parameter", "key", { type: "String", value: KEY }, {});
+      draft.add("aws:ssm/parameter:Parameter", "key", { type: "String", value: ED25519_PRIVATE_KEY_PEM }, {});
       return ["inputs", "outputs"].map((where) => `private-key-must-not-be-in-${where} key: value holds a private key`);
     },
   },
@@ -94,8 +95,8 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     change: "a key among the outputs of the environment",
     apply: (draft) => {
       const target = draft.first("palisade:index:Environment");
-      draft.changeOutputs(target, { talosCaKey: KEY });
-      return [`private-key-must-not-be-in-outputs ${nameOf(target)}: talosCaKey holds a private key`];
+      draft.changeOutputs(target, { talosCaKey: ED25519_PRIVATE_KEY_PEM });
+      return [`private-key-must-not-be-in-outputs ${getLogicalResourceName(target)}: talosCaKey holds a private key`];
     },
   },
   {
@@ -104,7 +105,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first("tls:index/privateKey:PrivateKey");
       draft.change(target, { algorithm: "RSA", rsaBits: 2048 });
-      return [`generated-key-must-be-strong ${nameOf(target)}: rsaBits must be at least 3072`];
+      return [`generated-key-must-be-strong ${getLogicalResourceName(target)}: rsaBits must be at least 3072`];
     },
   },
   {
@@ -113,13 +114,15 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first("palisade:talos:MachineConfigs");
       const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-      const weak = Buffer.from(certificateOf(publicKey)).toString("base64");
+      const weak = Buffer.from(createUnsignedCertificate(publicKey)).toString("base64");
       const documents = target.outputs["documents"] as Readonly<Record<string, string>>;
       const [name = "", text = ""] = Object.entries(documents)[0] ?? [];
       const changed = { ...documents, [name]: text.replace("certificate:certs.os.crt", weak) };
       draft.changeOutputs(target, { documents: changed });
       const key = "a key that is weaker than RSA of 3072 bits, ECDSA on P-256 or Ed25519, or stronger";
-      return [`certificate-authority-must-have-a-strong-key ${nameOf(target)}: ${name}: machine.ca.crt has ${key}`];
+      return [
+        `certificate-authority-must-have-a-strong-key ${getLogicalResourceName(target)}: ${name}: machine.ca.crt has ${key}`,
+      ];
     },
   },
   {
@@ -128,7 +131,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const target = draft.first("aws:iam/rolePolicy:RolePolicy");
       draft.change(target, { policy: JSON.stringify({ Statement: { Effect: "Allow", Action: "*", Resource: "*" } }) });
-      return [`permissions-must-be-named ${nameOf(target)}: policy allows every action`];
+      return [`permissions-must-be-named ${getLogicalResourceName(target)}: policy allows every action`];
     },
   },
   {
@@ -136,7 +139,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
     change: "accepted traffic only",
     apply: (draft) => {
       draft.change(draft.first("aws:ec2/flowLog:FlowLog"), { trafficType: "ACCEPT" });
-      const vpc = nameOf(draft.first("aws:ec2/vpc:Vpc"));
+      const vpc = getLogicalResourceName(draft.first("aws:ec2/vpc:Vpc"));
       return [`flow-log-must-record-all-traffic ${vpc}: its flow log must record all traffic (trafficType ALL)`];
     },
   },
@@ -149,7 +152,7 @@ export const VARIOUS_MUTATIONS: readonly Mutation[] = [
       return [
         "must have the resource option protect",
         "forceDestroy must be false: it deletes what the bucket holds",
-      ].map((text) => `stateful-resources-must-be-protected-from-deletion ${nameOf(target)}: ${text}`);
+      ].map((text) => `stateful-resources-must-be-protected-from-deletion ${getLogicalResourceName(target)}: ${text}`);
     },
   },
 ];

@@ -1,30 +1,30 @@
-import { apiLoadBalancer } from "../../../policy/network/load-balancers";
+import { apiLoadBalancerRestrictedPolicy } from "../../../policy/network/load-balancers";
 import {
-  environment,
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { GROUP } from "../../support/policy/openings";
+import { SECURITY_GROUP_TOKEN } from "../../support/policy/openings";
 
 const BALANCER = "aws:lb/loadBalancer:LoadBalancer";
 const LISTENER = "aws:lb/listener:Listener";
 const TARGETS = "aws:lb/targetGroup:TargetGroup";
 
-const balancer = (inputs: Inputs = {}, type = BALANCER) => resource(type, "api", inputs);
-const listener = (inputs: Inputs = {}, type = LISTENER) =>
-  resource(type, "listener", { loadBalancerArn: idOf("api"), port: 6443, ...inputs });
+const balancer = (inputs: FixtureProperties = {}, type = BALANCER) => createResource(type, "api", inputs);
+const listener = (inputs: FixtureProperties = {}, type = LISTENER) =>
+  createResource(type, "listener", { loadBalancerArn: toResourceId("api"), port: 6443, ...inputs });
 const open = (cidr: string, port: unknown = 6443) =>
-  resource(GROUP, "clients", {
+  createResource(SECURITY_GROUP_TOKEN, "clients", {
     ingress: [{ protocol: "tcp", fromPort: port, toPort: port, cidrBlocks: [cidr] }],
   });
-const guarded = balancer({ internal: false, securityGroups: [idOf("clients")] });
+const guarded = balancer({ internal: false, securityGroups: [toResourceId("clients")] });
 const OPEN = "api: faces the internet and has no security group, so everybody may call the Kubernetes API";
 
 describe("api-load-balancer", () => {
@@ -33,46 +33,72 @@ describe("api-load-balancer", () => {
     (module) => {
       const typed = listener({}, `aws:${module}/listener:Listener`);
       const type = `aws:${module}/loadBalancer:LoadBalancer`;
-      expect(told(apiLoadBalancer, balancer({ internal: true }, type), typed)).toEqual(PASS);
-      expect(told(apiLoadBalancer, balancer({}, type), typed)).toEqual(failed(OPEN));
+      expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer({ internal: true }, type), typed)).toEqual(
+        PASSED_REPORT,
+      );
+      expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer({}, type), typed)).toEqual(toFailedReport(OPEN));
     },
   );
 
   test("passes for listed public networks, and fails for others", () => {
-    expect(told(apiLoadBalancer, environment(), guarded, listener(), open("198.51.100.0/28"))).toEqual(PASS);
+    expect(
+      getPolicyReport(
+        apiLoadBalancerRestrictedPolicy,
+        createEnvironmentResource(),
+        guarded,
+        listener(),
+        open("198.51.100.0/28"),
+      ),
+    ).toEqual(PASSED_REPORT);
     const says = (peer: string) =>
       `api: its security group opens 6443/tcp (Kubernetes API) to ${peer}; only listed networks may reach it`;
-    expect(told(apiLoadBalancer, environment(), guarded, listener(), open("0.0.0.0/0"))).toEqual(
-      failed(says("every IPv4 address")),
-    );
-    expect(told(apiLoadBalancer, environment(), guarded, listener(), open("203.0.113.0/24"))).toEqual(
-      failed(says("a public IPv4 block outside the listed networks")),
-    );
-    expect(told(apiLoadBalancer, guarded, listener(), open("198.51.100.0/28"))).toEqual(
-      undecided(says("a public IPv4 block, and the stack does not say which networks are meant")),
+    expect(
+      getPolicyReport(
+        apiLoadBalancerRestrictedPolicy,
+        createEnvironmentResource(),
+        guarded,
+        listener(),
+        open("0.0.0.0/0"),
+      ),
+    ).toEqual(toFailedReport(says("every IPv4 address")));
+    expect(
+      getPolicyReport(
+        apiLoadBalancerRestrictedPolicy,
+        createEnvironmentResource(),
+        guarded,
+        listener(),
+        open("203.0.113.0/24"),
+      ),
+    ).toEqual(toFailedReport(says("a public IPv4 block outside the listed networks")));
+    expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, guarded, listener(), open("198.51.100.0/28"))).toEqual(
+      toUndecidedReport(says("a public IPv4 block, and the stack does not say which networks are meant")),
     );
   });
 
-  test.each<[string, Inputs, readonly Inputs[]]>([
-    ["a target group", { defaultActions: [{ type: "forward", targetGroupArn: idOf("targets") }] }, [{ port: 6443 }]],
+  test.each<[string, FixtureProperties, readonly FixtureProperties[]]>([
+    [
+      "a target group",
+      { defaultActions: [{ type: "forward", targetGroupArn: toResourceId("targets") }] },
+      [{ port: 6443 }],
+    ],
     [
       "one of several",
-      { defaultActions: [{ forward: { targetGroups: [{ arn: idOf("targets") }] } }] },
+      { defaultActions: [{ forward: { targetGroups: [{ arn: toResourceId("targets") }] } }] },
       [{ port: "6443" }],
     ],
     [
       "a target with a port of its own",
-      { defaultActions: [{ targetGroupArn: idOf("targets") }] },
+      { defaultActions: [{ targetGroupArn: toResourceId("targets") }] },
       [{ port: 80 }, { port: 6443 }],
     ],
   ])("recognises the API behind another port by %s", (_, inputs, [group, target]) => {
-    const targets = resource(TARGETS, "targets", group);
-    const attachment = resource("aws:lb/targetGroupAttachment:TargetGroupAttachment", "target", {
-      targetGroupArn: idOf("targets"),
+    const targets = createResource(TARGETS, "targets", group);
+    const attachment = createResource("aws:lb/targetGroupAttachment:TargetGroupAttachment", "target", {
+      targetGroupArn: toResourceId("targets"),
       ...target,
     });
-    const found = told(
-      apiLoadBalancer,
+    const found = getPolicyReport(
+      apiLoadBalancerRestrictedPolicy,
       guarded,
       listener({ port: 443, ...inputs }),
       targets,
@@ -80,60 +106,64 @@ describe("api-load-balancer", () => {
       open("0.0.0.0/0", 443),
     );
     expect(found).toEqual(
-      failed(
+      toFailedReport(
         "api: its security group opens 443/tcp (Kubernetes API) to every IPv4 address; only listed networks may reach it",
       ),
     );
   });
 
   test("recognises the API behind a listener rule", () => {
-    const rule = resource("aws:lb/listenerRule:ListenerRule", "rule", {
-      listenerArn: idOf("listener"),
-      actions: [{ targetGroupArn: idOf("targets") }],
+    const rule = createResource("aws:lb/listenerRule:ListenerRule", "rule", {
+      listenerArn: toResourceId("listener"),
+      actions: [{ targetGroupArn: toResourceId("targets") }],
     });
-    const targets = resource(TARGETS, "targets", { port: 6443 });
-    expect(told(apiLoadBalancer, balancer(), listener({ port: 443 }), rule, targets)).toEqual(failed(OPEN));
+    const targets = createResource(TARGETS, "targets", { port: 6443 });
+    expect(
+      getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer(), listener({ port: 443 }), rule, targets),
+    ).toEqual(toFailedReport(OPEN));
   });
 
   test("cannot judge unknown values", () => {
-    expect(told(apiLoadBalancer, balancer({ internal: UNKNOWN }), listener())).toEqual(
-      undecided("api: internal is not known"),
-    );
-    for (const securityGroups of [[UNKNOWN], ["sg-elsewhere"]]) {
-      expect(told(apiLoadBalancer, balancer({ securityGroups }), listener())).toEqual(
-        undecided("api: faces the internet, and a security group of it is not in the stack or not known"),
+    expect(
+      getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer({ internal: UNKNOWN_STRING }), listener()),
+    ).toEqual(toUndecidedReport("api: internal is not known"));
+    for (const securityGroups of [[UNKNOWN_STRING], ["sg-elsewhere"]]) {
+      expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer({ securityGroups }), listener())).toEqual(
+        toUndecidedReport("api: faces the internet, and a security group of it is not in the stack or not known"),
       );
     }
-    const targets = resource(TARGETS, "targets", { port: 6443 });
-    const unclear = listener({ port: UNKNOWN, defaultActions: [{ targetGroupArn: idOf("targets") }] });
-    expect(told(apiLoadBalancer, guarded, unclear, targets, open("198.51.100.0/28"))).toEqual(
-      undecided("api: faces the internet, and the port of a listener is not known"),
-    );
+    const targets = createResource(TARGETS, "targets", { port: 6443 });
+    const unclear = listener({ port: UNKNOWN_STRING, defaultActions: [{ targetGroupArn: toResourceId("targets") }] });
+    expect(
+      getPolicyReport(apiLoadBalancerRestrictedPolicy, guarded, unclear, targets, open("198.51.100.0/28")),
+    ).toEqual(toUndecidedReport("api: faces the internet, and the port of a listener is not known"));
   });
 
   test("finds the listener's balancer and its clients through the engine's references", () => {
     const deployed = open("0.0.0.0/0");
     const group = { ...deployed, outputs: deployed.inputs };
-    const made = resource(
+    const made = createResource(
       BALANCER,
       "api",
-      { securityGroups: [UNKNOWN] },
+      { securityGroups: [UNKNOWN_STRING] },
       { id: null, refersTo: { securityGroups: [group] } },
     );
-    const own = resource(
+    const own = createResource(
       LISTENER,
       "listener",
-      { loadBalancerArn: UNKNOWN, port: 6443 },
+      { loadBalancerArn: UNKNOWN_STRING, port: 6443 },
       { id: null, refersTo: { loadBalancerArn: [made] } },
     );
-    expect(told(apiLoadBalancer, group, made, own)).toEqual(
-      failed(
+    expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, group, made, own)).toEqual(
+      toFailedReport(
         "api: its security group opens 6443/tcp (Kubernetes API) to every IPv4 address; only listed networks may reach it",
       ),
     );
   });
 
   test("ignores load balancers of workloads", () => {
-    expect(told(apiLoadBalancer, balancer(), listener({ port: 443 }))).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(apiLoadBalancerRestrictedPolicy, balancer(), listener({ port: 443 }))).toEqual(
+      NOT_APPLICABLE_REPORT,
+    );
   });
 });

@@ -1,15 +1,21 @@
-import { descriptions } from "../../../policy/network/security-groups";
+import { securityGroupRulesDescribedPolicy } from "../../../policy/network/security-groups";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { DEFAULT_GROUP, EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
+import {
+  DEFAULT_SECURITY_GROUP_TOKEN,
+  EGRESS_RULE_TOKEN,
+  INGRESS_RULE_TOKEN,
+  SECURITY_GROUP_RULE_TOKEN,
+  SECURITY_GROUP_TOKEN,
+} from "../../support/policy/openings";
 
 const NONE: readonly unknown[] = [
   undefined,
@@ -20,46 +26,70 @@ const NONE: readonly unknown[] = [
   "Managed by Terraform",
   "managed by pulumi ",
 ];
-const SAYS = "must say what it is for";
+const EXPECTED_MESSAGE = "must say what it is for";
 
 describe("descriptions", () => {
-  describe.each([GROUP, SEPARATE_RULE, INGRESS_RULE, EGRESS_RULE])("of %s", (type) => {
-    const judged = (description: unknown) => told(descriptions, resource(type, "made", { description }));
+  describe.each([SECURITY_GROUP_TOKEN, SECURITY_GROUP_RULE_TOKEN, INGRESS_RULE_TOKEN, EGRESS_RULE_TOKEN])(
+    "of %s",
+    (type) => {
+      const judged = (description: unknown) =>
+        getPolicyReport(securityGroupRulesDescribedPolicy, createResource(type, "made", { description }));
 
-    test("pass with a text", () => {
-      expect(judged("Workers call the Kubernetes API")).toEqual(PASS);
-    });
+      test("pass with a text", () => {
+        expect(judged("Workers call the Kubernetes API")).toEqual(PASSED_REPORT);
+      });
 
-    test.each(NONE)("fail with %j", (description) => {
-      expect(judged(description)).toEqual(failed(`made: description ${SAYS}`));
-    });
+      test.each(NONE)("fail with %j", (description) => {
+        expect(judged(description)).toEqual(toFailedReport(`made: description ${EXPECTED_MESSAGE}`));
+      });
 
-    test("cannot be judged if they are not known", () => {
-      expect(judged(UNKNOWN)).toEqual(undecided("made: description is not known"));
-    });
-  });
+      test("cannot be judged if they are not known", () => {
+        expect(judged(UNKNOWN_STRING)).toEqual(toUndecidedReport("made: description is not known"));
+      });
+    },
+  );
 
-  const group = (inputs: Inputs) => told(descriptions, resource(GROUP, "made", { description: "Workers", ...inputs }));
+  const group = (inputs: FixtureProperties) =>
+    getPolicyReport(
+      securityGroupRulesDescribedPolicy,
+      createResource(SECURITY_GROUP_TOKEN, "made", { description: "Workers", ...inputs }),
+    );
   const why = { description: "Registries" };
 
   test("are required for each inline rule", () => {
-    expect(group({ ingress: [why], egress: [why, why] })).toEqual(PASS);
+    expect(group({ ingress: [why], egress: [why, why] })).toEqual(PASSED_REPORT);
     expect(group({ ingress: [{}], egress: [why, { description: "Managed by Pulumi" }] })).toEqual(
-      failed(`made: ingress.0.description ${SAYS}`, `made: egress.1.description ${SAYS}`),
+      toFailedReport(
+        `made: ingress.0.description ${EXPECTED_MESSAGE}`,
+        `made: egress.1.description ${EXPECTED_MESSAGE}`,
+      ),
     );
-    expect(group({ ingress: UNKNOWN, egress: [{ description: UNKNOWN }] })).toEqual(
-      undecided("made: ingress is not known", "made: egress.0.description is not known"),
+    expect(group({ ingress: UNKNOWN_STRING, egress: [{ description: UNKNOWN_STRING }] })).toEqual(
+      toUndecidedReport("made: ingress is not known", "made: egress.0.description is not known"),
     );
   });
 
   test("are required for the rules of a default group, but not for the group", () => {
-    expect(told(descriptions, resource(DEFAULT_GROUP, "made", { ingress: [], egress: [] }))).toEqual(PASS);
-    expect(told(descriptions, resource(DEFAULT_GROUP, "made", { ingress: [{ self: true }] }))).toEqual(
-      failed(`made: ingress.0.description ${SAYS}`),
-    );
+    expect(
+      getPolicyReport(
+        securityGroupRulesDescribedPolicy,
+        createResource(DEFAULT_SECURITY_GROUP_TOKEN, "made", { ingress: [], egress: [] }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    expect(
+      getPolicyReport(
+        securityGroupRulesDescribedPolicy,
+        createResource(DEFAULT_SECURITY_GROUP_TOKEN, "made", { ingress: [{ self: true }] }),
+      ),
+    ).toEqual(toFailedReport(`made: ingress.0.description ${EXPECTED_MESSAGE}`));
   });
 
   test("are not required for other types", () => {
-    expect(told(descriptions, resource("aws:ec2/networkAclRule:NetworkAclRule", "made"))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(
+        securityGroupRulesDescribedPolicy,
+        createResource("aws:ec2/networkAclRule:NetworkAclRule", "made"),
+      ),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

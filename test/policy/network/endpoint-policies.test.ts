@@ -1,22 +1,23 @@
-import { endpointPolicies } from "../../../policy/network/endpoints";
+import { vpcEndpointAccessRestrictedPolicy } from "../../../policy/network/endpoints";
 import {
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 
 const ENDPOINT = "aws:ec2/vpcEndpoint:VpcEndpoint";
 const EVERYTHING = { Effect: "Allow", Principal: "*", Action: "*", Resource: "*" };
 const document = (statement: object) => JSON.stringify({ Version: "2012-10-17", Statement: [statement] });
-const endpoint = (policy: unknown, inputs: Inputs = {}) =>
-  resource(ENDPOINT, "kms", { serviceName: "com.amazonaws.eu-central-1.kms", policy, ...inputs });
-const judged = (statement: object) => told(endpointPolicies, endpoint(document({ ...EVERYTHING, ...statement })));
+const endpoint = (policy: unknown, inputs: FixtureProperties = {}) =>
+  createResource(ENDPOINT, "kms", { serviceName: "com.amazonaws.eu-central-1.kms", policy, ...inputs });
+const getReport = (statement: object) =>
+  getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(document({ ...EVERYTHING, ...statement })));
 const OPEN = "kms: its policy lets everybody do everything";
 
 describe("endpoint-policies", () => {
@@ -26,7 +27,7 @@ describe("endpoint-policies", () => {
     ["a named caller", { Principal: { AWS: "arn:aws:iam::111122223333:role/backup" } }],
     ["its own account", { Condition: { StringEquals: { "aws:PrincipalAccount": "111122223333" } } }],
   ])("pass with %s", (_, statement) => {
-    expect(judged(statement)).toEqual(PASS);
+    expect(getReport(statement)).toEqual(PASSED_REPORT);
   });
 
   test.each<[string, object]>([
@@ -39,33 +40,44 @@ describe("endpoint-policies", () => {
     ["a condition that any account meets", { Condition: { StringLike: { "aws:PrincipalAccount": "*" } } }],
     ["every account but one", { Condition: { StringNotEquals: { "aws:PrincipalAccount": "111122223333" } } }],
   ])("fail for %s", (_, statement) => {
-    expect(judged(statement)).toEqual(failed(OPEN));
+    expect(getReport(statement)).toEqual(toFailedReport(OPEN));
   });
 
   test("fail without a policy, because AWS then allows everything", () => {
-    const finding = failed("kms: has no policy, so it lets everybody do everything");
-    expect(told(endpointPolicies, endpoint(undefined))).toEqual(finding);
-    expect(told(endpointPolicies, resource(ENDPOINT, "kms", {}, { outputs: { policy: UNKNOWN } }))).toEqual(finding);
+    const finding = toFailedReport("kms: has no policy, so it lets everybody do everything");
+    expect(getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(undefined))).toEqual(finding);
+    expect(
+      getPolicyReport(
+        vpcEndpointAccessRestrictedPolicy,
+        createResource(ENDPOINT, "kms", {}, { outputs: { policy: UNKNOWN_STRING } }),
+      ),
+    ).toEqual(finding);
   });
 
   test("may be separate resources, which replace others", () => {
     const separate = (statement: object) =>
-      resource("aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "policy", {
-        vpcEndpointId: idOf("kms"),
+      createResource("aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "policy", {
+        vpcEndpointId: toResourceId("kms"),
         policy: document({ ...EVERYTHING, ...statement }),
       });
-    expect(told(endpointPolicies, endpoint(undefined), separate({ Action: "kms:Decrypt" }))).toEqual(PASS);
-    expect(told(endpointPolicies, endpoint(undefined), separate({}))).toEqual(failed(OPEN));
+    expect(
+      getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(undefined), separate({ Action: "kms:Decrypt" })),
+    ).toEqual(PASSED_REPORT);
+    expect(getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(undefined), separate({}))).toEqual(
+      toFailedReport(OPEN),
+    );
   });
 
   test("cannot be judged if they are not known", () => {
-    expect(told(endpointPolicies, endpoint(UNKNOWN))).toEqual(
-      undecided("kms: its policy is not known or not a policy document"),
+    expect(getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(UNKNOWN_STRING))).toEqual(
+      toUndecidedReport("kms: its policy is not known or not a policy document"),
     );
   });
 
   test("are not required for endpoints that can't have one", () => {
     const service = { serviceName: "com.amazonaws.vpce.eu-central-1.vpce-svc-1" };
-    expect(told(endpointPolicies, endpoint(undefined, service))).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(vpcEndpointAccessRestrictedPolicy, endpoint(undefined, service))).toEqual(
+      NOT_APPLICABLE_REPORT,
+    );
   });
 });

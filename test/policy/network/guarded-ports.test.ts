@@ -1,5 +1,13 @@
-import { balancedPorts } from "../../../policy/network/load-balancers";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { noEtcdOrTalosLoadBalancerPolicy } from "../../../policy/network/load-balancers";
+import {
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
 
 const TYPES = [
   "aws:lb/listener:Listener",
@@ -9,10 +17,11 @@ const TYPES = [
 ];
 
 describe.each(TYPES)("the ports of %s", (type) => {
-  const judged = (port: unknown) => told(balancedPorts, resource(type, "made", { port }));
+  const judged = (port: unknown) =>
+    getPolicyReport(noEtcdOrTalosLoadBalancerPolicy, createResource(type, "made", { port }));
 
   test.each([6443, 443, 2378, 2381, 49999, 50002, undefined])("passes for %s", (port) => {
-    expect(judged(port)).toEqual(PASS);
+    expect(judged(port)).toEqual(PASSED_REPORT);
   });
 
   test.each([
@@ -21,16 +30,19 @@ describe.each(TYPES)("the ports of %s", (type) => {
     [50000, "the Talos API"],
     [50001, "trustd"],
   ])("fails for %s", (port, name) => {
-    expect(judged(port)).toEqual(failed(`made: port must not be a port of ${name}`));
+    expect(judged(port)).toEqual(toFailedReport(`made: port must not be a port of ${name}`));
   });
 
   test("cannot judge an unknown port", () => {
-    expect(judged(UNKNOWN)).toEqual(undecided("made: port is not known"));
+    expect(judged(UNKNOWN_STRING)).toEqual(toUndecidedReport("made: port is not known"));
   });
 });
 
 test("ports of balancers are ignored in other types", () => {
-  expect(told(balancedPorts, resource("aws:lb/loadBalancer:LoadBalancer", "made", { port: 50000 }))).toEqual(
-    NOT_APPLICABLE,
-  );
+  expect(
+    getPolicyReport(
+      noEtcdOrTalosLoadBalancerPolicy,
+      createResource("aws:lb/loadBalancer:LoadBalancer", "made", { port: 50000 }),
+    ),
+  ).toEqual(NOT_APPLICABLE_REPORT);
 });

@@ -1,13 +1,13 @@
-import { instanceMetadata } from "../../../policy/stack/instances";
+import { imdsV2RequiredPolicy } from "../../../policy/stack/instances";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 
 const TYPES = ["aws:ec2/instance:Instance", "aws:ec2/launchTemplate:LaunchTemplate"];
@@ -15,16 +15,17 @@ const TOKENS = "node: metadataOptions.httpTokens must be required";
 const HOPS = "node: metadataOptions.httpPutResponseHopLimit must be 1";
 
 describe.each(TYPES)("instance-metadata of %s", (type) => {
-  const judged = (inputs: Inputs) => told(instanceMetadata, resource(type, "node", inputs));
+  const judged = (inputs: FixtureProperties) =>
+    getPolicyReport(imdsV2RequiredPolicy, createResource(type, "node", inputs));
 
   test.each<[string, unknown]>([
     ["a session and one hop", { httpTokens: "required", httpPutResponseHopLimit: 1 }],
     ["no metadata service at all", { httpEndpoint: "disabled" }],
   ])("passes for %s", (_, metadataOptions) => {
-    expect(judged({ metadataOptions })).toEqual(PASS);
+    expect(judged({ metadataOptions })).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, Inputs, readonly string[]]>([
+  test.each<[string, FixtureProperties, readonly string[]]>([
     ["nothing", {}, [TOKENS, HOPS]],
     ["an empty list", { metadataOptions: [] }, [TOKENS, HOPS]],
     ["optional tokens", { metadataOptions: { httpTokens: "optional", httpPutResponseHopLimit: 1 } }, [TOKENS]],
@@ -41,18 +42,18 @@ describe.each(TYPES)("instance-metadata of %s", (type) => {
       [TOKENS],
     ],
   ])("fails for %s", (_, inputs, findings) => {
-    expect(judged(inputs)).toEqual(failed(...findings));
+    expect(judged(inputs)).toEqual(toFailedReport(...findings));
   });
 
   test("cannot judge unknown values", () => {
-    expect(judged({ metadataOptions: UNKNOWN }).outcome).toBe("inconclusive");
-    expect(judged({ metadataOptions: { httpTokens: UNKNOWN, httpPutResponseHopLimit: 1 } })).toEqual(
-      undecided("node: metadataOptions.httpTokens is not known"),
+    expect(judged({ metadataOptions: UNKNOWN_STRING }).outcome).toBe("inconclusive");
+    expect(judged({ metadataOptions: { httpTokens: UNKNOWN_STRING, httpPutResponseHopLimit: 1 } })).toEqual(
+      toUndecidedReport("node: metadataOptions.httpTokens is not known"),
     );
-    expect(judged({ metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: UNKNOWN } })).toEqual(
-      undecided("node: metadataOptions.httpPutResponseHopLimit is not known"),
+    expect(judged({ metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: UNKNOWN_STRING } })).toEqual(
+      toUndecidedReport("node: metadataOptions.httpPutResponseHopLimit is not known"),
     );
-    const unknownAndWrong = judged({ metadataOptions: { httpTokens: UNKNOWN, httpPutResponseHopLimit: 64 } });
+    const unknownAndWrong = judged({ metadataOptions: { httpTokens: UNKNOWN_STRING, httpPutResponseHopLimit: 64 } });
     expect(unknownAndWrong).toEqual({
       outcome: "fail",
       findings: ["inconclusive node: metadataOptions.httpTokens is not known", `fail ${HOPS}`],
@@ -66,5 +67,7 @@ describe.each(TYPES)("instance-metadata of %s", (type) => {
 });
 
 test("instance-metadata ignores other types", () => {
-  expect(told(instanceMetadata, resource("aws:autoscaling/group:Group", "group", {}))).toEqual(NOT_APPLICABLE);
+  expect(getPolicyReport(imdsV2RequiredPolicy, createResource("aws:autoscaling/group:Group", "group", {}))).toEqual(
+    NOT_APPLICABLE_REPORT,
+  );
 });

@@ -1,15 +1,15 @@
-import { kubernetesApi } from "../../../policy/network/security-groups";
-import { failed, idOf, PASS, told } from "../../support/policy/fixture";
-import { group, type Opening } from "../../support/policy/openings";
-import { describeExposure, inEverySpelling } from "../exposure-cases";
+import { kubernetesApiIngressRestrictedPolicy } from "../../../policy/network/security-groups";
+import { getPolicyReport, PASSED_REPORT, toFailedReport, toResourceId } from "../../support/policy/fixture";
+import { createSecurityGroupResource, type SecurityGroupOpening } from "../../support/policy/openings";
+import { describeExposure, listVariantsInCluster } from "../exposure-cases";
 
 const allowed = "nodes, administrators, load balancers and listed networks";
-const says = (peer: string) => `opens 6443/tcp (Kubernetes API) to ${peer}; only ${allowed} may reach it`;
+const toExpectedMessage = (peer: string) => `opens 6443/tcp (Kubernetes API) to ${peer}; only ${allowed} may reach it`;
 const PORT = { from: 6443, to: 6443 };
 
 describe("kubernetes-api", () => {
   describeExposure({
-    rule: kubernetesApi,
+    rule: kubernetesApiIngressRestrictedPolicy,
     title: "6443/tcp (Kubernetes API)",
     allowed,
     ...PORT,
@@ -26,14 +26,14 @@ describe("kubernetes-api", () => {
     "management-function",
     "worker",
   ])("passes for role %s", (role) => {
-    for (const { stack } of inEverySpelling("control-plane", { ...PORT, peer: { group: idOf(role) } })) {
+    for (const { stack } of listVariantsInCluster("control-plane", { ...PORT, peer: { group: toResourceId(role) } })) {
       const others = stack.filter(({ urn }) => !urn.endsWith(`::${role}`) || role === "control-plane");
-      const callers = role === "control-plane" ? [] : [group(role)];
-      expect(told(kubernetesApi, ...others, ...callers)).toEqual(PASS);
+      const callers = role === "control-plane" ? [] : [createSecurityGroupResource(role)];
+      expect(getPolicyReport(kubernetesApiIngressRestrictedPolicy, ...others, ...callers)).toEqual(PASSED_REPORT);
     }
   });
 
-  describe.each<[string, string, Opening["peer"], string | undefined]>([
+  describe.each<[string, string, SecurityGroupOpening["peer"], string | undefined]>([
     ["the admin network on a node", "control-plane", { cidr: "10.200.0.0/16" }, undefined],
     ["the admin network on the load balancer", "api-load-balancer", { cidr: "10.200.1.0/24" }, undefined],
     ["the allow-list on the public load balancer", "api-public-load-balancer", { cidr: "198.51.100.7/32" }, undefined],
@@ -67,11 +67,18 @@ describe("kubernetes-api", () => {
       { cidr: "0.0.0.0/0" },
       "every IPv4 address",
     ],
-    ["interface endpoints", "control-plane", { group: idOf("endpoint") }, "the security group of role endpoint"],
+    [
+      "interface endpoints",
+      "control-plane",
+      { group: toResourceId("endpoint") },
+      "the security group of role endpoint",
+    ],
   ])("judges %s", (_, role, peer, peerText) => {
-    test.each(inEverySpelling(role, { ...PORT, peer }))("$spelling", ({ stack, at }) => {
-      const expected = peerText === undefined ? PASS : failed(`${at}: ${says(peerText)}`);
-      expect(told(kubernetesApi, ...stack, group("endpoint"))).toEqual(expected);
+    test.each(listVariantsInCluster(role, { ...PORT, peer }))("$spelling", ({ stack, at }) => {
+      const expected = peerText === undefined ? PASSED_REPORT : toFailedReport(`${at}: ${toExpectedMessage(peerText)}`);
+      expect(
+        getPolicyReport(kubernetesApiIngressRestrictedPolicy, ...stack, createSecurityGroupResource("endpoint")),
+      ).toEqual(expected);
     });
   });
 });

@@ -1,30 +1,30 @@
-import { loadBalancerProtection } from "../../../policy/network/load-balancers";
+import { loadBalancerProtectedPolicy } from "../../../policy/network/load-balancers";
 import {
-  environment,
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { SUBNET } from "../../support/policy/network-fixture";
+import { SUBNET_TOKEN } from "../../support/policy/network-fixture";
 
 const subnets = [
-  resource(SUBNET, "a", { availabilityZone: "eu-central-1a" }),
-  resource(SUBNET, "other-a", { availabilityZone: "eu-central-1a" }),
-  resource(SUBNET, "b", { availabilityZoneId: "euc1-az3" }),
-  resource(SUBNET, "somewhere"),
+  createResource(SUBNET_TOKEN, "a", { availabilityZone: "eu-central-1a" }),
+  createResource(SUBNET_TOKEN, "other-a", { availabilityZone: "eu-central-1a" }),
+  createResource(SUBNET_TOKEN, "b", { availabilityZoneId: "euc1-az3" }),
+  createResource(SUBNET_TOKEN, "somewhere"),
 ];
-const both = [idOf("a"), idOf("b")];
-const judged = (inputs: Inputs, module = "lb") =>
-  told(
-    loadBalancerProtection,
+const both = [toResourceId("a"), toResourceId("b")];
+const getReport = (inputs: FixtureProperties, module = "lb") =>
+  getPolicyReport(
+    loadBalancerProtectedPolicy,
     ...subnets,
-    resource(
+    createResource(
       `aws:${module}/loadBalancer:LoadBalancer`,
       "api",
       { enableDeletionProtection: true, ...inputs },
@@ -32,101 +32,106 @@ const judged = (inputs: Inputs, module = "lb") =>
     ),
   );
 const network = { loadBalancerType: "network", enableCrossZoneLoadBalancing: true, enableDeletionProtection: true };
-const ONE = "api: must have subnets in two zones or more";
+const SINGLE_ZONE_MESSAGE = "api: must have subnets in two zones or more";
 const CROSS = "api: enableCrossZoneLoadBalancing must be true";
 
 describe("load-balancer-protection", () => {
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["subnets", { subnets: both }],
     ["subnet mappings", { subnetMappings: both.map((subnetId) => ({ subnetId })) }],
     ["subnets of another stack", { subnets: ["subnet-1", "subnet-2"] }],
-    ["a subnet whose zone AWS chooses", { subnets: [idOf("a"), idOf("somewhere")] }],
+    ["a subnet whose zone AWS chooses", { subnets: [toResourceId("a"), toResourceId("somewhere")] }],
   ])("passes in two zones by %s", (_, inputs) => {
-    expect(judged({ ...network, ...inputs })).toEqual(PASS);
+    expect(getReport({ ...network, ...inputs })).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, Inputs]>([
-    ["one subnet", { subnets: [idOf("a")] }],
-    ["one subnet mapping", { subnetMappings: [{ subnetId: idOf("b") }] }],
+  test.each<[string, FixtureProperties]>([
+    ["one subnet", { subnets: [toResourceId("a")] }],
+    ["one subnet mapping", { subnetMappings: [{ subnetId: toResourceId("b") }] }],
     ["one subnet of another stack", { subnets: ["subnet-1"] }],
     ["no subnet", {}],
   ])("fails for %s", (_, inputs) => {
-    expect(judged({ ...network, ...inputs })).toEqual(failed(ONE));
+    expect(getReport({ ...network, ...inputs })).toEqual(toFailedReport(SINGLE_ZONE_MESSAGE));
   });
 
   test("requires cross-zone balancing of all types except application load balancers", () => {
     for (const loadBalancerType of ["network", "gateway"]) {
-      expect(judged({ subnets: both, loadBalancerType })).toEqual(failed(CROSS));
-      expect(judged({ subnets: both, loadBalancerType, enableCrossZoneLoadBalancing: false })).toEqual(failed(CROSS));
+      expect(getReport({ subnets: both, loadBalancerType })).toEqual(toFailedReport(CROSS));
+      expect(getReport({ subnets: both, loadBalancerType, enableCrossZoneLoadBalancing: false })).toEqual(
+        toFailedReport(CROSS),
+      );
     }
-    expect(judged({ subnets: both, loadBalancerType: "application" }, "alb")).toEqual(PASS);
-    expect(judged({ subnets: both })).toEqual(PASS);
+    expect(getReport({ subnets: both, loadBalancerType: "application" }, "alb")).toEqual(PASSED_REPORT);
+    expect(getReport({ subnets: both })).toEqual(PASSED_REPORT);
   });
 
   test("fails for a target group that stays in its zone", () => {
     const group = (loadBalancingCrossZoneEnabled?: unknown) =>
-      told(
-        loadBalancerProtection,
-        resource("aws:lb/targetGroup:TargetGroup", "api", { loadBalancingCrossZoneEnabled }),
+      getPolicyReport(
+        loadBalancerProtectedPolicy,
+        createResource("aws:lb/targetGroup:TargetGroup", "api", { loadBalancingCrossZoneEnabled }),
       );
-    expect(group()).toEqual(PASS);
-    expect(group("use_load_balancer_configuration")).toEqual(PASS);
-    expect(group("false")).toEqual(failed("api: loadBalancingCrossZoneEnabled must not be false"));
-    expect(group(UNKNOWN)).toEqual(undecided("api: loadBalancingCrossZoneEnabled is not known"));
+    expect(group()).toEqual(PASSED_REPORT);
+    expect(group("use_load_balancer_configuration")).toEqual(PASSED_REPORT);
+    expect(group("false")).toEqual(toFailedReport("api: loadBalancingCrossZoneEnabled must not be false"));
+    expect(group(UNKNOWN_STRING)).toEqual(toUndecidedReport("api: loadBalancingCrossZoneEnabled is not known"));
   });
 
   test("cannot judge unknown values", () => {
-    const hidden = undecided("api: its subnets are not known");
-    expect(judged({ ...network, subnets: UNKNOWN })).toEqual(hidden);
-    expect(judged({ ...network, subnets: [idOf("a"), UNKNOWN] })).toEqual(hidden);
-    expect(judged({ subnets: both, loadBalancerType: "network", enableCrossZoneLoadBalancing: UNKNOWN })).toEqual(
-      undecided("api: enableCrossZoneLoadBalancing is not known"),
-    );
+    const hidden = toUndecidedReport("api: its subnets are not known");
+    expect(getReport({ ...network, subnets: UNKNOWN_STRING })).toEqual(hidden);
+    expect(getReport({ ...network, subnets: [toResourceId("a"), UNKNOWN_STRING] })).toEqual(hidden);
+    expect(
+      getReport({ subnets: both, loadBalancerType: "network", enableCrossZoneLoadBalancing: UNKNOWN_STRING }),
+    ).toEqual(toUndecidedReport("api: enableCrossZoneLoadBalancing is not known"));
   });
 
   test("finds its subnets through the engine's references", () => {
     const made = ["eu-central-1a", "eu-central-1b"].map((availabilityZone) =>
-      resource(SUBNET, availabilityZone, { availabilityZone }, { id: null }),
+      createResource(SUBNET_TOKEN, availabilityZone, { availabilityZone }, { id: null }),
     );
-    const of = (refersTo: typeof made, subnets = refersTo.map(() => UNKNOWN)) =>
-      told(
-        loadBalancerProtection,
+    const of = (refersTo: typeof made, subnets = refersTo.map(() => UNKNOWN_STRING)) =>
+      getPolicyReport(
+        loadBalancerProtectedPolicy,
         ...made,
-        resource(
+        createResource(
           "aws:lb/loadBalancer:LoadBalancer",
           "api",
           { ...network, subnets },
           { refersTo: { subnets: refersTo } },
         ),
       );
-    expect(of(made)).toEqual(PASS);
-    expect(of(made.slice(0, 1))).toEqual(failed(ONE));
-    expect(of(made.slice(0, 1), [UNKNOWN, UNKNOWN])).toEqual(undecided("api: its subnets are not known"));
+    expect(of(made)).toEqual(PASSED_REPORT);
+    expect(of(made.slice(0, 1))).toEqual(toFailedReport(SINGLE_ZONE_MESSAGE));
+    expect(of(made.slice(0, 1), [UNKNOWN_STRING, UNKNOWN_STRING])).toEqual(
+      toUndecidedReport("api: its subnets are not known"),
+    );
   });
 
   test("ignores other types", () => {
-    expect(told(loadBalancerProtection, ...subnets)).toEqual(NOT_APPLICABLE);
+    expect(getPolicyReport(loadBalancerProtectedPolicy, ...subnets)).toEqual(NOT_APPLICABLE_REPORT);
   });
 });
 
 describe("load-balancer-protection from deletion", () => {
   const MISSING = "api: enableDeletionProtection must be true";
-  const unprotected = resource("aws:lb/loadBalancer:LoadBalancer", "api", { subnets: both });
+  const unprotected = createResource("aws:lb/loadBalancer:LoadBalancer", "api", { subnets: both });
 
   test("is required", () => {
-    expect(judged({ subnets: both, enableDeletionProtection: false })).toEqual(failed(MISSING));
-    expect(judged({ subnets: both, enableDeletionProtection: undefined }, "alb")).toEqual(failed(MISSING));
-    expect(judged({ subnets: both, enableDeletionProtection: UNKNOWN })).toEqual(
-      undecided("api: enableDeletionProtection is not known"),
+    expect(getReport({ subnets: both, enableDeletionProtection: false })).toEqual(toFailedReport(MISSING));
+    expect(getReport({ subnets: both, enableDeletionProtection: undefined }, "alb")).toEqual(toFailedReport(MISSING));
+    expect(getReport({ subnets: both, enableDeletionProtection: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport("api: enableDeletionProtection is not known"),
     );
   });
 
   test("may only be missing if the environment allows it", () => {
-    const within = (facts: Inputs) => told(loadBalancerProtection, ...subnets, environment(facts), unprotected);
-    expect(within({ disposable: true })).toEqual(PASS);
-    expect(within({ deletionProtection: false })).toEqual(PASS);
-    for (const deletionProtection of [true, UNKNOWN, undefined]) {
-      expect(within({ deletionProtection })).toEqual(failed(MISSING));
+    const within = (facts: FixtureProperties) =>
+      getPolicyReport(loadBalancerProtectedPolicy, ...subnets, createEnvironmentResource(facts), unprotected);
+    expect(within({ disposable: true })).toEqual(PASSED_REPORT);
+    expect(within({ deletionProtection: false })).toEqual(PASSED_REPORT);
+    for (const deletionProtection of [true, UNKNOWN_STRING, undefined]) {
+      expect(within({ deletionProtection })).toEqual(toFailedReport(MISSING));
     }
   });
 });

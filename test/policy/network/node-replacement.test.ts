@@ -1,56 +1,60 @@
-import { nodeReplacement } from "../../../policy/stack/instances";
+import { changedNodesReplacedPolicy } from "../../../policy/stack/instances";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { INSTANCE, SCALING_GROUP, TEMPLATE } from "../../support/policy/network-fixture";
+import { EC2_INSTANCE_TOKEN, LAUNCH_TEMPLATE_TOKEN, SCALING_GROUP_TOKEN } from "../../support/policy/network-fixture";
 
 const REFRESH = { strategy: "Rolling" };
 const NUMBER = "must be a number, so that a preview shows the change";
 
 describe("node-replacement of an instance", () => {
-  const instance = (inputs: Inputs) => told(nodeReplacement, resource(INSTANCE, "node", inputs));
+  const instance = (inputs: FixtureProperties) =>
+    getPolicyReport(changedNodesReplacedPolicy, createResource(EC2_INSTANCE_TOKEN, "node", inputs));
 
   test.each(["userData", "userDataBase64"])("is required with %s", (property) => {
-    const finding = failed(
+    const finding = toFailedReport(
       "node: userDataReplaceOnChange must be true: a running instance doesn't read changed user data",
     );
-    for (const value of ["version: v1alpha1", UNKNOWN]) {
-      expect(instance({ [property]: value, userDataReplaceOnChange: true })).toEqual(PASS);
+    for (const value of ["version: v1alpha1", UNKNOWN_STRING]) {
+      expect(instance({ [property]: value, userDataReplaceOnChange: true })).toEqual(PASSED_REPORT);
       expect(instance({ [property]: value, userDataReplaceOnChange: false })).toEqual(finding);
       expect(instance({ [property]: value })).toEqual(finding);
     }
-    expect(instance({ [property]: "version: v1alpha1", userDataReplaceOnChange: UNKNOWN })).toEqual(
-      undecided("node: userDataReplaceOnChange is not known"),
+    expect(instance({ [property]: "version: v1alpha1", userDataReplaceOnChange: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport("node: userDataReplaceOnChange is not known"),
     );
   });
 
   test("is not needed without user data", () => {
-    expect(instance({})).toEqual(PASS);
+    expect(instance({})).toEqual(PASSED_REPORT);
   });
 });
 
 describe("node-replacement of a scaling group", () => {
-  const group = (inputs: Inputs) =>
-    told(nodeReplacement, resource(SCALING_GROUP, "workers", { instanceRefresh: REFRESH, ...inputs }));
-  const mixed = (launchTemplate: Inputs) => ({ mixedInstancesPolicy: { launchTemplate } });
+  const group = (inputs: FixtureProperties) =>
+    getPolicyReport(
+      changedNodesReplacedPolicy,
+      createResource(SCALING_GROUP_TOKEN, "workers", { instanceRefresh: REFRESH, ...inputs }),
+    );
+  const mixed = (launchTemplate: FixtureProperties) => ({ mixedInstancesPolicy: { launchTemplate } });
   const SPECIFICATION = "mixedInstancesPolicy.launchTemplate.launchTemplateSpecification.version";
 
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["a number", { launchTemplate: { id: "lt-1", version: "7" } }],
     ["a number in a mixed policy", mixed({ launchTemplateSpecification: { version: 7 } })],
     ["a launch configuration", { launchConfiguration: "workers-7" }],
   ])("passes with %s", (_, inputs) => {
-    expect(group(inputs)).toEqual(PASS);
+    expect(group(inputs)).toEqual(PASSED_REPORT);
   });
 
-  test.each<[string, Inputs, string]>([
+  test.each<[string, FixtureProperties, string]>([
     ["$Latest", { launchTemplate: { version: "$Latest" } }, "launchTemplate.version"],
     ["$Default", { launchTemplate: { version: "$Default" } }, "launchTemplate.version"],
     ["no version, which is the default one", { launchTemplate: { id: "lt-1" } }, "launchTemplate.version"],
@@ -64,33 +68,35 @@ describe("node-replacement of a scaling group", () => {
       "mixedInstancesPolicy.launchTemplate.overrides.1.launchTemplateSpecification.version",
     ],
   ])("fails for %s", (_, inputs, path) => {
-    expect(group(inputs)).toEqual(failed(`workers: ${path} ${NUMBER}`));
+    expect(group(inputs)).toEqual(toFailedReport(`workers: ${path} ${NUMBER}`));
   });
 
   test("fails without a refresh", () => {
     expect(group({ launchConfiguration: "workers-7", instanceRefresh: undefined })).toEqual(
-      failed("workers: must have an instanceRefresh: without it only new instances get a changed template"),
+      toFailedReport("workers: must have an instanceRefresh: without it only new instances get a changed template"),
     );
   });
 
   test("cannot be judged if it is not known", () => {
-    expect(group({ launchTemplate: { version: UNKNOWN }, instanceRefresh: UNKNOWN })).toEqual(
-      undecided("workers: launchTemplate.version is not known"),
+    expect(group({ launchTemplate: { version: UNKNOWN_STRING }, instanceRefresh: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport("workers: launchTemplate.version is not known"),
     );
   });
 
   test("accepts an unknown version if it comes from the template", () => {
-    const template = resource(TEMPLATE, "workers", {}, { id: null });
-    const made = resource(
-      SCALING_GROUP,
+    const template = createResource(LAUNCH_TEMPLATE_TOKEN, "workers", {}, { id: null });
+    const made = createResource(
+      SCALING_GROUP_TOKEN,
       "workers",
-      { instanceRefresh: REFRESH, launchTemplate: { id: UNKNOWN, version: UNKNOWN } },
+      { instanceRefresh: REFRESH, launchTemplate: { id: UNKNOWN_STRING, version: UNKNOWN_STRING } },
       { refersTo: { launchTemplate: [template] } },
     );
-    expect(told(nodeReplacement, template, made)).toEqual(PASS);
+    expect(getPolicyReport(changedNodesReplacedPolicy, template, made)).toEqual(PASSED_REPORT);
   });
 
   test("is not required for other types", () => {
-    expect(told(nodeReplacement, resource(TEMPLATE, "workers", { userData: "x" }))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(changedNodesReplacedPolicy, createResource(LAUNCH_TEMPLATE_TOKEN, "workers", { userData: "x" })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

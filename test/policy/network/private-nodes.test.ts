@@ -1,110 +1,147 @@
-import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import {
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
 import {
-  associate,
-  EIP,
-  INTERFACE,
-  inNetwork,
-  instance,
-  SCALING_GROUP,
-  subnet,
-  TEMPLATE,
-  TO_INTERNET,
+  createInstanceResource,
+  createSubnetResource,
+  createTableAssociation,
+  ELASTIC_IP_TOKEN,
+  getPrivateNodesReport,
+  LAUNCH_TEMPLATE_TOKEN,
+  NETWORK_INTERFACE_TOKEN,
+  PUBLIC_SUBNET_MESSAGE,
+  SCALING_GROUP_TOKEN,
 } from "../../support/policy/network-fixture";
 
 const PUBLIC = "node: must not have a public address";
 
 describe("instances", () => {
   test("pass in a private subnet, directly or through a separate interface", () => {
-    expect(inNetwork(instance({ subnetId: idOf("private") }))).toEqual(PASS);
-    expect(inNetwork(instance({ subnetId: idOf("private"), associatePublicIpAddress: false }))).toEqual(PASS);
-    const own = resource(INTERFACE, "own", { subnetId: idOf("private") });
-    expect(inNetwork(own, instance({ primaryNetworkInterface: { networkInterfaceId: idOf("own") } }))).toEqual(PASS);
-    expect(inNetwork(own, instance({ networkInterfaces: [{ networkInterfaceId: idOf("own") }] }))).toEqual(PASS);
+    expect(getPrivateNodesReport(createInstanceResource({ subnetId: toResourceId("private") }))).toEqual(PASSED_REPORT);
+    expect(
+      getPrivateNodesReport(
+        createInstanceResource({ subnetId: toResourceId("private"), associatePublicIpAddress: false }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    const own = createResource(NETWORK_INTERFACE_TOKEN, "own", { subnetId: toResourceId("private") });
+    expect(
+      getPrivateNodesReport(
+        own,
+        createInstanceResource({ primaryNetworkInterface: { networkInterfaceId: toResourceId("own") } }),
+      ),
+    ).toEqual(PASSED_REPORT);
+    expect(
+      getPrivateNodesReport(
+        own,
+        createInstanceResource({ networkInterfaces: [{ networkInterfaceId: toResourceId("own") }] }),
+      ),
+    ).toEqual(PASSED_REPORT);
   });
 
   test("fail in a public subnet", () => {
-    expect(inNetwork(instance({ subnetId: idOf("public") }))).toEqual(failed(`node: ${TO_INTERNET}`));
-  });
-
-  test.each([true, "true"])("fail with a public address of their own (%j)", (associatePublicIpAddress) => {
-    expect(inNetwork(instance({ subnetId: idOf("private"), associatePublicIpAddress }))).toEqual(failed(PUBLIC));
-  });
-
-  test("fail in a subnet that gives public addresses at launch", () => {
-    const giving = subnet("giving", { mapPublicIpOnLaunch: true });
-    expect(inNetwork(giving, associate("giving", idOf("inside")), instance({ subnetId: idOf("giving") }))).toEqual(
-      failed(PUBLIC),
+    expect(getPrivateNodesReport(createInstanceResource({ subnetId: toResourceId("public") }))).toEqual(
+      toFailedReport(`node: ${PUBLIC_SUBNET_MESSAGE}`),
     );
   });
 
-  test.each<[string, Inputs, readonly StateResource[]]>([
-    ["its primary interface", { primaryNetworkInterface: { networkInterfaceId: idOf("own") } }, []],
+  test.each([true, "true"])("fail with a public address of their own (%j)", (associatePublicIpAddress) => {
+    expect(
+      getPrivateNodesReport(createInstanceResource({ subnetId: toResourceId("private"), associatePublicIpAddress })),
+    ).toEqual(toFailedReport(PUBLIC));
+  });
+
+  test("fail in a subnet that gives public addresses at launch", () => {
+    const giving = createSubnetResource("giving", { mapPublicIpOnLaunch: true });
+    expect(
+      getPrivateNodesReport(
+        giving,
+        createTableAssociation("giving", toResourceId("inside")),
+        createInstanceResource({ subnetId: toResourceId("giving") }),
+      ),
+    ).toEqual(toFailedReport(PUBLIC));
+  });
+
+  test.each<[string, FixtureProperties, readonly UntypedStateResource[]]>([
+    ["its primary interface", { primaryNetworkInterface: { networkInterfaceId: toResourceId("own") } }, []],
     [
       "an interface attached beside it",
-      { subnetId: idOf("private") },
+      { subnetId: toResourceId("private") },
       [
-        resource("aws:ec2/networkInterfaceAttachment:NetworkInterfaceAttachment", "attachment", {
-          instanceId: idOf("node"),
-          networkInterfaceId: idOf("own"),
+        createResource("aws:ec2/networkInterfaceAttachment:NetworkInterfaceAttachment", "attachment", {
+          instanceId: toResourceId("node"),
+          networkInterfaceId: toResourceId("own"),
         }),
       ],
     ],
   ])("fail in a public subnet through %s", (_, inputs, more) => {
-    const own = resource(INTERFACE, "own", { subnetId: idOf("public") });
-    expect(inNetwork(own, ...more, instance(inputs))).toEqual(failed(`node: ${TO_INTERNET}`));
+    const own = createResource(NETWORK_INTERFACE_TOKEN, "own", { subnetId: toResourceId("public") });
+    expect(getPrivateNodesReport(own, ...more, createInstanceResource(inputs))).toEqual(
+      toFailedReport(`node: ${PUBLIC_SUBNET_MESSAGE}`),
+    );
   });
 
-  test.each<[string, string, Inputs]>([
-    ["Eip.instance", EIP, { instance: idOf("node") }],
-    ["EipAssociation.instanceId", "aws:ec2/eipAssociation:EipAssociation", { instanceId: idOf("node") }],
+  test.each<[string, string, FixtureProperties]>([
+    ["Eip.instance", ELASTIC_IP_TOKEN, { instance: toResourceId("node") }],
+    ["EipAssociation.instanceId", "aws:ec2/eipAssociation:EipAssociation", { instanceId: toResourceId("node") }],
   ])("fail with an elastic address through %s, but not for that of a NAT gateway", (_, type, inputs) => {
-    const node = instance({ subnetId: idOf("private") });
-    expect(inNetwork(node, resource(type, "address", inputs))).toEqual(failed(PUBLIC));
-    const nat = resource(EIP, "nat", { domain: "vpc" }, { outputs: { instance: UNKNOWN, networkInterface: UNKNOWN } });
-    expect(inNetwork(nat, node)).toEqual(PASS);
+    const node = createInstanceResource({ subnetId: toResourceId("private") });
+    expect(getPrivateNodesReport(node, createResource(type, "address", inputs))).toEqual(toFailedReport(PUBLIC));
+    const nat = createResource(
+      ELASTIC_IP_TOKEN,
+      "nat",
+      { domain: "vpc" },
+      { outputs: { instance: UNKNOWN_STRING, networkInterface: UNKNOWN_STRING } },
+    );
+    expect(getPrivateNodesReport(nat, node)).toEqual(PASSED_REPORT);
   });
 });
 
 describe("scaling groups", () => {
   const groupIn = (vpcZoneIdentifiers: unknown) =>
-    resource(SCALING_GROUP, "workers", { vpcZoneIdentifiers, launchTemplate: { id: idOf("pool") } });
-  const template = (inputs: Inputs = {}) => resource(TEMPLATE, "pool", inputs);
+    createResource(SCALING_GROUP_TOKEN, "workers", {
+      vpcZoneIdentifiers,
+      launchTemplate: { id: toResourceId("pool") },
+    });
+  const template = (inputs: FixtureProperties = {}) => createResource(LAUNCH_TEMPLATE_TOKEN, "pool", inputs);
 
   test("are judged by each subnet", () => {
-    expect(inNetwork(template(), groupIn([idOf("private")]))).toEqual(PASS);
-    expect(inNetwork(template(), groupIn([idOf("private"), idOf("public")]))).toEqual(
-      failed(`workers: ${TO_INTERNET}`),
+    expect(getPrivateNodesReport(template(), groupIn([toResourceId("private")]))).toEqual(PASSED_REPORT);
+    expect(getPrivateNodesReport(template(), groupIn([toResourceId("private"), toResourceId("public")]))).toEqual(
+      toFailedReport(`workers: ${PUBLIC_SUBNET_MESSAGE}`),
     );
   });
 
   test("fail for a template that gives public addresses", () => {
     const open = template({ networkInterfaces: [{ associatePublicIpAddress: "true" }] });
-    expect(inNetwork(open, groupIn([idOf("private")]))).toEqual(failed("workers: must not have a public address"));
+    expect(getPrivateNodesReport(open, groupIn([toResourceId("private")]))).toEqual(
+      toFailedReport("workers: must not have a public address"),
+    );
   });
 
   test("cannot be judged without a subnet, or in an unknown one", () => {
-    const elsewhere = undecided("workers: is in a subnet that is not in the stack or not known");
+    const elsewhere = toUndecidedReport("workers: is in a subnet that is not in the stack or not known");
     const closed = template({ networkInterfaces: [{ associatePublicIpAddress: false }] });
-    expect(inNetwork(closed, groupIn(["subnet-elsewhere"]))).toEqual(elsewhere);
-    expect(inNetwork(closed, groupIn(UNKNOWN))).toEqual(elsewhere);
-    expect(inNetwork(closed, groupIn(undefined))).toEqual(
-      undecided("workers: names no subnet, so AWS chooses one, which may be public"),
+    expect(getPrivateNodesReport(closed, groupIn(["subnet-elsewhere"]))).toEqual(elsewhere);
+    expect(getPrivateNodesReport(closed, groupIn(UNKNOWN_STRING))).toEqual(elsewhere);
+    expect(getPrivateNodesReport(closed, groupIn(undefined))).toEqual(
+      toUndecidedReport("workers: names no subnet, so AWS chooses one, which may be public"),
     );
   });
 });
 
 test("a network without nodes isn't judged", () => {
-  expect(inNetwork(resource(EIP, "address"), resource(INTERFACE, "own", { subnetId: idOf("public") }))).toEqual(
-    NOT_APPLICABLE,
-  );
+  expect(
+    getPrivateNodesReport(
+      createResource(ELASTIC_IP_TOKEN, "address"),
+      createResource(NETWORK_INTERFACE_TOKEN, "own", { subnetId: toResourceId("public") }),
+    ),
+  ).toEqual(NOT_APPLICABLE_REPORT);
 });

@@ -1,38 +1,43 @@
-import { signOn } from "../../../policy/network/people-access";
+import { userAccessAuthenticatedPolicy } from "../../../policy/network/user-access";
 import {
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { INSTANCE } from "../../support/policy/network-fixture";
+import { EC2_INSTANCE_TOKEN } from "../../support/policy/network-fixture";
 
 const CERTIFICATE = { type: "certificate-authentication" };
 const SAML = { type: "federated-authentication" };
-const vpn = (inputs: Inputs) =>
-  told(
-    signOn,
-    resource("aws:ec2clientvpn/endpoint:Endpoint", "vpn", {
+const vpn = (inputs: FixtureProperties) =>
+  getPolicyReport(
+    userAccessAuthenticatedPolicy,
+    createResource("aws:ec2clientvpn/endpoint:Endpoint", "vpn", {
       authenticationOptions: [CERTIFICATE, SAML],
       connectionLogOptions: { enabled: true },
       splitTunnel: true,
       ...inputs,
     }),
   );
-const bastion = (inputs: Inputs, name = "bastion") =>
-  told(signOn, resource(INSTANCE, name, { iamInstanceProfile: "session-agent", ...inputs }));
+const bastion = (inputs: FixtureProperties, name = "bastion") =>
+  getPolicyReport(
+    userAccessAuthenticatedPolicy,
+    createResource(EC2_INSTANCE_TOKEN, name, { iamInstanceProfile: "session-agent", ...inputs }),
+  );
 
 describe("sign-on of a Client VPN", () => {
   test("passes with a certificate, sign-on, a log and a split tunnel", () => {
-    expect(vpn({})).toEqual(PASS);
-    expect(vpn({ authenticationOptions: [{ type: "directory-service-authentication" }, CERTIFICATE] })).toEqual(PASS);
+    expect(vpn({})).toEqual(PASSED_REPORT);
+    expect(vpn({ authenticationOptions: [{ type: "directory-service-authentication" }, CERTIFICATE] })).toEqual(
+      PASSED_REPORT,
+    );
   });
 
-  test.each<[string, Inputs, string]>([
+  test.each<[string, FixtureProperties, string]>([
     [
       "no sign-on",
       { authenticationOptions: [CERTIFICATE] },
@@ -52,49 +57,51 @@ describe("sign-on of a Client VPN", () => {
       "splitTunnel must be true: all traffic of a client would go through the VPC",
     ],
   ])("fails for %s", (_, inputs, message) => {
-    expect(vpn(inputs)).toEqual(failed(`vpn: ${message}`));
+    expect(vpn(inputs)).toEqual(toFailedReport(`vpn: ${message}`));
   });
 
   test("cannot be judged if it is not known", () => {
     const asks = "vpn: it is not known whether authenticationOptions ask for";
-    expect(vpn({ authenticationOptions: UNKNOWN })).toEqual(
-      undecided(`${asks} a client certificate`, `${asks} a sign-on (federated or by a directory)`),
+    expect(vpn({ authenticationOptions: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport(`${asks} a client certificate`, `${asks} a sign-on (federated or by a directory)`),
     );
-    expect(vpn({ authenticationOptions: [SAML, { type: UNKNOWN }] })).toEqual(
-      undecided(`${asks} a client certificate`),
+    expect(vpn({ authenticationOptions: [SAML, { type: UNKNOWN_STRING }] })).toEqual(
+      toUndecidedReport(`${asks} a client certificate`),
     );
-    expect(vpn({ splitTunnel: UNKNOWN })).toEqual(undecided("vpn: splitTunnel is not known"));
-    expect(vpn({ connectionLogOptions: UNKNOWN })).toEqual(undecided("vpn: connectionLogOptions.enabled is not known"));
+    expect(vpn({ splitTunnel: UNKNOWN_STRING })).toEqual(toUndecidedReport("vpn: splitTunnel is not known"));
+    expect(vpn({ connectionLogOptions: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport("vpn: connectionLogOptions.enabled is not known"),
+    );
   });
 });
 
 describe("sign-on of a bastion", () => {
-  test.each<[string, Inputs]>([
+  test.each<[string, FixtureProperties]>([
     ["bastion", {}],
     ["jump-host", {}],
     ["entry", { tags: { "palisade:role": "bastion" } }],
     ["entry", { tags: { Name: "JumpBox" } }],
   ])("is required for a bastion by name or tags: %s %j", (name, inputs) => {
-    expect(bastion(inputs, name)).toEqual(PASS);
+    expect(bastion(inputs, name)).toEqual(PASSED_REPORT);
     expect(bastion({ ...inputs, associatePublicIpAddress: true }, name)).toEqual(
-      failed(`${name}: associatePublicIpAddress must be false: Session Manager needs no public address`),
+      toFailedReport(`${name}: associatePublicIpAddress must be false: Session Manager needs no public address`),
     );
   });
 
   test("needs a profile for Session Manager", () => {
     expect(bastion({ iamInstanceProfile: undefined })).toEqual(
-      failed("bastion: iamInstanceProfile must be set: Session Manager needs it"),
+      toFailedReport("bastion: iamInstanceProfile must be set: Session Manager needs it"),
     );
-    expect(bastion({ iamInstanceProfile: UNKNOWN })).toEqual(PASS);
+    expect(bastion({ iamInstanceProfile: UNKNOWN_STRING })).toEqual(PASSED_REPORT);
   });
 
   test("cannot be judged if its address is not known", () => {
-    expect(bastion({ associatePublicIpAddress: UNKNOWN })).toEqual(
-      undecided("bastion: associatePublicIpAddress is not known"),
+    expect(bastion({ associatePublicIpAddress: UNKNOWN_STRING })).toEqual(
+      toUndecidedReport("bastion: associatePublicIpAddress is not known"),
     );
   });
 
   test("is not asked for of other instances", () => {
-    expect(bastion({ associatePublicIpAddress: true }, "web")).toEqual(NOT_APPLICABLE);
+    expect(bastion({ associatePublicIpAddress: true }, "web")).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,14 +1,14 @@
-import { trustd } from "../../../policy/network/security-groups";
-import { failed, idOf, PASS, told } from "../../support/policy/fixture";
-import { describeExposure, inEverySpelling } from "../exposure-cases";
+import { trustdNodesOnlyPolicy } from "../../../policy/network/security-groups";
+import { getPolicyReport, PASSED_REPORT, toFailedReport, toResourceId } from "../../support/policy/fixture";
+import { describeExposure, listVariantsInCluster } from "../exposure-cases";
 
 const TITLE = "50001/tcp (trustd)";
-const says = (peer: string) => `opens ${TITLE} to ${peer}; only nodes of the cluster may reach it`;
+const toExpectedMessage = (peer: string) => `opens ${TITLE} to ${peer}; only nodes of the cluster may reach it`;
 const exact = { from: 50001, to: 50001 };
 
 describe("trustd", () => {
   describeExposure({
-    rule: trustd,
+    rule: trustdNodesOnlyPolicy,
     title: TITLE,
     allowed: "nodes of the cluster",
     from: 50001,
@@ -18,27 +18,29 @@ describe("trustd", () => {
     lists: false,
   });
 
-  test.each(inEverySpelling("control-plane", { ...exact, peer: "self" }))(
+  test.each(listVariantsInCluster("control-plane", { ...exact, peer: "self" }))(
     "passes between control planes, $spelling",
     ({ stack }) => {
-      expect(told(trustd, ...stack)).toEqual(PASS);
+      expect(getPolicyReport(trustdNodesOnlyPolicy, ...stack)).toEqual(PASSED_REPORT);
     },
   );
 
   describe.each(["admin", "management-function"])("fails for role %s", (role) => {
-    test.each(inEverySpelling("control-plane", { ...exact, peer: { group: idOf(role) } }))(
+    test.each(listVariantsInCluster("control-plane", { ...exact, peer: { group: toResourceId(role) } }))(
       "$spelling",
       ({ stack, at }) => {
-        expect(told(trustd, ...stack)).toEqual(failed(`${at}: ${says(`the security group of role ${role}`)}`));
+        expect(getPolicyReport(trustdNodesOnlyPolicy, ...stack)).toEqual(
+          toFailedReport(`${at}: ${toExpectedMessage(`the security group of role ${role}`)}`),
+        );
       },
     );
   });
 
-  test.each(inEverySpelling("worker", { ...exact, peer: { group: idOf("control-plane") } }))(
+  test.each(listVariantsInCluster("worker", { ...exact, peer: { group: toResourceId("control-plane") } }))(
     "fails on workers, $spelling",
     ({ stack, at }) => {
-      expect(told(trustd, ...stack)).toEqual(
-        failed(`${at}: opens ${TITLE} on the security group of role worker, where nothing may listen to it`),
+      expect(getPolicyReport(trustdNodesOnlyPolicy, ...stack)).toEqual(
+        toFailedReport(`${at}: opens ${TITLE} on the security group of role worker, where nothing may listen to it`),
       );
     },
   );

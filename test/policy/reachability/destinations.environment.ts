@@ -3,22 +3,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as Aws from "@pulumi/aws";
-import { answer, findDeclaredTraffic } from "../../../cli/commands/reach/question";
-import { rowsOf } from "../../../cli/commands/report/network-rows";
-import { judge, type State, stackOf } from "../../../cli/evaluate/judge";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import type { RecordOptions } from "../../../cli/offline/recorder";
+import { findDestinationTraffic, traceConnection } from "../../../cli/commands/reach/connection-trace";
+import { listNetworkDiagramRows } from "../../../cli/commands/report/network-rows";
+import { type EvaluatedState, evaluateState, getStackViewOfState } from "../../../cli/evaluate/evaluator";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import type { RecordingOptions } from "../../../cli/offline/recorder";
 import type { StackFile } from "../../../config/read/stack-file";
-import { RULES } from "../../../policy/catalogue";
-import { type Proof, proofOf } from "../../../policy/reachability/proof";
-import { nameOf, obstacle, stepText } from "../../../policy/reachability/survey";
-import { ports } from "../../../policy/reachability/traffic";
+import { POLICIES } from "../../../policy/catalogue";
+import { describePathStep, findBlockingStep, getHostDisplayName } from "../../../policy/reachability/host-pairs";
+import { analyzeReachability, type ReachabilityAnalysis } from "../../../policy/reachability/port-matrix-comparison";
+import { portRangeToTraffic } from "../../../policy/reachability/traffic";
 import type { Cluster } from "../../../program/deploy";
 import { changeSections } from "../../e2e/providers/every-feature";
-import { run } from "../../support/cli/command";
-import { Draft } from "../../support/policy/recorded";
-import { KeptKeys } from "../../support/stack/kept-keys";
-import { ownStackFile } from "../../support/stack/own-environments";
+import { runCliCommand } from "../../support/cli/command";
+import { EditableState } from "../../support/policy/recorded-states";
+import { CachedThrowAwayKeys } from "../../support/stack/cached-keys";
+import { readTestStackFile } from "../../support/stack/test-environments";
 
 const DESTINATIONS = [
   { name: "orders-db", subnets: "database", ports: [5432] },
@@ -37,7 +37,7 @@ const DESTINATIONS = [
   { name: "hosted-kafka", hosts: ["*.kafka.example.com"], ports: [9092] },
 ].map((destination) => ({ ...destination, reason: "The shop's data" }));
 
-const EVERYTHING = changeSections(ownStackFile("staging"), {
+const EVERYTHING = changeSections(readTestStackFile("staging"), {
   network: { destinations: DESTINATIONS },
   applications: {
     exposure: "networks",
@@ -117,46 +117,55 @@ function createServices(aws: typeof Aws, cluster: Cluster): void {
 
 async function recordWith(
   { environment: stack, values: config, secretKeys }: StackFile,
-  ids: RecordOptions["ids"],
+  ids: RecordingOptions["ids"],
   create: (aws: typeof Aws, cluster: Cluster) => unknown,
-): Promise<State> {
+): Promise<EvaluatedState> {
   jest.resetModules();
-  const { record } = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
-  const options = { project: "palisade", stack, config, secretKeys, keys: new KeptKeys(), ...(ids && { ids }) };
-  const recorded = await record(options, () => async () => {
+  const { recordResources } =
+    require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
+  const options = {
+    project: "palisade",
+    stack,
+    config,
+    secretKeys,
+    keys: new CachedThrowAwayKeys(),
+    ...(ids && { ids }),
+  };
+  const recorded = await recordResources(options, () => async () => {
     const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");
     create(require("@pulumi/aws"), await deploy());
   });
-  return recorded.judged;
+  return recorded.withSecrets;
 }
 
 /** The services above have only their network settings, so rules about encryption and tags are left out. */
-const NETWORK_RULES = RULES.filter(({ id }) => /^INF-(?:0\d|1[0-5]|19|21)$/.test(id));
+const NETWORK_POLICIES = POLICIES.filter(({ id }) => /^INF-(?:0\d|1[0-5]|19|21)$/.test(id));
 
-function listFindings(state: State): readonly string[] {
-  return judge(state, NETWORK_RULES).findings.map(({ message }) => message);
+function listFindings(state: EvaluatedState): readonly string[] {
+  return evaluateState(state, NETWORK_POLICIES).findings.map(({ message }) => message);
 }
 
 describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
-  let state: State;
-  let proof: Proof;
+  let state: EvaluatedState;
+  let proof: ReachabilityAnalysis;
   beforeAll(async () => {
     state = await recordWith(EVERYTHING, ids, createServices);
-    proof = proofOf(stackOf(state));
+    proof = analyzeReachability(getStackViewOfState(state));
   }, 120_000);
 
-  const reach = (from: string, to: string, port: number) => answer(proof, from, to, ports("tcp", port, port));
+  const reach = (from: string, to: string, port: number) =>
+    traceConnection(proof, from, to, portRangeToTraffic("tcp", port, port));
 
   test("the network policies pass, and nothing is undecided", () => {
     expect(listFindings(state)).toEqual([]);
   });
 
   test.each(DESTINATIONS)("workers reach $name by its name, on its ports only", ({ name, ports: [port = 0] }) => {
-    const declared = findDeclaredTraffic(proof, name) ?? [];
-    expect(answer(proof, "worker", name, declared)).toMatchObject({ state: "reachable", traffic: declared });
+    const declared = findDestinationTraffic(proof, name) ?? [];
+    expect(traceConnection(proof, "worker", name, declared)).toMatchObject({ state: "reachable", traffic: declared });
     expect(reach("worker", name, port + 1).state).toBe("blocked");
-    expect(answer(proof, "control-plane", name, declared).state).toBe("blocked");
-    expect(answer(proof, "admin-network", name, declared).state).toBe("blocked");
+    expect(traceConnection(proof, "control-plane", name, declared).state).toBe("blocked");
+    expect(traceConnection(proof, "admin-network", name, declared).state).toBe("blocked");
   });
 
   test.each([
@@ -180,10 +189,11 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
   test("a load balancer reaches a target of its own destination in every zone, and no other destination", () => {
     const { pairs } = proof;
     const ways = pairs.filter(
-      ({ from, to, forwarded }) => nameOf(from) === "worker" && forwarded && nameOf(to) === "internal-lb",
+      ({ from, to, forwarded }) =>
+        getHostDisplayName(from) === "worker" && forwarded && getHostDisplayName(to) === "internal-lb",
     );
     expect(ways).toHaveLength(4);
-    for (const { outcome } of ways) expect(outcome.works.sure).toEqual(ports("tcp", 8080, 8080));
+    for (const { outcome } of ways) expect(outcome.works.sure).toEqual(portRangeToTraffic("tcp", 8080, 8080));
     expect(reach("server", "orders-db", 5432).state).toBe("blocked");
   });
 
@@ -191,7 +201,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
   const EGRESS = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule";
   const GROUP = "aws:ec2/securityGroup:SecurityGroup";
 
-  test.each<[string, (draft: Draft) => void, string]>([
+  test.each<[string, (draft: EditableState) => void, string]>([
     [
       "a database on another port",
       (draft) => draft.change(draft.first(RDS), { port: 5433 }),
@@ -257,7 +267,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
       "opens 10250/tcp (kubelet) to the security group of role worker",
     ],
   ])("reports %s", (_, change, message) => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     change(draft);
     expect(listFindings(draft.state)).toContainEqual(expect.stringContaining(message));
   });
@@ -266,33 +276,40 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     const folder = mkdtempSync(join(tmpdir(), "palisade-reach-"));
     const file = join(folder, "state.json");
     writeFileSync(file, JSON.stringify({ version: 3, ...state }));
-    const ended = await run("reach", "--state", file, "worker", "mail").finally(() =>
+    const ended = await runCliCommand("reach", "--state", file, "worker", "mail").finally(() =>
       rmSync(folder, { recursive: true }),
     );
     expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining("worker reaches mail on 587/tcp.") });
   });
 
   test("reach names the hop that blocks an undeclared port", () => {
-    const hop = obstacle(reach("worker", "orders-db", 3306).steps);
-    expect(hop && stepText(hop)).toBe("egress rules of security group security-groups-worker");
+    const hop = findBlockingStep(reach("worker", "orders-db", 3306).steps);
+    expect(hop && describePathStep(hop)).toBe("egress rules of security group security-groups-worker");
   });
 });
 
 test("the report's picture has one row for each end of a flow", () => {
-  const { plan } = checkedEnvironment(EVERYTHING);
-  const keys = rowsOf(plan).map(({ key }) => key);
+  const { plan } = validateAndPlanEnvironment(EVERYTHING);
+  const keys = listNetworkDiagramRows(plan).map(({ key }) => key);
   for (const { to } of plan.flows) expect(keys.filter((key) => key === to)).toEqual([to]);
 });
 
 test("a database passes in an environment with one zone", async () => {
-  const stackFile = changeSections(ownStackFile("staging"), {
+  const stackFile = changeSections(readTestStackFile("staging"), {
     account: { zones: ["eu-central-1a"] },
     protection: { disposable: true },
     network: { destinations: DESTINATIONS.slice(0, 1) },
   });
   const state = await recordWith(stackFile, "recorded", createDatabase);
   expect(listFindings(state)).toEqual([]);
-  expect(answer(proofOf(stackOf(state)), "worker", "orders", ports("tcp", 5432, 5432)).state).toBe("reachable");
+  expect(
+    traceConnection(
+      analyzeReachability(getStackViewOfState(state)),
+      "worker",
+      "orders",
+      portRangeToTraffic("tcp", 5432, 5432),
+    ).state,
+  ).toBe("reachable");
 }, 120_000);
 
 test.each([
@@ -309,12 +326,13 @@ test.each([
     reason: "AD",
   }));
   const sections = { network: { destinations }, kubernetes: { dnsReplicas: 3, dnsMemoryMiB: 256 } };
-  const state = await recordWith(changeSections(ownStackFile("staging"), sections), "recorded", () => {});
+  const state = await recordWith(changeSections(readTestStackFile("staging"), sections), "recorded", () => {});
   expect(listFindings(state)).toEqual([]);
-  expect(judge(state).findings.filter(({ urn }) => urn?.includes("coredns"))).toEqual([]);
-  const proof = proofOf(stackOf(state));
+  expect(evaluateState(state).findings.filter(({ urn }) => urn?.includes("coredns"))).toEqual([]);
+  const proof = analyzeReachability(getStackViewOfState(state));
   for (const protocol of protocols) {
-    const reach = (from: string, port: number) => answer(proof, from, protocol, ports(protocol, port, port)).state;
+    const reach = (from: string, port: number) =>
+      traceConnection(proof, from, protocol, portRangeToTraffic(protocol, port, port)).state;
     expect([reach("worker", 53), reach("control-plane", 53), reach("control-plane", 88)]).toEqual([
       "reachable",
       "reachable",

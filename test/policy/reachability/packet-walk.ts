@@ -102,7 +102,7 @@ export class PacketWalk {
 
   private groupsLet(groups: readonly number[], direction: GroupRule["direction"], far: Side, packet: Packet): boolean {
     const meets = ({ peer }: GroupRule) =>
-      typeof peer === "string" ? holds(peer, far.address) : far.groups?.includes(peer) === true;
+      typeof peer === "string" ? cidrContainsAddress(peer, far.address) : far.groups?.includes(peer) === true;
     return groups.some((group) =>
       this.network.groups[group]?.rules.some(
         (rule) => rule.direction === direction && covers(rule, packet) && meets(rule),
@@ -114,7 +114,9 @@ export class PacketWalk {
     const acl = this.network.subnets[subnet ?? -1]?.acl;
     if (acl === undefined) return true;
     const first = acl
-      .filter((entry) => entry.direction === direction && covers(entry, packet) && holds(entry.block, far))
+      .filter(
+        (entry) => entry.direction === direction && covers(entry, packet) && cidrContainsAddress(entry.block, far),
+      )
       .toSorted((a, b) => a.number - b.number)[0];
     return first?.allows === true;
   }
@@ -189,7 +191,7 @@ export class PacketWalk {
   private routeOf(subnet: number | undefined, address: string): "internet" | "nat" | "nowhere" | "site" {
     const found = this.network.subnets[subnet ?? -1];
     if (found === undefined) return "nowhere";
-    return found.site && holds("192.168.0.0/16", address) ? "site" : found.outside;
+    return found.site && cidrContainsAddress("192.168.0.0/16", address) ? "site" : found.outside;
   }
 }
 
@@ -206,12 +208,12 @@ function numberOf(address: string): number {
   return known;
 }
 
-export function holds(block: string, address: string): boolean {
+export function cidrContainsAddress(block: string, address: string): boolean {
   const slash = block.indexOf("/");
   const size = 2 ** (32 - Number(block.slice(slash + 1)));
   return Math.floor(numberOf(block.slice(0, slash)) / size) === Math.floor(numberOf(address) / size);
 }
 
 function isPublic(address: string): boolean {
-  return !["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"].some((block) => holds(block, address));
+  return !["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"].some((block) => cidrContainsAddress(block, address));
 }

@@ -1,8 +1,13 @@
 /** Random networks small enough to send every packet that matters, as a description and as the resources that make it. */
 import fc from "fast-check";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { type Inputs, idOf, resource } from "../../support/policy/fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { createResource, type FixtureProperties, toResourceId } from "../../support/policy/fixture";
+import {
+  EGRESS_RULE_TOKEN,
+  INGRESS_RULE_TOKEN,
+  SECURITY_GROUP_RULE_TOKEN,
+  SECURITY_GROUP_TOKEN,
+} from "../../support/policy/openings";
 
 export type Protocol = "tcp" | "udp" | "icmp" | "-1";
 
@@ -154,25 +159,27 @@ export const balancerAddress = ({ balancer }: SmallNetwork) => `10.0.${balancer?
 export const natAddress = ({ nat }: SmallNetwork) => `10.0.${nat}.250`;
 
 /** The stack that makes it, rules in the spelling that each has. */
-export function resourcesOf(network: SmallNetwork): readonly StateResource[] {
-  const vpcId = idOf("vpc");
+export function resourcesOf(network: SmallNetwork): readonly UntypedStateResource[] {
+  const vpcId = toResourceId("vpc");
   return [
-    resource("aws:ec2/vpc:Vpc", "vpc", { cidrBlock: "10.0.0.0/16" }),
-    ...(network.internetGateway ? [resource("aws:ec2/internetGateway:InternetGateway", "gateway", { vpcId })] : []),
-    resource("aws:ec2/natGateway:NatGateway", "nat", { subnetId: idOf(`subnet-${network.nat}`) }),
+    createResource("aws:ec2/vpc:Vpc", "vpc", { cidrBlock: "10.0.0.0/16" }),
+    ...(network.internetGateway
+      ? [createResource("aws:ec2/internetGateway:InternetGateway", "gateway", { vpcId })]
+      : []),
+    createResource("aws:ec2/natGateway:NatGateway", "nat", { subnetId: toResourceId(`subnet-${network.nat}`) }),
     ...(network.attachment === undefined
       ? []
       : [
-          resource("aws:ec2transitgateway/vpcAttachment:VpcAttachment", "attachment", {
-            ...{ vpcId, transitGatewayId: "tgw-1", subnetIds: [idOf(`subnet-${network.attachment}`)] },
+          createResource("aws:ec2transitgateway/vpcAttachment:VpcAttachment", "attachment", {
+            ...{ vpcId, transitGatewayId: "tgw-1", subnetIds: [toResourceId(`subnet-${network.attachment}`)] },
           }),
         ]),
     ...network.groups.flatMap(({ rules }, index) => groupResources(rules, index)),
     ...network.subnets.flatMap((subnet, index) => subnetResources(subnet, index, vpcId)),
     ...network.nodes.map((node, index) =>
-      resource("aws:ec2/instance:Instance", `node-${index}`, {
-        subnetId: idOf(`subnet-${node.subnet}`),
-        vpcSecurityGroupIds: node.groups.map((group) => idOf(`group-${group}`)),
+      createResource("aws:ec2/instance:Instance", `node-${index}`, {
+        subnetId: toResourceId(`subnet-${node.subnet}`),
+        vpcSecurityGroupIds: node.groups.map((group) => toResourceId(`group-${group}`)),
         privateIp: nodeAddress(network, index),
         associatePublicIpAddress: node.isPublic,
       }),
@@ -181,7 +188,7 @@ export function resourcesOf(network: SmallNetwork): readonly StateResource[] {
   ];
 }
 
-function groupResources(rules: readonly GroupRule[], index: number): readonly StateResource[] {
+function groupResources(rules: readonly GroupRule[], index: number): readonly UntypedStateResource[] {
   const own = rules.map((rule, place) => ({ rule, place }));
   const inline = (wanted: GroupRule["direction"]) =>
     own
@@ -190,61 +197,73 @@ function groupResources(rules: readonly GroupRule[], index: number): readonly St
         protocol: name,
         fromPort: from,
         toPort: to,
-        ...(typeof peer === "string" ? { cidrBlocks: [peer] } : { securityGroups: [idOf(`group-${peer}`)] }),
+        ...(typeof peer === "string" ? { cidrBlocks: [peer] } : { securityGroups: [toResourceId(`group-${peer}`)] }),
       }));
   return [
-    resource(GROUP, `group-${index}`, { ingress: inline("ingress"), egress: inline("egress") }),
+    createResource(SECURITY_GROUP_TOKEN, `group-${index}`, { ingress: inline("ingress"), egress: inline("egress") }),
     ...own.flatMap(({ rule, place }) => ruleResource(rule, index, place)),
   ];
 }
 
-function ruleResource(rule: GroupRule, group: number, place: number): readonly StateResource[] {
+function ruleResource(rule: GroupRule, group: number, place: number): readonly UntypedStateResource[] {
   const { peer } = rule;
-  const shared = { securityGroupId: idOf(`group-${group}`), fromPort: rule.from, toPort: rule.to };
+  const shared = { securityGroupId: toResourceId(`group-${group}`), fromPort: rule.from, toPort: rule.to };
   const name = `rule-${group}-${place}`;
   if (rule.spelling === "inline") return [];
   if (rule.spelling === "separate") {
-    const from = typeof peer === "string" ? { cidrBlocks: [peer] } : { sourceSecurityGroupId: idOf(`group-${peer}`) };
-    return [resource(SEPARATE_RULE, name, { ...shared, type: rule.direction, protocol: rule.protocol, ...from })];
+    const from =
+      typeof peer === "string" ? { cidrBlocks: [peer] } : { sourceSecurityGroupId: toResourceId(`group-${peer}`) };
+    return [
+      createResource(SECURITY_GROUP_RULE_TOKEN, name, {
+        ...shared,
+        type: rule.direction,
+        protocol: rule.protocol,
+        ...from,
+      }),
+    ];
   }
-  const from = typeof peer === "string" ? { cidrIpv4: peer } : { referencedSecurityGroupId: idOf(`group-${peer}`) };
-  const type = rule.direction === "ingress" ? INGRESS_RULE : EGRESS_RULE;
-  return [resource(type, name, { ...shared, ipProtocol: rule.protocol, ...from })];
+  const from =
+    typeof peer === "string" ? { cidrIpv4: peer } : { referencedSecurityGroupId: toResourceId(`group-${peer}`) };
+  const type = rule.direction === "ingress" ? INGRESS_RULE_TOKEN : EGRESS_RULE_TOKEN;
+  return [createResource(type, name, { ...shared, ipProtocol: rule.protocol, ...from })];
 }
 
 function subnetResources(
   { acl, outside, site }: SmallNetwork["subnets"][number],
   index: number,
   vpcId: string,
-): readonly StateResource[] {
-  const subnetId = idOf(`subnet-${index}`);
-  const routeTableId = idOf(`table-${index}`);
-  const route = (name: string, inputs: Inputs) =>
-    resource("aws:ec2/route:Route", `${name}-${index}`, { routeTableId, ...inputs });
+): readonly UntypedStateResource[] {
+  const subnetId = toResourceId(`subnet-${index}`);
+  const routeTableId = toResourceId(`table-${index}`);
+  const route = (name: string, inputs: FixtureProperties) =>
+    createResource("aws:ec2/route:Route", `${name}-${index}`, { routeTableId, ...inputs });
   const everywhere = { destinationCidrBlock: "0.0.0.0/0" };
   const ways = {
     internet: [route("out", { ...everywhere, gatewayId: "igw-1" })],
-    nat: [route("out", { ...everywhere, natGatewayId: idOf("nat") })],
+    nat: [route("out", { ...everywhere, natGatewayId: toResourceId("nat") })],
     nowhere: [],
   };
   const out = ways[outside];
   const behind = site ? [route("site", { destinationCidrBlock: "192.168.0.0/16", transitGatewayId: "tgw-1" })] : [];
   return [
-    resource("aws:ec2/subnet:Subnet", `subnet-${index}`, {
+    createResource("aws:ec2/subnet:Subnet", `subnet-${index}`, {
       vpcId,
       cidrBlock: subnetBlock(index),
       availabilityZone: "a",
     }),
-    resource("aws:ec2/routeTable:RouteTable", `table-${index}`, { vpcId }),
-    resource("aws:ec2/routeTableAssociation:RouteTableAssociation", `association-${index}`, { subnetId, routeTableId }),
+    createResource("aws:ec2/routeTable:RouteTable", `table-${index}`, { vpcId }),
+    createResource("aws:ec2/routeTableAssociation:RouteTableAssociation", `association-${index}`, {
+      subnetId,
+      routeTableId,
+    }),
     // The narrowest route decides, whichever was written first.
     ...(index === 0 ? [...out, ...behind] : [...behind, ...out]),
     ...(acl === undefined
       ? []
-      : [resource("aws:ec2/networkAcl:NetworkAcl", `acl-${index}`, { vpcId, subnetIds: [subnetId] })]),
+      : [createResource("aws:ec2/networkAcl:NetworkAcl", `acl-${index}`, { vpcId, subnetIds: [subnetId] })]),
     ...(acl ?? []).map((entry) =>
-      resource("aws:ec2/networkAclRule:NetworkAclRule", `entry-${index}-${entry.number}`, {
-        networkAclId: idOf(`acl-${index}`),
+      createResource("aws:ec2/networkAclRule:NetworkAclRule", `entry-${index}-${entry.number}`, {
+        networkAclId: toResourceId(`acl-${index}`),
         egress: entry.direction === "egress",
         ruleNumber: entry.number,
         ruleAction: entry.allows ? "allow" : "deny",
@@ -257,28 +276,28 @@ function subnetResources(
   ];
 }
 
-function balancerResources(balancer: SmallNetwork["balancer"]): readonly StateResource[] {
+function balancerResources(balancer: SmallNetwork["balancer"]): readonly UntypedStateResource[] {
   if (balancer === undefined) return [];
   const { subnet, group, internal, listens, target, port, preserves } = balancer;
-  const targetGroupArn = idOf("targets");
+  const targetGroupArn = toResourceId("targets");
   return [
-    resource("aws:lb/loadBalancer:LoadBalancer", "balancer", {
+    createResource("aws:lb/loadBalancer:LoadBalancer", "balancer", {
       loadBalancerType: "network",
       internal,
-      subnets: [idOf(`subnet-${subnet}`)],
-      ...(group === undefined ? {} : { securityGroups: [idOf(`group-${group}`)] }),
+      subnets: [toResourceId(`subnet-${subnet}`)],
+      ...(group === undefined ? {} : { securityGroups: [toResourceId(`group-${group}`)] }),
     }),
-    resource("aws:lb/targetGroup:TargetGroup", "targets", {
+    createResource("aws:lb/targetGroup:TargetGroup", "targets", {
       protocol: "TCP",
       port,
       preserveClientIp: String(preserves),
     }),
-    resource("aws:lb/targetGroupAttachment:TargetGroupAttachment", "target", {
+    createResource("aws:lb/targetGroupAttachment:TargetGroupAttachment", "target", {
       targetGroupArn,
-      targetId: idOf(`node-${target}`),
+      targetId: toResourceId(`node-${target}`),
     }),
-    resource("aws:lb/listener:Listener", "listener", {
-      loadBalancerArn: idOf("balancer"),
+    createResource("aws:lb/listener:Listener", "listener", {
+      loadBalancerArn: toResourceId("balancer"),
       protocol: "TCP",
       port: listens,
       defaultActions: [{ type: "forward", targetGroupArn }],

@@ -1,10 +1,10 @@
-import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
-import { clusterFacts } from "../../../policy/stack/environment";
+import { toResourceOutputsView, type UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { readMachineConfigPolicyFacts } from "../../../policy/stack/environment";
 import { StackView } from "../../../policy/stack/stack";
-import { environment, UNKNOWN } from "../../support/policy/fixture";
+import { createEnvironmentResource, UNKNOWN_STRING } from "../../support/policy/fixture";
 
-const factsOf = (...resources: readonly StateResource[]) =>
-  clusterFacts(new StackView(resources.map((made) => outputsView(made))));
+const factsOf = (...resources: readonly UntypedStateResource[]) =>
+  readMachineConfigPolicyFacts(new StackView(resources.map((made) => toResourceOutputsView(made))));
 
 describe("cluster-facts", () => {
   test.each([
@@ -14,22 +14,24 @@ describe("cluster-facts", () => {
     ["v1.15.0", "1.14"],
     ["v2.0.0", undefined],
     ["latest", undefined],
-    [UNKNOWN, undefined],
+    [UNKNOWN_STRING, undefined],
   ])("of Talos %s are the contract %s", (talosVersion, contract) => {
-    expect(factsOf(environment({ talosVersion })).contract).toBe(contract);
+    expect(factsOf(createEnvironmentResource({ talosVersion })).contract).toBe(contract);
   });
 
   test("are known one by one", () => {
-    const known = factsOf(environment({ apiEndpoint: "https://API.test.internal:6443", vpcCidr: "10.0.0.0/16" }));
+    const known = factsOf(
+      createEnvironmentResource({ apiEndpoint: "https://API.test.internal:6443", vpcCidr: "10.0.0.0/16" }),
+    );
     expect(known.apiName).toBe("api.test.internal");
     expect(known.vpcBlock).toMatchObject({ version: 4, prefix: 16 });
-    expect(factsOf(environment({ apiEndpoint: "api", vpcCidr: "10.0.0.0" }))).toEqual({});
-    expect(factsOf(environment({ apiEndpoint: UNKNOWN, vpcCidr: UNKNOWN }))).toEqual({});
+    expect(factsOf(createEnvironmentResource({ apiEndpoint: "api", vpcCidr: "10.0.0.0" }))).toEqual({});
+    expect(factsOf(createEnvironmentResource({ apiEndpoint: UNKNOWN_STRING, vpcCidr: UNKNOWN_STRING }))).toEqual({});
     expect(factsOf()).toEqual({});
   });
 
   test("are none of two environments", () => {
     const facts = { talosVersion: "v1.13.0" };
-    expect(factsOf(environment(facts), environment(facts))).toEqual({});
+    expect(factsOf(createEnvironmentResource(facts), createEnvironmentResource(facts))).toEqual({});
   });
 });

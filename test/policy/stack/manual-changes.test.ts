@@ -1,13 +1,22 @@
-import { manualChanges } from "../../../policy/stack/instances";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
-import { INSTANCE, TEMPLATE } from "../../support/policy/network-fixture";
+import { noInPlaceInstanceChangesPolicy } from "../../../policy/stack/instances";
+import {
+  createResource,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
+} from "../../support/policy/fixture";
+import { EC2_INSTANCE_TOKEN, LAUNCH_TEMPLATE_TOKEN } from "../../support/policy/network-fixture";
 
 describe("manual-changes", () => {
-  test.each([INSTANCE, TEMPLATE])("are refused through an SSH key, %s", (type) => {
-    const judged = (keyName?: unknown) => told(manualChanges, resource(type, "node", { keyName }));
-    expect(judged()).toEqual(PASS);
-    expect(judged("operators")).toEqual(failed("node: keyName must be left out: nobody signs in to it by SSH"));
-    expect(judged(UNKNOWN)).toEqual(undecided("node: keyName is not known"));
+  test.each([EC2_INSTANCE_TOKEN, LAUNCH_TEMPLATE_TOKEN])("are refused through an SSH key, %s", (type) => {
+    const judged = (keyName?: unknown) =>
+      getPolicyReport(noInPlaceInstanceChangesPolicy, createResource(type, "node", { keyName }));
+    expect(judged()).toEqual(PASSED_REPORT);
+    expect(judged("operators")).toEqual(toFailedReport("node: keyName must be left out: nobody signs in to it by SSH"));
+    expect(judged(UNKNOWN_STRING)).toEqual(toUndecidedReport("node: keyName is not known"));
   });
 
   test.each([
@@ -19,12 +28,17 @@ describe("manual-changes", () => {
     ],
     ["aws:ssm/patchGroup:PatchGroup", "changes instances in place; build an AMI and replace them"],
   ])("are refused through tools: %s", (type, message) => {
-    expect(told(manualChanges, resource(type, "tool"))).toEqual(failed(`tool: ${message}`));
+    expect(getPolicyReport(noInPlaceInstanceChangesPolicy, createResource(type, "tool"))).toEqual(
+      toFailedReport(`tool: ${message}`),
+    );
   });
 
   test("are not looked for in other types", () => {
-    expect(told(manualChanges, resource("aws:ssm/document:Document", "shell", { keyName: "x" }))).toEqual(
-      NOT_APPLICABLE,
-    );
+    expect(
+      getPolicyReport(
+        noInPlaceInstanceChangesPolicy,
+        createResource("aws:ssm/document:Document", "shell", { keyName: "x" }),
+      ),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

@@ -1,39 +1,51 @@
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { ownSecrets } from "../../../policy/stack/own-environment";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { noCrossEnvironmentReferencesPolicy } from "../../../policy/stack/own-environment";
 import {
-  environment,
-  failed,
-  type Inputs,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
+import {
+  createAwsProviderResource,
+  createIamPolicyJson,
+  OTHER_ACCOUNT_ID,
+  TEST_ACCOUNT_ID,
+} from "../../support/policy/policy-documents";
 
-const ours = environment({ environment: "prod" });
-const secret = (name: string, account = ACCOUNT) => `arn:aws:secretsmanager:eu-central-1:${account}:secret:${name}`;
-const judged = (inputs: Inputs, ...more: readonly StateResource[]) =>
-  told(ownSecrets, ours, awsProvider(), ...more, resource("aws:iam/rolePolicy:RolePolicy", "made", inputs));
+const ours = createEnvironmentResource({ environment: "prod" });
+const secret = (name: string, account = TEST_ACCOUNT_ID) =>
+  `arn:aws:secretsmanager:eu-central-1:${account}:secret:${name}`;
+const getReport = (inputs: FixtureProperties, ...more: readonly UntypedStateResource[]) =>
+  getPolicyReport(
+    noCrossEnvironmentReferencesPolicy,
+    ours,
+    createAwsProviderResource(),
+    ...more,
+    createResource("aws:iam/rolePolicy:RolePolicy", "made", inputs),
+  );
 const reading = (...Resource: readonly string[]) => ({
-  policy: document({ Action: "secretsmanager:GetSecretValue", Resource }),
+  policy: createIamPolicyJson({ Action: "secretsmanager:GetSecretValue", Resource }),
 });
-const another = (path: string, kind: string) => failed(`made: ${path} names a ${kind} of another environment`);
+const another = (path: string, kind: string) => toFailedReport(`made: ${path} names a ${kind} of another environment`);
 
 describe("own-secrets", () => {
-  test.each<Inputs>([
+  test.each<FixtureProperties>([
     reading(secret("/palisade/prod/talos-secrets*"), "arn:aws:s3:::palisade-prod-backups/*"),
     { kmsKeyId: "alias/palisade-prod-volumes" },
     { kmsKeyId: "alias/aws/ebs" },
-    { kmsKeyId: `arn:aws:kms:eu-central-1:${ACCOUNT}:key/1234` },
+    { kmsKeyId: `arn:aws:kms:eu-central-1:${TEST_ACCOUNT_ID}:key/1234` },
     reading("arn:aws:s3:::dev-registry-of-somebody/*"),
   ])("passes for %j", (inputs) => {
-    expect(judged(inputs)).toEqual(PASS);
+    expect(getReport(inputs)).toEqual(PASSED_REPORT);
   });
 
-  test.each<[Inputs, string, string]>([
+  test.each<[FixtureProperties, string, string]>([
     [reading(secret("/palisade/staging/talos-secrets-AbCdEf")), "policy", "secret"],
     [reading(secret("/palisade/*")), "policy", "secret"],
     [reading("arn:aws:s3:::palisade-production-backups/*"), "policy", "bucket"],
@@ -42,55 +54,62 @@ describe("own-secrets", () => {
     [{ secretId: "/palisade/dev/talos-secrets" }, "secretId", "secret"],
     [{ environment: { KEY: "alias/palisade-dev-secrets" } }, "environment.KEY", "key"],
   ])("fails for %j", (inputs, path, kind) => {
-    expect(judged(inputs)).toEqual(another(path, kind));
+    expect(getReport(inputs)).toEqual(another(path, kind));
   });
 
   test("fails for copies to a bucket of another account", () => {
     const copied = (account: string) =>
-      judged({ rules: [{ destination: { bucket: "arn:aws:s3:::elsewhere", account } }] });
-    expect(copied(ACCOUNT)).toEqual(PASS);
-    expect(copied(OTHER_ACCOUNT)).toEqual(
-      failed("made: rules.0.destination.account names a bucket of another account"),
+      getReport({ rules: [{ destination: { bucket: "arn:aws:s3:::elsewhere", account } }] });
+    expect(copied(TEST_ACCOUNT_ID)).toEqual(PASSED_REPORT);
+    expect(copied(OTHER_ACCOUNT_ID)).toEqual(
+      toFailedReport("made: rules.0.destination.account names a bucket of another account"),
     );
   });
 
   test("fails for another account, whatever the name", () => {
-    expect(judged(reading(secret("/palisade/prod/talos-secrets", OTHER_ACCOUNT)))).toEqual(
-      failed("made: policy names a secret of another account"),
+    expect(getReport(reading(secret("/palisade/prod/talos-secrets", OTHER_ACCOUNT_ID)))).toEqual(
+      toFailedReport("made: policy names a secret of another account"),
     );
   });
 
   test("accepts a value without an id yet if the engine says that it is the stack's own", () => {
-    const key = resource("aws:kms/key:Key", "key", {}, { id: null });
-    const volume = (refersTo: object) => resource("aws:ebs/volume:Volume", "made", { kmsKeyId: UNKNOWN }, refersTo);
-    expect(told(ownSecrets, ours, key, volume({ refersTo: { kmsKeyId: [key] } }))).toEqual(NOT_APPLICABLE);
-    expect(told(ownSecrets, ours, key, volume({}))).toEqual(
-      undecided("made: kmsKeyId is not known, and with it whose key it names"),
+    const key = createResource("aws:kms/key:Key", "key", {}, { id: null });
+    const volume = (refersTo: object) =>
+      createResource("aws:ebs/volume:Volume", "made", { kmsKeyId: UNKNOWN_STRING }, refersTo);
+    expect(
+      getPolicyReport(noCrossEnvironmentReferencesPolicy, ours, key, volume({ refersTo: { kmsKeyId: [key] } })),
+    ).toEqual(NOT_APPLICABLE_REPORT);
+    expect(getPolicyReport(noCrossEnvironmentReferencesPolicy, ours, key, volume({}))).toEqual(
+      toUndecidedReport("made: kmsKeyId is not known, and with it whose key it names"),
     );
   });
 
   test("accepts a second account only as the declared destination of backups", () => {
     const [id, arn] = ["777788889999", "arn:aws:s3:::palisade-prod-copy"];
     const keyArn = `arn:aws:kms:eu-north-1:${id}:key/1`;
-    const declared = environment({ environment: "prod", backupCopy: { id, keyArn, bucket: { arn } } });
+    const declared = createEnvironmentResource({ environment: "prod", backupCopy: { id, keyArn, bucket: { arn } } });
     const replicate = (bucket: string, replicaKmsKeyId = keyArn) =>
-      resource("aws:s3/bucketReplicationConfig:BucketReplicationConfig", "made", {
+      createResource("aws:s3/bucketReplicationConfig:BucketReplicationConfig", "made", {
         rules: [{ destination: { bucket, account: id, encryptionConfiguration: { replicaKmsKeyId } } }],
       });
-    const role = resource("aws:iam/rolePolicy:RolePolicy", "role", reading(keyArn));
-    expect(told(ownSecrets, declared, awsProvider(), replicate(arn), role)).toEqual(PASS);
+    const role = createResource("aws:iam/rolePolicy:RolePolicy", "role", reading(keyArn));
+    expect(
+      getPolicyReport(noCrossEnvironmentReferencesPolicy, declared, createAwsProviderResource(), replicate(arn), role),
+    ).toEqual(PASSED_REPORT);
     for (const resources of [
       [ours, replicate(arn)],
       [declared, replicate("arn:aws:s3:::other")],
       [declared, replicate(arn, `${keyArn}2`)],
-      [declared, resource("aws:ebs/volume:Volume", "made", { kmsKeyId: keyArn })],
+      [declared, createResource("aws:ebs/volume:Volume", "made", { kmsKeyId: keyArn })],
     ])
-      expect(JSON.stringify(told(ownSecrets, awsProvider(), ...resources))).toContain("of another account");
+      expect(
+        JSON.stringify(getPolicyReport(noCrossEnvironmentReferencesPolicy, createAwsProviderResource(), ...resources)),
+      ).toContain("of another account");
   });
 
   test("ignores values that name none", () => {
-    expect(judged({ name: "palisade-staging", arn: "arn:aws:sns:eu-central-1:1:palisade-dev" })).toEqual(
-      NOT_APPLICABLE,
+    expect(getReport({ name: "palisade-staging", arn: "arn:aws:sns:eu-central-1:1:palisade-dev" })).toEqual(
+      NOT_APPLICABLE_REPORT,
     );
   });
 });

@@ -1,18 +1,18 @@
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { ownAccount, separateEnvironments } from "../../../policy/stack/own-environment";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { oneStackPerEnvironmentPolicy, providerAllowsOneAccountPolicy } from "../../../policy/stack/own-environment";
 import {
-  environment,
-  failed,
-  type Inputs,
-  idOf,
-  NOT_APPLICABLE,
-  PASS,
-  resource,
-  told,
-  UNKNOWN,
-  undecided,
+  createEnvironmentResource,
+  createResource,
+  type FixtureProperties,
+  getPolicyReport,
+  NOT_APPLICABLE_REPORT,
+  PASSED_REPORT,
+  toFailedReport,
+  toResourceId,
+  toUndecidedReport,
+  UNKNOWN_STRING,
 } from "../../support/policy/fixture";
-import { ACCOUNT, awsProvider, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
+import { createAwsProviderResource, OTHER_ACCOUNT_ID, TEST_ACCOUNT_ID } from "../../support/policy/policy-documents";
 
 const VPC = "aws:ec2/vpc:Vpc";
 const SUBNET = "aws:ec2/subnet:Subnet";
@@ -20,81 +20,110 @@ const REFERENCE = "pulumi:pulumi:StackReference";
 
 describe("the provider's account", () => {
   test("is one", () => {
-    expect(told(ownAccount, awsProvider())).toEqual(PASS);
-    const none = failed("aws: allowedAccountIds must name one account");
-    expect(told(ownAccount, awsProvider([]))).toEqual(none);
-    expect(told(ownAccount, awsProvider([ACCOUNT, OTHER_ACCOUNT]))).toEqual(none);
-    expect(told(ownAccount, resource("pulumi:providers:aws", "aws"))).toEqual(none);
-    expect(told(ownAccount, resource("pulumi:providers:aws", "aws", { allowedAccountIds: UNKNOWN }))).toEqual(
-      undecided("aws: allowedAccountIds is not known"),
+    expect(getPolicyReport(providerAllowsOneAccountPolicy, createAwsProviderResource())).toEqual(PASSED_REPORT);
+    const none = toFailedReport("aws: allowedAccountIds must name one account");
+    expect(getPolicyReport(providerAllowsOneAccountPolicy, createAwsProviderResource([]))).toEqual(none);
+    expect(
+      getPolicyReport(providerAllowsOneAccountPolicy, createAwsProviderResource([TEST_ACCOUNT_ID, OTHER_ACCOUNT_ID])),
+    ).toEqual(none);
+    expect(getPolicyReport(providerAllowsOneAccountPolicy, createResource("pulumi:providers:aws", "aws"))).toEqual(
+      none,
     );
-    expect(told(ownAccount, resource("pulumi:providers:tls", "tls"))).toEqual(NOT_APPLICABLE);
+    expect(
+      getPolicyReport(
+        providerAllowsOneAccountPolicy,
+        createResource("pulumi:providers:aws", "aws", { allowedAccountIds: UNKNOWN_STRING }),
+      ),
+    ).toEqual(toUndecidedReport("aws: allowedAccountIds is not known"));
+    expect(getPolicyReport(providerAllowsOneAccountPolicy, createResource("pulumi:providers:tls", "tls"))).toEqual(
+      NOT_APPLICABLE_REPORT,
+    );
   });
 });
 
 describe("the provider's connection", () => {
-  const judged = (inputs: Inputs) =>
-    told(ownAccount, resource("pulumi:providers:aws", "aws", { allowedAccountIds: [ACCOUNT], ...inputs }));
+  const judged = (inputs: FixtureProperties) =>
+    getPolicyReport(
+      providerAllowsOneAccountPolicy,
+      createResource("pulumi:providers:aws", "aws", { allowedAccountIds: [TEST_ACCOUNT_ID], ...inputs }),
+    );
 
   test("is to AWS", () => {
-    expect(judged({ endpoints: JSON.stringify([{ s3: "https://s3.eu-central-1.amazonaws.com" }]) })).toEqual(PASS);
-    expect(judged({ endpoints: [] })).toEqual(PASS);
+    expect(judged({ endpoints: JSON.stringify([{ s3: "https://s3.eu-central-1.amazonaws.com" }]) })).toEqual(
+      PASSED_REPORT,
+    );
+    expect(judged({ endpoints: [] })).toEqual(PASSED_REPORT);
   });
 
   test("is refused elsewhere, and must be known", () => {
-    const elsewhere = failed("aws: endpoints must be AWS's own: whoever answers there gets every secret of the stack");
+    const elsewhere = toFailedReport(
+      "aws: endpoints must be AWS's own: whoever answers there gets every secret of the stack",
+    );
     expect(judged({ endpoints: [{ secretsmanager: "https://amazonaws.com.example.org" }] })).toEqual(elsewhere);
     expect(judged({ endpoints: JSON.stringify([{ kms: "http://localhost:4566" }]) })).toEqual(elsewhere);
-    expect(judged({ endpoints: UNKNOWN })).toEqual(undecided("aws: endpoints is not known"));
+    expect(judged({ endpoints: UNKNOWN_STRING })).toEqual(toUndecidedReport("aws: endpoints is not known"));
   });
 });
 
 describe("environments", () => {
-  const ours = environment({ environment: "prod" });
-  const judged = (...resources: readonly StateResource[]) => told(separateEnvironments, ours, ...resources);
-  const tagged = (tag: string) => resource(VPC, "vpc", { tags: { "palisade:environment": tag } });
+  const ours = createEnvironmentResource({ environment: "prod" });
+  const judged = (...resources: readonly UntypedStateResource[]) =>
+    getPolicyReport(oneStackPerEnvironmentPolicy, ours, ...resources);
+  const tagged = (tag: string) => createResource(VPC, "vpc", { tags: { "palisade:environment": tag } });
 
   test("have a stack each", () => {
-    expect(judged()).toEqual(PASS);
-    const second = resource("palisade:index:Environment", "second", {}, { id: null });
-    expect(judged(second)).toEqual(failed("second: shares a stack, its state and passphrase with another environment"));
+    expect(judged()).toEqual(PASSED_REPORT);
+    const second = createResource("palisade:index:Environment", "second", {}, { id: null });
+    expect(judged(second)).toEqual(
+      toFailedReport("second: shares a stack, its state and passphrase with another environment"),
+    );
   });
 
   test("have one account, in any region", () => {
     const second = (...accounts: readonly string[]) => ({
-      ...awsProvider(accounts),
+      ...createAwsProviderResource(accounts),
       urn: "urn:pulumi:a::b::c::second",
     });
-    expect(judged(awsProvider(), second(ACCOUNT), second())).toEqual(PASS);
-    expect(judged(awsProvider(), second(OTHER_ACCOUNT))).toEqual(
-      failed("second: works in another account than the stack's first provider"),
+    expect(judged(createAwsProviderResource(), second(TEST_ACCOUNT_ID), second())).toEqual(PASSED_REPORT);
+    expect(judged(createAwsProviderResource(), second(OTHER_ACCOUNT_ID))).toEqual(
+      toFailedReport("second: works in another account than the stack's first provider"),
     );
   });
 
   test("have resources with one tag", () => {
-    expect(judged(tagged("prod"))).toEqual(PASS);
-    expect(judged(tagged("staging"))).toEqual(failed("vpc: has the tag of another environment"));
+    expect(judged(tagged("prod"))).toEqual(PASSED_REPORT);
+    expect(judged(tagged("staging"))).toEqual(toFailedReport("vpc: has the tag of another environment"));
   });
 
   test("have a VPC that the stack creates, also before it has an id", () => {
-    const outside = undecided("subnet: is in a VPC that the stack does not create, so others may be in it");
-    expect(judged(tagged("prod"), resource(SUBNET, "subnet", { vpcId: idOf("vpc") }))).toEqual(PASS);
-    expect(judged(resource(SUBNET, "subnet", { vpcId: "vpc-1" }))).toEqual(outside);
-    const vpc = resource(VPC, "vpc", {}, { id: null });
-    expect(judged(vpc, resource(SUBNET, "subnet", { vpcId: UNKNOWN }, { refersTo: { vpcId: [vpc] } }))).toEqual(PASS);
-    expect(judged(vpc, resource(SUBNET, "subnet", { vpcId: UNKNOWN }))).toEqual(outside);
+    const outside = toUndecidedReport("subnet: is in a VPC that the stack does not create, so others may be in it");
+    expect(judged(tagged("prod"), createResource(SUBNET, "subnet", { vpcId: toResourceId("vpc") }))).toEqual(
+      PASSED_REPORT,
+    );
+    expect(judged(createResource(SUBNET, "subnet", { vpcId: "vpc-1" }))).toEqual(outside);
+    const vpc = createResource(VPC, "vpc", {}, { id: null });
+    expect(
+      judged(vpc, createResource(SUBNET, "subnet", { vpcId: UNKNOWN_STRING }, { refersTo: { vpcId: [vpc] } })),
+    ).toEqual(PASSED_REPORT);
+    expect(judged(vpc, createResource(SUBNET, "subnet", { vpcId: UNKNOWN_STRING }))).toEqual(outside);
   });
 
   test("do not read each other's state", () => {
-    const reads = (name: unknown) => judged(resource(REFERENCE, "reference", { name }));
-    for (const name of ["example/palisade/prod", "example/dns/shared"]) expect(reads(name)).toEqual(PASS);
-    expect(reads("example/palisade/staging")).toEqual(failed("reference: reads the state of another environment"));
-    expect(reads(UNKNOWN)).toEqual(undecided("reference: which stack it reads is not known"));
+    const reads = (name: unknown) => judged(createResource(REFERENCE, "reference", { name }));
+    for (const name of ["example/palisade/prod", "example/dns/shared"]) expect(reads(name)).toEqual(PASSED_REPORT);
+    expect(reads("example/palisade/staging")).toEqual(
+      toFailedReport("reference: reads the state of another environment"),
+    );
+    expect(reads(UNKNOWN_STRING)).toEqual(toUndecidedReport("reference: which stack it reads is not known"));
   });
 
   test("are those with a cluster", () => {
-    expect(told(separateEnvironments, tagged("prod"), resource(SUBNET, "subnet", { vpcId: "vpc-1" }))).toEqual(
-      NOT_APPLICABLE,
-    );
+    expect(
+      getPolicyReport(
+        oneStackPerEnvironmentPolicy,
+        tagged("prod"),
+        createResource(SUBNET, "subnet", { vpcId: "vpc-1" }),
+      ),
+    ).toEqual(NOT_APPLICABLE_REPORT);
   });
 });

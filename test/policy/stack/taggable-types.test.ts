@@ -1,7 +1,7 @@
 /** Compares the pack's taggable types with the provider's declarations. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { isTaggable } from "../../../policy/stack/every-resource";
+import { isTaggableType } from "../../../policy/stack/every-resource";
 import { TAGGABLE_TYPES } from "../../../policy/stack/taggable-types";
 
 const SDK = dirname(require.resolve("@pulumi/aws/package.json"));
@@ -24,5 +24,5 @@ test("are those of 0.4.0, because one more would tighten a released policy", () 
 });
 
 test("are no types of others", () => {
-  expect(["aws:nothing/here:Here", "kubernetes:core/v1:Pod", "aws", ""].filter(isTaggable)).toEqual([]);
+  expect(["aws:nothing/here:Here", "kubernetes:core/v1:Pod", "aws", ""].filter(isTaggableType)).toEqual([]);
 });

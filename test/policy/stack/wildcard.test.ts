@@ -1,4 +1,4 @@
-import { matchesWildcard } from "../../../policy/stack/wildcard";
+import { matchesIamWildcard } from "../../../policy/stack/wildcard";
 
 const READ = "secretsmanager:GetSecretValue";
 
@@ -10,7 +10,7 @@ it.each([
   "*:Get??????Value",
   READ,
 ])("matches the action with %s", (pattern) => {
-  expect(matchesWildcard(pattern, READ)).toBe(true);
+  expect(matchesIamWildcard(pattern, READ)).toBe(true);
 });
 
 it.each([
@@ -22,10 +22,10 @@ it.each([
   `${READ}?`,
   "GetSecretValue",
 ])("doesn't match it with %j", (pattern) => {
-  expect(matchesWildcard(pattern, READ)).toBe(false);
+  expect(matchesIamWildcard(pattern, READ)).toBe(false);
 });
 
 // A matcher that backtracks over every star would never finish.
 it("finishes for many stars", () => {
-  expect(matchesWildcard(`${"*a".repeat(2000)}b`, "a".repeat(4000))).toBe(false);
+  expect(matchesIamWildcard(`${"*a".repeat(2000)}b`, "a".repeat(4000))).toBe(false);
 });

@@ -1,10 +1,10 @@
-import { yamlDocuments } from "../../../policy/stack/yaml-documents";
+import { parseYamlDocuments } from "../../../policy/stack/yaml-documents";
 
 describe("yaml-documents", () => {
   test("reads documents as plain data, numbers as they are written", () => {
     const text =
       'a: 010\nb: 0x1F\nc: 1.50\nd: true\ne: no\nf: null\ng: "8"\nh: [1, {i: ~}]\n---\n- x\n---\n---\nJust text\n';
-    expect(yamlDocuments(text)).toEqual({
+    expect(parseYamlDocuments(text)).toEqual({
       documents: [
         { a: "010", b: "0x1F", c: "1.50", d: true, e: "no", f: null, g: "8", h: ["1", { i: null }] },
         ["x"],
@@ -12,12 +12,12 @@ describe("yaml-documents", () => {
         "Just text",
       ],
     });
-    expect(yamlDocuments("")).toEqual({ documents: [] });
-    expect(yamlDocuments('{"a": {"b": [false]}}')).toEqual({ documents: [{ a: { b: [false] } }] });
+    expect(parseYamlDocuments("")).toEqual({ documents: [] });
+    expect(parseYamlDocuments('{"a": {"b": [false]}}')).toEqual({ documents: [{ a: { b: [false] } }] });
   });
 
   test("follows anchors and merge keys, and texts on several lines", () => {
-    expect(yamlDocuments("a: &x {b: 1}\nc: *x\nd:\n  <<: *x\n  e: one\n    two\n")).toEqual({
+    expect(parseYamlDocuments("a: &x {b: 1}\nc: *x\nd:\n  <<: *x\n  e: one\n    two\n")).toEqual({
       documents: [{ a: { b: "1" }, c: { b: "1" }, d: { b: "1", e: "one two" } }],
     });
   });
@@ -31,21 +31,21 @@ describe("yaml-documents", () => {
     ],
     [`a: ${"x".repeat(1024 * 1024)}`, "is longer than is read"],
   ])("refuses %.40j: %s", (text, problem) => {
-    expect(yamlDocuments(text)).toEqual({ problem });
+    expect(parseYamlDocuments(text)).toEqual({ problem });
   });
 
   test("ends a document where YAML does, in a block of text too, and not at what only looks like it", () => {
     const text = "# before\na: |\n  ---\n  x\nb: ---x\n--- {c: 1}\n---\r\nd: 1\r\n...\n--- |\n ---\n";
-    expect(yamlDocuments(text)).toEqual({
+    expect(parseYamlDocuments(text)).toEqual({
       documents: [{ a: "---\nx\n", b: "---x" }, { c: "1" }, { d: "1" }, "---\n"],
     });
-    expect(yamlDocuments("%YAML 1.2\n---\na: 1\n...\n%YAML 1.2\n---\nb: 1\n")).toEqual({
+    expect(parseYamlDocuments("%YAML 1.2\n---\na: 1\n...\n%YAML 1.2\n---\nb: 1\n")).toEqual({
       documents: [{ a: "1" }, { b: "1" }],
     });
   });
 
   test("keeps names such as __proto__", () => {
-    const read = yamlDocuments("__proto__: {polluted: true}\nconstructor: x\n");
+    const read = parseYamlDocuments("__proto__: {polluted: true}\nconstructor: x\n");
     expect(JSON.stringify(read)).toBe('{"documents":[{"__proto__":{"polluted":true},"constructor":"x"}]}');
     expect(({} as Record<string, unknown>)["polluted"]).toBeUndefined();
   });

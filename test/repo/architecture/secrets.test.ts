@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { secretIn } from "../../support/secret-scan/secret-text";
+import { detectSecretKind } from "../../support/secret-scan/secret-text";
 
 const ROOT = resolve(__dirname, "../../..");
 
@@ -19,7 +19,7 @@ test("no tracked file holds a private key, an age identity, a token or a key of 
   const all = files();
   expect(all.length).toBeGreaterThan(200);
   const found = all.flatMap((name) => {
-    const kind = secretIn(readFileSync(join(ROOT, name)).toString("latin1"));
+    const kind = detectSecretKind(readFileSync(join(ROOT, name)).toString("latin1"));
     return kind === undefined ? [] : [`${name}: ${kind}`];
   });
   expect(found).toEqual([]);

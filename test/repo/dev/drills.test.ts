@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { DRILLS } from "../../rigs/drills/commands";
 import { findCommand } from "../../rigs/drills/runbook";
 
-const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
+const read = (path: string) => readFileSync(join(PALISADE_ROOT, path), "utf8");
 
 it.each(DRILLS)("%s runs in CI, is documented, and finds its runbook's commands", (name) => {
   expect(read(".ci/long")).toContain(`test:drill --silent -- ${name}`);

@@ -1,11 +1,11 @@
 /** `npm run test:talos` without the means to build its programs. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 it("says in one line that Go is missing, and exits with 2 before Jest starts", () => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "cli", "start.mjs"), "judge"], {
-    cwd: ROOT,
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(PALISADE_ROOT, "cli", "start.mjs"), "judge"], {
+    cwd: PALISADE_ROOT,
     env: { ...process.env, PATH: "/nowhere" },
     encoding: "utf8",
   });

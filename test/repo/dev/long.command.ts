@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { WORKFLOWS } from "../workflows/steps";
 
-const SCRIPT = join(ROOT, ".ci", "long");
+const SCRIPT = join(PALISADE_ROOT, ".ci", "long");
 const folder = mkdtempSync(join(tmpdir(), "palisade-long-"));
 
 beforeAll(() => {

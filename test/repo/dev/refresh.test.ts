@@ -2,13 +2,14 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { addFamilies, addRegions, listSdkRegions } from "../../../dev/refresh/aws-names";
-import { refreshKubernetes } from "../../../dev/refresh/kubernetes";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { addMissingInstanceFamilies, addMissingRegions, listSdkRegions } from "../../../dev/refresh/aws-names";
+import { refreshKubernetesReleases } from "../../../dev/refresh/kubernetes";
 import { refreshPrices } from "../../../dev/refresh/prices";
-import { TABLES, type Table } from "../../../dev/refresh/tables";
+import { REFRESHABLE_TABLE_FILES, type RefreshableTableName } from "../../../dev/refresh/tables";
 
-const read = (table: Table): string => readFileSync(join(ROOT, TABLES[table]), "utf8");
+const read = (table: RefreshableTableName): string =>
+  readFileSync(join(PALISADE_ROOT, REFRESHABLE_TABLE_FILES[table]), "utf8");
 
 let respond: (path: string) => string | undefined;
 let origin: string;
@@ -24,18 +25,18 @@ afterAll(() => new Promise((resolve) => server.close(resolve)));
 
 it("adds only the families that Talos can run on, once", () => {
   const types = ["m12i.large", "m12i.xlarge", "m7i.large", "m4.large", "mac-m9.metal"];
-  const { text, notes } = addFamilies(read("families"), types);
+  const { text, notes } = addMissingInstanceFamilies(read("families"), types);
   expect(notes).toEqual([expect.stringContaining("Added m12i.")]);
   expect(text).toMatch(/\sm12i\s+m5\s/);
-  expect(addFamilies(text, types)).toEqual({ text, notes: [] });
+  expect(addMissingInstanceFamilies(text, types)).toEqual({ text, notes: [] });
 });
 
 it("adds only the regions of supported partitions, once", () => {
   const regions = ["nz-north-1", "eu-west-1", "cn-north-1", "eusc-de-east-1", "us-isob-east-1"];
-  const { text, notes } = addRegions(read("regions"), regions);
+  const { text, notes } = addMissingRegions(read("regions"), regions);
   expect(notes).toEqual([expect.stringContaining("describe-availability-zones --region nz-north-1")]);
   expect(text).toBe(read("regions").replace('  "sa-east-1"', '  "nz-north-1": "abc",\n  "sa-east-1"'));
-  expect(addRegions(text, regions).text).toBe(text);
+  expect(addMissingRegions(text, regions).text).toBe(text);
   expect(listSdkRegions()).toContain("eu-central-1");
 });
 
@@ -53,7 +54,7 @@ describe("kubernetes", () => {
   it("updates its rows, leaves those of Talos, and names a new minor version", async () => {
     respond = (path) => (path.endsWith("/eol.yaml") ? EOL : SCHEDULE);
     const before = read("kubernetes").split("\n");
-    const { text, notes } = await refreshKubernetes(read("kubernetes"), origin);
+    const { text, notes } = await refreshKubernetesReleases(read("kubernetes"), origin);
     expect(text.split("\n").filter((line) => !before.includes(line))).toEqual([
       '    { minor: 35, release: "1.35.80", supportedUntil: "2027-03-01" },',
       '    { minor: 36, release: "1.36.90", supportedUntil: "2027-07-01" },',
@@ -66,7 +67,7 @@ describe("kubernetes", () => {
     ["branches: none", 'has no list of releases in "branches"'],
   ])("rejects the answer %s", async (answer, message) => {
     respond = () => answer;
-    await expect(refreshKubernetes(read("kubernetes"), origin)).rejects.toThrow(message);
+    await expect(refreshKubernetesReleases(read("kubernetes"), origin)).rejects.toThrow(message);
   });
 });
 

@@ -3,12 +3,12 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { findReleaseProblems, STORED_FORMATS } from "../../../dev/release/problems";
 import { findTarballProblems } from "../../../dev/release/tarball";
 
 const now = new Date("2026-12-26T12:00:00Z");
-const FORMATS = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8").split("## Stored formats")[1];
+const FORMATS = readFileSync(join(PALISADE_ROOT, "CHANGELOG.md"), "utf8").split("## Stored formats")[1];
 const FILES: Readonly<Record<string, string>> = {
   "package.json": '{ "name": "palisade", "version": "2.0.0", "main": "dist/main.js" }',
   "package-lock.json": '{ "version": "2.0.0", "packages": { "": { "version": "2.0.0" } } }',
@@ -35,7 +35,8 @@ function edit(file: string, from: string, to: string): void {
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "palisade-release-"));
   for (const [file, text] of Object.entries(FILES)) write(file, text);
-  for (const file of [...Object.values(STORED_FORMATS), ...SAMPLES, POLICY]) cpSync(join(ROOT, file), join(root, file));
+  for (const file of [...Object.values(STORED_FORMATS), ...SAMPLES, POLICY])
+    cpSync(join(PALISADE_ROOT, file), join(root, file));
   git("init", "--quiet");
   git("add", ".");
   git("commit", "--quiet", "--message", "Release");

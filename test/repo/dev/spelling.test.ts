@@ -2,12 +2,12 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import * as inCheckout from "../../../policy/spelling";
 
-const SHIPPED = globSync("{pki,config,model,components,operations,program,policy,cli}/**/*.ts", { cwd: ROOT }).filter(
-  (file) => file !== "policy/spelling.ts",
-);
+const SHIPPED = globSync("{pki,config,model,components,operations,program,policy,cli}/**/*.ts", {
+  cwd: PALISADE_ROOT,
+}).filter((file) => file !== "policy/spelling.ts");
 const BY_HAND = /npm run\b|\bnpx\b|(?<![\w/])docs\/(?:guides|runbooks|reference|design)|node_modules\/palisade\/docs/;
 /** Descriptions of keys, which only the configuration reference shows. */
 const FOR_THE_MANUAL = ["meaning", "absent"];
@@ -16,7 +16,7 @@ function findSpelledByHand(file: string, text: string): readonly string[] {
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
   const found: string[] = [];
   const visit = (node: ts.Node): void => {
-    if (ts.isCallExpression(node) && node.expression.getText(source) === "spellDocs") return;
+    if (ts.isCallExpression(node) && node.expression.getText(source) === "formatDocsPath") return;
     const key = ts.isPropertyAssignment(node) ? node.name.getText(source) : "";
     if (file.startsWith("config/") && FOR_THE_MANUAL.includes(key)) return;
     const isText = ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node);
@@ -42,7 +42,7 @@ function loadAsPackage(): typeof inCheckout {
 it("no string of the shipped source spells a command or a page by hand: use policy/spelling.ts", () => {
   expect(SHIPPED.length).toBeGreaterThan(300);
   const found = SHIPPED.flatMap((file) => {
-    const text = readFileSync(join(ROOT, file), "utf8");
+    const text = readFileSync(join(PALISADE_ROOT, file), "utf8");
     return /np[mx]|docs\//.test(text) ? findSpelledByHand(file, text) : [];
   });
   expect(found).toEqual([]);
@@ -59,16 +59,16 @@ it.each([
   [["shell dev -- kubectl"], "npm run shell -- dev -- kubectl", "npx palisade shell dev -- kubectl"],
   [["init dev"], "npx palisade init dev", "npx palisade init dev"],
 ])("%j is %j in a checkout, and %j in a project", (parts, checkout, project) => {
-  expect(inCheckout.spellCommand(...parts)).toBe(checkout);
-  expect(loadAsPackage().spellCommand(...parts)).toBe(project);
+  expect(inCheckout.formatCliCommand(...parts)).toBe(checkout);
+  expect(loadAsPackage().formatCliCommand(...parts)).toBe(project);
 });
 
 it("keeps npm's banner out of a pipe", () => {
-  expect(inCheckout.spellPipedCommand("revoke prod")).toBe("npm run --silent revoke -- prod");
-  expect(loadAsPackage().spellPipedCommand("revoke prod")).toBe("npx palisade revoke prod");
+  expect(inCheckout.formatPipedCliCommand("revoke prod")).toBe("npm run --silent revoke -- prod");
+  expect(loadAsPackage().formatPipedCliCommand("revoke prod")).toBe("npx palisade revoke prod");
 });
 
 it("gives a page's path from the project's folder", () => {
-  expect(inCheckout.spellDocs("docs/guides/iam.md")).toBe("docs/guides/iam.md");
-  expect(loadAsPackage().spellDocs("docs/guides/iam.md")).toBe("node_modules/palisade/docs/guides/iam.md");
+  expect(inCheckout.formatDocsPath("docs/guides/iam.md")).toBe("docs/guides/iam.md");
+  expect(loadAsPackage().formatDocsPath("docs/guides/iam.md")).toBe("node_modules/palisade/docs/guides/iam.md");
 });

@@ -1,5 +1,5 @@
 import ts from "typescript";
-import { compareExports } from "../../../dev/release/type-differences";
+import { listExportTypeDifferences } from "../../../dev/release/type-differences";
 
 const CASES: [old: string, now: string, expected: string[]][] = [
   ["export interface A { a?: boolean }", "export interface A { a?: boolean | string }", ["A.a has another type"]],
@@ -23,5 +23,5 @@ host.readFile = (path) => files.get(path) ?? ts.sys.readFile(path);
 const program = ts.createProgram([...files.keys()], options, host);
 
 test.each(CASES.map((row, index) => [...row, index] as const))("%s becomes %s: %j", (_, __, expected, index) => {
-  expect(compareExports(program, `/old${index}.ts`, `/now${index}.ts`)).toEqual(expected);
+  expect(listExportTypeDifferences(program, `/old${index}.ts`, `/now${index}.ts`)).toEqual(expected);
 });

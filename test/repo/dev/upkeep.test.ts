@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
 import { parse } from "yaml";
-import { ROOT } from "../../../cli/lib/root";
-import { TABLES } from "../../../dev/refresh/tables";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { REFRESHABLE_TABLE_FILES } from "../../../dev/refresh/tables";
 import { readPage } from "../../docs/pages";
 
 const PAGE = readPage("dev/README.md");
@@ -12,13 +12,13 @@ const PAGE = readPage("dev/README.md");
 it("names files that exist", () => {
   const paths = PAGE.match(/(?<=`)(?:[\w.][\w.*-]*\/[\w./*-]*|[\w.*-]+\.(?:json|yaml|md))(?=`)/g) ?? [];
   expect(paths.length).toBeGreaterThan(30);
-  expect(paths.filter((path) => globSync(path, { cwd: ROOT }).length === 0)).toEqual([]);
+  expect(paths.filter((path) => globSync(path, { cwd: PALISADE_ROOT }).length === 0)).toEqual([]);
 });
 
 it("names every table of the refresh script with its file, and no other", () => {
   const rows = PAGE.split("\n").filter((line) => line.startsWith("|") && line.includes("npm run refresh -- "));
-  expect(rows).toHaveLength(Object.keys(TABLES).length);
-  for (const [table, file] of Object.entries(TABLES)) {
+  expect(rows).toHaveLength(Object.keys(REFRESHABLE_TABLE_FILES).length);
+  for (const [table, file] of Object.entries(REFRESHABLE_TABLE_FILES)) {
     expect(rows.find((row) => row.includes(`refresh -- ${table}\``))).toContain(`\`${file}\``);
   }
 });
@@ -33,7 +33,7 @@ describe("Dependabot", () => {
     }[];
   };
   const listFolders = (...patterns: readonly string[]): readonly string[] => {
-    const files = execFileSync("git", ["ls-files", ...patterns], { cwd: ROOT, encoding: "utf8" })
+    const files = execFileSync("git", ["ls-files", ...patterns], { cwd: PALISADE_ROOT, encoding: "utf8" })
       .trim()
       .split("\n");
     return [...new Set(files.map((file) => dirname(`/${file}`).replace(".github/workflows", "")))].toSorted();

@@ -1,17 +1,17 @@
 /** The samples fail no avoidable advisory policy, and their costs match docs/reference/cost.md. */
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { RuleResult } from "../../../cli/evaluate/verdict";
-import { ROOT } from "../../../cli/lib/root";
-import { run } from "../../support/cli/command";
+import type { PolicySummary } from "../../../cli/evaluate/evaluation";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { runCliCommand } from "../../support/cli/command";
 
 const NAME = "test-sample";
 const MINIMAL = "examples/minimal/Pulumi.dev.yaml";
-const PAGE = readFileSync(join(ROOT, "docs", "reference", "cost.md"), "utf8");
+const PAGE = readFileSync(join(PALISADE_ROOT, "docs", "reference", "cost.md"), "utf8");
 /** It needs a custom AMI. */
 const UNAVOIDABLE = ["volume-keys-must-not-follow-from-the-node"];
 
-afterAll(() => rmSync(join(ROOT, ".palisade", NAME), { recursive: true, force: true }));
+afterAll(() => rmSync(join(PALISADE_ROOT, ".palisade", NAME), { recursive: true, force: true }));
 
 it.each([
   [MINIMAL, 1],
@@ -20,12 +20,18 @@ it.each([
   ["examples/production/Pulumi.prod.yaml", undefined],
   ["examples/shop/Pulumi.staging.yaml", undefined],
 ])("%s", async (file, precision) => {
-  const { code, stdout, stderr } = await run("preview", NAME, "--config", join(ROOT, file), "--json");
+  const { code, stdout, stderr } = await runCliCommand(
+    "preview",
+    NAME,
+    "--config",
+    join(PALISADE_ROOT, file),
+    "--json",
+  );
   expect([code, stderr]).toEqual([0, ""]);
   const { cost, rules } = JSON.parse(stdout);
-  expect(rules.filter(({ outcome }: RuleResult) => outcome === "fail").map(({ policy }: RuleResult) => policy)).toEqual(
-    UNAVOIDABLE,
-  );
+  expect(
+    rules.filter(({ outcome }: PolicySummary) => outcome === "fail").map(({ policy }: PolicySummary) => policy),
+  ).toEqual(UNAVOIDABLE);
   if (file === MINIMAL) expect(cost.monthly).toBeLessThan(175);
   if (precision === undefined) return;
   const row = PAGE.split("\n").find((line) => line.includes(file));

@@ -2,19 +2,23 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { judge, type State } from "../../../cli/evaluate/judge";
-import { copyExample, PALISADE } from "../../../dev/example-project";
-import { blockedTraffic } from "../../../policy/kubernetes/blocked-traffic";
-import { componentMetrics } from "../../../policy/kubernetes/component-metrics";
-import { knownArguments } from "../../../policy/machine-config/component-arguments";
-import { controlPlaneComponents } from "../../../policy/machine-config/control-plane";
-import { Draft } from "../../support/policy/recorded";
+import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import { copyExampleProject, PALISADE_NODE_ARGS } from "../../../dev/example-project";
+import { allowedTrafficNotBlockedPolicy } from "../../../policy/kubernetes/blocked-traffic";
+import { metricsOnlyForScraperPolicy } from "../../../policy/kubernetes/component-metrics";
+import { componentArgumentsSafePolicy } from "../../../policy/machine-config/component-arguments";
+import { controlPlaneHardenedPolicy } from "../../../policy/machine-config/control-plane";
+import { EditableState } from "../../support/policy/recorded-states";
 
-const project = copyExample("shop");
+const project = copyExampleProject("shop");
 afterAll(() => rmSync(project, { recursive: true }));
 
 function run(...words: readonly string[]): string {
-  return execFileSync(process.execPath, [...PALISADE, ...words], { cwd: project, encoding: "utf8", stdio: "pipe" });
+  return execFileSync(process.execPath, [...PALISADE_NODE_ARGS, ...words], {
+    cwd: project,
+    encoding: "utf8",
+    stdio: "pipe",
+  });
 }
 
 test("has fewer than 100 lines", () => {
@@ -25,29 +29,29 @@ test("passes the gate", () => {
   expect(run("gate")).toContain("PASSED staging");
 });
 
-let state: State;
+let state: EvaluatedState;
 beforeAll(() => {
   run("preview", "staging");
-  state = JSON.parse(readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8")) as State;
+  state = JSON.parse(readFileSync(join(project, ".palisade", "staging", "state.json"), "utf8")) as EvaluatedState;
 });
 
 describe("the metrics of the components", () => {
-  const rules = [componentMetrics, knownArguments, controlPlaneComponents];
-  const listMessages = (draft: Draft): string => JSON.stringify(judge(draft.state, rules).findings);
-  const find = (name: RegExp): State["deployment"]["resources"][number] => {
+  const rules = [metricsOnlyForScraperPolicy, componentArgumentsSafePolicy, controlPlaneHardenedPolicy];
+  const listMessages = (draft: EditableState): string => JSON.stringify(evaluateState(draft.state, rules).findings);
+  const find = (name: RegExp): EvaluatedState["deployment"]["resources"][number] => {
     const found = state.deployment.resources.find(({ urn }) => name.test(urn));
     if (found === undefined) throw new Error(`no resource matches ${name}`);
     return found;
   };
 
   test("fail the policy if the denial exempts the scraper's whole namespace", () => {
-    const [draft, denial] = [new Draft(state), find(/pods-reach-no-component$/)];
+    const [draft, denial] = [new EditableState(state), find(/pods-reach-no-component$/)];
     draft.change(denial, { specs: (denial.inputs["specs"] as never[]).slice(0, 1) });
     expect(listMessages(draft)).toContain("no cluster-wide network policy denies 2381/tcp");
   });
 
   test("fail the policy if a security group opens them to a network", () => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     const rule = { ipProtocol: "tcp", fromPort: 2381, toPort: 2381, cidrIpv4: "10.20.0.0/16" };
     draft.add("aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule", "opened", rule, {
       securityGroupId: draft.first("aws:ec2/securityGroup:SecurityGroup", { "palisade:role": "control-plane" }),
@@ -56,7 +60,7 @@ describe("the metrics of the components", () => {
   });
 
   test("may be served beyond loopback only by those that the stack file lists", () => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     const componentScraper = { namespace: "monitoring", serviceAccount: "prometheus", components: ["kube-scheduler"] };
     draft.changeOutputs(draft.first("palisade:index:Environment"), { componentScraper });
     expect(listMessages(draft)).toContain("list etcd in applications.scraper.components");
@@ -73,9 +77,9 @@ describe("an allow", () => {
     [/:Route::|:VpcEndpoint::/, "443/tcp to the internet is blocked by the routes of subnet"],
     [/::stock-allow-shop$/, "8080/tcp to the namespace stock is blocked by the default deny of stock"],
   ])("without %s fails, and names the hop", (removed, message) => {
-    const draft = new Draft(state);
+    const draft = new EditableState(state);
     for (const resource of state.deployment.resources.filter(({ urn }) => removed.test(urn))) draft.remove(resource);
-    const { findings } = judge(draft.state, [blockedTraffic]);
+    const { findings } = evaluateState(draft.state, [allowedTrafficNotBlockedPolicy]);
     const own = findings.filter(({ urn }) => urn.includes("::shop-allow-"));
     expect(own.map((finding) => finding.message)).toEqual([expect.stringMatching(message)]);
   });

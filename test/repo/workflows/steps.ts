@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-import { TEMPLATES } from "../../../cli/commands/init/workflows";
-import { ROOT } from "../../../cli/lib/root";
+import { WORKFLOW_TEMPLATES_FOLDER } from "../../../cli/commands/init/workflows";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
-export const FOLDERS = [join(ROOT, ".github", "workflows"), TEMPLATES];
+export const FOLDERS = [join(PALISADE_ROOT, ".github", "workflows"), WORKFLOW_TEMPLATES_FOLDER];
 
-const step = z.looseObject({
+const workflowStepSchema = z.looseObject({
   name: z.string().optional(),
   uses: z.string().optional(),
   run: z.string().optional(),
@@ -21,7 +21,7 @@ const job = z.looseObject({
   "timeout-minutes": z.number().optional(),
   permissions: z.record(z.string(), z.string()).optional(),
   concurrency: z.object({ group: z.string(), "cancel-in-progress": z.boolean() }).optional(),
-  steps: z.array(step),
+  steps: z.array(workflowStepSchema),
 });
 const workflow = z.looseObject({
   on: z.unknown(),
@@ -31,7 +31,7 @@ const workflow = z.looseObject({
 });
 
 export type Workflow = z.infer<typeof workflow>;
-export type Step = z.infer<typeof step>;
+export type WorkflowStep = z.infer<typeof workflowStepSchema>;
 
 export interface WorkflowFile {
   readonly file: string;

@@ -1,7 +1,7 @@
 /** The workflows: pinned, with the least rights. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { WORKFLOWS } from "./steps";
 
 const jobs = WORKFLOWS.flatMap(({ file, text, workflow }) =>
@@ -59,7 +59,9 @@ test("npx downloads no package if Palisade is not installed", () => {
 });
 
 test("this repository's workflow runs tests, types and lint with scripts that exist", () => {
-  const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { readonly scripts: object };
+  const { scripts } = JSON.parse(readFileSync(join(PALISADE_ROOT, "package.json"), "utf8")) as {
+    readonly scripts: object;
+  };
   const { job } = jobs.find(({ file }) => file === "ci.yml") ?? {};
   const { script } =
     (job?.["strategy"] as { readonly matrix: { readonly script: string[] } } | undefined)?.matrix ?? {};
@@ -78,7 +80,7 @@ test("deployments of an environment run one at a time, and none is cancelled", (
 
 test("the Pulumi CLI is the one that the program is tested on", () => {
   const [, version] =
-    /pulumi\/pkg\/v3 v(\S+)/.exec(readFileSync(join(ROOT, "dev", "tools", "pulumi", "go.mod"), "utf8")) ?? [];
+    /pulumi\/pkg\/v3 v(\S+)/.exec(readFileSync(join(PALISADE_ROOT, "dev", "tools", "pulumi", "go.mod"), "utf8")) ?? [];
   const installed = jobs.flatMap(({ job }) =>
     job.steps.filter(({ uses }) => uses?.startsWith("pulumi/actions@")).map(({ with: inputs }) => inputs),
   );

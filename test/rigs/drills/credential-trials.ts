@@ -2,11 +2,16 @@
 
 import { createSign } from "node:crypto";
 import { request } from "node:https";
-import { used } from "../../../operations/reconcile/session";
+import { withTalosClient } from "../../../operations/reconcile/session";
 import { TALOS_PORT, TalosClient } from "../../../operations/talos/client";
-import { type AuthorityName, type CertificateAndKey, joinTrusted, type SecretsBundle } from "../../../pki/bundle";
-import { clientCertificate } from "../../../pki/client-certificate";
-import { deriveControlPlaneToken } from "../../../pki/join-tokens";
+import {
+  type BundleCaName,
+  type CertificateAndKey,
+  joinTrustedCaCertificates,
+  type SecretsBundle,
+} from "../../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
+import { deriveControlPlaneJoinToken } from "../../../pki/join-tokens";
 import { capture } from "../lab/capture";
 import { addHost } from "../lab/host";
 import type { Lab } from "../lab/lab";
@@ -37,9 +42,9 @@ export async function tryCredentials(
   token: string,
 ): Promise<Readonly<Record<string, boolean>>> {
   const { lab } = site.cluster;
-  const trust = (name: AuthorityName): string => joinTrusted(site.secrets, name);
-  const sign = (name: AuthorityName, commonName: string, ...organizations: string[]): Promise<CertificateAndKey> =>
-    clientCertificate({ authority: keys.certs[name], commonName, organizations, now: new Date(), hours: 1 });
+  const trust = (name: BundleCaName): string => joinTrustedCaCertificates(site.secrets, name);
+  const sign = (name: BundleCaName, commonName: string, ...organizations: string[]): Promise<CertificateAndKey> =>
+    issueClientCertificateAndKey({ authority: keys.certs[name], commonName, organizations, now: new Date(), hours: 1 });
   const present = ({ crt, key }: CertificateAndKey): object => ({ cert: crt, key });
   const callAsPeer = async (options: object): Promise<string> =>
     (await capture(...peer(process.execPath, ["-e", PEER]), { input: JSON.stringify(options) })).stdout.trim();
@@ -47,7 +52,7 @@ export async function tryCredentials(
   const bearers = {
     "service account key": `${signed}.${createSign("sha256").update(signed).sign(keys.certs.k8sServiceAccount.key, "base64url")}`,
     "workers' bootstrap token": keys.bootstrapToken,
-    "control plane's bootstrap token": deriveControlPlaneToken(keys),
+    "control plane's bootstrap token": deriveControlPlaneJoinToken(keys),
   };
   const results: Record<string, boolean> = {};
   for (const [node, place] of Object.entries(lab.nodes)) {
@@ -58,7 +63,7 @@ export async function tryCredentials(
       trust("os"),
       await sign("os", "trial", "os:admin"),
     );
-    results[`${node}: Talos CA`] = await used(talos, () => talos.version()).then(
+    results[`${node}: Talos CA`] = await withTalosClient(talos, () => talos.version()).then(
       () => true,
       () => false,
     );

@@ -3,16 +3,16 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseDocument } from "yaml";
-import { checkedEnvironment } from "../../../cli/lib/environment";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
 import { ExitCode } from "../../../cli/lib/exit";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
-import { WIDTH, wrapped } from "../../../cli/lib/terminal";
+import { OUTPUT_COLUMNS, wrapText } from "../../../cli/lib/terminal";
 import { parseStackFile } from "../../../config/read/stack-file";
-import { type LogEntry, lineOf } from "../../../operations/log";
-import { messageOf } from "../../../operations/step-error";
-import { joinTrusted } from "../../../pki/bundle";
+import { formatLogLine, type LogEntry } from "../../../operations/log";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { joinTrustedCaCertificates } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { dayOf, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import { formatUtcDay, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
 import { LabError } from "../lab/programs";
 import { build, buildLab } from "../lab/run";
 import { until } from "../lab/until";
@@ -69,8 +69,8 @@ const SUPPRESSION = {
   urn: "urn:pulumi:drill::palisade::kubernetes:helm.sh/v3:Release$kubernetes:apps/v1:DaemonSet::agent:kube-system/agent",
   reason: "The image is the lab's own.",
   owner: "drill",
-  created: dayOf(new Date()),
-  expires: dayOf(new Date(Date.now() + 86_400_000)),
+  created: formatUtcDay(new Date()),
+  expires: formatUtcDay(new Date(Date.now() + 86_400_000)),
 };
 
 export async function runDrill(name: string, scenario: Scenario): Promise<number> {
@@ -129,7 +129,12 @@ async function deploy(site: Site, project: Project, settings: Settings): Promise
 }
 
 function connect({ secrets, cluster }: Site): Promise<ApiClient> {
-  return ApiClient.signedBy(secrets.certs.k8s, cluster.lab, cluster.planned.network, joinTrusted(secrets, "k8s"));
+  return ApiClient.signedBy(
+    secrets.certs.k8s,
+    cluster.lab,
+    cluster.planned.network,
+    joinTrustedCaCertificates(secrets, "k8s"),
+  );
 }
 
 /** A node's condition comes back with a backup, so only a lease that is renewed shows a living kubelet. */
@@ -187,7 +192,7 @@ export class Drill {
       if (!(await until(async () => this.writer.count > count, 60))) throw new Error("the final write failed");
       this.say("client", "the final write succeeded");
     } catch (error) {
-      this.say("FAILED", messageOf(error));
+      this.say("FAILED", formatErrorMessage(error));
       await this.#application?.printDiagnostics();
       return ExitCode.failed;
     } finally {
@@ -251,7 +256,7 @@ export class Drill {
     const file = parseDocument(readFileSync(project.file(name), "utf8"));
     // The lab prepares everything that the last stage has.
     file.setIn(["config", "palisade:standby", "stage"], "active");
-    const { plan } = checkedEnvironment(parseStackFile(name, environment, String(file)));
+    const { plan } = validateAndPlanEnvironment(parseStackFile(name, environment, String(file)));
     try {
       this.site = await Site.startEmpty(environment, plan, {
         ...(this.#application && WITH_WORKLOADS),
@@ -290,7 +295,7 @@ export class Drill {
   /** Adds the completed steps in a function's log to the timeline. */
   readonly log = (line: string): void => {
     const entry = JSON.parse(line) as LogEntry;
-    if (entry.what === "done") this.say("function", lineOf(entry));
+    if (entry.what === "done") this.say("function", formatLogLine(entry));
   };
 
   /** Records a manual step. */
@@ -306,7 +311,9 @@ export class Drill {
 
   say(who: string, text: string): void {
     const lead = `${String(this.readClock()).padStart(4)} s  ${who.padEnd(10)}`;
-    process.stdout.write(`${lead}${wrapped(text, WIDTH - lead.length).join(`\n${" ".repeat(lead.length)}`)}\n`);
+    process.stdout.write(
+      `${lead}${wrapText(text, OUTPUT_COLUMNS - lead.length).join(`\n${" ".repeat(lead.length)}`)}\n`,
+    );
   }
 
   async #report(): Promise<number> {

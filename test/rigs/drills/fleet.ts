@@ -3,10 +3,10 @@ import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { templateOf } from "../../../model/aws/auto-scaling";
+import { readLaunchTemplateReference } from "../../../model/aws/auto-scaling";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
 import type { PropertyMap } from "../../../model/state";
-import { messageOf } from "../../../operations/step-error";
+import { formatErrorMessage } from "../../../operations/step-error";
 import type { FunctionResult } from "../aws-api/function-run";
 import type { LabNode } from "../lab/lab";
 import { labConfig } from "../lab/lab-config";
@@ -96,7 +96,7 @@ export class Fleet {
       try {
         response.end(await this.#handle((await json(request)) as ProviderRequest));
       } catch (error) {
-        response.writeHead(500).end(messageOf(error));
+        response.writeHead(500).end(formatErrorMessage(error));
       }
     });
     server.listen(this.#site.file("fleet")).unref();
@@ -233,11 +233,11 @@ export class Fleet {
     if (this.#groups?.includes(group.name) === false) return;
     const old = this.workers.get(group.name);
     const isWanted = operation !== "delete" && Number(inputs["minSize"]) > 0;
-    const { id, version } = templateOf(inputs);
+    const { id, version } = readLaunchTemplateReference(inputs);
     const template = this.#olderTemplates.get(`${id} ${version}`) ?? this.#findInputs(id);
     const launch = { ami: String(template["imageId"]), userData: String(template["userData"]), version };
     this.launches.set(group.name, launch);
-    if (isWanted && old !== undefined && version === templateOf(before ?? inputs).version) return;
+    if (isWanted && old !== undefined && version === readLaunchTemplateReference(before ?? inputs).version) return;
     this.workers.delete(group.name);
     if (isWanted) {
       const address = `${freeAddress(site.plan, "worker", this.#workerCount++)}/${prefixOf(site.plan, "worker")}`;

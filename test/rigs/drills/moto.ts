@@ -14,7 +14,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { insertEmptyPage } from "../aws-api/empty-page";
 import { LabError } from "../lab/programs";
 
@@ -56,8 +56,8 @@ export interface Moto {
   stop(): void;
 }
 
-const SOURCES = join(ROOT, "dev", "tools", "moto");
-const INSTALLED = join(ROOT, ".palisade", "tools", "moto");
+const SOURCES = join(PALISADE_ROOT, "dev", "tools", "moto");
+const INSTALLED = join(PALISADE_ROOT, ".palisade", "tools", "moto");
 
 /** Without a Unix `socket`, the server listens on a free port of loopback. `images`: a JSON file of AMIs. */
 export async function startMoto(

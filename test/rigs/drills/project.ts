@@ -4,12 +4,12 @@ import { dirname, join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
 import { parseDocument } from "yaml";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { awsVariables } from "../aws-api/aws-api";
 import { writeCharts, writeCommands } from "../engine/lab-project";
+import { writeMockPlugins } from "../engine/mock-plugins";
 import { copyProgram, linkPolicyPack } from "../engine/project";
 import { findPulumi } from "../engine/pulumi-command";
-import { writeStandIns } from "../engine/stand-ins";
 import { builtProgram } from "../lab/programs";
 import { writeRealPlugins } from "../providers/plugins";
 import { Fleet } from "./fleet";
@@ -60,7 +60,7 @@ export class Project {
       // With the heap that cli/start.mjs gives a command.
       npx: `shift\nexec ${node} --min-semi-space-size=64 --initial-old-space-size=3000 ${start} "$@"`,
       // A kubeconfig names the checkout's start file, which would read the checkout's stack files.
-      node: `[ "$1" = ${quote(join(ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
+      node: `[ "$1" = ${quote(join(PALISADE_ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
     };
     for (const [name, text] of Object.entries(scripts))
       writeFileSync(site.file(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
@@ -89,11 +89,11 @@ export class Project {
    */
   async installPulumi(charts: Readonly<Record<string, string>> = {}): Promise<void> {
     const site = this.#site;
-    writeStandIns(site.file("bin"), (await findPulumi("tools")).command.command);
+    writeMockPlugins(site.file("bin"), (await findPulumi("tools")).command.command);
     writeRealPlugins(site.file("bin"), { real: ["kubernetes"] });
     writeCharts(this.file(), site.plan, charts);
     linkPolicyPack(this.file());
-    cpSync(join(ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
+    cpSync(join(PALISADE_ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
     writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);
     this.fleet.listen();
     site.cluster.startAddOns();

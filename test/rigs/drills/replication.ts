@@ -1,6 +1,6 @@
 /** What AWS does on its own for backups, and moto doesn't: Data Lifecycle Manager's snapshots, and S3's replication. */
 import { EC2, type Tag } from "@aws-sdk/client-ec2";
-import { filters } from "../../../operations/incidents/machines";
+import { toEc2Filters } from "../../../operations/incidents/machines";
 import type { Fleet } from "./fleet";
 import type { Site } from "./site";
 
@@ -20,7 +20,7 @@ export async function snapshotVolumes({ account, disks }: Site, fleet: Fleet): P
   const { targetTags, schedules: [schedule] = [] } = (policy?.inputs["policyDetails"] ?? {}) as Partial<PolicyDetails>;
   if (targetTags === undefined || schedule === undefined) throw new Error("the stack has no schedule of snapshots");
   const selector = Object.fromEntries(Object.entries(targetTags).map(([key, value]) => [`tag:${key}`, value]));
-  const { Volumes = [] } = await account.ec2.describeVolumes(filters(selector));
+  const { Volumes = [] } = await account.ec2.describeVolumes(toEc2Filters(selector));
   const ownTags = [
     { Key: "aws:dlm:lifecycle-policy-id", Value: policy?.id },
     { Key: "aws:dlm:lifecycle-schedule-name", Value: schedule.name },

@@ -1,13 +1,13 @@
 /** Reads the commands of a runbook, so that a drill fails when the page is wrong. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 const EXAMPLE = /\bprod(?=\d?\b)/g;
 
 /** The code blocks of docs/runbooks/RUNBOOK.md, with the drill's environment in place of `prod`. */
 export function readBlocks(runbook: string, language: string): readonly string[] {
-  const page = readFileSync(join(ROOT, "docs", "runbooks", `${runbook}.md`), "utf8");
+  const page = readFileSync(join(PALISADE_ROOT, "docs", "runbooks", `${runbook}.md`), "utf8");
   return [...page.matchAll(/^ *```(\w*)\n(.*?)^ *```/gms)]
     .filter(([, found]) => found === language)
     .map(([, , block = ""]) => block.replaceAll(EXAMPLE, "drill"));

@@ -1,7 +1,7 @@
 /** EventBridge's health schedule for a drill. Waiting times are skipped by backdating what the function reads. */
 import { HEALTH_ALARMS } from "../../../model/monitoring/health";
 import type { LogEntry } from "../../../operations/log";
-import type { Health } from "../../../operations/reconcile/health";
+import type { HealthCheckResult } from "../../../operations/reconcile/health";
 import { until } from "../lab/until";
 import type { Drill } from "./drill";
 import { askMoto } from "./moto";
@@ -17,7 +17,9 @@ export function backdateInstances(site: Site, answerOthers?: Site["fault"]): voi
 }
 
 /** Sends the schedule's event. Returns the metrics, and healing's decision or failure. */
-export async function runHealthSchedule(drill: Drill): Promise<{ metrics: Health["metrics"]; healing: string }> {
+export async function runHealthSchedule(
+  drill: Drill,
+): Promise<{ metrics: HealthCheckResult["metrics"]; healing: string }> {
   const { site } = drill;
   const resources = site.plan.reconcile.triggers.flatMap(({ key, arn }) => (key === "reconcile-health" ? arn : []));
   let healing = "";
@@ -31,7 +33,7 @@ export async function runHealthSchedule(drill: Drill): Promise<{ metrics: Health
     drill.say("healing", text);
   });
   if (error !== undefined) throw new Error(error.message);
-  return { metrics: (answer as Health).metrics, healing };
+  return { metrics: (answer as HealthCheckResult).metrics, healing };
 }
 
 /** Sends the schedule's event until healing logs a line that starts with `expected`. A Lease takes a minute to go stale. */

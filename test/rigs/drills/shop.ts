@@ -1,9 +1,9 @@
 /** The application that the drill `new-cluster` moves, and what an attacker adds to it. */
-import { EBS_DRIVER, VOLUME_CLASS } from "../../../model/kubernetes/volume-classes";
+import { EBS_CSI_DRIVER_NAME, STORAGE_CLASS_NAME } from "../../../model/kubernetes/volume-classes";
 import type { Site } from "./site";
 
-const CLAIM = "data-db-0";
-const STORAGE = { accessModes: ["ReadWriteOnce"], storageClassName: VOLUME_CLASS };
+const PVC_NAME = "data-db-0";
+const STORAGE = { accessModes: ["ReadWriteOnce"], storageClassName: STORAGE_CLASS_NAME };
 const REQUEST = { ...STORAGE, resources: { requests: { storage: "7Gi" } } };
 const RBAC = "rbac.authorization.k8s.io";
 
@@ -13,7 +13,7 @@ export async function createVolume({ account: { ec2, kms }, plan }: Site, enviro
     [`kubernetes.io/cluster/palisade-${environment}`]: "owned",
     "ebs.csi.aws.com/cluster": "true",
     "kubernetes.io/created-for/pvc/namespace": "shop",
-    "kubernetes.io/created-for/pvc/name": CLAIM,
+    "kubernetes.io/created-for/pvc/name": PVC_NAME,
     "kubernetes.io/created-for/pv/name": "pvc-1",
   }).map(([Key, Value]) => ({ Key, Value }));
   const { VolumeId = "" } = await ec2.createVolume({
@@ -38,13 +38,13 @@ export function describeApplication(volumeHandle: string): object {
       "v1",
       "PersistentVolume",
       "pvc-1",
-      { spec: { ...STORAGE, capacity: { storage: "7Gi" }, csi: { driver: EBS_DRIVER, volumeHandle } } },
+      { spec: { ...STORAGE, capacity: { storage: "7Gi" }, csi: { driver: EBS_CSI_DRIVER_NAME, volumeHandle } } },
     ],
     [
       "v1",
       "PersistentVolumeClaim",
-      CLAIM,
-      { metadata: { name: CLAIM, labels: { app: "db" } }, spec: { ...REQUEST, volumeName: "pvc-1" } },
+      PVC_NAME,
+      { metadata: { name: PVC_NAME, labels: { app: "db" } }, spec: { ...REQUEST, volumeName: "pvc-1" } },
     ],
     ["apps/v1", "Deployment", "web", { spec: { selector: { matchLabels: web }, template: describePod("web") } }],
     [
@@ -87,8 +87,8 @@ export function describeApplication(volumeHandle: string): object {
 
 /** Returns the PersistentVolume that the EBS driver would create for the restored PVC. */
 export function describeProvisionedVolume(): object {
-  const csi = { driver: EBS_DRIVER, volumeHandle: "vol-0" };
-  const spec = { ...STORAGE, capacity: { storage: "7Gi" }, csi, claimRef: { namespace: "shop", name: CLAIM } };
+  const csi = { driver: EBS_CSI_DRIVER_NAME, volumeHandle: "vol-0" };
+  const spec = { ...STORAGE, capacity: { storage: "7Gi" }, csi, claimRef: { namespace: "shop", name: PVC_NAME } };
   return toList([["v1", "PersistentVolume", "provisioned", { spec }]]);
 }
 

@@ -8,21 +8,21 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseDocument } from "yaml";
-import { checkedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { parseStackFile } from "../../../config/read/stack-file";
 import {
-  CLUSTER_TARGET_VARIABLE,
+  CLUSTER_TARGET_ENV_VARIABLE,
   type ClusterStatus,
   parseClusterStatus,
 } from "../../../model/control-plane/cluster-target";
 import type { Plan } from "../../../model/plan";
-import { functionsBundle } from "../../../operations/bundle";
-import { newIdentity } from "../../../pki/age";
+import { buildLambdaBundle } from "../../../operations/bundle";
+import { generateAgeIdentity } from "../../../pki/age";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
-import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../../pki/issuer";
-import { newBundle } from "../../../pki/new-bundle";
+import { createIntermediateCaCertificate, extractCaPublicData, getCaFingerprints } from "../../../pki/issuer";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { describeGroups } from "../aws-api/answers";
 import { awsVariables } from "../aws-api/aws-api";
 import { type FunctionCall, type FunctionResult, runFunction } from "../aws-api/function-run";
@@ -96,7 +96,7 @@ export class Site {
 
   /** The sample environment, with its secrets and functions. No node runs yet. */
   static async start(name: string, changes: Settings = {}, options: SiteOptions = {}): Promise<Site> {
-    const [snapshots, bundle] = await Promise.all([newIdentity(), newIdentity()]);
+    const [snapshots, bundle] = await Promise.all([generateAgeIdentity(), generateAgeIdentity()]);
     const settings = {
       backups: { recipients: [snapshots.recipient], secretsRecipients: [bundle.recipient] },
       ...changes,
@@ -111,7 +111,7 @@ export class Site {
 
   /** Only network and account, for any plan. It has no stack file, and gets secrets and functions from a Fleet. */
   static async startEmpty(name: string, plan: Plan, options: SiteOptions = {}): Promise<Site> {
-    const secrets = options.secrets ?? (await newBundle(new Date()));
+    const secrets = options.secrets ?? (await generateSecretsBundle(new Date()));
     const cluster = await LabCluster.start(name, plan, secrets, options);
     const bastion = await addHost(cluster.lab, freeAddress(plan, "management", 0));
     const socket = join(cluster.lab.folder, "aws");
@@ -121,7 +121,7 @@ export class Site {
     const moto = await (options.moto?.share(plan.account.region, socket, intercept, observe) ??
       startMoto(plan.account, socket, intercept, observe));
     const site: Site = new Site(cluster, secrets, plan, moto, bastion);
-    writeFileSync(site.file("functions.js"), functionsBundle(), { mode: 0o600 });
+    writeFileSync(site.file("functions.js"), buildLambdaBundle(), { mode: 0o600 });
     for (const inside of [cluster.lab.inside.bind(cluster.lab), site.bastion]) {
       spawn(...inside(process.execPath, [join(__dirname, "relay.cjs"), AWS_PORT, socket]), {
         stdio: "ignore",
@@ -166,7 +166,7 @@ export class Site {
       })),
     );
     const target = JSON.stringify({ ...reconcile.target, controlPlanes });
-    this.setVariables(reconcile.name, { [CLUSTER_TARGET_VARIABLE]: target });
+    this.setVariables(reconcile.name, { [CLUSTER_TARGET_ENV_VARIABLE]: target });
     await this.#deployJobs();
   }
 
@@ -184,13 +184,13 @@ export class Site {
   /** Every function but reconcile. */
   async #deployJobs(): Promise<void> {
     const { secrets, backups, talosAccess } = this.plan;
-    const authorities = authoritiesOf(this.secrets);
+    const authorities = extractCaPublicData(this.secrets);
     const signer = await this.account.signingKey();
     const more = {
       SIGNER_ARN: signer.arn,
-      ISSUER: await issuerCertificate(this.secrets.certs.os, signer.publicKey),
+      ISSUER: await createIntermediateCaCertificate(this.secrets.certs.os, signer.publicKey),
       AUTHORITIES: JSON.stringify(authorities),
-      CA_FINGERPRINTS: Object.values(fingerprintsOf(authorities)).join(),
+      CA_FINGERPRINTS: Object.values(getCaFingerprints(authorities)).join(),
       BUNDLE_ARN: await this.account.store(secrets.bundle.namePrefix, renderBundle(this.secrets)),
       ETCD_FOLDER: dirname(builtProgram("etcdutl")),
     };
@@ -254,7 +254,7 @@ export class Site {
   }
 
   /** Calls the function reconcile until `isDone`, as `pulumi up` does. */
-  async reconcile(isDone = isWhole, onLog?: FunctionCall["onLog"]): Promise<ClusterStatus> {
+  async reconcile(isDone = isFullyHealthy, onLog?: FunctionCall["onLog"]): Promise<ClusterStatus> {
     const end = Date.now() + 8 * 60_000;
     for (;;) {
       const { answer, error } = await this.call("reconcile", { request: "reconcile", seconds: 10 }, onLog);
@@ -270,7 +270,7 @@ export class Site {
     onText?: (text: string, kill: () => void) => void,
   ): Promise<CommandResult> {
     const args = [
-      join(ROOT, "cli", "start.mjs"),
+      join(PALISADE_ROOT, "cli", "start.mjs"),
       name,
       this.plan.environment,
       "--config",
@@ -360,14 +360,14 @@ export class Site {
   }
 }
 
-function isWhole({ cluster, controlPlanes }: ClusterStatus): boolean {
+function isFullyHealthy({ cluster, controlPlanes }: ClusterStatus): boolean {
   return cluster === "whole" && !controlPlanes.some(({ apiDown }) => apiDown);
 }
 
 /** The tests' own copy of staging, which a team doesn't change. */
 function stackFileOf(settings: Settings): string {
   const file = parseDocument(
-    readFileSync(join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml"), "utf8"),
+    readFileSync(join(PALISADE_ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml"), "utf8"),
   );
   const all = { "talos.version": TALOS, "kubernetes.version": KUBERNETES.slice(1), ...settings };
   for (const [path, value] of Object.entries(all)) file.setIn(["config", ...`palisade:${path}`.split(".")], value);
@@ -375,5 +375,5 @@ function stackFileOf(settings: Settings): string {
 }
 
 export function planOf(settings: Settings, environment = "drill"): Plan {
-  return checkedEnvironment(parseStackFile("stack.yaml", environment, stackFileOf(settings))).plan;
+  return validateAndPlanEnvironment(parseStackFile("stack.yaml", environment, stackFileOf(settings))).plan;
 }

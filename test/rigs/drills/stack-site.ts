@@ -1,7 +1,7 @@
 /** Connects a stack on the engine to an empty Site. The program generates the secrets, and its instances are nodes. */
 import { join } from "node:path";
 import type { Plan } from "../../../model/plan";
-import { readBundle } from "../../../pki/bundle-yaml";
+import { parseSecretsBundle } from "../../../pki/bundle-yaml";
 import type { EngineStack } from "../engine/engine-stack";
 import type { LabOptions } from "../lab/lab";
 import { Fleet } from "./fleet";
@@ -32,7 +32,7 @@ export async function startStackSite(
 /** Gives the Site's administrator and functions the secrets that the program stores. */
 export function adoptGeneratedSecrets(site: Site, fleet: Fleet): void {
   fleet.onBundle = async (text) => {
-    const read = readBundle(text, new Date());
+    const read = parseSecretsBundle(text, new Date());
     if (!("bundle" in read)) throw new Error("the program has stored an invalid secrets bundle");
     await site.useSecrets(read.bundle);
   };

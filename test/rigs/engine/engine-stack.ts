@@ -7,25 +7,25 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { isAbsolute, join } from "node:path";
 import { LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
 import { parse, stringify } from "yaml";
-import { levelsFile } from "../../../cli/evaluate/policy-settings";
-import { withReadableBundle } from "../../../cli/evaluate/program";
+import { findEnforcementLevelsFile } from "../../../cli/evaluate/policy-settings";
+import { replaceImportedSecretsBundle } from "../../../cli/evaluate/program";
 import { ExpectedError } from "../../../cli/lib/exit";
-import { projectName } from "../../../cli/lib/project";
-import { ROOT } from "../../../cli/lib/root";
-import { PRIVATE_FILE } from "../../../cli/lib/system";
+import { readProjectName } from "../../../cli/lib/project";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { PRIVATE_FILE_MODE } from "../../../cli/lib/system";
 import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import type { StackFile } from "../../../config/read/stack-file";
-import { defined } from "../../../model/defined";
+import { omitUndefined } from "../../../model/optional-properties";
 import type { ExportedState } from "../../../model/state";
 import { Cloud } from "../mock-cloud/cloud";
 import { INTERRUPTION, type Interruption } from "../mock-cloud/interruption";
 import { type ProviderChoice, writeRealPlugins } from "../providers/plugins";
 import { engineVariables, forgetUsersSettings, shellVariables } from "./engine-variables";
+import { writeMockPlugins } from "./mock-plugins";
 import { EngineLog } from "./operations";
 import { copyProgram, editSource, type SourceEdit } from "./project";
 import type { FoundPulumi } from "./pulumi-command";
 import { claimFolder } from "./stack-folder";
-import { writeStandIns } from "./stand-ins";
 
 export interface EngineRun {
   readonly log: EngineLog;
@@ -80,7 +80,7 @@ export class EngineStack {
     stackFile: StackFile,
     providers: ProviderChoice = {},
   ): Promise<EngineStack> {
-    refuseWindows();
+    rejectWindows();
     forgetUsersSettings();
     claimFolder(folder);
     try {
@@ -99,11 +99,11 @@ export class EngineStack {
   ): Promise<EngineStack> {
     const project = join(folder, "project");
     copyProgram(project);
-    writeStandIns(join(folder, "bin"), pulumi.command.command);
+    writeMockPlugins(join(folder, "bin"), pulumi.command.command);
     writeRealPlugins(join(folder, "bin"), providers);
     // The program calls the CLI for the stack's state.
     if (isAbsolute(pulumi.command.command)) symlinkSync(pulumi.command.command, join(folder, "bin", "pulumi"));
-    writeFileSync(join(folder, "passphrase"), randomBytes(16).toString("hex"), { mode: PRIVATE_FILE });
+    writeFileSync(join(folder, "passphrase"), randomBytes(16).toString("hex"), { mode: PRIVATE_FILE_MODE });
     const variables = engineVariables(folder);
     writeFileSync(join(folder, "env.sh"), shellVariables(variables, pulumi.command.command));
     for (const name of ["home", "backend", "cloud"]) mkdirSync(join(folder, name));
@@ -127,13 +127,16 @@ export class EngineStack {
   async configure(stackFile: StackFile): Promise<void> {
     // The stack file's secrets can't be decrypted without its key, so throw-away values replace them.
     const isKept = this.bundle !== undefined && stackFile.values[BUNDLE] === SECRET_PLACEHOLDER;
-    const { values, secretKeys } = await withReadableBundle(stackFile);
+    const { values, secretKeys } = await replaceImportedSecretsBundle(stackFile);
     const readable = Object.entries(values).map(([key, text]) => [
       key,
       text === SECRET_PLACEHOLDER ? THROW_AWAY : text,
     ]);
     if (!isKept) this.bundle = values[BUNDLE];
-    await this.writeConfig({ ...Object.fromEntries(readable), ...defined({ [BUNDLE]: this.bundle }) }, secretKeys);
+    await this.writeConfig(
+      { ...Object.fromEntries(readable), ...omitUndefined({ [BUNDLE]: this.bundle }) },
+      secretKeys,
+    );
   }
 
   /** The same with exactly these values. Each call of the CLI takes half a second, so it only encrypts new secrets. */
@@ -178,7 +181,7 @@ export class EngineStack {
 
   /** Like `pulumi stack export`: secrets stay encrypted. The Automation API's own export decrypts them. */
   exported(): ExportedState {
-    const file = join(this.folder, "backend", ".pulumi", "stacks", projectName(), `${this.stack.name}.json`);
+    const file = join(this.folder, "backend", ".pulumi", "stacks", readProjectName(), `${this.stack.name}.json`);
     const { version, checkpoint } = JSON.parse(readFileSync(file, "utf8")) as Checkpoint;
     return { version, deployment: checkpoint.latest ?? {} };
   }
@@ -247,9 +250,9 @@ export class EngineStack {
   }
 
   private policies(project?: string): { readonly policyPacks: string[]; readonly policyPackConfigs?: string[] } {
-    const levels = levelsFile(this.stack.name, project);
+    const levels = findEnforcementLevelsFile(this.stack.name, project);
     return {
-      policyPacks: [join(project ?? ROOT, "policy")],
+      policyPacks: [join(project ?? PALISADE_ROOT, "policy")],
       ...(levels === undefined ? {} : { policyPackConfigs: [levels] }),
     };
   }
@@ -274,7 +277,7 @@ async function workspaceStack(workspace: LocalWorkspace, name: string): Promise<
 }
 
 /** On Windows the engine wouldn't find the stand-ins, which are scripts, and would use real providers instead. */
-function refuseWindows(): void {
+function rejectWindows(): void {
   if (process.platform === "win32") {
     throw new ExpectedError("the simulated providers do not run on Windows; use the Windows Subsystem for Linux");
   }

@@ -1,6 +1,6 @@
 /** Environment variables for the engine and everything that it starts, also as text for a shell. */
 import { dirname, isAbsolute, join } from "node:path";
-import { shellWord } from "../../../cli/lib/terminal";
+import { quoteShellWord } from "../../../cli/lib/terminal";
 import { CLOUD_FOLDER } from "../mock-cloud/cloud";
 
 /**
@@ -40,6 +40,6 @@ export function shellVariables(variables: Readonly<Record<string, string>>, cli:
   const path = isAbsolute(cli) ? `${join(PATH.split(":")[0] ?? "")}:${dirname(cli)}` : (PATH.split(":")[0] ?? "");
   const lines = Object.entries({ ...others, PULUMI_HOME: join(dirname(others[CLOUD_FOLDER] ?? ""), "home") })
     .filter(([, value]) => value !== "")
-    .map(([name, value]) => `export ${name}=${shellWord(value)}`);
-  return `${[...lines, `export PATH=${shellWord(path)}:"$PATH"`].join("\n")}\n`;
+    .map(([name, value]) => `export ${name}=${quoteShellWord(value)}`);
+  return `${[...lines, `export PATH=${quoteShellWord(path)}:"$PATH"`].join("\n")}\n`;
 }

@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { releasesOf } from "../../../model/add-ons/plan";
-import { chartFile } from "../../../model/add-ons/release";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { listHelmReleases } from "../../../model/add-ons/plan";
+import { getLocalChartPath } from "../../../model/add-ons/release";
 import type { Plan } from "../../../model/plan";
 import { moduleSources } from "../lab/programs";
 
@@ -27,7 +27,7 @@ data: {values: {{ toJson .Values | quote }} }
 /** The real commands, for this project's stack files. The provider authenticates through one of them. */
 export function writeCommands(project: string): void {
   const loads = ["cli/loader.cjs", "cli/main.ts"].map(
-    (file) => `createRequire(import.meta.url)(${JSON.stringify(join(ROOT, file))});\n`,
+    (file) => `createRequire(import.meta.url)(${JSON.stringify(join(PALISADE_ROOT, file))});\n`,
   );
   // It would download the charts that `writeCharts` replaces.
   const skip = 'if (process.argv[2] === "charts") process.exit(0);\n';
@@ -39,7 +39,7 @@ export function writeCommands(project: string): void {
 
 /** A chart that is not among `real` has only its CRDs, and a ConfigMap with the values that it was given. */
 export function writeCharts(project: string, plan: Plan, real: Readonly<Record<string, string>> = {}): void {
-  for (const { chart } of releasesOf(plan.addOns)) {
+  for (const { chart } of listHelmReleases(plan.addOns)) {
     const { name, version } = chart;
     const folder = real[name] ?? join(project, "mock-charts", name);
     if (real[name] === undefined) {
@@ -50,7 +50,7 @@ export function writeCharts(project: string, plan: Plan, real: Readonly<Record<s
       const files = source === undefined ? [] : globSync(join(moduleSources("kinds", source[0]), source[1]));
       for (const file of files) cpSync(file, join(folder, "crds", basename(file)));
     }
-    const target = join(project, chartFile(chart));
+    const target = join(project, getLocalChartPath(chart));
     if (chart.isManifest || folder.endsWith(".tgz")) cpSync(folder, target, { recursive: true });
     else
       execFileSync("tar", ["--create", "--gzip", "--file", target, "--directory", dirname(folder), basename(folder)]);

@@ -15,7 +15,7 @@ export type StepKind =
   | "discard-replaced"
   | "remove-pending-replace";
 
-export interface Step {
+export interface EngineStep {
   readonly kind: StepKind;
   readonly urn: string;
   readonly type: string;
@@ -52,9 +52,9 @@ export class EngineLog {
   };
 
   /** In the order in which they began. */
-  get steps(): readonly Step[] {
+  get steps(): readonly EngineStep[] {
     const open = new Map<string, number>();
-    const steps: { -readonly [K in keyof Step]: Step[K] }[] = [];
+    const steps: { -readonly [K in keyof EngineStep]: EngineStep[K] }[] = [];
     this.events.forEach((event, place) => {
       const begun = event.resourcePreEvent?.metadata;
       if (begun !== undefined && !DEFAULT_PROVIDER.test(begun.urn)) {
@@ -82,7 +82,7 @@ export class EngineLog {
   }
 
   /** The steps that change something. */
-  get changes(): readonly Step[] {
+  get changes(): readonly EngineStep[] {
     return this.steps.filter(({ kind }) => CHANGING.has(kind));
   }
 
@@ -137,7 +137,7 @@ export interface NetChange {
 }
 
 /** Changes by resource, sorted. The two steps of a replacement are one change. */
-export function netChanges(steps: readonly Pick<Step, "kind" | "urn">[]): readonly NetChange[] {
+export function netChanges(steps: readonly Pick<EngineStep, "kind" | "urn">[]): readonly NetChange[] {
   const changes = new Map<string, NetChange["change"]>();
   for (const { kind, urn } of steps) {
     if (kind === "create-replacement" || kind === "delete-replaced") changes.set(urn, "replace");

@@ -1,7 +1,7 @@
 /** The result of a preview by the real engine, in the form of the offline preview. */
 
-import { heading, paint, WIDTH, wrapped } from "../../../cli/lib/terminal";
-import { RULES } from "../../../policy/catalogue";
+import { formatHeading, OUTPUT_COLUMNS, terminalColors, wrapText } from "../../../cli/lib/terminal";
+import { POLICIES } from "../../../policy/catalogue";
 import { findStackFileAdvice } from "../../../policy/stack-file-advice";
 import type { Violation } from "./operations";
 import type { FoundPulumi } from "./pulumi-command";
@@ -38,13 +38,15 @@ export function renderEnginePreview(
     ...(lowered.length === 0 ? [] : [`${lowered.length} lowered in this environment`]),
   ].join(", ");
   return `${[
-    heading(`Preview of ${environment} on Pulumi ${version} (${from})`),
+    formatHeading(`Preview of ${environment} on Pulumi ${version} (${from})`),
     "The providers are simulated: no real resource is touched.",
     `${resources} resources to create, ${(milliseconds / 1000).toFixed(1)} s`,
-    ...refusing.map((violation) => shown(violation, paint.red("failed"))),
-    ...namesOf(advising).map((name) => `\n${paint.bold(idOf(name))} ${name}: ${paint.yellow("advice")}`),
+    ...refusing.map((violation) => shown(violation, terminalColors.red("failed"))),
+    ...namesOf(advising).map(
+      (name) => `\n${terminalColors.bold(idOf(name))} ${name}: ${terminalColors.yellow("advice")}`,
+    ),
     "",
-    `${passed ? paint.green("PASSED") : paint.red("FAILED")} ${environment}: ${counted}`,
+    `${passed ? terminalColors.green("PASSED") : terminalColors.red("FAILED")} ${environment}: ${counted}`,
   ].join("\n")}\n`;
 }
 
@@ -54,19 +56,19 @@ function namesOf(violations: readonly Violation[]): readonly string[] {
 
 /** Id of the checklist item. */
 function idOf(policy: string): string {
-  return RULES.find(({ name }) => name === policy)?.id ?? "";
+  return POLICIES.find(({ name }) => name === policy)?.id ?? "";
 }
 
 /** The engine's message begins with the rule's description. */
 function shown({ policy, urn, message }: Violation, verb: string): string {
   const [, , type = "", name = ""] = urn.split("::");
   const [, ...lines] = message.split("\n").filter((line) => line.trim() !== "");
-  const rule = RULES.find((candidate) => candidate.name === policy);
+  const rule = POLICIES.find((candidate) => candidate.name === policy);
   // Advice about the stack file is part of the message.
   const advice = findStackFileAdvice(policy, urn) === undefined ? [rule?.remediation ?? ""] : [];
   return [
-    `\n${paint.bold(idOf(policy))} ${policy}: ${verb}`,
+    `\n${terminalColors.bold(idOf(policy))} ${policy}: ${verb}`,
     `  ${name} (${type.split("$").at(-1)})`,
-    ...[...lines, ...advice].flatMap((line) => wrapped(line, WIDTH - 2).map((part) => `  ${part}`)),
+    ...[...lines, ...advice].flatMap((line) => wrapText(line, OUTPUT_COLUMNS - 2).map((part) => `  ${part}`)),
   ].join("\n");
 }

@@ -1,13 +1,13 @@
 /** `npm run preview -- <environment> --engine pulumi`: a preview by the real engine, with the policy pack and simulated providers. */
 
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
-import { environmentLevels } from "../../../cli/evaluate/policy-settings";
+import { loadEnforcementLevels } from "../../../cli/evaluate/policy-settings";
 import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
 import { ExitCode, ExpectedError } from "../../../cli/lib/exit";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
-import { progress, progressDone } from "../../../cli/lib/terminal";
-import { RULES } from "../../../policy/catalogue";
-import { isLowered, levelOf } from "../../../policy/levels";
+import { clearProgressLine, showProgressLine } from "../../../cli/lib/terminal";
+import { POLICIES } from "../../../policy/catalogue";
+import { getEnforcementLevel, isLevelLowered } from "../../../policy/levels";
 import { EngineStack, engineFailure } from "./engine-stack";
 import { netChanges } from "./operations";
 import { type EnginePreview, renderEnginePreview } from "./preview-table";
@@ -18,13 +18,13 @@ export async function enginePreview(
   selection: EnvironmentSelection & { readonly json: boolean; readonly download: boolean },
 ): Promise<number> {
   const { plan, stackFile } = loadEnvironment(selection);
-  const levels = environmentLevels(plan.environment);
-  const pulumi = await findPulumi("PATH", selection.download).finally(progressDone);
-  progress("compiling the policy pack ...");
+  const levels = loadEnforcementLevels(plan.environment);
+  const pulumi = await findPulumi("PATH", selection.download).finally(clearProgressLine);
+  showProgressLine("compiling the policy pack ...");
   compilePolicyPack({ silent: true });
   const stack = await EngineStack.create(previewFolder(plan.environment), pulumi, stackFile);
   const takeBack = cleanUpOnSignal(async () => {
-    progressDone();
+    clearProgressLine();
     await stack.stop();
     stack.remove();
   });
@@ -34,10 +34,10 @@ export async function enginePreview(
       .preview({
         onStep: () => {
           operations++;
-          progress(`previewing on Pulumi ${pulumi.version}: ${operations} resources ...`);
+          showProgressLine(`previewing on Pulumi ${pulumi.version}: ${operations} resources ...`);
         },
       })
-      .finally(progressDone);
+      .finally(clearProgressLine);
     const violations = run.log.violations;
     const refused = violations.some(({ level }) => level === "mandatory");
     // If a preview fails for another reason than a policy, it says nothing about the environment.
@@ -49,8 +49,10 @@ export async function enginePreview(
       version: pulumi.version,
       passed: run.succeeded && !refused,
       resources: netChanges(run.log.changes).length,
-      rules: RULES.length,
-      lowered: RULES.filter((rule) => isLowered(rule, levelOf(levels, rule))).map(({ name }) => name),
+      rules: POLICIES.length,
+      lowered: POLICIES.filter((rule) => isLevelLowered(rule, getEnforcementLevel(levels, rule))).map(
+        ({ name }) => name,
+      ),
       violations,
       milliseconds: Math.round(run.milliseconds),
     };

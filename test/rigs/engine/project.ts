@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
-import { ROOT } from "../../../cli/lib/root";
-import { chartFile } from "../../../model/add-ons/release";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { getLocalChartPath } from "../../../model/add-ons/release";
 import { ETCD_RELEASE } from "../../../model/backups/backups";
 
 /** The files that `pulumi up` reads. */
@@ -47,28 +47,32 @@ export interface SourceEdit {
 
 export function copyProgram(folder: string): void {
   mkdirSync(folder, { recursive: true });
-  for (const name of PROGRAM) cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+  for (const name of PROGRAM) cpSync(join(PALISADE_ROOT, name), join(folder, name), { recursive: true });
   // Where the manual puts the files of Talos patches.
-  if (existsSync(join(ROOT, "patches"))) cpSync(join(ROOT, "patches"), join(folder, "patches"), { recursive: true });
-  const project = parse(readFileSync(join(ROOT, "Pulumi.yaml"), "utf8")) as object;
+  if (existsSync(join(PALISADE_ROOT, "patches")))
+    cpSync(join(PALISADE_ROOT, "patches"), join(folder, "patches"), { recursive: true });
+  const project = parse(readFileSync(join(PALISADE_ROOT, "Pulumi.yaml"), "utf8")) as object;
   writeFileSync(join(folder, "Pulumi.yaml"), stringify({ ...project, runtime: RUNTIME }));
   writeFileSync(join(folder, "cli", "start.mjs"), COMMANDS);
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"), "dir");
-  standInForEtcd(folder);
+  symlinkSync(join(PALISADE_ROOT, "node_modules"), join(folder, "node_modules"), "dir");
+  writeMockEtcdArchive(folder);
 }
 
 /** Gives the project a folder of its own for suppressions and levels, which starts the checkout's pack. */
 export function linkPolicyPack(project: string): void {
   compilePolicyPack({ silent: true });
   mkdirSync(join(project, "policy/dist"), { recursive: true });
-  for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"]) cpSync(join(ROOT, name), join(project, name));
-  const [pack, folder] = [join(ROOT, "policy/dist/start"), join(project, "policy")].map((path) => JSON.stringify(path));
+  for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"])
+    cpSync(join(PALISADE_ROOT, name), join(project, name));
+  const [pack, folder] = [join(PALISADE_ROOT, "policy/dist/start"), join(project, "policy")].map((path) =>
+    JSON.stringify(path),
+  );
   writeFileSync(join(project, "policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
 }
 
 /** The engine reads every archive, to notice changes. An empty one stands in for etcd's release. */
-export function standInForEtcd(project: string): void {
-  const file = join(project, chartFile(ETCD_RELEASE));
+export function writeMockEtcdArchive(project: string): void {
+  const file = join(project, getLocalChartPath(ETCD_RELEASE));
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, gzipSync(Buffer.alloc(1024)));
 }

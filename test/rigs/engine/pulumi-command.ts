@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { PulumiCommand } from "@pulumi/pulumi/automation";
 import { SemVer } from "semver";
 import { ExpectedError } from "../../../cli/lib/exit";
-import { ROOT } from "../../../cli/lib/root";
-import { progress } from "../../../cli/lib/terminal";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { showProgressLine } from "../../../cli/lib/terminal";
 
 export interface FoundPulumi {
   readonly command: PulumiCommand;
@@ -18,7 +18,7 @@ export interface FoundPulumi {
 /** "PATH" prefers the user's own CLI. "tools" never does, for runs that must be the same everywhere. */
 export type PulumiSource = "PATH" | "tools";
 
-const TOOLS = join(ROOT, ".palisade", "tools");
+const TOOLS = join(PALISADE_ROOT, ".palisade", "tools");
 const BUILT = join(TOOLS, "pulumi-built");
 const DOWNLOADED = join(TOOLS, "pulumi-downloaded");
 
@@ -66,8 +66,8 @@ async function onPath(): Promise<FoundPulumi | undefined> {
 
 /** The CLI, or the reason why it couldn't be built. */
 async function fromModule(): Promise<PulumiCommand | string> {
-  progress("building the Pulumi CLI of dev/tools/pulumi (5 minutes, once) ...");
-  const build = spawnSync(process.execPath, [join(ROOT, "dev", "tools", "build.mjs"), "pulumi"], {
+  showProgressLine("building the Pulumi CLI of dev/tools/pulumi (5 minutes, once) ...");
+  const build = spawnSync(process.execPath, [join(PALISADE_ROOT, "dev", "tools", "build.mjs"), "pulumi"], {
     env: process.env,
     encoding: "utf8",
     stdio: ["ignore", "ignore", "pipe"],
@@ -91,7 +91,7 @@ function isPinned(): boolean {
 
 async function downloaded(): Promise<FoundPulumi> {
   const version = pinnedVersion();
-  progress(`downloading the Pulumi CLI ${version} ...`);
+  showProgressLine(`downloading the Pulumi CLI ${version} ...`);
   try {
     return described(await PulumiCommand.install({ root: DOWNLOADED, version }), "get.pulumi.com");
   } catch (error) {
@@ -117,7 +117,7 @@ export function pinnedVersion(): SemVer {
 }
 
 function versionIn(file: string, pattern: RegExp): SemVer {
-  const path = join(ROOT, file);
+  const path = join(PALISADE_ROOT, file);
   const [, version] = pattern.exec(existsSync(path) ? readFileSync(path, "utf8") : "") ?? [];
   if (version === undefined)
     throw new ExpectedError(`${file}: names no version of Pulumi; restore it from the repository`);

@@ -5,11 +5,11 @@ import type * as grpc from "@grpc/grpc-js";
 import { LanguageRuntimeService } from "@pulumi/pulumi/proto/language_grpc_pb";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { withoutBookkeeping } from "../../../cli/offline/sdk-bookkeeping";
+import { runWithPatchedSdk } from "../../../cli/offline/sdk-bookkeeping";
 import { createModel } from "../mock-cloud/models";
 import { listen, unary } from "../mock-cloud/plugin-server";
 import { providerService } from "../mock-cloud/provider-service";
-import { PROVIDERS } from "./stand-ins";
+import { PROVIDERS } from "./mock-plugins";
 
 export interface ResidentPorts {
   readonly program: number;
@@ -47,4 +47,4 @@ async function serve(): Promise<void> {
   process.exit(0);
 }
 
-void withoutBookkeeping(serve);
+void runWithPatchedSdk(serve);

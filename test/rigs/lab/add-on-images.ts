@@ -5,10 +5,10 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
-import { CILIUM } from "../../../model/add-ons/cilium";
-import { CLOUD_CONTROLLER } from "../../../model/add-ons/cloud-controller";
-import { KUBE_BENCH } from "../../../model/add-ons/kube-bench";
-import { pinsOf } from "../../../model/images";
+import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
+import { CLOUD_CONTROLLER_ADD_ON } from "../../../model/add-ons/cloud-controller";
+import { KUBE_BENCH_ADD_ON } from "../../../model/add-ons/kube-bench";
+import { getTalosImageTags } from "../../../model/images";
 import type { Image } from "./images";
 import { builtProgram, installEnvoy, LabError, moduleSources, packaged, TALOS, unpackPackages } from "./programs";
 
@@ -33,7 +33,7 @@ export function listAddOnImages(): readonly Image[] {
   const mock = `http://${AWS_MOCK.address}:${AWS_MOCK.port}`;
   const images: readonly Omit<Image, "namespace">[] = [
     {
-      name: CILIUM.images.agent,
+      name: CILIUM_ADD_ON.images.agent,
       files: {
         ...programs("cilium-dbg", "cilium-health-responder", "hubble", "lab-guard"),
         "usr/bin/cilium-agent": { text: '#!/bin/sh\nexec lab-guard /usr/libexec/cilium-agent "$@"\n' },
@@ -45,16 +45,16 @@ export function listAddOnImages(): readonly Image[] {
       env: ["HUBBLE_SERVER=unix:///var/run/cilium/hubble.sock"],
       complete: addAgentFiles,
     },
-    { name: CILIUM.images.operator, files: programs("cilium-operator-generic") },
-    { name: `registry.k8s.io/coredns/coredns:${pinsOf(TALOS).coreDns}`, files: programs("coredns") },
+    { name: CILIUM_ADD_ON.images.operator, files: programs("cilium-operator-generic") },
+    { name: `registry.k8s.io/coredns/coredns:${getTalosImageTags(TALOS).coreDns}`, files: programs("coredns") },
     {
-      name: CLOUD_CONTROLLER.images[36],
+      name: CLOUD_CONTROLLER_ADD_ON.images[36],
       files: programs("aws-cloud-controller-manager"),
       env: [`AWS_ENDPOINT_URL=${mock}`, `AWS_EC2_METADATA_SERVICE_ENDPOINT=${mock}`],
     },
     { name: PROBE, files: probe, complete: addBusyBox },
     {
-      name: CILIUM.images.envoy,
+      name: CILIUM_ADD_ON.images.envoy,
       files: { ...programs("cilium-envoy-starter"), "usr/bin/envoy": { from: installEnvoy() } },
       complete: (tree) => addLinkedPrograms(tree, [], findLibraries([installEnvoy()], "")),
     },
@@ -65,7 +65,7 @@ export function listAddOnImages(): readonly Image[] {
 /** `verify` uses the BusyBox in kube-bench's image. */
 export function describeVerifyImage(): Image {
   const files = { "usr/bin/probe": { from: builtProgram("lab-probe") } };
-  return nameByPin({ name: KUBE_BENCH.image, files, complete: addBusyBox });
+  return nameByPin({ name: KUBE_BENCH_ADD_ON.image, files, complete: addBusyBox });
 }
 
 export function nameByPin(image: Omit<Image, "namespace">): Image {

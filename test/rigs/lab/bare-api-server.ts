@@ -7,7 +7,7 @@ import { Agent, request } from "node:https";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { User } from "../../../policy/admission/answer";
+import type { AdmissionUser } from "../../../policy/admission/objection";
 import { builtProgram, LAB_FOLDER, LabError } from "./programs";
 import { until } from "./until";
 
@@ -17,7 +17,7 @@ export interface ApiAnswer {
   readonly warnings: readonly string[];
 }
 
-const ADMINISTRATOR: User = { username: "admin", groups: ["system:masters"] };
+const ADMINISTRATOR: AdmissionUser = { username: "admin", groups: ["system:masters"] };
 
 /** Returns the path of kube-apiserver from conda-forge, for a version that dev/tools doesn't build. */
 export function installApiServer(version: string): string {
@@ -93,7 +93,7 @@ export class BareApiServer {
       throw new LabError(`the API server did not start:\n${readFileSync(file("log"), "utf8").slice(-2000)}`);
   }
 
-  send(method: string, path: string, body?: object, user: User = ADMINISTRATOR): Promise<ApiAnswer> {
+  send(method: string, path: string, body?: object, user: AdmissionUser = ADMINISTRATOR): Promise<ApiAnswer> {
     const headers = {
       authorization: `Bearer ${this.token}`,
       "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",

@@ -1,13 +1,18 @@
 /** `npm run lab`: arguments, options and help. */
 import type { Command } from "commander";
-import { CONFIG, type ConfigOption, OPTIONAL_ENVIRONMENT, selectionOf } from "../../../cli/lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  OPTIONAL_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../../cli/lib/options";
 
 export function labCommands(program: Command): void {
   const lab = program
     .command("lab")
     .description("run an environment's cluster on this machine with real Talos nodes")
-    .argument(...OPTIONAL_ENVIRONMENT)
-    .option(...CONFIG)
+    .argument(...OPTIONAL_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
     .enablePositionalOptions()
     .addHelpText(
       "after",
@@ -33,7 +38,7 @@ Exit codes:
   2  could not be started (bad configuration, no root, a tool's error)`,
     )
     .action(async (environment: string, options: ConfigOption) => {
-      process.exitCode = await load().startCluster(selectionOf(environment, options));
+      process.exitCode = await load().startCluster(toEnvironmentSelection(environment, options));
     });
 
   through(lab, "kubectl", "run kubectl as an administrator of the cluster", "get pods --all-namespaces").action(

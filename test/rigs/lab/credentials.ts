@@ -1,7 +1,7 @@
 /** Files for kubectl and talosctl in the lab, for an administrator. They are valid for a day. */
 import { stringify } from "yaml";
-import { joinTrusted, type SecretsBundle } from "../../../pki/bundle";
-import { clientCertificate } from "../../../pki/client-certificate";
+import { joinTrustedCaCertificates, type SecretsBundle } from "../../../pki/bundle";
+import { issueClientCertificateAndKey } from "../../../pki/client-certificate";
 
 const HOURS = 24;
 
@@ -10,14 +10,17 @@ function encoded(text: string): string {
 }
 
 export async function kubeconfig(secrets: SecretsBundle, endpoint: string): Promise<string> {
-  const { crt, key } = await clientCertificate({
+  const { crt, key } = await issueClientCertificateAndKey({
     authority: secrets.certs.k8s,
     commonName: "lab",
     organizations: ["system:masters"],
     now: new Date(),
     hours: HOURS,
   });
-  const cluster = { server: endpoint, "certificate-authority-data": encoded(joinTrusted(secrets, "k8s")) };
+  const cluster = {
+    server: endpoint,
+    "certificate-authority-data": encoded(joinTrustedCaCertificates(secrets, "k8s")),
+  };
   const user = { "client-certificate-data": encoded(crt), "client-key-data": encoded(key) };
   return stringify({
     apiVersion: "v1",
@@ -30,7 +33,7 @@ export async function kubeconfig(secrets: SecretsBundle, endpoint: string): Prom
 }
 
 export async function talosconfig(secrets: SecretsBundle, addresses: readonly string[]): Promise<string> {
-  const { crt, key } = await clientCertificate({
+  const { crt, key } = await issueClientCertificateAndKey({
     authority: secrets.certs.os,
     commonName: "lab",
     organizations: ["os:admin"],
@@ -40,7 +43,7 @@ export async function talosconfig(secrets: SecretsBundle, addresses: readonly st
   const context = {
     endpoints: addresses,
     nodes: addresses,
-    ca: encoded(joinTrusted(secrets, "os")),
+    ca: encoded(joinTrustedCaCertificates(secrets, "os")),
     crt: encoded(crt),
     key: encoded(key),
   };

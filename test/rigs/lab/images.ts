@@ -12,10 +12,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { CERTIFICATE_APPROVER } from "../../../model/add-ons/certificate-approver";
-import { KUBE_BENCH } from "../../../model/add-ons/kube-bench";
-import { FLUENT_BIT } from "../../../model/add-ons/log-forwarder";
-import { pinsOf } from "../../../model/images";
+import { CERTIFICATE_APPROVER_ADD_ON } from "../../../model/add-ons/certificate-approver";
+import { KUBE_BENCH_ADD_ON } from "../../../model/add-ons/kube-bench";
+import { LOG_FORWARDER_ADD_ON } from "../../../model/add-ons/log-forwarder";
+import { getTalosImageTags } from "../../../model/images";
 import { builtProgram, findTalosRelease, KUBERNETES, PREVIOUS_MINOR, packaged, TALOS } from "./programs";
 
 export interface Image {
@@ -79,8 +79,12 @@ export function labImages(talos?: string): readonly Image[] {
  */
 export function listPreviousMinorImages(): readonly Image[] {
   const placeholders = [
-    ...[PREVIOUS_MINOR.talos, TALOS].map((talos) => `registry.k8s.io/coredns/coredns:${pinsOf(talos).coreDns}`),
-    ...[CERTIFICATE_APPROVER.image, FLUENT_BIT.image, KUBE_BENCH.image].map((name) => name.replace(/:[^:/@]+@/, "@")),
+    ...[PREVIOUS_MINOR.talos, TALOS].map(
+      (talos) => `registry.k8s.io/coredns/coredns:${getTalosImageTags(talos).coreDns}`,
+    ),
+    ...[CERTIFICATE_APPROVER_ADD_ON.image, LOG_FORWARDER_ADD_ON.image, KUBE_BENCH_ADD_ON.image].map((name) =>
+      name.replace(/:[^:/@]+@/, "@"),
+    ),
   ];
   const files = { pause: { from: builtProgram("lab-pause") } };
   return [

@@ -3,11 +3,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExpectedError } from "../../../cli/lib/exit";
 import {
-  CLUSTER_TARGET_VARIABLE,
+  CLUSTER_TARGET_ENV_VARIABLE,
   type ClusterStatus,
   parseClusterStatus,
 } from "../../../model/control-plane/cluster-target";
-import { functionsBundle } from "../../../operations/bundle";
+import { buildLambdaBundle } from "../../../operations/bundle";
 import { answerFrom } from "../aws-api/answers";
 import { AwsApi } from "../aws-api/aws-api";
 import { runFunction } from "../aws-api/function-run";
@@ -24,7 +24,7 @@ export async function reconcile(
   told: (entry: Readonly<Record<string, unknown>>) => void,
 ): Promise<ClusterStatus> {
   const bundle = join(cluster.lab.folder, "reconcile.js");
-  writeFileSync(bundle, functionsBundle());
+  writeFileSync(bundle, buildLambdaBundle());
   const socket = join(cluster.lab.folder, "aws");
   const aws = await AwsApi.start(answerFrom(cluster), socket);
   const end = Date.now() + minutes * 60_000;
@@ -33,7 +33,7 @@ export async function reconcile(
       const { answer, error } = await runFunction({
         bundle,
         payload: { request: "reconcile", seconds: SECONDS },
-        variables: { [CLUSTER_TARGET_VARIABLE]: JSON.stringify(cluster.planned.target) },
+        variables: { [CLUSTER_TARGET_ENV_VARIABLE]: JSON.stringify(cluster.planned.target) },
         aws: socket,
         timeout: LIMIT,
         inside: (program, args) => cluster.lab.inside(program, args),

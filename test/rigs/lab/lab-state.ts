@@ -16,10 +16,10 @@ export interface LabState {
   readonly realAddOns: boolean;
   readonly workloads?: boolean;
   readonly previousMinor: boolean;
-  readonly nodes: Readonly<Record<string, NodePlace>>;
+  readonly nodes: Readonly<Record<string, LabNodeRecord>>;
 }
 
-export interface NodePlace {
+export interface LabNodeRecord {
   /** With the prefix length of its subnet. */
   readonly address: string;
   /** Network for its pods. */

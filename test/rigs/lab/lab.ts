@@ -21,7 +21,7 @@ import { createInterface } from "node:readline";
 import { type Captured, type CaptureOptions, capture } from "./capture";
 import { type Door, openDoor } from "./door";
 import { labUserData } from "./lab-config";
-import { type LabState, type NodePlace, readState, writeState } from "./lab-state";
+import { type LabNodeRecord, type LabState, readState, writeState } from "./lab-state";
 import { freePodNetwork, networkPlugin, PLUGIN_FOLDER } from "./network-plugin";
 import { newDisk, nodeFiles, readableByAll } from "./node-files";
 import { builtProgram, LAB_FOLDER, LabError, PREVIOUS_MINOR, TALOS } from "./programs";
@@ -180,7 +180,7 @@ export class Lab {
   }
 
   /** The nodes by name. */
-  get nodes(): Readonly<Record<string, NodePlace>> {
+  get nodes(): Readonly<Record<string, LabNodeRecord>> {
     return readState(this.folder).nodes;
   }
 

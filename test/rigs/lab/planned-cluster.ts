@@ -1,15 +1,15 @@
 /** Plans an environment's nodes for the lab: planned addresses, real configurations, throw-away secrets. */
 
 import type { ClusterTarget } from "../../../model/control-plane/cluster-target";
-import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
+import { buildMachineConfigDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import { getNodeDomain } from "../../../model/names";
-import { addressAt } from "../../../model/network/cidr";
-import { segmentOf } from "../../../model/network/network";
-import type { SegmentName } from "../../../model/network/segments";
+import { getAddressAtOffset } from "../../../model/network/cidr";
+import { getTierPlan } from "../../../model/network/network";
+import type { SubnetTier } from "../../../model/network/subnet-tiers";
 import type { Plan } from "../../../model/plan";
-import { encodeUserData, renderCanonical } from "../../../model/user-data";
+import { encodeUserData, renderCanonicalDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
-import { separateTokens } from "../../../pki/join-tokens";
+import { renderConfigWithControlPlaneToken } from "../../../pki/join-tokens";
 import type { LabNetwork, LabNode } from "./lab";
 
 /** Plain data, with secrets in it. */
@@ -29,7 +29,7 @@ const FIRST_FREE = 20;
 export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedCluster {
   const { cluster, controlPlanes, workers } = plan.machines;
   const { talos } = plan.versions;
-  const firewall = encodeUserData(renderCanonical(plan.bootFirewall), "controlPlane");
+  const firewall = encodeUserData(renderCanonicalDocuments(plan.bootFirewall), "controlPlane");
   const arn = (name: string) => `arn:aws:secretsmanager:${plan.account.region}:${plan.account.id}:secret:lab/${name}`;
   return {
     network: plannedNetwork(plan),
@@ -43,7 +43,10 @@ export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedClust
       ...workers.map((node, index) => ({
         name: node.name,
         address: `${freeAddress(plan, "worker", index)}/${prefixOf(plan, "worker")}`,
-        userData: encodeUserData(renderCanonical(machineDocuments(cluster, node, secrets)), node.name),
+        userData: encodeUserData(
+          renderCanonicalDocuments(buildMachineConfigDocuments(cluster, node, secrets)),
+          node.name,
+        ),
         talos,
       })),
     ],
@@ -65,7 +68,7 @@ export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedClust
     configs: Object.fromEntries(
       controlPlanes.map((node) => [
         arn(node.name),
-        separateTokens(secrets, (own) => renderMachineConfig(cluster, node, own)),
+        renderConfigWithControlPlaneToken(secrets, (own) => renderMachineConfig(cluster, node, own)),
       ]),
     ),
   };
@@ -76,7 +79,7 @@ export function plannedNetwork(plan: Plan): LabNetwork {
   if (balancer === undefined) throw new Error("the plan has no load balancer for the Kubernetes API");
   return {
     // The reconcile function's, which alone reaches nodes in maintenance mode.
-    management: addressAt(plan.network.provisioning.subnets[0]?.cidr ?? "", 4),
+    management: getAddressAtOffset(plan.network.provisioning.subnets[0]?.cidr ?? "", 4),
     domain: getNodeDomain(plan.account.region),
     podCidr: plan.machines.cluster.podCidr,
     api: {
@@ -88,16 +91,16 @@ export function plannedNetwork(plan: Plan): LabNetwork {
   };
 }
 
-export function freeAddress(plan: Plan, segment: SegmentName, index: number): string {
-  return addressAt(firstSubnet(plan, segment), FIRST_FREE + index);
+export function freeAddress(plan: Plan, segment: SubnetTier, index: number): string {
+  return getAddressAtOffset(firstSubnet(plan, segment), FIRST_FREE + index);
 }
 
-export function prefixOf(plan: Plan, segment: SegmentName): string {
+export function prefixOf(plan: Plan, segment: SubnetTier): string {
   return firstSubnet(plan, segment).split("/")[1] ?? "";
 }
 
-function firstSubnet({ network }: Plan, segment: SegmentName): string {
-  const [subnet] = segmentOf(network, segment).subnets;
+function firstSubnet({ network }: Plan, segment: SubnetTier): string {
+  const [subnet] = getTierPlan(network, segment).subnets;
   if (subnet === undefined) throw new Error(`the ${segment} segment has no subnet`);
   return subnet.cidr;
 }

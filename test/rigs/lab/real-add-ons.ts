@@ -1,12 +1,12 @@
 /** What a lab with `realAddOns` needs to install the add-ons with their planned values. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { getCharts } from "../../../cli/commands/charts/charts";
-import { ROOT } from "../../../cli/lib/root";
-import { CILIUM } from "../../../model/add-ons/cilium";
-import { CLOUD_CONTROLLER } from "../../../model/add-ons/cloud-controller";
-import { GATEWAY_API } from "../../../model/add-ons/gateway-api";
-import { aroundManifest, type Chart, chartFile } from "../../../model/add-ons/release";
+import { downloadMissingCharts } from "../../../cli/commands/charts/charts";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { CILIUM_ADD_ON } from "../../../model/add-ons/cilium";
+import { CLOUD_CONTROLLER_ADD_ON } from "../../../model/add-ons/cloud-controller";
+import { GATEWAY_API_ADD_ON } from "../../../model/add-ons/gateway-api";
+import { buildManifestWrapperFiles, getLocalChartPath, type PinnedChart } from "../../../model/add-ons/release";
 import type { Plan } from "../../../model/plan";
 import { AWS_MOCK } from "./add-on-images";
 import type { MockSettings } from "./cloud-controller-mock";
@@ -20,18 +20,21 @@ export function prepareCharts(lab: Lab): Readonly<Record<string, string>> {
   const manifest = readdirSync(crds)
     .map((name) => readFileSync(join(crds, name), "utf8"))
     .join("\n---\n");
-  const gatewayApi = join(lab.folder, GATEWAY_API.chart.name);
+  const gatewayApi = join(lab.folder, GATEWAY_API_ADD_ON.chart.name);
   mkdirSync(join(gatewayApi, "templates"), { recursive: true });
-  for (const [name, text] of Object.entries({ ...aroundManifest(GATEWAY_API.chart), "manifest.yaml": manifest })) {
+  for (const [name, text] of Object.entries({
+    ...buildManifestWrapperFiles(GATEWAY_API_ADD_ON.chart),
+    "manifest.yaml": manifest,
+  })) {
     writeFileSync(join(gatewayApi, name), text);
   }
   return {
-    [GATEWAY_API.chart.name]: gatewayApi,
-    [CILIUM.chart.name]: join(moduleSources("cilium", "github.com/cilium/cilium"), "install/kubernetes/cilium"),
-    [CLOUD_CONTROLLER.chart.name]: join(
+    [GATEWAY_API_ADD_ON.chart.name]: gatewayApi,
+    [CILIUM_ADD_ON.chart.name]: join(moduleSources("cilium", "github.com/cilium/cilium"), "install/kubernetes/cilium"),
+    [CLOUD_CONTROLLER_ADD_ON.chart.name]: join(
       moduleSources("cilium", "k8s.io/cloud-provider-aws"),
       "charts",
-      CLOUD_CONTROLLER.chart.name,
+      CLOUD_CONTROLLER_ADD_ON.chart.name,
     ),
   };
 }
@@ -40,11 +43,11 @@ export function prepareCharts(lab: Lab): Readonly<Record<string, string>> {
  * Pinned charts by name: the published archives, which are downloaded if they are missing, or the folders in
  * PALISADE_CHARTS.
  */
-export async function findPinnedCharts(charts: readonly Chart[]): Promise<Readonly<Record<string, string>>> {
+export async function findPinnedCharts(charts: readonly PinnedChart[]): Promise<Readonly<Record<string, string>>> {
   const unpacked = process.env["PALISADE_CHARTS"];
-  if (unpacked === undefined) await getCharts(charts, ROOT);
-  const locate = (chart: Chart): string =>
-    unpacked === undefined ? join(ROOT, chartFile(chart)) : resolve(unpacked, chart.name);
+  if (unpacked === undefined) await downloadMissingCharts(charts, PALISADE_ROOT);
+  const locate = (chart: PinnedChart): string =>
+    unpacked === undefined ? join(PALISADE_ROOT, getLocalChartPath(chart)) : resolve(unpacked, chart.name);
   return Object.fromEntries(charts.map((chart) => [chart.name, locate(chart)]));
 }
 

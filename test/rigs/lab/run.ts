@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
 import { ExitCode, ExpectedError } from "../../../cli/lib/exit";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { cleanUpOnSignal } from "../../../cli/lib/run-command";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
-import { newBundle } from "../../../pki/new-bundle";
+import { generateSecretsBundle } from "../../../pki/new-bundle";
 import { type Administered, LabCluster } from "./lab-cluster";
 import { reconcile } from "./lab-function";
 import { builtProgram, KUBERNETES, PREVIOUS_MINOR, TALOS, usesPreviousMinor } from "./programs";
@@ -16,14 +16,14 @@ import { until } from "./until";
 const NAME = "cluster";
 const MINUTES = 10;
 
-type Say = (text: string) => void;
+type MessagePrinter = (text: string) => void;
 
 export async function startCluster(selection: EnvironmentSelection): Promise<number> {
   const { plan } = loadEnvironment(selection);
-  refuseOtherVersions(plan.versions);
+  rejectUnsupportedVersions(plan.versions);
   buildLab(plan.versions);
   const say = stopwatch();
-  const cluster = await LabCluster.start(NAME, plan, await newBundle(new Date()), { stay: true });
+  const cluster = await LabCluster.start(NAME, plan, await generateSecretsBundle(new Date()), { stay: true });
   const takeBack = cleanUpOnSignal(() => cluster.lab.stop());
   const names = cluster.planned.nodes.map(({ name }) => name);
   await Promise.all(names.map((name) => cluster.launch(name)));
@@ -67,7 +67,7 @@ export async function down(): Promise<void> {
 }
 
 /** Waits until the cluster is as planned and all of its nodes are Ready. */
-async function bringUp(cluster: LabCluster, say: Say): Promise<number> {
+async function bringUp(cluster: LabCluster, say: MessagePrinter): Promise<number> {
   const clusterStatus = await reconcile(cluster, MINUTES, ({ step, node, what }) => {
     if (step !== "request") say(["reconcile:", step, node, what].filter((part) => part !== undefined).join(" "));
   });
@@ -92,7 +92,7 @@ async function readyNodes(cluster: LabCluster): Promise<number> {
   return stdout.split("\n").filter((status) => status === "True").length;
 }
 
-export function refuseOtherVersions({
+export function rejectUnsupportedVersions({
   talos,
   kubernetes,
 }: {
@@ -122,18 +122,18 @@ export function buildLab(versions: Parameters<typeof usesPreviousMinor>[0]): voi
 }
 
 export function build(programs: string): void {
-  const { status } = spawnSync(process.execPath, [join(ROOT, "dev", "tools", "build.mjs"), programs], {
+  const { status } = spawnSync(process.execPath, [join(PALISADE_ROOT, "dev", "tools", "build.mjs"), programs], {
     stdio: "inherit",
   });
   if (status !== 0) throw new ExpectedError("the lab's programs could not be built; see the errors above");
 }
 
 function shown([program, args]: readonly [program: string, args: readonly string[]]): number {
-  return spawnSync(program, args, { stdio: "inherit" }).status ?? ExitCode.notJudged;
+  return spawnSync(program, args, { stdio: "inherit" }).status ?? ExitCode.noResult;
 }
 
 /** Prints a message with the seconds since the start. */
-function stopwatch(): Say {
+function stopwatch(): MessagePrinter {
   const start = performance.now();
   return (text) => {
     const seconds = Math.round((performance.now() - start) / 1000);

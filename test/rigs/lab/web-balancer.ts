@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { GATEWAY_TARGETS, type GatewayPlan } from "../../../model/applications";
+import { GATEWAY_TARGET_GROUP_SETTINGS, type GatewayPlan } from "../../../model/applications";
 import { addHost } from "./host";
 import type { Lab } from "./lab";
 import { LabError, unpackPackages } from "./programs";
@@ -71,7 +71,8 @@ export class WebBalancer {
 
   #renderConfig(): string {
     const { loadBalancer, gatewayPort, redirectHttp } = this.gateway;
-    const { path, matcher, interval, timeout, healthyThreshold, unhealthyThreshold } = GATEWAY_TARGETS.healthCheck;
+    const { path, matcher, interval, timeout, healthyThreshold, unhealthyThreshold } =
+      GATEWAY_TARGET_GROUP_SETTINGS.healthCheck;
     return `global
   maxconn 4000
   nbthread 1

@@ -1,15 +1,15 @@
 /** Images of the add-ons that need a pod network, under the names of their pins. dev/tools/ has the versions that run. */
 import { copyFileSync, cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CERT_MANAGER } from "../../../model/add-ons/cert-manager";
-import { FLUX } from "../../../model/add-ons/flux";
-import { KUBE_BENCH } from "../../../model/add-ons/kube-bench";
-import { METRICS_SERVER } from "../../../model/add-ons/metrics-server";
-import { SNAPSHOT_CONTROLLER } from "../../../model/add-ons/snapshot-controller";
-import { VOLUME_DRIVER } from "../../../model/add-ons/volumes";
+import { CERT_MANAGER_ADD_ON } from "../../../model/add-ons/cert-manager";
+import { FLUX_ADD_ON } from "../../../model/add-ons/flux";
+import { KUBE_BENCH_ADD_ON } from "../../../model/add-ons/kube-bench";
+import { METRICS_SERVER_ADD_ON } from "../../../model/add-ons/metrics-server";
+import { SNAPSHOT_CONTROLLER_ADD_ON } from "../../../model/add-ons/snapshot-controller";
+import { EBS_DRIVER_ADD_ON } from "../../../model/add-ons/volumes";
 import { AWS_MOCK, addBusyBox, addLinkedPrograms, findLibraries, nameByPin } from "./add-on-images";
-import { findAuthority } from "./authority";
 import type { Image } from "./images";
+import { getOrCreateLabCa } from "./lab-ca";
 import { builtProgram, moduleSources, unpackPackages } from "./programs";
 
 /** What the driver calls to format, check, mount and grow an ext4 file system. Every Debian system has them. */
@@ -23,7 +23,7 @@ const FLUX_HEALTH_PORT = 9440;
 const KUBE_BENCH_FOLDER = "/opt/kube-bench";
 
 export function listWorkloadImages(): readonly Image[] {
-  const roots = { "etc/ssl/certs/ca-certificates.crt": { from: findAuthority().certificate } };
+  const roots = { "etc/ssl/certs/ca-certificates.crt": { from: getOrCreateLabCa().certificate } };
   const describe = (name: string, program: string, file = program): Omit<Image, "namespace"> => ({
     name,
     files: { [`usr/bin/${file}`]: { from: builtProgram(program) }, ...roots },
@@ -31,14 +31,14 @@ export function listWorkloadImages(): readonly Image[] {
     env: ["AWS_EC2_METADATA_DISABLED=true"],
   });
   const certManager = {
-    controller: CERT_MANAGER.images.controller,
-    webhook: CERT_MANAGER.images.webhook,
-    cainjector: CERT_MANAGER.images.injector,
-    startupapicheck: CERT_MANAGER.images.startCheck,
+    controller: CERT_MANAGER_ADD_ON.images.controller,
+    webhook: CERT_MANAGER_ADD_ON.images.webhook,
+    cainjector: CERT_MANAGER_ADD_ON.images.injector,
+    startupapicheck: CERT_MANAGER_ADD_ON.images.startCheck,
   };
   return [
     {
-      name: METRICS_SERVER.image,
+      name: METRICS_SERVER_ADD_ON.image,
       files: {
         start: { text: '#!/bin/sh\nexec lab-usage /usr/bin/metrics-server "$@"\n' },
         "usr/bin/lab-usage": { from: builtProgram("lab-usage") },
@@ -46,23 +46,23 @@ export function listWorkloadImages(): readonly Image[] {
       },
       complete: addBusyBox,
     },
-    describe(SNAPSHOT_CONTROLLER.image, "snapshot-controller"),
-    { ...describe(VOLUME_DRIVER.images.driver, "aws-ebs-csi-driver"), complete: addDiskPrograms },
-    describe(VOLUME_DRIVER.images.provisioner, "csi-provisioner"),
-    describe(VOLUME_DRIVER.images.attacher, "csi-attacher"),
-    describe(VOLUME_DRIVER.images.resizer, "csi-resizer"),
-    describe(VOLUME_DRIVER.images.snapshotter, "csi-snapshotter"),
-    describe(VOLUME_DRIVER.images.livenessProbe, "livenessprobe"),
-    describe(VOLUME_DRIVER.images.nodeDriverRegistrar, "csi-node-driver-registrar"),
+    describe(SNAPSHOT_CONTROLLER_ADD_ON.image, "snapshot-controller"),
+    { ...describe(EBS_DRIVER_ADD_ON.images.driver, "aws-ebs-csi-driver"), complete: addDiskPrograms },
+    describe(EBS_DRIVER_ADD_ON.images.provisioner, "csi-provisioner"),
+    describe(EBS_DRIVER_ADD_ON.images.attacher, "csi-attacher"),
+    describe(EBS_DRIVER_ADD_ON.images.resizer, "csi-resizer"),
+    describe(EBS_DRIVER_ADD_ON.images.snapshotter, "csi-snapshotter"),
+    describe(EBS_DRIVER_ADD_ON.images.livenessProbe, "livenessprobe"),
+    describe(EBS_DRIVER_ADD_ON.images.nodeDriverRegistrar, "csi-node-driver-registrar"),
     ...Object.entries(certManager).map(([file, name]) => ({
       ...describe(name, "cert-manager", file),
       user: USERS.certManager,
     })),
-    { ...describe(FLUX.images.source, "source-controller"), user: USERS.flux },
-    { ...describe(FLUX.images.kustomize, "kustomize-controller"), user: USERS.flux },
+    { ...describe(FLUX_ADD_ON.images.source, "source-controller"), user: USERS.flux },
+    { ...describe(FLUX_ADD_ON.images.kustomize, "kustomize-controller"), user: USERS.flux },
     // Its Go module was not available. This placeholder answers the kubelet's probes, and tests its network policies.
     {
-      name: FLUX.images.helm,
+      name: FLUX_ADD_ON.images.helm,
       files: {
         start: { text: `#!/bin/sh\nexec probe serve ${FLUX_HEALTH_PORT}\n` },
         "usr/bin/probe": { from: builtProgram("lab-probe") },
@@ -70,7 +70,7 @@ export function listWorkloadImages(): readonly Image[] {
       complete: addBusyBox,
     },
     {
-      name: KUBE_BENCH.image,
+      name: KUBE_BENCH_ADD_ON.image,
       // Test pods need an image with a digest, and use this one's probe. `verify` uses its BusyBox.
       files: {
         "usr/bin/probe": { from: builtProgram("lab-probe") },
@@ -85,7 +85,7 @@ export function listWorkloadImages(): readonly Image[] {
 /** Writes the kubelet's credential provider for ECR. It gets the node's credentials from the mock of IMDS. */
 export function addCredentialProvider(path: string): void {
   copyFileSync(builtProgram("ecr-credential-provider"), `${path}.real`);
-  copyFileSync(findAuthority().certificate, `${path}.crt`);
+  copyFileSync(getOrCreateLabCa().certificate, `${path}.crt`);
   const imds = `AWS_EC2_METADATA_SERVICE_ENDPOINT=http://${AWS_MOCK.address}:${AWS_MOCK.port}`;
   writeFileSync(path, `#!/bin/sh\n${imds} SSL_CERT_FILE="$0.crt" exec "$0.real" "$@"\n`, { mode: 0o755 });
 }

@@ -1,6 +1,11 @@
 /** `npm run test:lifecycle`: arguments, options and help. */
 import type { Command } from "commander";
-import { CONFIG, type ConfigOption, OPTIONAL_ENVIRONMENT, selectionOf } from "../../../cli/lib/options";
+import {
+  CONFIG_FILE_OPTION,
+  type ConfigOption,
+  OPTIONAL_ENVIRONMENT_ARGUMENT,
+  toEnvironmentSelection,
+} from "../../../cli/lib/options";
 
 interface Options extends ConfigOption {
   readonly nodes?: true;
@@ -9,13 +14,13 @@ interface Options extends ConfigOption {
   readonly download?: true;
 }
 
-export function rehearseCommand(program: Command): void {
+export function addLifecycleTestCommand(program: Command): void {
   program
     .command("test:lifecycle")
     .alias("rehearse")
     .description("take an environment through its life on the real Pulumi engine, without a cloud account")
-    .argument(...OPTIONAL_ENVIRONMENT)
-    .option(...CONFIG)
+    .argument(...OPTIONAL_ENVIRONMENT_ARGUMENT)
+    .option(...CONFIG_FILE_OPTION)
     .option("--nodes", "use real Talos nodes on this machine, until the API answers")
     .option("--keep", "keep state, cloud and project afterwards")
     .option("--json", "print the steps as JSON")
@@ -54,9 +59,9 @@ Exit codes:
   2  could not be rehearsed (bad configuration, no CLI, a tool's error)`,
     )
     .action(async (environment: string, options: Options) => {
-      const { rehearse } = require("./rehearse") as typeof import("./rehearse");
-      process.exitCode = await rehearse({
-        ...selectionOf(environment, options),
+      const { runLifecycleTest } = require("./lifecycle-runner") as typeof import("./lifecycle-runner");
+      process.exitCode = await runLifecycleTest({
+        ...toEnvironmentSelection(environment, options),
         nodes: options.nodes === true,
         keep: options.keep === true,
         json: options.json === true,

@@ -1,7 +1,7 @@
 /** Changes that somebody makes to an environment by hand: one resource is changed, another is deleted. */
 import type { Cloud, CloudResource } from "../mock-cloud/cloud";
 import type { ExpectedChange } from "./expected";
-import { nameOf } from "./step";
+import { nameOf } from "./step-result";
 
 /** Every environment has these two. */
 const CHANGED = "LogGroup log-groups-flow-logs";
@@ -20,7 +20,7 @@ export const DRIFT: Drift = {
 };
 
 /** Throws an Error if the environment lacks one of them. */
-export function makeDrift(cloud: Cloud): void {
+export function introduceDrift(cloud: Cloud): void {
   const group = resourceOf(cloud, CHANGED);
   const shorter = { retentionInDays: group.inputs["retentionInDays"] === 1 ? 3 : 1 };
   cloud.put({ ...group, inputs: { ...group.inputs, ...shorter }, outputs: { ...group.outputs, ...shorter } });

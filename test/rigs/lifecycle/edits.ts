@@ -1,7 +1,7 @@
 /** Changes in the life of a cluster, each made as a person would make it in the stack file or in the program. */
 
 import type { StackFile } from "../../../config/read/stack-file";
-import { zonesOf } from "../../../config/schema/regions";
+import { listRegionZones } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { Plan } from "../../../model/plan";
 import type { SourceEdit } from "../engine/project";
@@ -141,7 +141,7 @@ const zone: Edit = {
   name: "one more zone",
   prepare: ({ stackFile, config, plan }) => {
     const { region, zones } = config.account;
-    const more = zonesOf(region).find((name) => !zones.includes(name));
+    const more = listRegionZones(region).find((name) => !zones.includes(name));
     if (more === undefined) return { notHere: `${region} has no further zone` };
     const all = [...zones, more].sort();
     const placement = plan.controlPlane.nodes.map((_, index) => all[index % all.length]);

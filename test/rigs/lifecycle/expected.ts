@@ -2,8 +2,8 @@
  * The resources that a change may touch, each as "replace Instance control-plane-a". Written by hand from what AWS and Talos need for the change. It uses
  * only zones, pools and addresses of the plan, so that it can judge what the program does instead of copying it.
  */
-import { isRelease } from "../../../model/add-ons/plan";
-import { getResourceKind } from "../../../model/kubernetes/object";
+import { isHelmRelease } from "../../../model/add-ons/plan";
+import { getPulumiResourceKind } from "../../../model/kubernetes/object";
 import type { Plan } from "../../../model/plan";
 
 export type ExpectedChange = `${"create" | "update" | "replace" | "delete"} ${string} ${string}`;
@@ -71,10 +71,10 @@ export function addOnsChanged(before: Plan, after: Plan): readonly ExpectedChang
 function addOnResources({ addOns }: Plan): ReadonlyMap<string, string> {
   return new Map(
     addOns.parts.flatMap((part): readonly (readonly [string, string])[] =>
-      isRelease(part)
+      isHelmRelease(part)
         ? [[`Release add-ons-${part.name}`, JSON.stringify([part.chart, part.values])]]
         : part.objects.map((object) => [
-            `${getResourceKind(object)} add-ons-${part.name}-${object.metadata.name.replaceAll(":", "-")}`,
+            `${getPulumiResourceKind(object)} add-ons-${part.name}-${object.metadata.name.replaceAll(":", "-")}`,
             JSON.stringify(object),
           ]),
     ),

@@ -1,5 +1,5 @@
 /** Checks the order of the engine's steps. */
-import type { Step } from "../engine/operations";
+import type { EngineStep } from "../engine/operations";
 
 /** Resources of one control plane whose change takes its etcd member away. */
 const MEMBER = ["aws:ec2/instance:Instance", "aws:ec2/networkInterface:NetworkInterface"];
@@ -15,7 +15,7 @@ interface Span {
  * Pairs of control planes that changed at the same time, as "a with b". A control plane counts as changing from the start of its first step to the end of its
  * last one, because its member is away between the old instance's end and the new one's start.
  */
-export function changedTogether(steps: readonly Step[]): readonly string[] {
+export function changedTogether(steps: readonly EngineStep[]): readonly string[] {
   const spans = spansOf(steps);
   return spans.flatMap((one, index) =>
     spans
@@ -26,11 +26,11 @@ export function changedTogether(steps: readonly Step[]): readonly string[] {
 }
 
 /** Identities of the changed control planes, in the order in which the changes began. */
-export function orderOfControlPlanes(steps: readonly Step[]): readonly string[] {
+export function orderOfControlPlanes(steps: readonly EngineStep[]): readonly string[] {
   return spansOf(steps).map(({ identity }) => identity);
 }
 
-function spansOf(steps: readonly Step[]): readonly Span[] {
+function spansOf(steps: readonly EngineStep[]): readonly Span[] {
   const spans = new Map<string, Span>();
   for (const { urn, type, began, ended } of steps) {
     const [, identity] = NAME.exec(urn) ?? [];

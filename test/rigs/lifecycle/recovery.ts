@@ -1,8 +1,12 @@
 /** What an operator does with `npm run recover` after the engine was killed: remove the lock, look for interrupted creations, and repair the state. */
 
-import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
-import { identityText, type PendingOperation, pendingOperations } from "../../../cli/commands/recovery/pending";
-import { repaired } from "../../../cli/commands/recovery/repair";
+import { RESOURCE_LOOKUPS_BY_TYPE } from "../../../cli/commands/recovery/lookups";
+import {
+  listPendingOperations,
+  type PendingOperation,
+  toResourceIdentityKey,
+} from "../../../cli/commands/recovery/pending";
+import { repairState } from "../../../cli/commands/recovery/repair";
 import type { ExportedState } from "../../../model/state";
 import type { EngineStack } from "../engine/engine-stack";
 import type { Cloud, CloudResource } from "../mock-cloud/cloud";
@@ -23,12 +27,12 @@ export async function recover(stack: EngineStack): Promise<Recovered> {
   if (refused.succeeded || lock === undefined) throw new Error(`the killed run left no lock: ${refused.printed}`);
   await stack.cancel();
   const state = stack.exported();
-  const pending = pendingOperations(state);
+  const pending = listPendingOperations(state);
   const unknown = pending.filter(({ meaning }) => meaning === "unknown");
   const found = leftovers(state, unknown, stack.cloud());
   if (pending.length > 0) {
     const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
-    await stack.import(repaired(state, pending, { found, absent }, (_, id) => id).state);
+    await stack.import(repairState(state, pending, { found, absent }, (_, id) => id).state);
     const refreshed = await stack.refresh();
     if (!refreshed.succeeded) throw new Error(`the refresh failed: ${refreshed.log.errors.join("; ")}`);
   }
@@ -50,11 +54,13 @@ function leftovers(
   );
   const found = new Map<string, string>();
   for (const { urn, type, label, known } of pending) {
-    const identity = LOOKUPS[type]?.identity;
+    const identity = RESOURCE_LOOKUPS_BY_TYPE[type]?.identity;
     if (identity === undefined) throw new Error(`no lookup for ${type}`);
-    const wanted = identityText(inputsOf.get(urn) ?? {}, identity);
+    const wanted = toResourceIdentityKey(inputsOf.get(urn) ?? {}, identity);
     const same = (resource: CloudResource) =>
-      resource.type === type && !known.includes(resource.id) && identityText(resource.inputs, identity) === wanted;
+      resource.type === type &&
+      !known.includes(resource.id) &&
+      toResourceIdentityKey(resource.inputs, identity) === wanted;
     const [made, ...others] = cloud.resources.filter(same);
     if (others.length > 0) throw new Error(`${label}: ${others.length + 1} resources of the cloud match`);
     if (made !== undefined) found.set(label, made.id);

@@ -1,8 +1,14 @@
 /** Prints a rehearsal for people: a line for each step when it ends, with its findings below. */
 
-import { heading, paint, table, WIDTH, wrapped } from "../../../cli/lib/terminal";
+import {
+  formatHeading,
+  OUTPUT_COLUMNS,
+  renderTerminalTable,
+  terminalColors,
+  wrapText,
+} from "../../../cli/lib/terminal";
 import type { FoundPulumi } from "../engine/pulumi-command";
-import type { StepResult } from "./step";
+import type { StepResult } from "./step-result";
 
 const COLUMNS = [
   { title: "STEP", width: 24 },
@@ -11,15 +17,18 @@ const COLUMNS = [
   { title: "RESULT", width: 7 },
 ];
 
-export function rehearsalHeader(environment: string, { version, from }: Pick<FoundPulumi, "version" | "from">): string {
+export function formatLifecycleHeader(
+  environment: string,
+  { version, from }: Pick<FoundPulumi, "version" | "from">,
+): string {
   const titles = COLUMNS.map(({ title, width }) => title.padEnd(width)).join("");
   return [
-    wrapped(`Rehearsal of ${environment} on Pulumi ${version} (${from})`, WIDTH)
-      .map((line, index) => (index === 0 ? heading(line) : paint.bold(line)))
+    wrapText(`Rehearsal of ${environment} on Pulumi ${version} (${from})`, OUTPUT_COLUMNS)
+      .map((line, index) => (index === 0 ? formatHeading(line) : terminalColors.bold(line)))
       .join("\n"),
     "The providers are simulated: no real resource is touched.",
     "",
-    paint.dim(titles.trimEnd()),
+    terminalColors.dim(titles.trimEnd()),
   ].join("\n");
 }
 
@@ -30,7 +39,7 @@ export function renderStep(result: StepResult): string {
       ? [name, (milliseconds / 1000).toFixed(1), remark ?? countsOf(result), findings.length === 0 ? "ok" : "FAILED"]
       : [name, "", notHere, "-"];
   // The header is printed once, above the first step.
-  const [, ...lines] = table(COLUMNS, [row]).split("\n");
+  const [, ...lines] = renderTerminalTable(COLUMNS, [row]).split("\n");
   return [...lines, ...findings.slice(0, SHOWN).map(shownFinding), ...moreOf(findings)].join("\n");
 }
 
@@ -43,8 +52,8 @@ function moreOf(findings: readonly string[]): readonly string[] {
 
 /** At most four lines, because a finding may be a whole error of the engine. */
 function shownFinding(text: string): string {
-  const [first = "", ...others] = wrapped(text.slice(0, 4 * WIDTH), WIDTH - 4);
-  return [`  ${first}`, ...others.map((line) => `    ${line}`)].map((line) => paint.red(line)).join("\n");
+  const [first = "", ...others] = wrapText(text.slice(0, 4 * OUTPUT_COLUMNS), OUTPUT_COLUMNS - 4);
+  return [`  ${first}`, ...others.map((line) => `    ${line}`)].map((line) => terminalColors.red(line)).join("\n");
 }
 
 function countsOf({ counts }: StepResult): string {
@@ -58,21 +67,21 @@ function countsOf({ counts }: StepResult): string {
   return some.length === 0 ? "nothing changes" : some.join(", ");
 }
 
-export function rehearsalVerdict(environment: string, steps: readonly StepResult[], seconds: number): string {
+export function formatLifecycleSummary(environment: string, steps: readonly StepResult[], seconds: number): string {
   const failed = steps.filter(({ findings }) => findings.length > 0).length;
   const done = steps.filter(({ notHere }) => notHere === undefined).length;
   const operations = steps.reduce((sum, step) => sum + step.operations.length, 0);
-  const verdict = failed === 0 ? paint.green("PASSED") : paint.red("FAILED");
+  const outcome = failed === 0 ? terminalColors.green("PASSED") : terminalColors.red("FAILED");
   const counts = `${done - failed} steps passed, ${failed} failed, ${operations} operations, ${seconds.toFixed(0)} s`;
-  const lines = wrapped(`${environment}: ${counts}`, WIDTH - "PASSED ".length);
-  return `\n${verdict} ${lines.join("\n  ")}`;
+  const lines = wrapText(`${environment}: ${counts}`, OUTPUT_COLUMNS - "PASSED ".length);
+  return `\n${outcome} ${lines.join("\n  ")}`;
 }
 
 /** `folder`: relative to the user's folder. */
 export function keptNote(folder: string, environment: string): string {
   return [
     "",
-    ...wrapped(`Kept in ${folder}:`, WIDTH),
+    ...wrapText(`Kept in ${folder}:`, OUTPUT_COLUMNS),
     "  project/  program and stack file",
     "  backend/  state",
     "  cloud/    the simulated resources, and a journal of changes",

@@ -4,13 +4,13 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 
 /** A line has a type, an effect and an input. */
 export const CHANGES_FILE = "test/golden/aws-changes.txt";
 export const MEASURE_CHANGES = "UPDATE_GOLDEN=1 npm run test:providers -- change-tables";
 
-const ROWS = readFileSync(join(ROOT, CHANGES_FILE), "utf8")
+const ROWS = readFileSync(join(PALISADE_ROOT, CHANGES_FILE), "utf8")
   .split("\n")
   .filter((line) => line.startsWith("aws:"))
   .map((line) => line.split(" "));

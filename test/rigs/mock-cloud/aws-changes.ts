@@ -1,6 +1,6 @@
 /** How the AWS provider reacts to changed inputs, for the simulated provider's Diff: the measured tables, and the cases that depend on values. */
 
-import { architectureOf } from "../../../config/schema/instance-type";
+import { getInstanceArchitecture } from "../../../config/schema/instance-type";
 import type { PropertyMap, PropertyValue } from "../../../model/state";
 import { CHANGES_FILE, MEASURE_CHANGES, REPLACED_BY, UPDATED_BY } from "./aws-change-tables";
 
@@ -21,7 +21,8 @@ const appearsOrGoes: Condition = (old, now) => (old === undefined) !== (now === 
 /** The provider updates a network load balancer only if it gets more subnets. An unknown list may have fewer. */
 const doesNotGrow: Condition = (old, now) => !Array.isArray(old) || !Array.isArray(now) || now.length <= old.length;
 
-const changesArchitecture: Condition = (old, now) => architectureOf(String(old)) !== architectureOf(String(now));
+const changesArchitecture: Condition = (old, now) =>
+  getInstanceArchitecture(String(old)) !== getInstanceArchitecture(String(now));
 
 /** A network load balancer has to be replaced to get its first security group or to lose its last one. */
 const emptyOrNot: Condition = (old, now) =>

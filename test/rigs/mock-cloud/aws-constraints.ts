@@ -144,7 +144,7 @@ export const LOCKS: Readonly<Record<string, string>> = {
 const REFERENCE = /^(?:vpc|subnet|sg|eni|igw|rtb|acl|eipalloc|nat|lt|vpce|i)-[0-9a-f]{17}$/;
 
 /** Why AWS would refuse to create this resource; undefined if it wouldn't. */
-export function refusedCreation(
+export function findCreationRejection(
   cloud: Cloud,
   { type, region, id, inputs }: Pick<CloudResource, "type" | "region" | "id" | "inputs">,
 ): string | undefined {
@@ -170,7 +170,7 @@ function aboveQuota(
 }
 
 /** Why AWS would refuse to delete this resource; undefined if it wouldn't. */
-export function refusedDeletion(cloud: Cloud, resource: CloudResource): string | undefined {
+export function findDeletionRejection(cloud: Cloud, resource: CloudResource): string | undefined {
   const lock = LOCKS[resource.type];
   // With `forceDestroy` the provider lifts the protection first.
   if (lock !== undefined && resource.inputs[lock] === true && resource.inputs["forceDestroy"] !== true) {

@@ -1,10 +1,16 @@
 /** Stands in for the AWS provider, on a rehearsal's cloud. Ids and outputs are those of the offline preview. */
 
-import { computedOutputs, invokeAnswer, NOWHERE, type Place, placeOf } from "../../../cli/offline/aws-resource-model";
-import { UNKNOWN } from "../../../cli/offline/deployment";
+import {
+  type AccountAndRegion,
+  FALLBACK_ACCOUNT_AND_REGION,
+  mockFunctionResult,
+  mockIdAndOutputs,
+  readProviderAccountAndRegion,
+} from "../../../cli/offline/aws-resource-model";
+import { UNKNOWN_VALUE_MARKER } from "../../../cli/offline/deployment";
 import type { PropertyMap } from "../../../model/state";
 import { deletesBeforeReplace, outputsSetAnew, replacingInputs } from "./aws-changes";
-import { refusedCreation, refusedDeletion } from "./aws-constraints";
+import { findCreationRejection, findDeletionRejection } from "./aws-constraints";
 import { changedPaths } from "./changes";
 import type { Cloud } from "./cloud";
 import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
@@ -25,7 +31,7 @@ export class AwsModel implements ProviderModel {
   readonly version: string;
   private readonly cloud: Cloud;
   private readonly functions: FunctionRunner | undefined;
-  private place: Place = NOWHERE;
+  private place: AccountAndRegion = FALLBACK_ACCOUNT_AND_REGION;
 
   /** `functions` runs the functions that the program calls. */
   constructor(version: string, cloud: Cloud, functions?: FunctionRunner) {
@@ -35,7 +41,7 @@ export class AwsModel implements ProviderModel {
   }
 
   configure(settings: PropertyMap): void {
-    this.place = placeOf(settings);
+    this.place = readProviderAccountAndRegion(settings);
   }
 
   difference(before: ResourceKnown, inputs: PropertyMap) {
@@ -58,10 +64,10 @@ export class AwsModel implements ProviderModel {
     const start = Date.now();
     const generation = this.cloud.nextGeneration(urn);
     const seed = generation === 0 ? urn : `${urn}#${generation}`;
-    const { id: ownId, outputs: computed } = computedOutputs(type, seed, inputs, this.place);
+    const { id: ownId, outputs: computed } = mockIdAndOutputs(type, seed, inputs, this.place);
     const id = givenId ?? ownId;
     const region = this.regionOf(inputs);
-    refuse(type, refusedCreation(this.cloud, { type, region, id, inputs }));
+    throwIfRejected(type, findCreationRejection(this.cloud, { type, region, id, inputs }));
     const outputs = { ...inputs, ...computed };
     this.cloud.put({ type, region, id, urn, inputs, outputs });
     this.cloud.note("create", { urn, type, id }, start);
@@ -70,13 +76,17 @@ export class AwsModel implements ProviderModel {
 
   previewUpdate({ type, inputs: before, outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
     const anew = outputsSetAnew(type, changedPaths(before, inputs));
-    return { ...givenOut(before, outputs), ...inputs, ...Object.fromEntries(anew.map((name) => [name, UNKNOWN])) };
+    return {
+      ...givenOut(before, outputs),
+      ...inputs,
+      ...Object.fromEntries(anew.map((name) => [name, UNKNOWN_VALUE_MARKER])),
+    };
   }
 
   update(before: ResourceKnown, inputs: PropertyMap): PropertyMap {
     const start = Date.now();
     const found = this.cloud.find(this.placed(before));
-    refuse(before.type, found === undefined ? `NotFound: ${before.id} does not exist` : undefined);
+    throwIfRejected(before.type, found === undefined ? `NotFound: ${before.id} does not exist` : undefined);
     const outputs = { ...givenOut(before.inputs, before.outputs), ...inputs, ...nextVersions(before, inputs) };
     this.cloud.put({ ...this.placed(before), urn: before.urn, inputs, outputs });
     this.cloud.note("update", before, start);
@@ -92,7 +102,7 @@ export class AwsModel implements ProviderModel {
     const found = this.cloud.find(this.placed(known));
     // AWS reports that it doesn't exist, which is the wanted result.
     if (found !== undefined) {
-      refuse(known.type, refusedDeletion(this.cloud, found));
+      throwIfRejected(known.type, findDeletionRejection(this.cloud, found));
       this.cloud.remove(found);
       // AWS deletes a group's lifecycle hooks with it.
       if (found.type === "aws:autoscaling/group:Group") {
@@ -113,7 +123,7 @@ export class AwsModel implements ProviderModel {
     if (token === INVOCATION) return this.call(args);
     if (token === INSTANCES) return { ids: this.instances(args) };
     if (token === "aws:ec2/getInstance:getInstance") return this.describeInstance(args);
-    const answer = invokeAnswer(token, args);
+    const answer = mockFunctionResult(token, args);
     if (answer === undefined) {
       throw new Error(`no recorded answer for the function ${token}; add one to its service in model/aws`);
     }
@@ -173,6 +183,6 @@ function nextVersions({ type, inputs: before, outputs }: ResourceKnown, inputs: 
   return { latestVersion: next, ...(inputs["updateDefaultVersion"] === true ? { defaultVersion: next } : {}) };
 }
 
-function refuse(type: string, reason: string | undefined): void {
+function throwIfRejected(type: string, reason: string | undefined): void {
   if (reason !== undefined) throw new Error(`${type}: ${reason}`);
 }

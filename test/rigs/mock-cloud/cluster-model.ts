@@ -7,10 +7,14 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterStatus, ClusterTarget } from "../../../model/control-plane/cluster-target";
-import { byRelease, CONFIGURATION_TAG, ISOLATED_TAG } from "../../../model/control-plane/cluster-target";
-import { defined } from "../../../model/defined";
-import { parseMemberRequest } from "../../../operations/reconcile/request";
-import { digestKeys } from "../../../pki/key-digests";
+import {
+  CONFIGURATION_DIGEST_TAG,
+  compareReleaseVersions,
+  ISOLATED_NODE_TAG,
+} from "../../../model/control-plane/cluster-target";
+import { omitUndefined } from "../../../model/optional-properties";
+import { parseMemberGuardRequest } from "../../../operations/reconcile/request";
+import { computeSecretDigests } from "../../../pki/key-digests";
 import type { FunctionRunner } from "./aws-model";
 import type { CloudResource } from "./cloud";
 
@@ -46,7 +50,7 @@ export class ClusterModel implements FunctionRunner {
     if (step === "apply") this.applyConfigurations(instances, target);
     if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
     const before = this.members();
-    const member = parseMemberRequest(JSON.parse(payload));
+    const member = parseMemberGuardRequest(JSON.parse(payload));
     if (member !== undefined) {
       if (member.tf.action === "delete")
         writeFileSync(this.file, JSON.stringify(removeMember(before, instances, member.identity)));
@@ -64,8 +68,8 @@ export class ClusterModel implements FunctionRunner {
     const controlPlanes = status.controlPlanes.map((node) => ({
       ...node,
       ...(isSilent(node.instance) ? { state: "booting" } : {}),
-      configuration: this.readTag(node.instance, CONFIGURATION_TAG),
-      ...(this.readTag(node.instance, ISOLATED_TAG) === undefined ? {} : { isolated: true }),
+      configuration: this.readTag(node.instance, CONFIGURATION_DIGEST_TAG),
+      ...(this.readTag(node.instance, ISOLATED_NODE_TAG) === undefined ? {} : { isolated: true }),
     }));
     // The function of an earlier release has a target without groups.
     const guardsMembers = target.targetGroups && true;
@@ -94,17 +98,19 @@ export class ClusterModel implements FunctionRunner {
     const nodes = this.resources().filter(({ id }) => Object.values(members).includes(id));
     const findOldest = (name: string, keys: readonly unknown[]): string | undefined => {
       const versions = readMap(join(this.folder, name));
-      return keys.flatMap((key) => versions[String(key)] ?? []).toSorted(byRelease)[0];
+      return keys.flatMap((key) => versions[String(key)] ?? []).toSorted(compareReleaseVersions)[0];
     };
     const [ids, images] = [nodes.map(({ id }) => id), nodes.map(({ inputs }) => inputs["ami"])];
     const configuration = this.readConfiguration("a", target);
     const [, certificate, key] = /^ {2}ca:\n {4}crt: (\S+)(?:\n {4}key: (\S+))?/m.exec(configuration) ?? [];
     const [, stored] = /palisade\/keys: "?([^"\n]+)/.exec(configuration) ?? [];
-    return defined({
+    return omitUndefined({
       // The program of 27369fb rejects fields that its own function lacks.
       keys:
         target.targetGroups &&
-        digestKeys({ "certs.os.key": key && String(Buffer.from(key, "base64")) } as Parameters<typeof digestKeys>[0]),
+        computeSecretDigests({ "certs.os.key": key && String(Buffer.from(key, "base64")) } as Parameters<
+          typeof computeSecretDigests
+        >[0]),
       // The mock has no Nodes, so none is behind.
       rotation: stored === undefined ? undefined : { stored, nodes: {} },
       kubernetes: findOldest(KUBERNETES_VERSIONS, ids),

@@ -1,10 +1,10 @@
 /** Stands in for the tls and random providers. Keys, certificates and random values are real, and only the engine's state keeps them. */
 import { createHash, X509Certificate } from "node:crypto";
-import { keyOutputs } from "../../../cli/offline/key-resource-model";
+import { mockKeyResourceOutputs } from "../../../cli/offline/key-resource-model";
 import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
 import type { PropertyMap } from "../../../model/state";
 import { changedPaths } from "./changes";
-import type { Made, ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
+import type { CreatedResource, ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
 
 export class KeyModel implements ProviderModel {
   readonly version: string;
@@ -25,9 +25,9 @@ export class KeyModel implements ProviderModel {
     return inputs;
   }
 
-  async create({ urn, type, inputs }: ResourceAsked): Promise<Made> {
+  async create({ urn, type, inputs }: ResourceAsked): Promise<CreatedResource> {
     // New keys for each call, because a replacement has the same URN and needs another key.
-    const computed = await keyOutputs(type, urn, inputs, new ThrowAwayKeys());
+    const computed = await mockKeyResourceOutputs(type, urn, inputs, new ThrowAwayKeys());
     if (computed === undefined) throw new Error(`no model of ${type}; add one to cli/offline/key-resource-model.ts`);
     return { id: idOf(computed), outputs: { ...inputs, ...computed } };
   }

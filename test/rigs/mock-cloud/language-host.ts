@@ -20,7 +20,7 @@ function ofSdk(part: string, folder: string): string {
 }
 
 /** With this exit code `cmd/run` says that it has already reported its errors. */
-const TOLD_ALREADY = 32;
+const ALREADY_REPORTED_EXIT_CODE = 32;
 
 servePlugin(LanguageRuntimeService, {
   getPluginInfo: unary(() => new PluginInfo().setVersion("1.0.0")),
@@ -47,7 +47,7 @@ async function run(request: proto.RunRequest): Promise<proto.RunResponse> {
   });
   const code = await ended(child);
   const response = new proto.RunResponse();
-  if (code === TOLD_ALREADY) return response.setBail(true);
+  if (code === ALREADY_REPORTED_EXIT_CODE) return response.setBail(true);
   return code === 0 ? response : response.setError(`the program ended with exit code ${code}`);
 }
 

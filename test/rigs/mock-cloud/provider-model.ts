@@ -13,7 +13,7 @@ export interface ResourceKnown extends ResourceAsked {
   readonly outputs: PropertyMap;
 }
 
-export interface Made {
+export interface CreatedResource {
   readonly id: string;
   readonly outputs: PropertyMap;
 }
@@ -32,7 +32,7 @@ export interface ProviderModel {
   readonly version: string;
   configure(settings: PropertyMap): void;
   difference(before: ResourceKnown, inputs: PropertyMap): Difference;
-  create(asked: ResourceAsked): Promise<Made> | Made;
+  create(asked: ResourceAsked): Promise<CreatedResource> | CreatedResource;
   /** Outputs that are known in the preview of a creation. Ids and the like are unknown. */
   previewCreate(asked: ResourceAsked): PropertyMap;
   update(before: ResourceKnown, inputs: PropertyMap): Promise<PropertyMap> | PropertyMap;

@@ -1,10 +1,10 @@
 /** Maps a Terraform provider's types and attributes to Pulumi's, from the type declarations of Pulumi's package. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { STORES } from "../../../cli/commands/gate/resource-types";
-import { ROOT } from "../../../cli/lib/root";
-import { KEY_TYPES } from "../../../cli/offline/key-resource-model";
-import { AWS_TYPES } from "../../../model/aws/services";
+import { DATA_STORE_TYPES } from "../../../cli/commands/gate/resource-types";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { MOCKED_KEY_RESOURCE_TYPES } from "../../../cli/offline/key-resource-model";
+import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
 
 /** See dev/tools/bridge/schema.go. */
 interface Attribute {
@@ -52,7 +52,7 @@ export function expandType(short: string): string {
 }
 
 export function listStoreTypes(): readonly string[] {
-  return STORES.filter((short) => !/^(?:core|apps):|V2$/.test(short)).map(expandType);
+  return DATA_STORE_TYPES.filter((short) => !/^(?:core|apps):|V2$/.test(short)).map(expandType);
 }
 
 export function readPackageVersion(provider: string): string {
@@ -64,7 +64,12 @@ export function mapNames(provider: string, schema: TerraformSchema): object {
   const shapes = parseInterfaces(readPackageFile(provider, "types/output.d.ts"));
   const resources: Record<string, object> = {};
   const dataSources: Record<string, object> = {};
-  for (const token of [...Object.keys(AWS_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES, ...listStoreTypes()]) {
+  for (const token of [
+    ...Object.keys(AWS_RESOURCE_TYPES),
+    ...MOCKED_KEY_RESOURCE_TYPES,
+    ...EXAMPLE_TYPES,
+    ...listStoreTypes(),
+  ]) {
     const [owner, path = ""] = token.split(":");
     if (owner !== provider) continue;
     if (path.includes("/get")) {
@@ -145,6 +150,6 @@ export function flatten(name: string): string {
 
 /** Empty for a missing file: @pulumi/random has no nested types. */
 export function readPackageFile(provider: string, path: string): string {
-  const file = join(ROOT, "node_modules", "@pulumi", provider, path);
+  const file = join(PALISADE_ROOT, "node_modules", "@pulumi", provider, path);
   return existsSync(file) ? readFileSync(file, "utf8") : "";
 }

@@ -7,14 +7,14 @@ import { delimiter, dirname, join } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
 import { parseDocument } from "yaml";
-import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
-import { ROOT } from "../../../cli/lib/root";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile } from "../../../config/read/stack-file";
 import { awsVariables } from "../aws-api/aws-api";
 import type { Interceptor, Moto } from "../drills/moto";
+import { writeMockPlugins } from "../engine/mock-plugins";
 import { copyProgram, linkPolicyPack } from "../engine/project";
 import { findPulumi } from "../engine/pulumi-command";
-import { writeStandIns } from "../engine/stand-ins";
 import { CLOUD_FOLDER, Cloud } from "../mock-cloud/cloud";
 import { startAwsEmulator } from "./aws-emulator";
 import { type ProviderName, writeRealPlugins } from "./plugins";
@@ -47,7 +47,7 @@ export class MotoProject {
     writeFileSync(this.#stackFile, stackFile);
     this.moto = await startAwsEmulator(this.load().plan.account, undefined, (call) => this.intercept?.(call));
     mkdirSync(cloud);
-    writeStandIns(bin, pulumi);
+    writeMockPlugins(bin, pulumi);
     writeRealPlugins(bin, { real, awsEndpoint: this.moto.address });
     symlinkSync(pulumi, join(bin, "pulumi"));
     const { settings } = this.moto;
@@ -77,7 +77,7 @@ export class MotoProject {
   }
 
   load(): LoadedEnvironment {
-    return checkedEnvironment(readStackFile(this.#project, this.#environment));
+    return validateAndPlanEnvironment(readStackFile(this.#project, this.#environment));
   }
 
   /** `path`: below `config` in the stack file. */
@@ -93,7 +93,7 @@ export class MotoProject {
 
   /** Runs a command of Palisade for the environment. */
   async run([command = "", ...options]: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<Ended> {
-    const start = ["--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+    const start = ["--require", join(PALISADE_ROOT, "cli", "loader.cjs"), join(PALISADE_ROOT, "cli", "main.ts")];
     const child = spawn(process.execPath, [...start, command, this.#environment, ...options], {
       cwd: this.#project,
       env: { ...this.#variables, ...variables },

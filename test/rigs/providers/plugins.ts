@@ -4,9 +4,9 @@ import { existsSync, globSync, readFileSync, renameSync, writeFileSync } from "n
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { ExpectedError } from "../../../cli/lib/exit";
-import { ROOT } from "../../../cli/lib/root";
-import { shellWord } from "../../../cli/lib/terminal";
-import type { PROVIDERS } from "../engine/stand-ins";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { quoteShellWord } from "../../../cli/lib/terminal";
+import type { PROVIDERS } from "../engine/mock-plugins";
 import { mapNames, readPackageVersion, type TerraformSchema } from "./bridge-names";
 
 export type ProviderName = (typeof PROVIDERS)[number];
@@ -21,7 +21,7 @@ export interface ProviderChoice {
 /** conda-forge's packages of the providers that Pulumi's plugins wrap. */
 const TERRAFORM_VERSIONS = { aws: "6.46.0", random: "3.9.0", tls: "4.3.0" } as const;
 
-const TOOLS = join(ROOT, ".palisade", "tools");
+const TOOLS = join(PALISADE_ROOT, ".palisade", "tools");
 const BRIDGE = join(TOOLS, "bridge");
 /** Read on load, because EngineStack removes Pulumi's variables from the process. */
 const PLUGINS = join(process.env["PULUMI_HOME"] || join(homedir(), ".pulumi"), "plugins");
@@ -34,7 +34,7 @@ interface Plugin {
 
 const prepared = new Map<ProviderName, Plugin>();
 
-/** Overwrites the chosen mocks in a folder of `writeStandIns`. */
+/** Overwrites the chosen mocks in a folder of `writeMockPlugins`. */
 export function writeRealPlugins(folder: string, { real = [], awsEndpoint }: ProviderChoice): void {
   for (const name of real) {
     const variables = name === "aws" ? confineTo(awsEndpoint) : [];
@@ -45,7 +45,7 @@ export function writeRealPlugins(folder: string, { real = [], awsEndpoint }: Pro
       writeFileSync(file, JSON.stringify(names));
       words.push(file);
     }
-    const script = `#!/bin/sh\nexec ${words.map(shellWord).join(" ")} "$@"\n`;
+    const script = `#!/bin/sh\nexec ${words.map(quoteShellWord).join(" ")} "$@"\n`;
     writeFileSync(join(folder, `pulumi-resource-${name}`), script, { mode: 0o700 });
   }
 }
@@ -71,7 +71,7 @@ function findPlugin(name: ProviderName): Plugin {
   const program = `pulumi-resource-${name}`;
   const own = join(PLUGINS, `resource-${name}-v${readPackageVersion(name)}`, program);
   if (existsSync(own)) return { command: [own] };
-  const build = join(ROOT, "dev", "tools", "build.mjs");
+  const build = join(PALISADE_ROOT, "dev", "tools", "build.mjs");
   if (name === "kubernetes") {
     install(name, process.execPath, [build, program]);
     return { command: [join(TOOLS, program)] };

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
 import { pipeline } from "node:stream";
-import type { KeyPairFiles } from "../lab/authority";
+import type { KeyPairFiles } from "../lab/lab-ca";
 
 /** A Unix socket, which may belong to a process outside the lab, or an HTTPS port on the lab's loopback. */
 export type Backend = ({ socketPath: string } | { port: number }) & { paths?: Record<string, string> };

@@ -2,11 +2,11 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import type { Fleet } from "../drills/fleet";
 import type { Site } from "../drills/site";
-import { findAuthority, issueServerCertificate, type KeyPairFiles } from "../lab/authority";
 import type { Lab } from "../lab/lab";
+import { getOrCreateLabCa, issueServerCertificate, type KeyPairFiles } from "../lab/lab-ca";
 import { readState, writeState } from "../lab/lab-state";
 import { freeAddress } from "../lab/planned-cluster";
 import { builtProgram } from "../lab/programs";
@@ -77,8 +77,8 @@ export async function startServices(site: Site, fleet: Fleet, options: ServiceOp
   const names = Object.fromEntries(hosts.map((host) => [host, host in endpoints ? endpoint : INTERNET]));
   writeState(lab.folder, { ...state, names: { ...state.names, ...names } });
 
-  const settings: FrontSettings = { files, authority: findAuthority().certificate, backends };
-  const program = ["--require", join(ROOT, "cli/loader.cjs"), join(__dirname, "https-front.ts")];
+  const settings: FrontSettings = { files, authority: getOrCreateLabCa().certificate, backends };
+  const program = ["--require", join(PALISADE_ROOT, "cli/loader.cjs"), join(__dirname, "https-front.ts")];
   const log = lab.startService("https", process.execPath, [...program, JSON.stringify(settings)]);
   const readRequests = () => readFileSync(log, "utf8");
   if (!(await until(() => readRequests().includes("listening\n"), 60))) throw new Error(readRequests());

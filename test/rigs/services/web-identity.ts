@@ -1,6 +1,6 @@
 /** What STS checks before it exchanges a service account's token, against what the stack has created. moto checks nothing. */
 import { createPublicKey, verify } from "node:crypto";
-import { decide } from "../../support/model/iam-evaluator";
+import { simulateSinglePolicy } from "../../support/model/iam-evaluator";
 import type { CloudResource } from "../mock-cloud/cloud";
 
 /** Returns why STS would reject the token, or undefined. */
@@ -35,7 +35,7 @@ export function findTokenProblem(resources: readonly CloudResource[], roleArn: s
   const role = find("Role", ({ outputs }) => outputs["arn"] === roleArn);
   if (role === undefined) return `IAM has no role ${roleArn}`;
   const issuer = iss.replace("https://", "");
-  const decision = decide(JSON.parse(String(role.inputs["assumeRolePolicy"])), {
+  const decision = simulateSinglePolicy(JSON.parse(String(role.inputs["assumeRolePolicy"])), {
     principal: `${roleArn.split(":role/")[0]}:oidc-provider/${issuer}`,
     action: "sts:AssumeRoleWithWebIdentity",
     context: { [`${issuer}:aud`]: audience, [`${issuer}:sub`]: sub },

@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { stagingPlan } from "../../e2e/lab/staging";
-import { run } from "../../support/cli/command";
+import { runCliCommand } from "../../support/cli/command";
 import { Lab } from "../lab/lab";
 import { plannedNetwork } from "../lab/planned-cluster";
 
@@ -16,11 +16,11 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 it("a release that the lab does not have is refused, and the message names the lab's release", async () => {
   const file = join(folder, "Pulumi.staging.yaml");
-  const text = readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8");
+  const text = readFileSync(join(PALISADE_ROOT, "Pulumi.staging.yaml"), "utf8");
   const changed = text.replace(/(kubernetes:\n\s+version: )"[\d.]+"/, '$1"1.35.0"');
   expect(changed).not.toBe(text);
   writeFileSync(file, changed);
-  const { code, stdout, stderr } = await run("lab", "staging", "--config", file);
+  const { code, stdout, stderr } = await runCliCommand("lab", "staging", "--config", file);
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   expect(stderr).toMatch(
     /^the lab has Talos v1\.\d+\.\d+ or v1\.\d+\.\d+ and Kubernetes v1\.\d+\.\d+ or v1\.\d+\.\d+, got v1\.\d+\.\d+ and v1\.35\.0; /,
@@ -39,7 +39,7 @@ it.each([
   [["console"], "missing required argument 'node'"],
   [["kubectl"], "missing required argument 'words'"],
 ])("%j is refused", async (args, part) => {
-  const { code, stdout, stderr } = await run("lab", ...args);
+  const { code, stdout, stderr } = await runCliCommand("lab", ...args);
   expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   expect(stderr).toContain(part);
   expect(stderr).not.toMatch(/\n\s+at /);

@@ -1,10 +1,10 @@
 /** Runs the commands as users do, and returns their output and exit code. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
-import { KeptKeys } from "../stack/kept-keys";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
+import { CachedThrowAwayKeys } from "../stack/cached-keys";
 
-export interface Ended {
+export interface CommandOutput {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -15,11 +15,11 @@ export interface Ended {
  * the exit code of a command's process, has its own tests. Use `runCommandInChildProcess` for behavior that only a real
  * process shows.
  */
-export async function run(...args: readonly string[]): Promise<Ended> {
+export async function runCliCommand(...args: readonly string[]): Promise<CommandOutput> {
   // The Pulumi program creates its resources when it is loaded, so it runs only once for each module registry.
-  if (join(ROOT, "index.ts") in require.cache) jest.resetModules();
-  jest.doMock("../../../cli/offline/throw-away-keys", () => ({ ThrowAwayKeys: KeptKeys }));
-  const { allCommands } = require("../../../dev/commands") as typeof import("../../../dev/commands");
+  if (join(PALISADE_ROOT, "index.ts") in require.cache) jest.resetModules();
+  jest.doMock("../../../cli/offline/throw-away-keys", () => ({ ThrowAwayKeys: CachedThrowAwayKeys }));
+  const { createCheckoutCommandLine } = require("../../../dev/commands") as typeof import("../../../dev/commands");
   const { ExpectedError } = require("../../../cli/lib/exit") as typeof import("../../../cli/lib/exit");
   const { ConfigError } = require("../../../config/error") as typeof import("../../../config/error");
   const { CommanderError } = require("commander") as typeof import("commander");
@@ -33,7 +33,7 @@ export async function run(...args: readonly string[]): Promise<Ended> {
   const before = process.exitCode;
   process.exitCode = undefined;
   try {
-    await allCommands().parseAsync(args, { from: "user" });
+    await createCheckoutCommandLine().parseAsync(args, { from: "user" });
     return { code: Number(process.exitCode ?? 2), ...printed };
   } catch (error) {
     if (error instanceof CommanderError) return { code: error.exitCode === 0 ? 0 : 2, ...printed };
@@ -48,9 +48,9 @@ export async function run(...args: readonly string[]): Promise<Ended> {
 }
 
 /** Runs a command in a child process, as npm starts it. */
-export function started(args: readonly string[], folder = ROOT): Ended {
+export function runCommandInChildProcess(args: readonly string[], folder = PALISADE_ROOT): CommandOutput {
   const { FORCE_COLOR: _, ...env } = process.env;
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "cli", "start.mjs"), ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(PALISADE_ROOT, "cli", "start.mjs"), ...args], {
     cwd: folder,
     env,
     encoding: "utf8",

@@ -1,30 +1,30 @@
 /** Records one component and finds its resources by type and logical name. */
-import type { DeploymentResource } from "../../../cli/offline/deployment";
-import { type RecordedStack, type RecordOptions, record } from "../../../cli/offline/recorder";
-import { inClear } from "../../../cli/offline/secret-marks";
+import type { RecordedResource } from "../../../cli/offline/deployment";
+import { type RecordedStack, type RecordingOptions, recordResources } from "../../../cli/offline/recorder";
+import { unwrapSecrets } from "../../../cli/offline/secret-marks";
 import type { PropertyMap } from "../../../model/state";
 
 /** The resources that a program registered in an offline preview, with methods to look them up. */
-export class Recording {
+export class ProgramRecording {
   readonly stack: RecordedStack;
-  private readonly resources: readonly DeploymentResource[];
+  private readonly resources: readonly RecordedResource[];
 
   private constructor(stack: RecordedStack) {
     this.stack = stack;
     this.resources = stack.deployment.deployment.resources;
   }
 
-  static async of(program: () => unknown, options: Partial<RecordOptions> = {}): Promise<Recording> {
-    return new Recording(await record({ project: "palisade", stack: "test", ...options }, program));
+  static async of(program: () => unknown, options: Partial<RecordingOptions> = {}): Promise<ProgramRecording> {
+    return new ProgramRecording(await recordResources({ project: "palisade", stack: "test", ...options }, program));
   }
 
   /** Returns the resources of a type token, such as "aws:kms/key:Key". */
-  all(type: string): readonly DeploymentResource[] {
+  all(type: string): readonly RecordedResource[] {
     return this.resources.filter((resource) => resource.type === type);
   }
 
   /** Returns the resource with this type and logical name. Throws if there is none. */
-  one(type: string, name: string): DeploymentResource {
+  one(type: string, name: string): RecordedResource {
     const found = this.all(type).find((resource) => resource.urn.endsWith(`::${name}`));
     if (found === undefined) {
       throw new Error(`no ${type} named ${name}; there are: ${this.names(type).join(", ") || "none"}`);
@@ -42,12 +42,12 @@ export class Recording {
   }
 
   /** Returns a resource's inputs and outputs as the provider sees them, with secrets in plain text. */
-  inClear(type: string, name: string): Pick<DeploymentResource, "inputs" | "outputs"> {
+  inClear(type: string, name: string): Pick<RecordedResource, "inputs" | "outputs"> {
     const { urn } = this.one(type, name);
-    const found = this.stack.judged.deployment.resources.find((resource) => resource.urn === urn);
+    const found = this.stack.withSecrets.deployment.resources.find((resource) => resource.urn === urn);
     return {
-      inputs: inClear(found?.inputs ?? {}) as PropertyMap,
-      outputs: inClear(found?.outputs ?? {}) as PropertyMap,
+      inputs: unwrapSecrets(found?.inputs ?? {}) as PropertyMap,
+      outputs: unwrapSecrets(found?.outputs ?? {}) as PropertyMap,
     };
   }
 

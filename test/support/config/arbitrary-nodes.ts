@@ -5,17 +5,17 @@ import type { ConfigInput } from "./arbitrary";
 type Pool = ConfigInput["workers"][number];
 
 /** The settings of the rest of the configuration that the generated nodes must fit. */
-export interface NodeBasis {
+export interface NodeConstraints {
   readonly zones: readonly string[];
   readonly architecture: "amd64" | "arm64";
   readonly disposable: boolean;
 }
 
-const TYPES = {
+const INSTANCE_TYPES = {
   amd64: ["m7i.large", "c7i.2xlarge", "r6a.4xlarge", "m5d.metal"],
   arm64: ["m7g.large", "c7gn.xlarge", "im4gn.2xlarge"],
 } as const;
-const BURSTABLE = { amd64: "t3.large", arm64: "t4g.large" } as const;
+const BURSTABLE_TYPES = { amd64: "t3.large", arm64: "t4g.large" } as const;
 
 const volume = fc
   .integer({ min: 20, max: 16384 })
@@ -29,7 +29,7 @@ const volume = fc
       ),
   );
 
-const pool = (name: string, types: readonly string[]) =>
+const generatePool = (name: string, types: readonly string[]) =>
   fc.tuple(fc.nat(40), fc.nat(40), fc.integer({ min: 1, max: 40 })).chain(([one, two, three]) => {
     const [min = 0, size = 0, max = 1] = [one, two, three].sort((left, right) => left - right);
     return fc.record(
@@ -51,7 +51,7 @@ const pool = (name: string, types: readonly string[]) =>
   });
 
 /** Changes a pool so that it starts with at least one node that accepts pods without tolerations. */
-function withRoom({ size, taints = [], ...rest }: Pool): Pool {
+function withSchedulableNode({ size, taints = [], ...rest }: Pool): Pool {
   return {
     ...rest,
     size: Math.max(size, 1),
@@ -59,13 +59,15 @@ function withRoom({ size, taints = [], ...rest }: Pool): Pool {
   };
 }
 
-export function nodes(from: NodeBasis): fc.Arbitrary<Pick<ConfigInput, "controlPlane" | "workers">> {
-  const counts = from.disposable ? ([1, 3, 5] as const) : ([3, 5] as const);
-  const types = from.disposable
-    ? [...TYPES[from.architecture], BURSTABLE[from.architecture]]
-    : TYPES[from.architecture];
+export function generateNodeSettings(
+  constraints: NodeConstraints,
+): fc.Arbitrary<Pick<ConfigInput, "controlPlane" | "workers">> {
+  const counts = constraints.disposable ? ([1, 3, 5] as const) : ([3, 5] as const);
+  const types = constraints.disposable
+    ? [...INSTANCE_TYPES[constraints.architecture], BURSTABLE_TYPES[constraints.architecture]]
+    : INSTANCE_TYPES[constraints.architecture];
   const spreadOverZones = (count: number) =>
-    Array.from({ length: count }, (_, index) => from.zones[(index + 1) % from.zones.length] ?? "");
+    Array.from({ length: count }, (_, index) => constraints.zones[(index + 1) % constraints.zones.length] ?? "");
   const controlPlane = fc
     .record({
       count: fc.constantFrom(...counts),
@@ -77,8 +79,11 @@ export function nodes(from: NodeBasis): fc.Arbitrary<Pick<ConfigInput, "controlP
   const workers = fc
     .uniqueArray(fc.constantFrom("general", "ingress", "gpu-1", "a", "batch"), { minLength: 1, maxLength: 4 })
     .chain((names) =>
-      fc.tuple(fc.nat(names.length - 1), fc.tuple(...names.map((name) => pool(name, TYPES[from.architecture])))),
+      fc.tuple(
+        fc.nat(names.length - 1),
+        fc.tuple(...names.map((name) => generatePool(name, INSTANCE_TYPES[constraints.architecture]))),
+      ),
     )
-    .map(([open, pools]) => pools.map((one, index) => (index === open ? withRoom(one) : one)));
+    .map(([open, pools]) => pools.map((one, index) => (index === open ? withSchedulableNode(one) : one)));
   return fc.record({ controlPlane, workers });
 }

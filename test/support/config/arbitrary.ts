@@ -1,13 +1,13 @@
 /** Generates valid configurations, as a user would write them, for property tests. */
 import fc from "fast-check";
 import type { z } from "zod";
-import { arnPartition, REGIONS, zonesOf } from "../../../config/schema/regions";
-import { REQUIRED_MIRRORS } from "../../../config/schema/registry-schema";
-import type { configSchema } from "../../../config/schema/schema";
-import { type NodeBasis, nodes } from "./arbitrary-nodes";
+import { getArnPartition, KNOWN_AWS_REGIONS, listRegionZones } from "../../../config/schema/regions";
+import { REGISTRIES_REQUIRING_MIRRORS } from "../../../config/schema/registry-schema";
+import type { stackConfigSchema } from "../../../config/schema/schema";
+import { generateNodeSettings, type NodeConstraints } from "./arbitrary-nodes";
 
 /** The settings as they are written in a stack file, before defaults are applied. */
-export type ConfigInput = z.input<typeof configSchema>;
+export type ConfigInput = z.input<typeof stackConfigSchema>;
 
 const hex = (length: number) =>
   fc.string({ unit: fc.constantFrom(..."0123456789abcdef"), minLength: length, maxLength: length });
@@ -26,7 +26,7 @@ const version = fc.oneof(
 );
 
 /** The choices that are generated first, because several sections depend on them. */
-interface Basis extends NodeBasis {
+interface BaseChoices extends NodeConstraints {
   readonly region: string;
   readonly id: string;
   readonly isolated: boolean;
@@ -35,11 +35,11 @@ interface Basis extends NodeBasis {
   readonly admin: boolean;
 }
 
-const basis: fc.Arbitrary<Basis> = fc.constantFrom(...REGIONS).chain((region) =>
+const baseChoicesArbitrary: fc.Arbitrary<BaseChoices> = fc.constantFrom(...KNOWN_AWS_REGIONS).chain((region) =>
   fc.boolean().chain((disposable) =>
     fc.record({
       region: fc.constant(region),
-      zones: fc.subarray([...zonesOf(region)], { minLength: disposable ? 1 : 2 }),
+      zones: fc.subarray([...listRegionZones(region)], { minLength: disposable ? 1 : 2 }),
       id: accountId,
       architecture: fc.constantFrom("amd64" as const, "arm64" as const),
       isolated: fc.boolean(),
@@ -51,7 +51,7 @@ const basis: fc.Arbitrary<Basis> = fc.constantFrom(...REGIONS).chain((region) =>
   ),
 );
 
-function certificate({ region, id }: Basis): fc.Arbitrary<string> {
+function generateCertificateArn({ region, id }: BaseChoices): fc.Arbitrary<string> {
   return hex(32).map((digits) => {
     const uuid = [
       digits.slice(0, 8),
@@ -60,21 +60,21 @@ function certificate({ region, id }: Basis): fc.Arbitrary<string> {
       digits.slice(16, 20),
       digits.slice(20),
     ].join("-");
-    return `arn:${arnPartition(region)}:acm:${region}:${id}:certificate/${uuid}`;
+    return `arn:${getArnPartition(region)}:acm:${region}:${id}:certificate/${uuid}`;
   });
 }
 
 const amiId = fc.oneof(hex(8), hex(17)).map((digits) => ({ id: `ami-${digits}` }));
 
-function access(from: Basis): fc.Arbitrary<ConfigInput["access"]> {
+function generateAccess(choices: BaseChoices): fc.Arbitrary<ConfigInput["access"]> {
   const bastion = fc.record(
     { image: amiId, instanceType: fc.constantFrom("t3.micro", "t3.small") },
     { requiredKeys: ["image"] },
   );
   const clientVpn = fc
     .record({
-      server: certificate(from),
-      ca: certificate(from),
+      server: generateCertificateArn(choices),
+      ca: generateCertificateArn(choices),
       saml: fc.boolean(),
       group: fc.boolean(),
       hours: fc.constantFrom(8 as const, 10 as const, 12 as const, 24 as const),
@@ -85,24 +85,26 @@ function access(from: Basis): fc.Arbitrary<ConfigInput["access"]> {
       serverCertificateArn: server,
       clientCaCertificateArn: ca,
       sessionHours: hours,
-      ...(saml ? { samlProviderArn: `arn:${arnPartition(from.region)}:iam::${from.id}:saml-provider/vpn` } : {}),
+      ...(saml
+        ? { samlProviderArn: `arn:${getArnPartition(choices.region)}:iam::${choices.id}:saml-provider/vpn` }
+        : {}),
       ...(saml && group ? { accessGroupId: "operators" } : {}),
     }));
   // The allowlist is shorter if there are admin networks, because both share the entries of one network ACL.
-  const api = from.isolated
+  const api = choices.isolated
     ? fc.constant({ exposure: "private" as const })
     : fc.oneof(
         fc.constant({ exposure: "private" as const }),
         fc
-          .uniqueArray(octet, { minLength: 1, maxLength: from.admin ? 4 : 8 })
+          .uniqueArray(octet, { minLength: 1, maxLength: choices.admin ? 4 : 8 })
           .map((thirds) => ({ exposure: "allow-list" as const, cidrs: thirds.map((third) => `203.0.${third}.0/24`) })),
       );
-  const ways = fc.oneof(
+  const accessMethods = fc.oneof(
     bastion.map((one) => ({ bastion: one })),
     clientVpn.map((one) => ({ clientVpn: one })),
     fc.record({ bastion, clientVpn }),
   );
-  const admin = from.admin
+  const admin = choices.admin
     ? fc.record({
         adminCidrs: fc
           .uniqueArray(octet, { minLength: 1, maxLength: 4 })
@@ -110,12 +112,14 @@ function access(from: Basis): fc.Arbitrary<ConfigInput["access"]> {
         transitGatewayId: hex(17).map((digits) => `tgw-${digits}`),
       })
     : fc.constant({});
-  return fc.tuple(ways, admin, api).map(([way, networks, exposure]) => ({ ...way, ...networks, api: exposure }));
+  return fc
+    .tuple(accessMethods, admin, api)
+    .map(([accessMethod, networks, exposure]) => ({ ...accessMethod, ...networks, api: exposure }));
 }
 
-function logs(from: Basis): fc.Arbitrary<NonNullable<ConfigInput["logs"]>> {
-  const cidrs = from.isolated ? [`10.${from.vpcSecond}.0.16/28`] : ["198.51.100.0/28", "192.0.2.7/32"];
-  const address = from.isolated ? `10.${from.vpcSecond}.0.20` : "198.51.100.3";
+function generateLogs(choices: BaseChoices): fc.Arbitrary<NonNullable<ConfigInput["logs"]>> {
+  const cidrs = choices.isolated ? [`10.${choices.vpcSecond}.0.16/28`] : ["198.51.100.0/28", "192.0.2.7/32"];
+  const address = choices.isolated ? `10.${choices.vpcSecond}.0.20` : "198.51.100.3";
   return fc.record(
     {
       retentionDays: fc.constantFrom(1, 90, 365, 400, 3653),
@@ -129,12 +133,14 @@ function logs(from: Basis): fc.Arbitrary<NonNullable<ConfigInput["logs"]>> {
         { mode: "own" as const },
         {
           mode: "existing" as const,
-          arn: `arn:${arnPartition(from.region)}:cloudtrail:${from.region}:999988887777:trail/organization`,
+          arn: `arn:${getArnPartition(choices.region)}:cloudtrail:${choices.region}:999988887777:trail/organization`,
         },
       ),
-      alarmEmails: from.disposable ? fc.constantFrom([], ["alarms@example.com"]) : fc.constant(["alarms@example.com"]),
+      alarmEmails: choices.disposable
+        ? fc.constantFrom([], ["alarms@example.com"])
+        : fc.constant(["alarms@example.com"]),
     },
-    { requiredKeys: from.disposable ? [] : ["alarmEmails"] },
+    { requiredKeys: choices.disposable ? [] : ["alarmEmails"] },
   );
 }
 
@@ -168,11 +174,11 @@ const nodeTrust = fc.record(
   { requiredKeys: [] },
 );
 
-function config(from: Basis): fc.Arbitrary<ConfigInput> {
+function generateConfig(choices: BaseChoices): fc.Arbitrary<ConfigInput> {
   const parts = fc.record({
-    access: access(from),
-    logs: logs(from),
-    nodes: nodes(from),
+    access: generateAccess(choices),
+    logs: generateLogs(choices),
+    nodes: generateNodeSettings(choices),
     version,
     schematic: hex(64),
     image: amiId,
@@ -181,10 +187,10 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
   const switches = fc.record({
     nat: fc.constantFrom("per-zone" as const, "single" as const),
     // An isolated network needs all endpoints, because it has no other route to AWS.
-    endpoints: from.isolated ? fc.constant("all" as const) : fc.constantFrom("all" as const, "s3" as const),
+    endpoints: choices.isolated ? fc.constant("all" as const) : fc.constantFrom("all" as const, "s3" as const),
     large: fc.boolean(),
     // KubeSpan needs the discovery service, which an isolated network does not reach.
-    encryption: from.isolated
+    encryption: choices.isolated
       ? fc.constantFrom({}, { wireGuard: true }, { diskKey: "tpm" as const })
       : fc.constantFrom({}, { kubeSpan: true }, { wireGuard: true }, { diskKey: "tpm" as const }),
     talos: nodeTrust,
@@ -195,28 +201,30 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
     copies: fc.boolean(),
     buckets: fc.boolean(),
   });
-  const mirrors = fc.boolean().map((extra) => [...REQUIRED_MIRRORS, ...(extra ? ["registry.example.com:5000"] : [])]);
+  const mirrors = fc
+    .boolean()
+    .map((extra) => [...REGISTRIES_REQUIRING_MIRRORS, ...(extra ? ["registry.example.com:5000"] : [])]);
   return fc.tuple(parts, switches, mirrors).map(([part, on, registries]) => {
-    const samePartition = REGIONS.find(
-      (region) => region !== from.region && arnPartition(region) === arnPartition(from.region),
+    const samePartition = KNOWN_AWS_REGIONS.find(
+      (region) => region !== choices.region && getArnPartition(region) === getArnPartition(choices.region),
     );
     return {
       account: {
-        id: from.id,
-        region: from.region,
-        zones: [...from.zones],
+        id: choices.id,
+        region: choices.region,
+        zones: [...choices.zones],
         ...(on.copies && samePartition !== undefined ? { backupRegions: [samePartition] } : {}),
         ...(on.deployRole
-          ? { deployRoleArns: [`arn:${arnPartition(from.region)}:iam::${from.id}:role/ci/deployer`] }
+          ? { deployRoleArns: [`arn:${getArnPartition(choices.region)}:iam::${choices.id}:role/ci/deployer`] }
           : {}),
         ...(on.boundary
-          ? { permissionsBoundaryArn: `arn:${arnPartition(from.region)}:iam::${from.id}:policy/ci/boundary` }
+          ? { permissionsBoundaryArn: `arn:${getArnPartition(choices.region)}:iam::${choices.id}:policy/ci/boundary` }
           : {}),
       },
       network: {
         // The associations of a Client VPN need larger subnets than a /20 VPC has.
-        vpcCidr: `10.${from.vpcSecond}.0.0/${part.access.clientVpn === undefined ? from.vpcPrefix : Math.min(19, from.vpcPrefix)}`,
-        mode: from.isolated ? "isolated" : "public-egress",
+        vpcCidr: `10.${choices.vpcSecond}.0.0/${part.access.clientVpn === undefined ? choices.vpcPrefix : Math.min(19, choices.vpcPrefix)}`,
+        mode: choices.isolated ? "isolated" : "public-egress",
         nat: on.nat,
         endpoints: part.access.clientVpn === undefined ? on.endpoints : "all",
         ...(on.buckets ? { workloadBuckets: ["example-shop-images", "example.logs"] } : {}),
@@ -229,40 +237,46 @@ function config(from: Basis): fc.Arbitrary<ConfigInput> {
         ...on.talos,
         ...(on.discoveryOff && !("kubeSpan" in on.encryption) ? { discovery: "off" as const } : {}),
         version: part.version.talos,
-        architecture: from.architecture,
+        architecture: choices.architecture,
         schematic: part.schematic,
         image:
-          part.official && arnPartition(from.region) === "aws"
-            ? { owner: "540036508848", name: `talos-${part.version.talos}-${from.region}-${from.architecture}` }
+          part.official && getArnPartition(choices.region) === "aws"
+            ? { owner: "540036508848", name: `talos-${part.version.talos}-${choices.region}-${choices.architecture}` }
             : part.image,
       },
       kubernetes: { version: part.version.kubernetes },
       ...part.nodes,
-      ...(from.isolated
+      ...(choices.isolated
         ? {
             registryMirrors: registries.map((registry) => ({
               registry,
               endpoint: `https://mirror.example.com/${registry.split(":")[0]}`,
-              cidrs: [`10.${from.vpcSecond}.0.32/28`],
+              cidrs: [`10.${choices.vpcSecond}.0.32/28`],
             })),
           }
         : {}),
       logs: part.logs,
       encryption: on.encryption,
-      protection: { deletionProtection: on.protect, disposable: from.disposable },
+      protection: { deletionProtection: on.protect, disposable: choices.disposable },
       tags: { owner: "platform", "cost-center": "4711", "data-class": "internal" },
     };
   });
 }
 
 /** Generates configurations that pass validation and can be planned. */
-export const validConfig: fc.Arbitrary<ConfigInput> = basis.chain(config);
+export const validConfigArbitrary: fc.Arbitrary<ConfigInput> = baseChoicesArbitrary.chain(generateConfig);
 
 /** Generates valid stack names. */
-export const environmentName: fc.Arbitrary<string> = fc.constantFrom("staging", "prod", "a", "dev-1", "abcdefghijkl");
+export const environmentNameArbitrary: fc.Arbitrary<string> = fc.constantFrom(
+  "staging",
+  "prod",
+  "a",
+  "dev-1",
+  "abcdefghijkl",
+);
 
 /** Converts settings to the flat map of strings that `pulumi.runtime.allConfig()` returns. */
-export function flat(input: Readonly<Record<string, unknown>>): Record<string, string> {
+export function toFlatConfigMap(input: Readonly<Record<string, unknown>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(input).map(([name, value]) => [
       `palisade:${name}`,

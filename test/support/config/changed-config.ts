@@ -1,9 +1,9 @@
 /** Generates configurations with random mistakes, for property tests. */
 import fc from "fast-check";
-import { validConfig } from "./arbitrary";
+import { validConfigArbitrary } from "./arbitrary";
 
 /** Generates values that are invalid for most keys. Some of them are nearly valid. */
-const wrong: fc.Arbitrary<unknown> = fc.oneof(
+const invalidValueArbitrary: fc.Arbitrary<unknown> = fc.oneof(
   fc.jsonValue({ maxDepth: 2 }),
   fc.constantFrom(
     ...[
@@ -43,7 +43,7 @@ const wrong: fc.Arbitrary<unknown> = fc.oneof(
   ),
 );
 
-type Step = {
+type ConfigMutation = {
   readonly at: number;
   readonly depth: number;
   readonly kind: "replace" | "remove" | "add" | "repeat";
@@ -51,36 +51,36 @@ type Step = {
   readonly name: string;
 };
 
-const step: fc.Arbitrary<Step> = fc.record({
+const mutationArbitrary: fc.Arbitrary<ConfigMutation> = fc.record({
   at: fc.nat(1_000_000),
   depth: fc.nat(4),
   kind: fc.constantFrom("replace", "remove", "add", "repeat"),
-  value: wrong,
+  value: invalidValueArbitrary,
   name: fc.oneof(fc.string({ maxLength: 8 }), fc.constantFrom("cidrs", "__proto__", "toString", "regoin", "password")),
 });
 
-function change(target: unknown, { at, depth, kind, value, name }: Step): unknown {
+function applyMutation(target: unknown, { at, depth, kind, value, name }: ConfigMutation): unknown {
   if (typeof target !== "object" || target === null) return kind === "remove" ? undefined : value;
   const entries: [string, unknown][] = Object.entries(target);
   const index = entries.length === 0 ? 0 : at % entries.length;
   const chosen = entries[index];
-  const list = Array.isArray(target);
-  const rebuilt = (next: readonly [string, unknown][]) =>
-    list ? next.map(([, child]) => child) : Object.fromEntries(next);
-  if (kind === "add") return rebuilt([...entries, [name, value]]);
+  const isList = Array.isArray(target);
+  const rebuild = (next: readonly [string, unknown][]) =>
+    isList ? next.map(([, child]) => child) : Object.fromEntries(next);
+  if (kind === "add") return rebuild([...entries, [name, value]]);
   if (chosen === undefined) return value;
   const withChosenValue = (next: unknown) =>
-    rebuilt(entries.map((entry, other) => (other === index ? [entry[0], next] : entry)));
+    rebuild(entries.map((entry, other) => (other === index ? [entry[0], next] : entry)));
   if (depth > 0) {
-    return withChosenValue(change(chosen[1], { at: Math.floor(at / 7), depth: depth - 1, kind, value, name }));
+    return withChosenValue(applyMutation(chosen[1], { at: Math.floor(at / 7), depth: depth - 1, kind, value, name }));
   }
-  if (kind === "remove") return rebuilt(entries.filter((_, other) => other !== index));
-  if (kind === "repeat") return rebuilt([...entries, chosen]);
+  if (kind === "remove") return rebuild(entries.filter((_, other) => other !== index));
+  if (kind === "repeat") return rebuild([...entries, chosen]);
   return withChosenValue(value);
 }
 
 /** Generates a valid configuration and applies one to four random changes, most of which make it invalid. */
-export const changedConfig: fc.Arbitrary<Readonly<Record<string, unknown>>> = fc
-  .tuple(validConfig, fc.array(step, { minLength: 1, maxLength: 4 }))
-  .map(([input, steps]) => steps.reduce<unknown>(change, input))
+export const mutatedConfigArbitrary: fc.Arbitrary<Readonly<Record<string, unknown>>> = fc
+  .tuple(validConfigArbitrary, fc.array(mutationArbitrary, { minLength: 1, maxLength: 4 }))
+  .map(([input, mutations]) => mutations.reduce<unknown>(applyMutation, input))
   .map((input) => (typeof input === "object" && input !== null && !Array.isArray(input) ? { ...input } : {}));

@@ -9,7 +9,7 @@ const LAYOUT = {
 } as const satisfies Record<string, readonly [number, (index: number) => string]>;
 
 /** Returns the subnets of the VPC's first zones, ordered by tier and then by zone. */
-export function listSubnets(zones = 3) {
+export function listExistingVpcSubnets(zones = 3) {
   return Object.entries(LAYOUT).flatMap(([tier, [digit, locate]]) =>
     ZONES.slice(0, zones).map((zone, index) => ({
       tier,
@@ -20,6 +20,6 @@ export function listSubnets(zones = 3) {
   );
 }
 
-export function describeNetwork(zones = 3) {
-  return { vpcId: "vpc-0a1b2c3d", vpcCidr: "10.60.0.0/22", subnets: listSubnets(zones) };
+export function createExistingVpcSection(zones = 3) {
+  return { vpcId: "vpc-0a1b2c3d", vpcCidr: "10.60.0.0/22", subnets: listExistingVpcSubnets(zones) };
 }

@@ -2,9 +2,9 @@
 
 import { ConfigError, formatProblem } from "../../../config/error";
 import { checkConfig } from "../../../config/read/check";
-import { type ConfigInput, flat } from "./arbitrary";
+import { type ConfigInput, toFlatConfigMap } from "./arbitrary";
 
-export function sample(): ConfigInput {
+export function createSampleConfig(): ConfigInput {
   return {
     account: { id: "111122223333", region: "eu-central-1", zones: ["eu-central-1a", "eu-central-1b", "eu-central-1c"] },
     network: { vpcCidr: "10.20.0.0/16" },
@@ -18,10 +18,10 @@ export function sample(): ConfigInput {
 }
 
 /** An edit that sets the value at a path such as "workers.0.size". The value undefined removes the key. */
-export type Edit = readonly [path: string, value: unknown];
+export type ConfigEdit = readonly [path: string, value: unknown];
 
-export function edited(edits: readonly Edit[]): Record<string, unknown> {
-  const root: Record<string, unknown> = { ...sample() };
+export function createEditedSample(edits: readonly ConfigEdit[]): Record<string, unknown> {
+  const root: Record<string, unknown> = { ...createSampleConfig() };
   for (const [path, value] of edits) {
     const parts = path.split(".");
     const last = parts.pop() ?? "";
@@ -37,7 +37,7 @@ export function edited(edits: readonly Edit[]): Record<string, unknown> {
 }
 
 /** Validates a flat configuration map, and returns the messages of its problems in the order they are reported. */
-export function messagesOf(
+export function listValidationMessages(
   values: Record<string, string>,
   secretKeys: readonly string[] = [],
   environment = "staging",
@@ -51,6 +51,6 @@ export function messagesOf(
   }
 }
 
-export function messagesAfter(...edits: readonly Edit[]): readonly string[] {
-  return messagesOf(flat(edited(edits)));
+export function listMessagesAfterEdits(...edits: readonly ConfigEdit[]): readonly string[] {
+  return listValidationMessages(toFlatConfigMap(createEditedSample(edits)));
 }

@@ -2,9 +2,9 @@
  * Configurations of environments in one account that differ as real ones do. Anything that their plans share, they
  * would also share in AWS.
  */
-import { SAMPLE_RECIPIENTS } from "../../../config/schema/backups-schema";
+import { SAMPLE_AGE_RECIPIENTS } from "../../../config/schema/backups-schema";
 import type { StackConfig } from "../../../config/schema/schema";
-import { parseConfig } from "./stack-config";
+import { parseTestConfig } from "./stack-config";
 
 const shared = {
   account: { id: "111122223333", region: "eu-central-1", zones: ["eu-central-1a", "eu-central-1b"] },
@@ -12,7 +12,7 @@ const shared = {
   talos: { version: "v1.14.1", image: { id: "ami-0123456789abcdef1" }, schematic: "0".repeat(64) },
   logs: { retentionDays: 90, alarmEmails: ["platform@example.com"] },
   tags: { owner: "platform" },
-  backups: { recipients: [SAMPLE_RECIPIENTS.snapshots], secretsRecipients: [SAMPLE_RECIPIENTS.secrets] },
+  backups: { recipients: [SAMPLE_AGE_RECIPIENTS.snapshots], secretsRecipients: [SAMPLE_AGE_RECIPIENTS.secrets] },
 };
 
 const clientVpn = {
@@ -21,14 +21,14 @@ const clientVpn = {
   clientCaCertificateArn: "arn:aws:acm:eu-central-1:111122223333:certificate/9abcdef0-1234-4567-89ab-cdef01234567",
 };
 
-export const staging: StackConfig = parseConfig("staging", {
+export const stagingConfig: StackConfig = parseTestConfig("staging", {
   ...shared,
   network: { vpcCidr: "10.20.0.0/16", nat: "single" },
   protection: { deletionProtection: false },
 });
 
 /** A configuration with a Client VPN besides the bastion, longer log retention, and backups in two other regions. */
-export const prod: StackConfig = parseConfig("prod", {
+export const prodConfig: StackConfig = parseTestConfig("prod", {
   ...shared,
   account: { ...shared.account, backupRegions: ["eu-west-1", "eu-north-1"] },
   access: { ...shared.access, clientVpn },
@@ -36,7 +36,7 @@ export const prod: StackConfig = parseConfig("prod", {
 });
 
 /** A disposable configuration with an existing trail, and with a Client VPN as its only access method. */
-export const disposable: StackConfig = parseConfig("drill", {
+export const disposableConfig: StackConfig = parseTestConfig("drill", {
   ...shared,
   account: { ...shared.account, region: "us-east-1", zones: ["us-east-1a"] },
   access: { clientVpn },

@@ -1,9 +1,9 @@
 /** Simulates AWS requests against IAM policies with @cloud-copilot/iam-simulate. */
 import { createValidatedPolicy } from "@cloud-copilot/iam-policy";
 import { anonymousPrincipal, runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
-import type { Statement } from "../../../model/iam/iam-document";
+import type { IamPolicyStatement } from "../../../model/iam/iam-document";
 
-export interface Request {
+export interface SimulatedRequest {
   /** A principal ARN, a service principal, or "*" for an anonymous caller. */
   readonly principal?: string;
   readonly action: string;
@@ -12,18 +12,18 @@ export interface Request {
   readonly context?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export interface Document {
-  readonly Statement: readonly (Partial<Statement> & Pick<Statement, "Action">)[];
+export interface SimulatedPolicyDocument {
+  readonly Statement: readonly (Partial<IamPolicyStatement> & Pick<IamPolicyStatement, "Action">)[];
 }
 
 const DECISIONS = { Allowed: "allowed", ExplicitlyDenied: "denied", ImplicitlyDenied: "not allowed" } as const;
 /** The result of a simulated request. "denied" is an explicit deny, which no other IAM policy can override. */
-export type Decision = (typeof DECISIONS)[keyof typeof DECISIONS];
+export type IamDecision = (typeof DECISIONS)[keyof typeof DECISIONS];
 
 const ALLOW_ALL = { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" }] } as const;
 
 /** Returns the decision of a single identity or resource policy on a request. */
-export function decide(document: Document, request: Request): Decision {
+export function simulateSinglePolicy(document: SimulatedPolicyDocument, request: SimulatedRequest): IamDecision {
   const { principal = "arn:aws:iam::111122223333:role/caller", action, resource, context = {} } = request;
   const isResourcePolicy = document.Statement.some(({ Principal }) => Principal !== undefined);
   const policy =
@@ -34,7 +34,7 @@ export function decide(document: Document, request: Request): Decision {
   const keyPolicy = { Statement: [{ ...ALLOW_ALL.Statement[0], Principal: { AWS: accountId } }] };
   const impliedPolicy = action.startsWith("kms:") ? keyPolicy : undefined;
   const attached = isResourcePolicy ? policy : impliedPolicy;
-  return simulate(
+  return simulatePolicySet(
     {
       principal,
       action,
@@ -46,21 +46,24 @@ export function decide(document: Document, request: Request): Decision {
   );
 }
 
-export interface Policies {
-  readonly identity: Document;
-  readonly boundary?: Document | undefined;
-  readonly resource?: Document | undefined;
+export interface SimulatedPolicySet {
+  readonly identity: SimulatedPolicyDocument;
+  readonly boundary?: SimulatedPolicyDocument | undefined;
+  readonly resource?: SimulatedPolicyDocument | undefined;
 }
 
 /**
  * Returns the decision of an identity policy, a boundary and a resource policy together. The account `accountId` owns
  * the resource.
  */
-export function simulate(
-  { principal, action, resource, accountId, context }: Required<Request> & { readonly accountId: string },
-  policies: Policies,
-): Decision {
-  const prepare = (document: Document) => ({ Version: "2012-10-17", Statement: selectStatements(document, action) });
+export function simulatePolicySet(
+  { principal, action, resource, accountId, context }: Required<SimulatedRequest> & { readonly accountId: string },
+  policies: SimulatedPolicySet,
+): IamDecision {
+  const prepare = (document: SimulatedPolicyDocument) => ({
+    Version: "2012-10-17",
+    Statement: selectStatements(document, action),
+  });
   // "Unsafe" only skips the validation of the request. It is synchronous, and keeps encryption contexts.
   const result = runUnsafeSimulation(
     {
@@ -91,7 +94,10 @@ export function simulate(
  * Returns the statements that may apply to the action. The others are left out, because the simulator analyzes each
  * statement in full.
  */
-function selectStatements({ Statement }: Document, action: string): Document["Statement"] {
+function selectStatements(
+  { Statement }: SimulatedPolicyDocument,
+  action: string,
+): SimulatedPolicyDocument["Statement"] {
   const wanted = action.toLowerCase();
   return Statement.flatMap((statement) => {
     const Action = [statement.Action].flat().filter((one) => one.toLowerCase() === wanted || /[*?]/.test(one));

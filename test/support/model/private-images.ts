@@ -1,9 +1,9 @@
 /** Creates a configuration with an ECR image source and a registry login. */
 import type { StackConfig } from "../../../config/schema/schema";
-import { everyAddOn, stackConfig } from "./stack-config";
+import { createStackConfig, enableAllAddOns } from "./stack-config";
 
 export function createPrivateImagesConfig(version = "v1.14.1", revision = 1): StackConfig {
-  const base = everyAddOn(stackConfig());
+  const base = enableAllAddOns(createStackConfig());
   return {
     ...base,
     talos: { ...base.talos, version },

@@ -5,20 +5,20 @@ import { applicationsSchema } from "../../../config/schema/applications-schema";
 import { gitOpsSchema } from "../../../config/schema/git-ops-schema";
 import { siemSchema } from "../../../config/schema/logs-schema";
 import { workerPoolSchema } from "../../../config/schema/node-schema";
-import { mirrorSchema } from "../../../config/schema/registry-schema";
-import { configSchema, type StackConfig } from "../../../config/schema/schema";
+import { registryMirrorSchema } from "../../../config/schema/registry-schema";
+import { type StackConfig, stackConfigSchema } from "../../../config/schema/schema";
 
-export const ADMIN_POOL = ["10.200.0.0/16", "10.201.0.0/16", "172.20.0.0/14", "192.168.8.0/24"];
-export const CLIENT_POOL = ["198.51.100.0/24", "203.0.113.0/25", "192.0.2.7/32", "203.0.113.128/28"];
-const WEB_POOL = ["10.202.0.0/16", "192.168.16.0/20"];
+export const ADMIN_CIDR_CHOICES = ["10.200.0.0/16", "10.201.0.0/16", "172.20.0.0/14", "192.168.8.0/24"];
+export const API_CLIENT_CIDR_CHOICES = ["198.51.100.0/24", "203.0.113.0/25", "192.0.2.7/32", "203.0.113.128/28"];
+const APPLICATION_CIDR_CHOICES = ["10.202.0.0/16", "192.168.16.0/20"];
 /**
  * CIDRs for a SIEM collector: behind the transit gateway, on the internet, and in the VPC of `DEFAULT_NETWORK_OPTIONS`.
  */
-export const SIEM_POOL = ["10.220.4.0/24", "192.0.2.128/26", "10.40.112.0/24"];
-export const MIRROR_POOL = ["10.230.0.0/24", "192.0.2.64/28"];
+export const SIEM_CIDR_CHOICES = ["10.220.4.0/24", "192.0.2.128/26", "10.40.112.0/24"];
+export const MIRROR_CIDR_CHOICES = ["10.230.0.0/24", "192.0.2.64/28"];
 
 /** The settings that affect the network, in a short form from which `createStackConfig` builds a configuration. */
-export interface Switches {
+export interface NetworkOptions {
   readonly mode: "public-egress" | "isolated";
   readonly nat: "per-zone" | "single";
   readonly endpoints?: "all" | "s3";
@@ -37,7 +37,7 @@ export interface Switches {
   readonly dnsZone?: string;
 }
 
-export const PLAIN: Switches = {
+export const DEFAULT_NETWORK_OPTIONS: NetworkOptions = {
   mode: "public-egress",
   nat: "per-zone",
   vpcCidr: "10.40.0.0/16",
@@ -55,10 +55,13 @@ const POOL = { name: "web", instanceType: "m7i.large", size: 3, min: 3, max: 9 }
  * Returns a configuration with the given sections and the schema's defaults. The result has no pool, although a stack
  * file needs one.
  */
-export function parseConfig(environment: string, sections: Partial<z.input<typeof configSchema>> = {}): StackConfig {
-  const parsed = configSchema.parse({
+export function parseTestConfig(
+  environment: string,
+  sections: Partial<z.input<typeof stackConfigSchema>> = {},
+): StackConfig {
+  const parsed = stackConfigSchema.parse({
     account: { id: "111122223333", region: "eu-central-1", zones: ["eu-central-1a", "eu-central-1b"] },
-    network: { vpcCidr: PLAIN.vpcCidr },
+    network: { vpcCidr: DEFAULT_NETWORK_OPTIONS.vpcCidr },
     access: { bastion: { image: { id: "ami-0123456789abcdef0" } } },
     talos: { version: "v1.14.1", image: { id: "ami-0fedcba9876543210" }, schematic: "0".repeat(64) },
     kubernetes: { version: "1.36.2" },
@@ -74,42 +77,45 @@ export function parseConfig(environment: string, sections: Partial<z.input<typeo
  * Returns a configuration with the given network options. Most options are not validated, so that tests can give the
  * model what the schema rejects.
  */
-export function stackConfig(change: Partial<Switches> = {}): StackConfig {
-  const on = { ...PLAIN, ...change };
-  const base = parseConfig("test");
+export function createStackConfig(change: Partial<NetworkOptions> = {}): StackConfig {
+  const options = { ...DEFAULT_NETWORK_OPTIONS, ...change };
+  const base = parseTestConfig("test");
   const routedCount =
-    on.adminCidrs.length +
-    (on.siem?.cidrs.length ?? 0) +
-    (on.mirrors?.length ?? 0) +
-    (on.applications?.cidrs.length ?? 0);
+    options.adminCidrs.length +
+    (options.siem?.cidrs.length ?? 0) +
+    (options.mirrors?.length ?? 0) +
+    (options.applications?.cidrs.length ?? 0);
   return {
     ...base,
-    account: { ...base.account, zones: on.letters.map((letter) => `eu-central-1${letter}`) },
+    account: { ...base.account, zones: options.letters.map((letter) => `eu-central-1${letter}`) },
     network: {
       ...base.network,
-      vpcCidr: on.vpcCidr,
-      mode: on.mode,
-      nat: on.nat,
-      endpoints: on.endpoints ?? "all",
-      ...(on.dnsZone === undefined ? {} : { dnsZone: on.dnsZone }),
+      vpcCidr: options.vpcCidr,
+      mode: options.mode,
+      nat: options.nat,
+      endpoints: options.endpoints ?? "all",
+      ...(options.dnsZone === undefined ? {} : { dnsZone: options.dnsZone }),
     },
     access: {
       ...base.access,
-      adminCidrs: [...on.adminCidrs],
+      adminCidrs: [...options.adminCidrs],
       ...(routedCount > 0 ? { transitGatewayId: "tgw-0123456789abcdef0" } : {}),
-      api: on.clients === undefined ? { exposure: "private" } : { exposure: "allow-list", cidrs: [...on.clients] },
+      api:
+        options.clients === undefined
+          ? { exposure: "private" }
+          : { exposure: "allow-list", cidrs: [...options.clients] },
     },
     applications: {
       ...base.applications,
-      ...(on.applications && {
-        exposure: on.applications.exposure,
-        cidrs: [...on.applications.cidrs],
+      ...(options.applications && {
+        exposure: options.applications.exposure,
+        cidrs: [...options.applications.cidrs],
         pool: "ingress",
         domain: "apps.example.com",
       }),
     },
-    registryMirrors: (on.mirrors ?? []).map(({ cidrs, port }, index) =>
-      mirrorSchema.parse({
+    registryMirrors: (options.mirrors ?? []).map(({ cidrs, port }, index) =>
+      registryMirrorSchema.parse({
         registry: `registry-${index}.example.com`,
         endpoint: `https://mirror.example.com:${port}/v2`,
         cidrs,
@@ -117,16 +123,19 @@ export function stackConfig(change: Partial<Switches> = {}): StackConfig {
     ),
     logs: {
       ...base.logs,
-      ...(on.siem && {
-        siem: siemSchema.parse({ endpoint: `tls://collector.example.com:${on.siem.port}`, cidrs: on.siem.cidrs }),
+      ...(options.siem && {
+        siem: siemSchema.parse({
+          endpoint: `tls://collector.example.com:${options.siem.port}`,
+          cidrs: options.siem.cidrs,
+        }),
       }),
     },
-    encryption: { ...base.encryption, kubeSpan: on.kubeSpan, wireGuard: on.wireGuard },
+    encryption: { ...base.encryption, kubeSpan: options.kubeSpan, wireGuard: options.wireGuard },
   };
 }
 
 /** Returns a copy of the configuration with every add-on enabled. */
-export function everyAddOn(config: StackConfig): StackConfig {
+export function enableAllAddOns(config: StackConfig): StackConfig {
   return {
     ...config,
     applications: {
@@ -145,37 +154,40 @@ export function everyAddOn(config: StackConfig): StackConfig {
  * Generates network options. They stay within the quota of network ACLs, with at most 4 admin networks and 4 allowlist
  * entries.
  */
-export const switches: fc.Arbitrary<Switches> = fc
+export const networkOptionsArbitrary: fc.Arbitrary<NetworkOptions> = fc
   .record({
     mode: fc.constantFrom("public-egress", "isolated"),
     nat: fc.constantFrom("per-zone", "single"),
     endpoints: fc.constantFrom("all", "s3"),
     vpcCidr: fc.constantFrom("10.40.0.0/16", "10.64.0.0/20", "172.16.64.0/18"),
     letters: fc.subarray(["a", "b", "c", "d", "f", "h"], { minLength: 1, maxLength: 4 }),
-    adminCidrs: fc.subarray(ADMIN_POOL),
-    clients: fc.option(fc.subarray(CLIENT_POOL, { minLength: 1 }), { nil: undefined }),
+    adminCidrs: fc.subarray(ADMIN_CIDR_CHOICES),
+    clients: fc.option(fc.subarray(API_CLIENT_CIDR_CHOICES, { minLength: 1 }), { nil: undefined }),
     siem: fc.option(
-      fc.record({ cidrs: fc.subarray(SIEM_POOL, { minLength: 1 }), port: fc.constantFrom(443, 514, 6514, 50000) }),
+      fc.record({
+        cidrs: fc.subarray(SIEM_CIDR_CHOICES, { minLength: 1 }),
+        port: fc.constantFrom(443, 514, 6514, 50000),
+      }),
       { nil: undefined },
     ),
     mirrors: fc.constantFrom(
       [],
-      [{ cidrs: MIRROR_POOL, port: 443 }],
+      [{ cidrs: MIRROR_CIDR_CHOICES, port: 443 }],
       [
-        { cidrs: MIRROR_POOL.slice(0, 1), port: 8443 },
-        { cidrs: MIRROR_POOL.slice(0, 1), port: 443 },
+        { cidrs: MIRROR_CIDR_CHOICES.slice(0, 1), port: 8443 },
+        { cidrs: MIRROR_CIDR_CHOICES.slice(0, 1), port: 443 },
       ],
     ),
     applications: fc.oneof(
       fc.constant(undefined),
       fc.constant({ exposure: "internet" as const, cidrs: [] }),
-      fc.subarray(WEB_POOL).map((cidrs) => ({ exposure: "networks" as const, cidrs })),
+      fc.subarray(APPLICATION_CIDR_CHOICES).map((cidrs) => ({ exposure: "networks" as const, cidrs })),
     ),
     kubeSpan: fc.boolean(),
     wireGuard: fc.boolean(),
   } as const)
-  .map(({ applications, ...on }): Switches => {
+  .map(({ applications, ...options }): NetworkOptions => {
     const web = applications === undefined ? {} : { applications };
-    if (on.mode !== "isolated") return { ...on, ...web };
-    return { ...on, clients: undefined, endpoints: "all", ...(applications?.exposure === "networks" ? web : {}) };
+    if (options.mode !== "isolated") return { ...options, ...web };
+    return { ...options, clients: undefined, endpoints: "all", ...(applications?.exposure === "networks" ? web : {}) };
   });

@@ -1,9 +1,9 @@
 /** Issues Ed25519 server certificates for tests, from a cluster's CA or a throwaway CA. */
 import { KeyObject, webcrypto } from "node:crypto";
 import type { CertificateAndKey } from "../../../pki/bundle";
-import { certificateAuthority } from "../../../pki/certificate-authority";
-import { pemOf, readPem } from "../../../pki/pem";
-import { loadX509 } from "../../../pki/x509-library";
+import { createSelfSignedCa } from "../../../pki/certificate-authority";
+import { encodePemBlock, parsePemBlock } from "../../../pki/pem";
+import { loadX509Library } from "../../../pki/x509-library";
 
 const ED25519 = { name: "Ed25519" };
 
@@ -11,10 +11,13 @@ const ED25519 = { name: "Ed25519" };
  * Issues a server certificate for an address or a name from the given Ed25519 CA. Without a CA, a throwaway CA signs
  * it, as Talos does in maintenance mode.
  */
-export async function serverCertificate(subject: string, authority?: CertificateAndKey): Promise<CertificateAndKey> {
-  const x509 = loadX509();
-  const issuer = authority ?? (await certificateAuthority({ algorithm: "Ed25519", now: new Date() }));
-  const block = readPem(issuer.key);
+export async function issueTestServerCertificate(
+  subject: string,
+  issuingCa?: CertificateAndKey,
+): Promise<CertificateAndKey> {
+  const x509 = loadX509Library();
+  const issuer = issuingCa ?? (await createSelfSignedCa({ algorithm: "Ed25519", now: new Date() }));
+  const block = parsePemBlock(issuer.key);
   if ("fault" in block) throw new Error(block.fault.message);
   const signingKey = await webcrypto.subtle.importKey("pkcs8", block.der, ED25519, false, ["sign"]);
   const keys = (await webcrypto.subtle.generateKey(ED25519, true, ["sign", "verify"])) as webcrypto.CryptoKeyPair;
@@ -36,7 +39,7 @@ export async function serverCertificate(subject: string, authority?: Certificate
     webcrypto,
   );
   return {
-    crt: pemOf("CERTIFICATE", Buffer.from(certificate.rawData)),
-    key: pemOf("PRIVATE KEY", KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "der" })),
+    crt: encodePemBlock("CERTIFICATE", Buffer.from(certificate.rawData)),
+    key: encodePemBlock("PRIVATE KEY", KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "der" })),
   };
 }

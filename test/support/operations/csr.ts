@@ -1,6 +1,6 @@
 import { webcrypto } from "node:crypto";
-import { pemOf } from "../../../pki/pem";
-import { loadX509 } from "../../../pki/x509-library";
+import { encodePemBlock } from "../../../pki/pem";
+import { loadX509Library } from "../../../pki/x509-library";
 
 const P256 = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
@@ -13,7 +13,7 @@ export async function createCsr(
   address?: string,
   signingAlgorithm: webcrypto.Algorithm = P256,
 ): Promise<{ readonly pem: string; readonly key: string }> {
-  const x509 = loadX509();
+  const x509 = loadX509Library();
   const keys = (await webcrypto.subtle.generateKey(signingAlgorithm, true, [
     "sign",
     "verify",
@@ -25,7 +25,7 @@ export async function createCsr(
     webcrypto,
   );
   return {
-    pem: pemOf("CERTIFICATE REQUEST", Buffer.from(rawData)),
-    key: pemOf("PRIVATE KEY", Buffer.from(await webcrypto.subtle.exportKey("pkcs8", keys.privateKey))),
+    pem: encodePemBlock("CERTIFICATE REQUEST", Buffer.from(rawData)),
+    key: encodePemBlock("PRIVATE KEY", Buffer.from(await webcrypto.subtle.exportKey("pkcs8", keys.privateKey))),
   };
 }

@@ -1,5 +1,5 @@
 /** Builds observations of a cluster for table tests, from one word for each control plane node. */
-import type { NodeObservation, Observation } from "../../../operations/reconcile/observation";
+import type { ControlPlaneObservation, NodeObservation } from "../../../operations/reconcile/observation";
 import type { EtcdMember } from "../../../operations/talos/machine-service";
 
 /**
@@ -8,10 +8,10 @@ import type { EtcdMember } from "../../../operations/talos/machine-service";
  * etcd), `empty`, `new` (empty, and never a member), `silent`, `stopped`, `isolated` or `absent`. A Raft index may
  * follow, as in `survivor:38`.
  */
-export function createObservation(text: string, more: Partial<Observation> = {}): Observation {
+export function createObservation(text: string, more: Partial<ControlPlaneObservation> = {}): ControlPlaneObservation {
   const words = text.split(" ");
   const nodes = words.map(createNode);
-  const members = words.flatMap((word, index) => (word === "new" ? [] : createMember(index, word === "learner")));
+  const members = words.flatMap((word, index) => (word === "new" ? [] : createEtcdMember(index, word === "learner")));
   return {
     now: new Date(),
     nodes,
@@ -23,7 +23,7 @@ export function createObservation(text: string, more: Partial<Observation> = {})
   };
 }
 
-export function createMember(index: number, isLearner = false): EtcdMember {
+export function createEtcdMember(index: number, isLearner = false): EtcdMember {
   return {
     id: `${index}`,
     hostname: "abcde".charAt(index),

@@ -1,19 +1,19 @@
 /** Returns Palisade's planned admission policies and namespaces as resources of a stack. */
-import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
 import type { StackConfig } from "../../../config/schema/schema";
-import { admission } from "../../../model/kubernetes/admission";
-import { type NamespaceOptions, namespaceObjects } from "../../../model/kubernetes/namespace";
+import { planAdmissionPolicies } from "../../../model/kubernetes/admission";
+import { buildNamespaceObjects, type NamespaceOptions } from "../../../model/kubernetes/namespace";
 import type { KubernetesObject } from "../../../model/kubernetes/object";
 import { planTeamIsolation } from "../../../model/kubernetes/team-isolation";
-import { NEWEST_PIN } from "../../../policy/requirements";
-import { stackConfig } from "../model/stack-config";
-import { resource } from "./fixture";
-import { typeOf } from "./kubernetes-fixture";
+import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
+import { createStackConfig } from "../model/stack-config";
+import { createResource } from "./fixture";
+import { toPulumiType } from "./kubernetes-fixture";
 
-export function toResources(objects: readonly KubernetesObject[]): readonly StateResource[] {
+export function toKubernetesResources(objects: readonly KubernetesObject[]): readonly UntypedStateResource[] {
   return objects.map((one) => {
     const name = [one.metadata.namespace, one.metadata.name].filter(Boolean).join("-");
-    return resource(typeOf(one.apiVersion, one.kind), name, one);
+    return createResource(toPulumiType(one.apiVersion, one.kind), name, one);
   });
 }
 
@@ -21,14 +21,16 @@ export function toResources(objects: readonly KubernetesObject[]): readonly Stat
  * Returns the admission policies of a cluster with a gateway for example.com, whose applications may use the images of
  * registry.k8s.io.
  */
-export function planAdmission(applications: Partial<StackConfig["applications"]> = {}): readonly StateResource[] {
-  const base = stackConfig();
+export function createAdmissionResources(
+  applications: Partial<StackConfig["applications"]> = {},
+): readonly UntypedStateResource[] {
+  const base = createStackConfig();
   const settings = { ...base.applications, domain: "example.com", images: ["registry.k8s.io/"], ...applications };
   const config = { ...base, applications: settings };
-  const objects = [...admission(config).objects, ...planTeamIsolation(config, {}, []).objects];
-  return toResources(objects.filter(({ kind }) => kind.startsWith("ValidatingAdmissionPolicy")));
+  const objects = [...planAdmissionPolicies(config).objects, ...planTeamIsolation(config, {}, []).objects];
+  return toKubernetesResources(objects.filter(({ kind }) => kind.startsWith("ValidatingAdmissionPolicy")));
 }
 
-export function planNamespace(options: NamespaceOptions): readonly StateResource[] {
-  return toResources(namespaceObjects(options, { requirements: NEWEST_PIN }));
+export function createNamespaceResources(options: NamespaceOptions): readonly UntypedStateResource[] {
+  return toKubernetesResources(buildNamespaceObjects(options, { requirements: NEWEST_REQUIREMENTS_PIN }));
 }

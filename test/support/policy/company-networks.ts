@@ -1,77 +1,91 @@
 /** Stack files of environments whose network another team manages, and changes to them that policies must reject. */
 import { join } from "node:path";
-import type { State } from "../../../cli/evaluate/judge";
-import { ROOT } from "../../../cli/lib/root";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import { PALISADE_ROOT } from "../../../cli/lib/root";
 import { readStackFile, type StackFile } from "../../../config/read/stack-file";
-import { changed } from "../stack/changed-settings";
-import { ownStackFile } from "../stack/own-environments";
-import { recordedStack } from "../stack/recorded-environment";
-import type { Inputs } from "./fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE } from "./openings";
-import type { Draft, IDS } from "./recorded";
+import { changeStackFileSection } from "../stack/changed-settings";
+import { recordStackFile } from "../stack/recorded-environment";
+import { readTestStackFile } from "../stack/test-environments";
+import type { FixtureProperties } from "./fixture";
+import { EGRESS_RULE_TOKEN, INGRESS_RULE_TOKEN, SECURITY_GROUP_TOKEN } from "./openings";
+import type { EditableState, ID_RECORDING_MODES } from "./recorded-states";
 
-export const EXISTING_VPC = readStackFile(join(ROOT, "examples", "existing-vpc"), "prod");
+export const EXISTING_VPC_STACK_FILE = readStackFile(join(PALISADE_ROOT, "examples", "existing-vpc"), "prod");
 
-const { vpcId, subnets } = JSON.parse(EXISTING_VPC.values["palisade:network"] ?? "") as {
+const { vpcId, subnets } = JSON.parse(EXISTING_VPC_STACK_FILE.values["palisade:network"] ?? "") as {
   readonly vpcId: string;
   readonly subnets: readonly { readonly tier: string; readonly id: string }[];
 };
 const findSubnet = (tier: string): string => subnets.find((subnet) => subnet.tier === tier)?.id ?? "";
 
-export const CENTRAL_EGRESS = changed(ownStackFile("staging"), "network", { nat: "transit-gateway" });
+export const CENTRAL_EGRESS_STACK_FILE = changeStackFileSection(readTestStackFile("staging"), "network", {
+  nat: "transit-gateway",
+});
 
-export async function record(stackFile: StackFile, ids: (typeof IDS)[number]): Promise<State> {
-  return (await recordedStack(stackFile, ids)).judged;
+export async function recordStackFileState(
+  stackFile: StackFile,
+  ids: (typeof ID_RECORDING_MODES)[number],
+): Promise<EvaluatedState> {
+  return (await recordStackFile(stackFile, ids)).withSecrets;
 }
 
-export interface NetworkChange {
+export interface ViolatingNetworkChange {
   readonly change: string;
-  apply(draft: Draft): void;
+  apply(draft: EditableState): void;
   /** The pattern that one of the findings must match, in the form "<policy> <resource>: <message>". */
   readonly finding: RegExp;
 }
 
-function allow(type: string, role: string, port: number, peer: Inputs): NetworkChange["apply"] {
+function createRuleAdder(
+  type: string,
+  role: string,
+  port: number,
+  peer: FixtureProperties,
+): ViolatingNetworkChange["apply"] {
   const inputs = { ipProtocol: "tcp", fromPort: port, toPort: port, description: "Opened", ...peer };
   return (draft) =>
-    draft.add(type, "opened", inputs, { securityGroupId: draft.first(GROUP, { "palisade:role": role }) });
+    draft.add(type, "opened", inputs, {
+      securityGroupId: draft.first(SECURITY_GROUP_TOKEN, { "palisade:role": role }),
+    });
 }
 
-export const OPENINGS: readonly NetworkChange[] = [
+export const VIOLATING_ACCESS_CHANGES: readonly ViolatingNetworkChange[] = [
   {
     change: "a port for a private network that has no declared route",
-    apply: allow(INGRESS_RULE, "worker", 8080, { cidrIpv4: "172.20.0.0/16" }),
+    apply: createRuleAdder(INGRESS_RULE_TOKEN, "worker", 8080, { cidrIpv4: "172.20.0.0/16" }),
     finding: /^reachability-must-equal-the-port-matrix opened: other-networks reaches worker on 8080\/tcp/,
   },
   {
     change: "the Talos API for the internet, which the company's network may forward",
-    apply: allow(INGRESS_RULE, "control-plane", 50000, { cidrIpv4: "0.0.0.0/0" }),
+    apply: createRuleAdder(INGRESS_RULE_TOKEN, "control-plane", 50000, { cidrIpv4: "0.0.0.0/0" }),
     finding: /^guarded-ports-must-not-be-reachable-from-the-internet .*: the internet reaches 50000\/tcp/,
   },
   {
     change: "another port to any address",
-    apply: allow(EGRESS_RULE, "worker", 8080, { cidrIpv4: "0.0.0.0/0" }),
+    apply: createRuleAdder(EGRESS_RULE_TOKEN, "worker", 8080, { cidrIpv4: "0.0.0.0/0" }),
     finding: /^reachability-must-equal-the-port-matrix opened: worker reaches internet on 8080\/tcp/,
   },
   {
     change: "443 to a private network from a role without internet access",
-    apply: allow(EGRESS_RULE, "management-function", 443, { cidrIpv4: "172.20.0.0/16" }),
+    apply: createRuleAdder(EGRESS_RULE_TOKEN, "management-function", 443, { cidrIpv4: "172.20.0.0/16" }),
     finding: /^reachability-must-equal-the-port-matrix opened: management-function reaches other-networks on 443/,
   },
   {
     change: "a port for the addresses of a worker subnet, where others may have hosts",
-    apply: allow(INGRESS_RULE, "control-plane", 8080, { cidrIpv4: "10.60.1.0/24" }),
+    apply: createRuleAdder(INGRESS_RULE_TOKEN, "control-plane", 8080, { cidrIpv4: "10.60.1.0/24" }),
     finding: /^reachability-must-equal-the-port-matrix opened: other-hosts reaches control-plane on 8080\/tcp/,
   },
   {
     change: "a port for a part of the VPC that the stack file doesn't name",
-    apply: allow(INGRESS_RULE, "worker", 8080, { cidrIpv4: "10.60.0.224/27" }),
+    apply: createRuleAdder(INGRESS_RULE_TOKEN, "worker", 8080, { cidrIpv4: "10.60.0.224/27" }),
     finding: /^reachability-must-equal-the-port-matrix opened: other-hosts reaches worker on 8080\/tcp/,
   },
   {
     change: "a missing security group rule",
     apply: (draft) =>
-      draft.remove(draft.named(INGRESS_RULE, "security-groups-control-plane-ingress-worker-to-control-plane-trustd")),
+      draft.remove(
+        draft.named(INGRESS_RULE_TOKEN, "security-groups-control-plane-ingress-worker-to-control-plane-trustd"),
+      ),
     finding: /^reachability-must-equal-the-port-matrix .*: worker does not reach control-plane on 50001\/tcp/,
   },
   {
@@ -95,7 +109,7 @@ export const OPENINGS: readonly NetworkChange[] = [
   },
 ];
 
-export const VPC_CHANGES: readonly NetworkChange[] = (
+export const VIOLATING_VPC_CHANGES: readonly ViolatingNetworkChange[] = (
   [
     ["route:Route", { routeTableId: "rtb-0fffffff", destinationCidrBlock: "172.20.0.0/16" }],
     ["routeTable:RouteTable", { vpcId }],

@@ -1,37 +1,43 @@
 /** Builds small stacks in the form of a state file, and evaluates a single policy on them. */
-import { judge, type State } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import type { RuleResult } from "../../../cli/evaluate/verdict";
-import { NEWEST_PIN } from "../../../policy/requirements";
-import type { Rule } from "../../../policy/rule";
+
+import type { PolicySummary } from "../../../cli/evaluate/evaluation";
+import { type EvaluatedState, evaluateState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import type { PolicyDefinition } from "../../../policy/definition";
+import { NEWEST_REQUIREMENTS_PIN } from "../../../policy/requirements";
 
 /** The engine's mark for a string that is not known before the resource exists. */
-export const UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+export const UNKNOWN_STRING = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
-export type Inputs = Readonly<Record<string, unknown>>;
+export type FixtureProperties = Readonly<Record<string, unknown>>;
 
-interface Extras {
-  readonly outputs?: Inputs;
+interface ResourceExtras {
+  readonly outputs?: FixtureProperties;
   readonly protect?: boolean;
   /** The resources that each property depends on. */
-  readonly refersTo?: Readonly<Record<string, readonly StateResource[]>>;
+  readonly refersTo?: Readonly<Record<string, readonly UntypedStateResource[]>>;
   /** The resource's ID. Null means that it is unknown, as before the first deployment. */
   readonly id?: string | null;
 }
 
-export function idOf(name: string): string {
+export function toResourceId(name: string): string {
   return `id-of-${name}`;
 }
 
 /** Creates a resource of a state. Its outputs repeat its inputs and its ID, as those of AWS resources do. */
-export function resource(type: string, name: string, inputs: Inputs = {}, extras: Extras = {}): StateResource {
-  const id = extras.id === undefined ? idOf(name) : extras.id;
+export function createResource(
+  type: string,
+  name: string,
+  inputs: FixtureProperties = {},
+  extras: ResourceExtras = {},
+): UntypedStateResource {
+  const id = extras.id === undefined ? toResourceId(name) : extras.id;
   return {
     urn: `urn:pulumi:test::palisade::${type}::${name}`,
     type,
     ...(id === null ? {} : { id }),
     inputs,
-    outputs: { ...inputs, id: id ?? UNKNOWN, ...extras.outputs },
+    outputs: { ...inputs, id: id ?? UNKNOWN_STRING, ...extras.outputs },
     ...(extras.protect ? { protect: true } : {}),
     propertyDependencies: Object.fromEntries(
       Object.entries(extras.refersTo ?? {}).map(([property, targets]) => [property, targets.map(({ urn }) => urn)]),
@@ -39,42 +45,42 @@ export function resource(type: string, name: string, inputs: Inputs = {}, extras
   };
 }
 
-export function stateOf(...resources: readonly StateResource[]): State {
+export function createState(...resources: readonly UntypedStateResource[]): EvaluatedState {
   return { deployment: { resources } };
 }
 
 /** The outcome and the findings of one policy, in a form that is easy to compare. */
-export interface Told {
-  readonly outcome: RuleResult["outcome"];
+export interface PolicyReport {
+  readonly outcome: PolicySummary["outcome"];
   /** The findings, each as "<outcome> <resource name>: <message>". */
   readonly findings: readonly string[];
 }
 
 /** Evaluates a policy on a stack of these resources, and returns its outcome and findings. */
-export function told(rule: Rule, ...resources: readonly StateResource[]): Told {
-  const verdict = judge(stateOf(...resources), [rule]);
+export function getPolicyReport(policy: PolicyDefinition, ...resources: readonly UntypedStateResource[]): PolicyReport {
+  const evaluation = evaluateState(createState(...resources), [policy]);
   return {
-    outcome: verdict.rules[0]?.outcome ?? "not-applicable",
-    findings: verdict.findings.map(
+    outcome: evaluation.rules[0]?.outcome ?? "not-applicable",
+    findings: evaluation.findings.map(
       ({ outcome, urn, message }) => `${outcome} ${urn.slice(urn.lastIndexOf("::") + 2)}: ${message}`,
     ),
   };
 }
 
-export const PASS: Told = { outcome: "pass", findings: [] };
-export const NOT_APPLICABLE: Told = { outcome: "not-applicable", findings: [] };
+export const PASSED_REPORT: PolicyReport = { outcome: "pass", findings: [] };
+export const NOT_APPLICABLE_REPORT: PolicyReport = { outcome: "not-applicable", findings: [] };
 
-export function failed(...findings: readonly string[]): Told {
+export function toFailedReport(...findings: readonly string[]): PolicyReport {
   return { outcome: "fail", findings: findings.map((finding) => `fail ${finding}`) };
 }
 
-export function undecided(...findings: readonly string[]): Told {
+export function toUndecidedReport(...findings: readonly string[]): PolicyReport {
   return { outcome: "inconclusive", findings: findings.map((finding) => `inconclusive ${finding}`) };
 }
 
 /** Creates the Environment component, in whose outputs the program registers facts about itself. */
-export function environment(facts: Inputs = {}): StateResource {
-  return resource(
+export function createEnvironmentResource(facts: FixtureProperties = {}): UntypedStateResource {
+  return createResource(
     "palisade:index:Environment",
     "environment",
     {},
@@ -84,7 +90,7 @@ export function environment(facts: Inputs = {}): StateResource {
         adminCidrs: ["10.200.0.0/16"],
         apiAllowListCidrs: ["198.51.100.0/24"],
         disposable: false,
-        requirements: NEWEST_PIN,
+        requirements: NEWEST_REQUIREMENTS_PIN,
         ...facts,
       },
     },

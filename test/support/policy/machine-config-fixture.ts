@@ -3,15 +3,15 @@
  * have names in place of secrets.
  */
 import { stringify } from "yaml";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { environment, type Inputs, resource } from "./fixture";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { createEnvironmentResource, createResource, type FixtureProperties } from "./fixture";
 
-export type Contract = "1.13" | "1.14";
-export type Role = "control-plane" | "worker";
+export type TalosMinorVersion = "1.13" | "1.14";
+export type TalosNodeRole = "control-plane" | "worker";
 export type TalosDocument = Record<string, unknown>;
 
-export const CONTRACTS: readonly Contract[] = ["1.13", "1.14"];
-export const ROLES: readonly Role[] = ["control-plane", "worker"];
+export const TALOS_MINOR_VERSIONS: readonly TalosMinorVersion[] = ["1.13", "1.14"];
+export const TALOS_NODE_ROLES: readonly TalosNodeRole[] = ["control-plane", "worker"];
 
 const API_NAME = "api.test.palisade.internal";
 const ENDPOINT = `https://${API_NAME}:6443`;
@@ -53,17 +53,25 @@ const KUBELET = { podPidsLimit: 4096, serverTLSBootstrap: true };
 const SYSCTLS = { "kernel.kptr_restrict": "2", "net.ipv4.conf.all.accept_redirects": "0" };
 
 const image = (name: string) => `registry.k8s.io/${name}:v1.35.3`;
-const document = (kind: string, fields: Inputs): TalosDocument => ({ apiVersion: "v1alpha1", kind, ...fields });
+const document = (kind: string, fields: FixtureProperties): TalosDocument => ({
+  apiVersion: "v1alpha1",
+  kind,
+  ...fields,
+});
 
 /**
  * Returns placeholders for a certificate and its key, which a worker doesn't get. The real values are PEM, in base64 in
  * the v1alpha1 document and unencoded in the documents of 1.14.
  */
-function pair(role: Role, name: string): Inputs {
+function createKeyPairFields(role: TalosNodeRole, name: string): FixtureProperties {
   return { crt: `secret:certs.${name}.crt`, key: role === "control-plane" ? `secret:certs.${name}.key` : "" };
 }
 
-function rule(name: string, ports: readonly (number | string)[], subnets: readonly string[]): TalosDocument {
+function createFirewallRule(
+  name: string,
+  ports: readonly (number | string)[],
+  subnets: readonly string[],
+): TalosDocument {
   return document("NetworkRuleConfig", {
     name,
     portSelector: { ports, protocol: "tcp" },
@@ -72,21 +80,27 @@ function rule(name: string, ports: readonly (number | string)[], subnets: readon
 }
 
 /** Returns the firewall documents that a node boots with. They include no v1alpha1 document. */
-export function bootFirewall(): readonly TalosDocument[] {
-  return [document("NetworkDefaultActionConfig", { ingress: "block" }), rule("talos-api", [50000], ["10.0.48.0/24"])];
-}
-
-function firewall(role: Role): readonly TalosDocument[] {
+export function createBootFirewallDocuments(): readonly TalosDocument[] {
   return [
-    ...bootFirewall(),
-    rule("kubelet", [10250], ["10.0.16.0/20"]),
-    ...(role === "worker"
-      ? []
-      : [rule("etcd", ["2379-2380"], ["10.0.16.0/20"]), rule("kubernetes-api", [6443], ["10.0.0.0/16"])]),
+    document("NetworkDefaultActionConfig", { ingress: "block" }),
+    createFirewallRule("talos-api", [50000], ["10.0.48.0/24"]),
   ];
 }
 
-function volume(name: string, more: Inputs = {}): TalosDocument {
+function createFirewallDocuments(role: TalosNodeRole): readonly TalosDocument[] {
+  return [
+    ...createBootFirewallDocuments(),
+    createFirewallRule("kubelet", [10250], ["10.0.16.0/20"]),
+    ...(role === "worker"
+      ? []
+      : [
+          createFirewallRule("etcd", ["2379-2380"], ["10.0.16.0/20"]),
+          createFirewallRule("kubernetes-api", [6443], ["10.0.0.0/16"]),
+        ]),
+  ];
+}
+
+function volume(name: string, more: FixtureProperties = {}): TalosDocument {
   return document("VolumeConfig", {
     name,
     encryption: { provider: "luks2", keys: [{ slot: 0, tpm: { checkSecurebootStatusOnEnroll: true }, ...more }] },
@@ -96,22 +110,22 @@ function volume(name: string, more: Inputs = {}): TalosDocument {
 const SIGNERS = document("ImageVerificationConfig", { rules: [{ image: "*", publicKey: { certificate: "x" } }] });
 const VOLUMES = [volume("STATE"), volume("EPHEMERAL", { lockToState: true })];
 
-function base(role: Role): Inputs {
+function createMachineFields(role: TalosNodeRole): FixtureProperties {
   return {
     type: role === "control-plane" ? "controlplane" : "worker",
     token: "secret:trustdToken",
-    ca: pair(role, "os"),
+    ca: createKeyPairFields(role, "os"),
     certSANs: ["127.0.0.1"],
   };
 }
 
-function main(machine: Inputs, cluster: Inputs): TalosDocument {
+function createV1alpha1Document(machine: FixtureProperties, cluster: FixtureProperties): TalosDocument {
   return { version: "v1alpha1", debug: false, persist: true, machine, cluster };
 }
 
-function of113(role: Role): readonly TalosDocument[] {
+function createTalos113Documents(role: TalosNodeRole): readonly TalosDocument[] {
   const machine = {
-    ...base(role),
+    ...createMachineFields(role),
     kubelet: {
       image: "ghcr.io/siderolabs/kubelet:v1.35.3",
       defaultRuntimeSeccompProfileEnabled: true,
@@ -126,8 +140,8 @@ function of113(role: Role): readonly TalosDocument[] {
     sysctls: SYSCTLS,
   };
   const controlPlane = {
-    ca: pair(role, "k8s"),
-    aggregatorCA: pair(role, "k8sAggregator"),
+    ca: createKeyPairFields(role, "k8s"),
+    aggregatorCA: createKeyPairFields(role, "k8sAggregator"),
     serviceAccount: { key: "secret:certs.k8sServiceAccount.key" },
     secretboxEncryptionSecret: "secret:secretboxEncryptionSecret",
     allowSchedulingOnControlPlanes: false,
@@ -145,7 +159,7 @@ function of113(role: Role): readonly TalosDocument[] {
     controllerManager: { image: image("kube-controller-manager") },
     scheduler: { image: image("kube-scheduler"), config: { enableProfiling: false } },
     proxy: { disabled: true },
-    etcd: { ca: pair(role, "etcd") },
+    etcd: { ca: createKeyPairFields(role, "etcd") },
   };
   const cluster = {
     id: "secret:cluster.id",
@@ -160,19 +174,19 @@ function of113(role: Role): readonly TalosDocument[] {
     },
     token: "secret:bootstrapToken",
     discovery: { enabled: false },
-    ...(role === "control-plane" ? controlPlane : { ca: pair(role, "k8s") }),
+    ...(role === "control-plane" ? controlPlane : { ca: createKeyPairFields(role, "k8s") }),
   };
-  return [main(machine, cluster)];
+  return [createV1alpha1Document(machine, cluster)];
 }
 
-function of114(role: Role): readonly TalosDocument[] {
+function createTalos114Documents(role: TalosNodeRole): readonly TalosDocument[] {
   const cluster = {
     token: "secret:bootstrapToken",
-    ...(role === "control-plane" ? { etcd: { ca: pair(role, "etcd") } } : {}),
+    ...(role === "control-plane" ? { etcd: { ca: createKeyPairFields(role, "etcd") } } : {}),
   };
   const controlPlane = { "node-role.kubernetes.io/control-plane": "NoSchedule" };
   return [
-    main({ ...base(role), features: { diskQuotaSupport: true } }, cluster),
+    createV1alpha1Document({ ...createMachineFields(role), features: { diskQuotaSupport: true } }, cluster),
     document("DiscoveryIdentityConfig", { clusterID: "secret:cluster.id", clusterSecret: "secret:cluster.secret" }),
     document("ResolverConfig", { hostDNS: { enabled: false, forwardKubeDNSToHost: false } }),
     document("SysctlConfig", { params: SYSCTLS }),
@@ -249,8 +263,16 @@ function controlPlaneDocuments(): readonly TalosDocument[] {
  * Returns the documents of a machine configuration that passes every policy. Each call returns a copy, which a test may
  * change.
  */
-export function hardened(contract: Contract, role: Role = "control-plane"): TalosDocument[] {
-  const documents = [...(contract === "1.13" ? of113(role) : of114(role)), ...firewall(role), ...VOLUMES, SIGNERS];
+export function createHardenedDocuments(
+  contract: TalosMinorVersion,
+  role: TalosNodeRole = "control-plane",
+): TalosDocument[] {
+  const documents = [
+    ...(contract === "1.13" ? createTalos113Documents(role) : createTalos114Documents(role)),
+    ...createFirewallDocuments(role),
+    ...VOLUMES,
+    SIGNERS,
+  ];
   return structuredClone(documents);
 }
 
@@ -258,13 +280,13 @@ export function hardened(contract: Contract, role: Role = "control-plane"): Talo
  * The YAML of each document, by its JSON. It is cached because a change leaves most documents as they were, and writing
  * YAML takes longer than evaluating it.
  */
-const written = new Map<string, string>();
+const yamlCache = new Map<string, string>();
 
-export function yamlOf(documents: readonly TalosDocument[]): string {
+export function toMachineConfigYaml(documents: readonly TalosDocument[]): string {
   const textOf = (item: TalosDocument): string => {
     const key = JSON.stringify(item);
-    const text = written.get(key) ?? stringify(item, { lineWidth: 0, aliasDuplicateObjects: false });
-    written.set(key, text);
+    const text = yamlCache.get(key) ?? stringify(item, { lineWidth: 0, aliasDuplicateObjects: false });
+    yamlCache.set(key, text);
     return text;
   };
   return documents.map(textOf).join("---\n");
@@ -274,16 +296,19 @@ export function yamlOf(documents: readonly TalosDocument[]): string {
  * A change to a machine configuration: the kind of a document ("" for v1alpha1, "VolumeConfig.1" for the second of a
  * kind), the path in the document, and the new value.
  */
-export type Change = readonly [kind: string, path: string, value: unknown];
+export type DocumentChange = readonly [kind: string, path: string, value: unknown];
 
 /**
  * Returns a copy of the documents with the changes applied. The value undefined removes the field, or the entire
  * document if the path is empty. A missing document is created.
  */
-export function changed(documents: readonly TalosDocument[], ...changes: readonly Change[]): TalosDocument[] {
+export function applyDocumentChanges(
+  documents: readonly TalosDocument[],
+  ...changes: readonly DocumentChange[]
+): TalosDocument[] {
   let after = structuredClone([...documents]);
-  for (const [place, path, value] of changes) {
-    const [kind = "", index = "0"] = place.split(".");
+  for (const [selector, path, value] of changes) {
+    const [kind = "", index = "0"] = selector.split(".");
     const found = after.filter((item) => (item["kind"] ?? "") === kind)[Number(index)];
     if (path === "" && value === undefined) {
       after = after.filter((item) => item !== found);
@@ -292,7 +317,7 @@ export function changed(documents: readonly TalosDocument[], ...changes: readonl
     const target = found ?? document(kind, {});
     if (found === undefined) after.push(target);
     if (path === "") Object.assign(target, value);
-    else set(target, path.split("/"), value);
+    else setAtPath(target, path.split("/"), value);
   }
   return after;
 }
@@ -301,7 +326,7 @@ export function changed(documents: readonly TalosDocument[], ...changes: readonl
  * Sets the value at a path. Changes separate the path's parts with "/", because names of arguments and parameters have
  * dots.
  */
-function set(target: Record<string, unknown>, [key = "", ...rest]: readonly string[], value: unknown): void {
+function setAtPath(target: Record<string, unknown>, [key = "", ...rest]: readonly string[], value: unknown): void {
   if (rest.length === 0) {
     if (value === undefined) delete target[key];
     else target[key] = value;
@@ -309,12 +334,15 @@ function set(target: Record<string, unknown>, [key = "", ...rest]: readonly stri
   }
   const child = target[key];
   if (typeof child !== "object" || child === null) target[key] = {};
-  set(target[key] as Record<string, unknown>, rest, value);
+  setAtPath(target[key] as Record<string, unknown>, rest, value);
 }
 
 /** Creates Palisade's MachineConfigs component, whose outputs show every machine configuration. */
-export function machineConfigs(documents: unknown, outputs: Inputs = {}): StateResource {
-  return resource(
+export function createMachineConfigsResource(
+  documents: unknown,
+  outputs: FixtureProperties = {},
+): UntypedStateResource {
+  return createResource(
     "palisade:talos:MachineConfigs",
     "machine-configs",
     {},
@@ -323,11 +351,19 @@ export function machineConfigs(documents: unknown, outputs: Inputs = {}): StateR
 }
 
 /** Creates the MachineConfigs component with a single machine configuration, named "node". */
-export function carried(documents: readonly TalosDocument[]): StateResource {
-  return machineConfigs({ node: yamlOf(documents) });
+export function toMachineConfigResource(documents: readonly TalosDocument[]): UntypedStateResource {
+  return createMachineConfigsResource({ node: toMachineConfigYaml(documents) });
 }
 
 /** Creates the Environment component of a cluster with this Talos minor version. */
-export function facts(contract: Contract, more: Inputs = {}): StateResource {
-  return environment({ talosVersion: `v${contract}.1`, apiEndpoint: ENDPOINT, vpcCidr: "10.0.0.0/16", ...more });
+export function createTalosEnvironmentResource(
+  contract: TalosMinorVersion,
+  more: FixtureProperties = {},
+): UntypedStateResource {
+  return createEnvironmentResource({
+    talosVersion: `v${contract}.1`,
+    apiEndpoint: ENDPOINT,
+    vpcCidr: "10.0.0.0/16",
+    ...more,
+  });
 }

@@ -4,24 +4,24 @@
  */
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import type { State } from "../../../cli/evaluate/judge";
-import type { StateResource } from "../../../cli/evaluate/state-view";
-import { nameOf } from "../stack/recorded-environment";
-import type { Inputs } from "./fixture";
+import type { EvaluatedState } from "../../../cli/evaluate/evaluator";
+import type { UntypedStateResource } from "../../../cli/evaluate/state-view";
+import { getLogicalResourceName } from "../stack/recorded-environment";
+import type { FixtureProperties } from "./fixture";
 
 type Callback<Response> = (error: Error | null | undefined, response?: Response) => void;
 type Handler<Request, Response> = (call: { readonly request: Request }, callback: Callback<Response>) => Promise<void>;
-type Maker<Request, Response> = (
+type HandlerFactory<Request, Response> = (
   name: string,
   version: string,
   level: string,
   policies: unknown,
 ) => Handler<Request, Response>;
 
-export const server = require("@pulumi/policy/server") as {
-  readonly makeAnalyzeRpcFun: Maker<proto.AnalyzeRequest, proto.AnalyzeResponse>;
-  readonly makeAnalyzeStackRpcFun: Maker<proto.AnalyzeStackRequest, proto.AnalyzeResponse>;
-  readonly makeRemediateRpcFun: Maker<proto.AnalyzeRequest, proto.RemediateResponse>;
+export const policySdkServer = require("@pulumi/policy/server") as {
+  readonly makeAnalyzeRpcFun: HandlerFactory<proto.AnalyzeRequest, proto.AnalyzeResponse>;
+  readonly makeAnalyzeStackRpcFun: HandlerFactory<proto.AnalyzeStackRequest, proto.AnalyzeResponse>;
+  readonly makeRemediateRpcFun: HandlerFactory<proto.AnalyzeRequest, proto.RemediateResponse>;
 };
 
 /**
@@ -29,85 +29,85 @@ export const server = require("@pulumi/policy/server") as {
  * each policy, which takes most of an analysis' time. Tests analyze hundreds of stacks and policies only read, so the
  * patch deserializes each message once.
  */
-const unpacking = require("@pulumi/policy/deserialize") as {
+const deserializeModule = require("@pulumi/policy/deserialize") as {
   deserializeProperties(struct: object, proxySecrets: boolean): object;
 };
-const { deserializeProperties } = unpacking;
-const unpacked = new WeakMap<object, object>();
-unpacking.deserializeProperties = (struct, proxySecrets) => {
+const { deserializeProperties } = deserializeModule;
+const deserializedCache = new WeakMap<object, object>();
+deserializeModule.deserializeProperties = (struct, proxySecrets) => {
   // Properties with secret marks aren't cached, because they are for a remediation, which may change them.
   if (proxySecrets) return deserializeProperties(struct, true);
-  const properties = unpacked.get(struct) ?? deserializeProperties(struct, false);
-  unpacked.set(struct, properties);
+  const properties = deserializedCache.get(struct) ?? deserializeProperties(struct, false);
+  deserializedCache.set(struct, properties);
   return properties;
 };
 
-export const SIGNATURE = "4dabf18193072939515e22adb298388d";
+export const SECRET_SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 
 /**
  * Converts a value of a state to the wire format. A state has a secret's value as JSON text, and the wire format has
  * the value itself.
  */
-function wire(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(wire);
+function toWireValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(toWireValue);
   if (typeof value !== "object" || value === null) return value;
-  const map = value as Inputs;
-  if (map[SIGNATURE] !== undefined && typeof map["plaintext"] === "string") {
-    return { [SIGNATURE]: map[SIGNATURE], value: JSON.parse(map["plaintext"]) as unknown };
+  const map = value as FixtureProperties;
+  if (map[SECRET_SIGNATURE_KEY] !== undefined && typeof map["plaintext"] === "string") {
+    return { [SECRET_SIGNATURE_KEY]: map[SECRET_SIGNATURE_KEY], value: JSON.parse(map["plaintext"]) as unknown };
   }
   return Object.fromEntries(
     Object.entries(map)
       .filter(([, child]) => child !== undefined)
-      .map(([key, child]) => [key, wire(child)]),
+      .map(([key, child]) => [key, toWireValue(child)]),
   );
 }
 
-const struct = (properties: Inputs) =>
-  Struct.fromJavaScript(wire(properties) as Parameters<typeof Struct.fromJavaScript>[0]);
+const toStruct = (properties: FixtureProperties) =>
+  Struct.fromJavaScript(toWireValue(properties) as Parameters<typeof Struct.fromJavaScript>[0]);
 
-function options({ protect, ignoreChanges = [] }: StateResource): proto.AnalyzerResourceOptions {
+function toAnalyzerOptions({ protect, ignoreChanges = [] }: UntypedStateResource): proto.AnalyzerResourceOptions {
   return new proto.AnalyzerResourceOptions().setProtect(protect === true).setIgnorechangesList([...ignoreChanges]);
 }
 
-export function resourceRequest(made: StateResource): proto.AnalyzeRequest {
+export function toAnalyzeRequest(resource: UntypedStateResource): proto.AnalyzeRequest {
   return new proto.AnalyzeRequest()
-    .setType(made.type)
-    .setUrn(made.urn)
-    .setName(nameOf(made))
-    .setProperties(struct(made.inputs))
-    .setOptions(options(made));
+    .setType(resource.type)
+    .setUrn(resource.urn)
+    .setName(getLogicalResourceName(resource))
+    .setProperties(toStruct(resource.inputs))
+    .setOptions(toAnalyzerOptions(resource));
 }
 
 /**
  * The message of each resource. Messages are shared, because many states have the same resources and handlers only read
  * them.
  */
-const messages = new WeakMap<StateResource, proto.AnalyzerResource>();
+const messages = new WeakMap<UntypedStateResource, proto.AnalyzerResource>();
 
-export function stackRequest({ deployment }: State): proto.AnalyzeStackRequest {
+export function toAnalyzeStackRequest({ deployment }: EvaluatedState): proto.AnalyzeStackRequest {
   return new proto.AnalyzeStackRequest().setResourcesList(
-    deployment.resources.map((made) => {
-      const message = messages.get(made) ?? messageOf(made);
-      messages.set(made, message);
+    deployment.resources.map((resource) => {
+      const message = messages.get(resource) ?? toAnalyzerResource(resource);
+      messages.set(resource, message);
       return message;
     }),
   );
 }
 
-function messageOf(made: StateResource): proto.AnalyzerResource {
+function toAnalyzerResource(resource: UntypedStateResource): proto.AnalyzerResource {
   const message = new proto.AnalyzerResource()
-    .setType(made.type)
-    .setUrn(made.urn)
-    .setName(nameOf(made))
-    .setProperties(struct({ ...made.outputs, ...(made.id === undefined ? {} : { id: made.id }) }))
-    .setOptions(options(made));
-  for (const [property, urns] of Object.entries(made.propertyDependencies ?? {})) {
+    .setType(resource.type)
+    .setUrn(resource.urn)
+    .setName(getLogicalResourceName(resource))
+    .setProperties(toStruct({ ...resource.outputs, ...(resource.id === undefined ? {} : { id: resource.id }) }))
+    .setOptions(toAnalyzerOptions(resource));
+  for (const [property, urns] of Object.entries(resource.propertyDependencies ?? {})) {
     message.getPropertydependenciesMap().set(property, new proto.AnalyzerPropertyDependencies().setUrnsList([...urns]));
   }
   return message;
 }
 
-export async function call<Request, Response>(
+export async function callSdkHandler<Request, Response>(
   handler: Handler<Request, Response>,
   request: Request,
 ): Promise<Response> {

@@ -7,14 +7,14 @@ import { join } from "node:path";
 const ROOT = join(__dirname, "../../..");
 
 /** Source code that builds the secrets when a test file runs, so that this file contains none. */
-const MADE = `
+const SECRETS_SOURCE = `
 const { randomBytes } = require("node:crypto");
 const key = "-----BEGIN EC PRIVATE" + " KEY-----";
 const token = randomBytes(3).toString("hex") + "." + "0" + randomBytes(8).toString("hex").slice(1);
 const secretbox = randomBytes(32).toString("base64");
 `;
 
-const GIVEN_AWAY: Readonly<Record<string, readonly [body: string, message: string]>> = {
+const LEAK_CASES: Readonly<Record<string, readonly [body: string, message: string]>> = {
   "prints a key": ['test("a", () => console.log(key))', "the test printed a private key"],
   "prints a token": ['test("a", () => console.error("token: %s", token))', "the test printed a token"],
   "writes a key of 32 bytes": [
@@ -45,21 +45,22 @@ const GIVEN_AWAY: Readonly<Record<string, readonly [body: string, message: strin
 };
 
 /** The body of a test file that leaks nothing. */
-const GOOD = 'test("a", () => { console.log("abcdef.0123456789abcdef"); expect(key).not.toBe(token) })';
+const CLEAN_BODY = 'test("a", () => { console.log("abcdef.0123456789abcdef"); expect(key).not.toBe(token) })';
 /** The cases in which the secret is in an error or a name, and the test itself prints nothing. */
-const SILENT = ["fails with a token", "throws a cause with a key", "fails in a hook", "has a token for a name"];
+const SILENT_CASES = ["fails with a token", "throws a cause with a key", "fails in a hook", "has a token for a name"];
 
-interface Ended {
+interface JestRunResult {
   /** Everything that Jest prints. */
   readonly text: string;
   readonly files: readonly { readonly status: string; readonly message: string }[];
 }
 
 /** Runs Jest once on files with these bodies, and returns the files' results in the same order. */
-function ended(bodies: readonly string[]): Ended {
+function runJest(bodies: readonly string[]): JestRunResult {
   const folder = mkdtempSync(join(tmpdir(), "palisade-secret-scan-"));
   try {
-    for (const [index, body] of bodies.entries()) writeFileSync(join(folder, `${index}.test.js`), `${MADE}${body};\n`);
+    for (const [index, body] of bodies.entries())
+      writeFileSync(join(folder, `${index}.test.js`), `${SECRETS_SOURCE}${body};\n`);
     const config = {
       rootDir: ROOT,
       roots: [folder],
@@ -83,15 +84,15 @@ function ended(bodies: readonly string[]): Ended {
 }
 
 it("a file that gives a secret away fails, and one that does not passes", () => {
-  const ways = Object.entries(GIVEN_AWAY);
-  const { files } = ended([...ways.map(([, [body]]) => body), GOOD]);
-  expect(files.map(({ status }) => status)).toEqual([...ways.map(() => "failed"), "passed"]);
-  const untold = ways.filter(([, [, message]], index) => files[index]?.message.includes(message) !== true);
-  expect(untold.map(([way]) => way)).toEqual([]);
+  const cases = Object.entries(LEAK_CASES);
+  const { files } = runJest([...cases.map(([, [body]]) => body), CLEAN_BODY]);
+  expect(files.map(({ status }) => status)).toEqual([...cases.map(() => "failed"), "passed"]);
+  const unreported = cases.filter(([, [, message]], index) => files[index]?.message.includes(message) !== true);
+  expect(unreported.map(([caseName]) => caseName)).toEqual([]);
 });
 
 it("what a test fails with or is called is not printed by Jest either", () => {
-  const { text, files } = ended(SILENT.map((way) => GIVEN_AWAY[way]?.[0] ?? ""));
-  expect(files.map(({ status }) => status)).toEqual(SILENT.map(() => "failed"));
+  const { text, files } = runJest(SILENT_CASES.map((caseName) => LEAK_CASES[caseName]?.[0] ?? ""));
+  expect(files.map(({ status }) => status)).toEqual(SILENT_CASES.map(() => "failed"));
   expect(/[a-z0-9]{6}\.0[a-f0-9]{15}|PRIVATE KEY|[A-Za-z0-9+/]{43}=/.test(text)).toBe(false);
 });

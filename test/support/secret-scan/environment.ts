@@ -8,10 +8,10 @@ import { type Context, runInContext } from "node:vm";
 import type { EnvironmentContext, JestEnvironmentConfig } from "@jest/environment";
 import type { Circus } from "@jest/types";
 import NodeEnvironment from "jest-environment-node";
-import { secretIn } from "./secret-text";
+import { detectSecretKind } from "./secret-text";
 
 /**
- * The cache of test/support/setup/once-a-worker.ts. It is here because this module stays loaded while a worker runs one
+ * The cache of test/support/setup/worker-cache.ts. It is here because this module stays loaded while a worker runs one
  * test file after another.
  */
 const KEPT_TEXTS = new Map<string, string>();
@@ -54,14 +54,16 @@ export default class SecretScanEnvironment extends NodeEnvironment {
   }
 
   readonly handleTestEvent = (event: Circus.Event): void => {
-    if (event.name === "start_describe_definition") this.named(event.blockName);
-    if (event.name === "add_test") this.named(event.testName);
+    if (event.name === "start_describe_definition") this.rejectSecretInName(event.blockName);
+    if (event.name === "add_test") this.rejectSecretInName(event.testName);
     if (event.name !== "test_done") return;
     const { test } = event;
     const printed = this.takePrinted();
-    const held = test.errors.map((error) => secretIn(textOf(error))).find((kind) => kind !== undefined);
-    if (held !== undefined)
-      test.errors = [new Error(`the test failed with a message that holds ${held}: it is not shown`)];
+    const secretKind = test.errors
+      .map((error) => detectSecretKind(inspectError(error)))
+      .find((kind) => kind !== undefined);
+    if (secretKind !== undefined)
+      test.errors = [new Error(`the test failed with a message that holds ${secretKind}: it is not shown`)];
     if (printed !== undefined) test.errors.push(new Error(`the test printed ${printed}`));
   };
 
@@ -75,12 +77,12 @@ export default class SecretScanEnvironment extends NodeEnvironment {
   private takePrinted(): string | undefined {
     const texts = this.printed;
     this.printed = [];
-    return texts.map(secretIn).find((kind) => kind !== undefined);
+    return texts.map(detectSecretKind).find((kind) => kind !== undefined);
   }
 
   /** Throws if a name contains a secret. It runs before the test is added, so that no reporter receives the name. */
-  private named(name: string): void {
-    const kind = secretIn(name);
+  private rejectSecretInName(name: string): void {
+    const kind = detectSecretKind(name);
     if (kind !== undefined) throw new Error(`a test or a group of them has ${kind} in its name`);
   }
 }
@@ -89,6 +91,6 @@ export default class SecretScanEnvironment extends NodeEnvironment {
  * Returns everything that a reporter may show of a thrown value. jest-circus keeps errors in several shapes, with their
  * causes.
  */
-function textOf(error: unknown): string {
+function inspectError(error: unknown): string {
   return inspect(error, { depth: 6, maxStringLength: null, maxArrayLength: null });
 }

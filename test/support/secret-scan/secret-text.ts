@@ -2,7 +2,7 @@
  * Detects the secrets of a secrets bundle in a text. The formats are those of siderolabs/talos
  * pkg/machinery/config/generate/secrets (v1.13.0).
  */
-import { secretsIn } from "../../../policy/keys/plain-secrets";
+import { detectSecretsInText } from "../../../policy/keys/plain-secrets";
 
 /**
  * Matches the tokens of trustd and kubeadm, which have 6 and 16 characters. It requires a digit, because Palisade's own
@@ -18,8 +18,8 @@ const EXAMPLE_TOKEN = "abcdef.0123456789abcdef";
 const KEY_BYTES = /(?<!h1:)(?<![A-Za-z0-9+/=_-])[A-Za-z0-9+/_-]{43}=(?![A-Za-z0-9+/=_-])/;
 
 /** Returns the kind of secret that the text contains, never the secret itself, or undefined if it contains none. */
-export function secretIn(text: string): "a private key" | "a token" | "a key of 32 bytes" | undefined {
-  const found = secretsIn(text);
+export function detectSecretKind(text: string): "a private key" | "a token" | "a key of 32 bytes" | undefined {
+  const found = detectSecretsInText(text);
   if (found.has("private key") || found.has("unread")) return "a private key";
   if (TOKEN.test(text.replaceAll(EXAMPLE_TOKEN, ""))) return "a token";
   return KEY_BYTES.test(text) ? "a key of 32 bytes" : undefined;

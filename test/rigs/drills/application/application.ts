@@ -7,13 +7,16 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "../../../../model/add-ons/accounts";
-import { CERT_MANAGER } from "../../../../model/add-ons/cert-manager";
-import { FLUX } from "../../../../model/add-ons/flux";
-import { SNAPSHOT_CONTROLLER } from "../../../../model/add-ons/snapshot-controller";
-import { VOLUME_DRIVER } from "../../../../model/add-ons/volumes";
-import { findAuthority } from "../../lab/authority";
+import { CERT_MANAGER_ADD_ON } from "../../../../model/add-ons/cert-manager";
+import { FLUX_ADD_ON } from "../../../../model/add-ons/flux";
+import {
+  CONTROL_PLANE_LOG_FORWARDER_ACCOUNT,
+  WORKER_LOG_FORWARDER_ACCOUNT,
+} from "../../../../model/add-ons/service-accounts";
+import { SNAPSHOT_CONTROLLER_ADD_ON } from "../../../../model/add-ons/snapshot-controller";
+import { EBS_DRIVER_ADD_ON } from "../../../../model/add-ons/volumes";
 import type { LabOptions } from "../../lab/lab";
+import { getOrCreateLabCa } from "../../lab/lab-ca";
 import { prioritizeProcesses, prioritizeSelf } from "../../lab/priority";
 import { LabError } from "../../lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../lab/real-add-ons";
@@ -33,7 +36,7 @@ import { type Count, countSamples, KINDS, type Kind, MONITOR_HOST, type Sample }
 export const WITH_WORKLOADS: LabOptions = { realAddOns: true, workloads: true };
 
 /** The workload that mounts each PVC at /data. */
-export const CLAIMS = {
+export const WORKLOAD_BY_PVC = {
   /** Of the chart that the Helm CLI installs. */
   "shop/db": "statefulset/db",
   /** From Flux. */
@@ -50,7 +53,7 @@ export const CLAIMS = {
 
 const REPOSITORY_NAME = "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/";
 /** The other add-ons get mock charts, which start no pods. */
-const ADD_ONS = [VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX];
+const ADD_ONS = [EBS_DRIVER_ADD_ON, SNAPSHOT_CONTROLLER_ADD_ON, CERT_MANAGER_ADD_ON, FLUX_ADD_ON];
 const START_SECONDS = 600;
 /** The application, Envoy, Kubernetes, and the compiler with which Cilium prepares a node for its first pod. */
 const PROCESSES = /^(?:node \/client\.js|postgres -c|envoy -c|clang|\/usr\/local\/\w+\/(?:etcd|kube[\w-]+)) /;
@@ -64,7 +67,7 @@ export function listApplicationSettings(): Settings {
   };
   return {
     "network.workloadBuckets": [BUCKET],
-    "talos.trustedRoots": [{ name: "lab", certificates: readFileSync(findAuthority().certificate, "utf8") }],
+    "talos.trustedRoots": [{ name: "lab", certificates: readFileSync(getOrCreateLabCa().certificate, "utf8") }],
     applications: {
       exposure: "internet",
       pool: "general",
@@ -153,7 +156,7 @@ export class Application {
   /** Removes its pods, which have no image, so that `up` doesn't wait for them. A policy keeps the program from that. */
   async omitLogForwarder(): Promise<void> {
     const patch = { spec: { template: { spec: { nodeSelector: { "lab.invalid/has-image": "true" } } } } };
-    const names = `${LOG_FORWARDER.name} ${WORKER_LOG_FORWARDER.name}`;
+    const names = `${CONTROL_PLANE_LOG_FORWARDER_ACCOUNT.name} ${WORKER_LOG_FORWARDER_ACCOUNT.name}`;
     await this.#run(`kubectl --namespace kube-system patch daemonset ${names} --patch ${quote(JSON.stringify(patch))}`);
   }
 
@@ -165,7 +168,7 @@ export class Application {
 
   /** Waits until every workload is ready, and a new attempt of each kind has succeeded. */
   async waitUntilServing(): Promise<void> {
-    for (const [claim, workload] of Object.entries(CLAIMS)) {
+    for (const [claim, workload] of Object.entries(WORKLOAD_BY_PVC)) {
       const options = `${workload} --namespace ${claim.split("/")[0]} --timeout ${START_SECONDS}s`;
       await this.#run(`kubectl wait --for create ${options}\nkubectl rollout status ${options}`);
     }
@@ -221,14 +224,14 @@ export class Application {
   /** Returns the ID that each PVC's first pod wrote to its volume. */
   async readVolumes(): Promise<Readonly<Record<string, string>>> {
     const ids: Record<string, string> = {};
-    for (const claim of Object.keys(CLAIMS) as (keyof typeof CLAIMS)[])
+    for (const claim of Object.keys(WORKLOAD_BY_PVC) as (keyof typeof WORKLOAD_BY_PVC)[])
       ids[claim] = await this.exec(claim, "cat", "/data/id");
     return ids;
   }
 
   /** Runs a command in the pod that mounts the PVC, and returns its output. */
-  async exec(claim: keyof typeof CLAIMS, ...command: readonly string[]): Promise<string> {
-    const args = ["exec", `--namespace=${claim.split("/")[0]}`, CLAIMS[claim], "--", ...command];
+  async exec(claim: keyof typeof WORKLOAD_BY_PVC, ...command: readonly string[]): Promise<string> {
+    const args = ["exec", `--namespace=${claim.split("/")[0]}`, WORKLOAD_BY_PVC[claim], "--", ...command];
     const { code, stdout, stderr } = await this.#connected.site.cluster.kubectl(args, { timeout: 120_000 });
     if (code !== 0) throw new LabError(`${command.join(" ")} failed in the pod of ${claim}: ${stderr}`);
     return stdout.trim();

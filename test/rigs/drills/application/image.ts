@@ -2,10 +2,10 @@
 import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { RESTRICTED_POD } from "../../../../model/add-ons/placement";
+import { RESTRICTED_POD_SECURITY_CONTEXT } from "../../../../model/add-ons/placement";
 import { addBusyBox, addLinkedPrograms, findLibraries } from "../../lab/add-on-images";
-import { findAuthority } from "../../lab/authority";
 import type { Image } from "../../lab/images";
+import { getOrCreateLabCa } from "../../lab/lab-ca";
 import { unpackPackages } from "../../lab/programs";
 
 const PACKAGES = ["postgresql-15", "postgresql-client-15", "libpq5", "libicu72", "libxml2", "libldap-2.5-0"];
@@ -14,12 +14,12 @@ const HOME = "usr/lib/postgresql/15";
 const PROGRAMS = ["initdb", "postgres", "psql"];
 /** The extensions that initdb installs. */
 const EXTENSIONS = ["plpgsql.so", "dict_snowball.so"];
-const AUTHORITY = "etc/ssl/lab.crt";
+const CA_PATH = "etc/ssl/lab.crt";
 
 /** `name` is that of the repository, with the registry's host. */
 export function describeApplicationImage(name: string): Image {
   const scripts = join(__dirname, "bin");
-  const { runAsUser, runAsGroup } = RESTRICTED_POD;
+  const { runAsUser, runAsGroup } = RESTRICTED_POD_SECURITY_CONTEXT;
   return {
     name,
     namespace: "k8s.io",
@@ -27,9 +27,9 @@ export function describeApplicationImage(name: string): Image {
       ...Object.fromEntries(readdirSync(scripts).map((file) => [`usr/bin/${file}`, { from: join(scripts, file) }])),
       ...Object.fromEntries(PROGRAMS.map((file) => [`usr/bin/${file}`, { link: `/${HOME}/bin/${file}` }])),
       "etc/passwd": { text: `postgres:x:${runAsUser}:${runAsGroup}::/:/bin/sh\n` },
-      [AUTHORITY]: { from: findAuthority().certificate },
+      [CA_PATH]: { from: getOrCreateLabCa().certificate },
     },
-    env: [`NODE_EXTRA_CA_CERTS=/${AUTHORITY}`, "AWS_EC2_METADATA_DISABLED=true"],
+    env: [`NODE_EXTRA_CA_CERTS=/${CA_PATH}`, "AWS_EC2_METADATA_DISABLED=true"],
     complete: addPrograms,
   };
 }

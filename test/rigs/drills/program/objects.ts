@@ -1,6 +1,9 @@
 /** Kubernetes objects of the drills' application. The program, the Git repository and kubectl each deploy some. */
 import type { apps, core } from "@pulumi/kubernetes/types/input";
-import { RESTRICTED_CONTAINER, RESTRICTED_POD } from "../../../../model/add-ons/placement";
+import {
+  RESTRICTED_CONTAINER_SECURITY_CONTEXT,
+  RESTRICTED_POD_SECURITY_CONTEXT,
+} from "../../../../model/add-ons/placement";
 
 export const BUCKET = "shop-uploads";
 
@@ -12,18 +15,18 @@ export function describePods(
   container: Omit<core.v1.Container, "name">,
   pod: Partial<core.v1.PodSpec> = {},
 ): Pick<apps.v1.DeploymentSpec, "selector" | "template"> {
-  const securityContext = { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } };
+  const securityContext = { ...RESTRICTED_CONTAINER_SECURITY_CONTEXT, capabilities: { drop: ["ALL"] } };
   const resources = { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "256Mi" } };
   const spec = {
     automountServiceAccountToken: false,
-    securityContext: { ...RESTRICTED_POD, fsGroup: RESTRICTED_POD.runAsUser },
+    securityContext: { ...RESTRICTED_POD_SECURITY_CONTEXT, fsGroup: RESTRICTED_POD_SECURITY_CONTEXT.runAsUser },
     containers: [{ name: app, securityContext, resources, ...container }],
     ...pod,
   };
   return { selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } };
 }
 
-function describeClaimSpec(storage: string): core.v1.PersistentVolumeClaimSpec {
+function describePvcSpec(storage: string): core.v1.PersistentVolumeClaimSpec {
   return { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } };
 }
 
@@ -37,14 +40,14 @@ export function describeVolumeUser(namespace: string, name: string, image: strin
   const volumes = [{ name: VOLUME, persistentVolumeClaim: { claimName: name } }];
   const spec = { strategy: { type: "Recreate" }, ...describePods(name, describeHolder(image), { volumes }) };
   return [
-    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: describeClaimSpec(storage) },
+    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: describePvcSpec(storage) },
     { apiVersion: "apps/v1", kind: "Deployment", metadata, spec },
   ] as const;
 }
 
 /** Its PVC is `data-NAME-0`. */
 export function describeStatefulSet(namespace: string, name: string, image: string) {
-  const volumeClaimTemplates = [{ metadata: { name: VOLUME }, spec: describeClaimSpec("1Gi") }];
+  const volumeClaimTemplates = [{ metadata: { name: VOLUME }, spec: describePvcSpec("1Gi") }];
   return {
     metadata: { name, namespace },
     spec: { serviceName: name, volumeClaimTemplates, ...describePods(name, describeHolder(image)) },

@@ -1,4 +1,4 @@
-import { setQuota } from "../../../../operations/reconcile/etcd-quota";
+import { setEtcdQuotaInConfiguration } from "../../../../operations/reconcile/etcd-quota";
 import { build } from "../../lab/run";
 import { until } from "../../lab/until";
 import type { Drill } from "../drill";
@@ -12,7 +12,7 @@ export async function prepare({ account, cluster, plan }: Site): Promise<void> {
   build("talosctl");
   for (const { identity, configSecret } of cluster.planned.target.controlPlanes) {
     const name = plan.secrets.machineConfigs[identity]?.namePrefix ?? "";
-    await account.store(name, setQuota(cluster.secret(configSecret) ?? "", QUOTA_MIB * 2 ** 20));
+    await account.store(name, setEtcdQuotaInConfiguration(cluster.secret(configSecret) ?? "", QUOTA_MIB * 2 ** 20));
   }
 }
 

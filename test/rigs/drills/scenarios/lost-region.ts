@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { BASTION_IMAGE } from "../../../../cli/commands/init/defaults";
-import { zonesOf } from "../../../../config/schema/regions";
+import { DEFAULT_BASTION_AMI_NAME } from "../../../../cli/commands/init/defaults";
+import { listRegionZones } from "../../../../config/schema/regions";
 import { until } from "../../lab/until";
-import { CLAIMS } from "../application/application";
+import { WORKLOAD_BY_PVC } from "../application/application";
 import type { Sample } from "../application/samples";
 import type { Drill } from "../drill";
 import type { AwsCall, Reply } from "../moto";
@@ -13,7 +13,7 @@ import { SlowCopies } from "../slow-copies";
 const RUNBOOK = "lost-region";
 const STANDBY = "drill2";
 const REGION = "eu-west-1";
-const CLAIM_COUNT = Object.keys(CLAIMS).length;
+const PVC_COUNT = Object.keys(WORKLOAD_BY_PVC).length;
 const MOST_COMMANDS = 6;
 const EXIT_ON_SIGINT = 130;
 const PROGRESS = /^(\[\d\/\d\]|Done|Not finished| +(FAILED|waiting:|\d+ of \d+ copies))/;
@@ -51,11 +51,11 @@ async function backUp(drill: Drill): Promise<Saved> {
   const { application, site, project, writer } = drill;
   await application.measure("a calm moment", () => drill.pause(10));
   const saved = { volumes: await application.readVolumes(), snapshotTime: Date.now(), writes: writer.count };
-  assert.equal(new Set(Object.values(saved.volumes)).size, CLAIM_COUNT);
-  assert.equal(await snapshotVolumes(site, project.fleet), CLAIM_COUNT);
+  assert.equal(new Set(Object.values(saved.volumes)).size, PVC_COUNT);
+  assert.equal(await snapshotVolumes(site, project.fleet), PVC_COUNT);
   await drill.backUp();
   await replicateBackups(site);
-  drill.say("aws", `simulated: the image, the backup and snapshots of ${CLAIM_COUNT} volumes are copied to ${REGION}`);
+  drill.say("aws", `simulated: the image, the backup and snapshots of ${PVC_COUNT} volumes are copied to ${REGION}`);
   await drill.pause();
   return saved;
 }
@@ -76,14 +76,14 @@ function searchCatalog({ action, body }: AwsCall): Reply | undefined {
     text: `<Response><${name}>${items.map((item) => `<item>${item}</item>`).join("")}</${name}></Response>`,
   });
   if (action === "ec2:DescribeImages") {
-    const names = wanted.map((name) => (name.includes("*") ? BASTION_IMAGE : name));
+    const names = wanted.map((name) => (name.includes("*") ? DEFAULT_BASTION_AMI_NAME : name));
     return list(
       "imagesSet",
       names.map((name) => `<imageOwnerId>${form.get("Owner.1")}</imageOwnerId><name>${name}</name>`),
     );
   }
   if (action !== "ec2:DescribeInstanceTypeOfferings") return undefined;
-  const offerings = zonesOf(REGION).flatMap((zone) =>
+  const offerings = listRegionZones(REGION).flatMap((zone) =>
     wanted.map((type) => `<instanceType>${type}</instanceType><location>${zone}</location>`),
   );
   return list("instanceTypeOfferingSet", offerings);
@@ -96,7 +96,7 @@ async function failOver(drill: Drill, loss: RegionLoss, lossTime: number): Promi
   site.fault = async (call) => {
     const reply = loss.answer(call) ?? (await copies.answer(call));
     // The command has started every copy before one is complete, and has had the time to show its progress.
-    if (call.action === "ec2:CopySnapshot" && copies.sources.length === CLAIM_COUNT)
+    if (call.action === "ec2:CopySnapshot" && copies.sources.length === PVC_COUNT)
       setTimeout(() => interruption.abort(), 5_000);
     return reply;
   };
@@ -118,7 +118,7 @@ async function failOver(drill: Drill, loss: RegionLoss, lossTime: number): Promi
   copies.complete();
 
   await drill.follow(RUNBOOK, "palisade failover", { show: PROGRESS });
-  assert.equal(copies.sources.length, CLAIM_COUNT, "the second run has started copies again");
+  assert.equal(copies.sources.length, PVC_COUNT, "the second run has started copies again");
   const [visit] = firstVisits;
   assert.match(visit?.result ?? "", /^\d+ rows$/, "the application did not serve when the DNS record was written");
   assert.ok(drill.steps <= MOST_COMMANDS);
@@ -138,10 +138,10 @@ async function checkData(drill: Drill, { volumes, snapshotTime }: Saved, lossTim
   assert.deepEqual(await application.readVolumes(), volumes);
   // The driver learns a volume type's limit of IOPS from a dry run.
   const created = listPodCalls(drill, "pod-volumes", "ec2:CreateVolume").filter((form) => !form.has("DryRun"));
-  assert.ok(created.length >= CLAIM_COUNT && created.every((form) => form.has("SnapshotId")), "a volume began empty");
+  assert.ok(created.length >= PVC_COUNT && created.every((form) => form.has("SnapshotId")), "a volume began empty");
   const path = "--output=jsonpath={.spec.resources.requests.storage}";
   assert.equal((await site.cluster.kubectl(["get", "pvc/reports", "--namespace=office", path])).stdout, "500Mi");
-  drill.say("shop", `all ${CLAIM_COUNT} PVCs have their contents, and the EBS driver has created no empty volume`);
+  drill.say("shop", `all ${PVC_COUNT} PVCs have their contents, and the EBS driver has created no empty volume`);
 }
 
 /** Returns the parameters of the calls that pods have made with a role of the current Site. */
@@ -164,7 +164,7 @@ async function checkSurroundings(drill: Drill, loss: RegionLoss, lossTime: numbe
   const path = "--output=jsonpath={.items[*].spec.containers[*].image}";
   const images = (await site.cluster.kubectl(["get", "pods", "--all-namespaces", path])).stdout.split(" ");
   const hosts = images.filter((image) => image.includes("/shop/")).map((image) => image.split("/")[0]);
-  assert.deepEqual(hosts, Array(CLAIM_COUNT + 1).fill(registry));
+  assert.deepEqual(hosts, Array(PVC_COUNT + 1).fill(registry));
   assert.ok(application.services.readRequests().includes(`200 GET ${registry}/v2/shop/application/blobs/`));
   const regions = new Set(project.fleet.listResources().map(({ region }) => region));
   assert.ok(regions.has(REGION) && !regions.has(loss.region), "the standby has a resource in the lost region");
@@ -194,7 +194,7 @@ async function checkDeployers(drill: Drill, { volumes }: Saved): Promise<void> {
 /** The smaller accidents, on PVCs that have been restored once already. */
 async function checkRestores(drill: Drill, { volumes }: Saved): Promise<void> {
   const { application, site, project } = drill;
-  assert.equal(await snapshotVolumes(site, project.fleet), CLAIM_COUNT);
+  assert.equal(await snapshotVolumes(site, project.fleet), PVC_COUNT);
   await application.exec("office/data-ledger-0", "sh", "-c", "echo damaged >/data/id");
   await drill.execute("kubectl delete namespace notes --timeout 300s");
   // The environment is disposable, so the driver deletes the volume.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
-import { filters } from "../../../../operations/incidents/machines";
+import { toEc2Filters } from "../../../../operations/incidents/machines";
 import type { Drill } from "../drill";
 import { createVolume, describeApplication, describeBackdoors, describeProvisionedVolume } from "../shop";
 import type { Site } from "../site";
@@ -95,7 +95,7 @@ ${KUBECTL} get service/web serviceaccount/web cronjob/report networkpolicy/web c
   const handle = await read(`volumesnapshotcontent/${content}`, ".spec.source.snapshotHandle");
   const { account, plan } = drill.site;
   const find = async (tag: string, id = "") =>
-    (await account.ec2.describeSnapshots(filters({ [`tag:palisade:${tag}`]: id }))).Snapshots?.[0];
+    (await account.ec2.describeSnapshots(toEc2Filters({ [`tag:palisade:${tag}`]: id }))).Snapshots?.[0];
   const copy = await find("copy-of", (await find("snapshot-of", volume))?.SnapshotId);
   assert.deepEqual([copy?.SnapshotId, copy?.KmsKeyId], [handle, `alias/${plan.prefix}-volumes`]);
   drill.say("cluster", "the StatefulSet's pod uses the PVC from the copy that has the new environment's key");

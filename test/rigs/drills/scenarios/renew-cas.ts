@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { AUTHORITY_NAMES, CA_HOURS } from "../../../../pki/bundle";
-import { newBundle } from "../../../../pki/new-bundle";
+import { BUNDLE_CA_NAMES, CA_LIFETIME_HOURS } from "../../../../pki/bundle";
+import { generateSecretsBundle } from "../../../../pki/new-bundle";
 import { addPeer, tryCredentials } from "../credential-trials";
 import { type Drill, UP } from "../drill";
 import { interruptUp, prepareKeyChanges, runKubectl } from "../key-changes";
@@ -13,7 +13,7 @@ export const pulumi = {};
 
 /** The CAs have 90 days left. */
 export async function prepare(site: Site): Promise<void> {
-  await site.useSecrets(await newBundle(new Date(Date.now() - (CA_HOURS - 90 * 24) * HOUR)));
+  await site.useSecrets(await generateSecretsBundle(new Date(Date.now() - (CA_LIFETIME_HOURS - 90 * 24) * HOUR)));
 }
 
 export async function run(drill: Drill): Promise<void> {
@@ -22,9 +22,9 @@ export async function run(drill: Drill): Promise<void> {
   const old = site.secrets;
   await drill.follow("rotate-keys", "--renew", { show: /keys\.renewedOn/ });
   await deploy();
-  for (const name of AUTHORITY_NAMES) {
+  for (const name of BUNDLE_CA_NAMES) {
     const { validTo } = new X509Certificate(site.secrets.certs[name].crt);
-    assert.ok(Date.parse(validTo) > Date.now() + (CA_HOURS - 72) * HOUR, `${name} expires on ${validTo}`);
+    assert.ok(Date.parse(validTo) > Date.now() + (CA_LIFETIME_HOURS - 72) * HOUR, `${name} expires on ${validTo}`);
   }
   const published = await runKubectl(drill, "get configmap kube-root-ca.crt -o jsonpath={.data.*}");
   assert.equal(published, site.secrets.certs.k8s.crt.trim());

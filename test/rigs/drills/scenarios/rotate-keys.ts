@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { createVerify, type JsonWebKey } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ISSUER_FILES } from "../../../../model/iam/bucket-policies";
+import { OIDC_ISSUER_FILE_PATHS } from "../../../../model/iam/bucket-policies";
 import { EtcdDatabase } from "../../../../operations/etcd/database";
 import { isEncryptedWith } from "../../../../operations/etcd/stored-object";
-import { isReady } from "../../../../operations/kubernetes/api";
+import { hasReadyCondition } from "../../../../operations/kubernetes/api";
 import type { SecretsBundle } from "../../../../pki/bundle";
 import { until } from "../../lab/until";
 import { Cloud } from "../../mock-cloud/cloud";
@@ -134,7 +134,7 @@ async function watchKubelets(drill: Drill, deployed: Promise<void>): Promise<voi
       const [node, health] = await Promise.all(
         [path, `${path}/proxy/healthz`].map((one) => writer.api.ask("GET", one).catch(() => undefined)),
       );
-      if (node?.status === 200 && !isReady(JSON.parse(node.text))) seconds.notReady += POLL_SECONDS;
+      if (node?.status === 200 && !hasReadyCondition(JSON.parse(node.text))) seconds.notReady += POLL_SECONDS;
       if (health?.status !== 200) seconds.unreachable += POLL_SECONDS;
     }
   }
@@ -161,7 +161,9 @@ async function countSecrets(drill: Drill, { secretboxEncryptionSecret }: Secrets
 
 /** As STS does: with the key of the issuer's file that the token names. */
 function isPublished({ site }: Drill, token: string): boolean {
-  const file = new Cloud(site.file("cloud")).resources.find(({ inputs }) => inputs["key"] === ISSUER_FILES.keys);
+  const file = new Cloud(site.file("cloud")).resources.find(
+    ({ inputs }) => inputs["key"] === OIDC_ISSUER_FILE_PATHS.keys,
+  );
   const { keys } = JSON.parse(String(file?.inputs["content"])) as { readonly keys: readonly JsonWebKey[] };
   const [header = "", claims, signature = ""] = token.split(".");
   const key = keys.find(({ kid }) => kid === JSON.parse(String(Buffer.from(header, "base64url"))).kid);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Manifest } from "../../../../operations/backup/store";
+import type { BackupManifest } from "../../../../operations/backup/store";
 import { PREVIOUS_KUBERNETES } from "../../lab/images";
 import { builtProgram, KUBERNETES } from "../../lab/programs";
 import { type Drill, UP } from "../drill";
@@ -43,7 +43,7 @@ export async function run(drill: Drill): Promise<void> {
   const manifests = await Promise.all(
     Contents.filter(({ Key }) => Key?.endsWith("manifest.json")).map(async ({ Key }) => {
       const { Body } = await s3.getObject({ Bucket, Key });
-      return JSON.parse((await Body?.transformToString()) ?? "") as Manifest;
+      return JSON.parse((await Body?.transformToString()) ?? "") as BackupManifest;
     }),
   );
   assert.deepEqual(new Set(manifests.map(({ kubernetes }) => `v${kubernetes}`)), new Set([PREVIOUS_KUBERNETES]));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { byRelease } from "../../../../model/control-plane/cluster-target";
-import { pinsOf } from "../../../../model/images";
+import { compareReleaseVersions } from "../../../../model/control-plane/cluster-target";
+import { getTalosImageTags } from "../../../../model/images";
 import type { LogEntry } from "../../../../operations/log";
 import { KUBERNETES, PREVIOUS_MINOR, TALOS } from "../../lab/programs";
 import { build } from "../../lab/run";
@@ -73,7 +73,7 @@ export async function run(drill: Drill): Promise<void> {
 async function checkCluster(drill: Drill, versions: Versions): Promise<void> {
   const { site } = drill;
   await assertVersions(site, versions);
-  const etcd = pinsOf(versions.talos).etcd.replace(/^v/, "");
+  const etcd = getTalosImageTags(versions.talos).etcd.replace(/^v/, "");
   const expected = `${etcd} with storage ${etcd.replace(/\.\d+$/, "")}`;
   assert.deepEqual(new Set(await readEtcdVersions(site)), new Set([expected]));
   await checkDns(drill, versions);
@@ -84,13 +84,13 @@ async function checkCluster(drill: Drill, versions: Versions): Promise<void> {
     assert.fail("the application lacks a pod");
   }
   const running = `Talos ${versions.talos}, Kubernetes ${versions.kubernetes}, etcd ${expected}`;
-  const { coreDns } = pinsOf(versions.talos);
+  const { coreDns } = getTalosImageTags(versions.talos);
   drill.say("cluster", `runs ${running}, and the application on every node. CoreDNS is set to ${coreDns}`);
 }
 
 async function checkDns(drill: Drill, { talos }: Versions): Promise<void> {
   const image = await readDns(drill, "{.spec.template.spec.containers[0].image}");
-  assert.equal(image.split(":")[1], pinsOf(talos).coreDns);
+  assert.equal(image.split(":")[1], getTalosImageTags(talos).coreDns);
 }
 
 async function checkPatchesOfDns(drill: Drill): Promise<void> {
@@ -119,7 +119,11 @@ async function watchWorkers(drill: Drill, deployed: Promise<unknown>): Promise<v
       if (seen.has(kubelet) || drill.site.plan.controlPlane.nodes.some((node) => node.address === address)) continue;
       seen.add(kubelet);
       const servers = await readApiServers(drill.site);
-      assert.equal(servers.filter((server) => byRelease(server, kubelet) >= 0).length, 3, `API servers: ${servers}`);
+      assert.equal(
+        servers.filter((server) => compareReleaseVersions(server, kubelet) >= 0).length,
+        3,
+        `API servers: ${servers}`,
+      );
       drill.say("cluster", `the first worker with kubelet ${kubelet} finds only API servers of that version`);
     }
   }

@@ -2,7 +2,7 @@
 
 import { Agent, request } from "node:https";
 import type { CertificateAndKey } from "../../../../pki/bundle";
-import { clientCertificate } from "../../../../pki/client-certificate";
+import { issueClientCertificateAndKey } from "../../../../pki/client-certificate";
 import type { Lab, LabNetwork } from "../../lab/lab";
 
 export interface ApiAnswer {
@@ -28,7 +28,7 @@ export class ApiClient {
     { api }: LabNetwork,
     ca = kubernetesAuthority.crt,
   ): Promise<ApiClient> {
-    const { crt, key } = await clientCertificate({
+    const { crt, key } = await issueClientCertificateAndKey({
       authority: kubernetesAuthority,
       commonName: "rehearsal",
       organizations: ["system:masters"],

@@ -2,13 +2,13 @@
 
 import { ExpectedError } from "../../../../cli/lib/exit";
 import { engineFailure } from "../../engine/engine-stack";
-import { runOf, told } from "../lifecycle/engine-runs";
+import { createErrorEvent, runOf } from "../lifecycle/engine-runs";
 
 const printed = "\n  one\ntwo\n";
 
 it("has the engine's errors, each on lines of its own", () => {
   const failure = engineFailure(
-    runOf([], { succeeded: false, printed }, [told("first\nof two lines"), told("second")]),
+    runOf([], { succeeded: false, printed }, [createErrorEvent("first\nof two lines"), createErrorEvent("second")]),
   );
   expect(failure).toBeInstanceOf(ExpectedError);
   expect(failure.message).toBe("the engine failed:\nfirst\nof two lines\nsecond");

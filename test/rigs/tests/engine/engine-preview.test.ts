@@ -1,9 +1,9 @@
 /** The output of a preview by the real engine. */
 
-import { RULES } from "../../../../policy/catalogue";
+import { POLICIES } from "../../../../policy/catalogue";
 import { type EnginePreview, renderEnginePreview } from "../../engine/preview-table";
 
-const [first, second] = RULES;
+const [first, second] = POLICIES;
 
 const preview: EnginePreview = {
   environment: "test",

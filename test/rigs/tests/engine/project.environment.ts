@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkedEnvironment } from "../../../../cli/lib/environment";
-import { ROOT } from "../../../../cli/lib/root";
+import { validateAndPlanEnvironment } from "../../../../cli/lib/environment";
+import { PALISADE_ROOT } from "../../../../cli/lib/root";
 import { readStackFile } from "../../../../config/read/stack-file";
 import { copyProgram, editSource } from "../../engine/project";
 import { EDITS } from "../../lifecycle/edits";
@@ -32,10 +32,10 @@ it("has everything that the program needs", () => {
 it("does not share files with the original", () => {
   copyProgram(copy());
   const file = "model/network/ports.ts";
-  const before = readFileSync(join(ROOT, file), "utf8");
+  const before = readFileSync(join(PALISADE_ROOT, file), "utf8");
   const [find = ""] = /^export .*$/m.exec(before) ?? [];
   editSource(copy(), { file, find, replace: `// $& $1\n${find}` });
-  expect(readFileSync(join(ROOT, file), "utf8")).toBe(before);
+  expect(readFileSync(join(PALISADE_ROOT, file), "utf8")).toBe(before);
   expect(readFileSync(join(copy(), file), "utf8")).toBe(before.replace(find, () => `// $& $1\n${find}`));
 });
 
@@ -52,8 +52,8 @@ it.each([
 
 it("accepts every edit of a rehearsal, one after the other", () => {
   copyProgram(copy());
-  const stackFile = readStackFile(ROOT, "prod");
-  const loadedProd = checkedEnvironment(stackFile);
+  const stackFile = readStackFile(PALISADE_ROOT, "prod");
+  const loadedProd = validateAndPlanEnvironment(stackFile);
   const sources = EDITS.flatMap((edit) => {
     const prepared = edit.prepare({ ...loadedProd, first: loadedProd });
     return "source" in prepared && prepared.source !== undefined ? [prepared.source] : [];

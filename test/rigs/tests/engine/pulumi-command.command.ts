@@ -3,11 +3,11 @@ import childProcess from "node:child_process";
 import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PulumiCommand } from "@pulumi/pulumi/automation";
-import { ROOT } from "../../../../cli/lib/root";
+import { PALISADE_ROOT } from "../../../../cli/lib/root";
 import { findPulumi, pinnedVersion } from "../../engine/pulumi-command";
 import { ownFolder } from "../mock-cloud/cloud-folder";
 
-const BUILT = join(ROOT, ".palisade", "tools", "pulumi");
+const BUILT = join(PALISADE_ROOT, ".palisade", "tools", "pulumi");
 const folder = ownFolder();
 const { PATH } = process.env;
 let install: jest.SpiedFunction<typeof PulumiCommand.install>;
@@ -41,7 +41,9 @@ function pulumiOnPath(says: string): void {
 }
 
 it("takes its version from the pinned module, and Pulumi.yaml allows that version", () => {
-  const required = /^requiredPulumiVersion: ">=([\d.]+)"$/m.exec(readFileSync(join(ROOT, "Pulumi.yaml"), "utf8"))?.[1];
+  const required = /^requiredPulumiVersion: ">=([\d.]+)"$/m.exec(
+    readFileSync(join(PALISADE_ROOT, "Pulumi.yaml"), "utf8"),
+  )?.[1];
   expect(pinnedVersion().version).toMatch(/^3\.\d+\.\d+$/);
   expect(required).toBeDefined();
   expect(pinnedVersion().compare(required ?? "")).toBeGreaterThanOrEqual(0);
@@ -110,7 +112,7 @@ it("downloads the pinned version into the project's own folder", async () => {
   const found = await findPulumi("PATH", true);
   expect(found).toEqual({ command, version: pinnedVersion().version, from: "get.pulumi.com" });
   expect(install.mock.calls).toEqual([
-    [{ root: join(ROOT, ".palisade", "tools", "pulumi-downloaded"), version: pinnedVersion() }],
+    [{ root: join(PALISADE_ROOT, ".palisade", "tools", "pulumi-downloaded"), version: pinnedVersion() }],
   ]);
 });
 

@@ -5,7 +5,7 @@ import { labConfig, labUserData } from "../../lab/lab-config";
 import { PREVIOUS_MINOR } from "../../lab/programs";
 
 const FIREWALL = "apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block\n";
-const WHOLE = [
+const COMPLETE_CONFIG = [
   "version: v1alpha1\nmachine:\n  type: worker\n  token: abc\n",
   "apiVersion: v1alpha1\nkind: DiscoveryServiceConfig\nname: default\nendpoint: https://discovery.talos.dev/\n",
   "apiVersion: v1alpha1\nkind: ResolverConfig\nhostDNS:\n  enabled: false\n  forwardKubeDNSToHost: false\n",
@@ -21,7 +21,7 @@ function kinds(text: string): Readonly<Record<string, Readonly<Record<string, un
 }
 
 test("disks are removed, and the kubelet, the resolver and discovery get the lab's settings", () => {
-  const { v1alpha1, NetworkDefaultActionConfig, ...changed } = kinds(labConfig(WHOLE));
+  const { v1alpha1, NetworkDefaultActionConfig, ...changed } = kinds(labConfig(COMPLETE_CONFIG));
   expect({ v1alpha1, NetworkDefaultActionConfig }).toEqual({
     v1alpha1: { version: "v1alpha1", machine: { type: "worker", token: "abc" } },
     NetworkDefaultActionConfig: { apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" },
@@ -44,7 +44,7 @@ test("Talos 1.13 gets the same settings in its one document, and no kind that it
 });
 
 test("applying it again changes nothing", () => {
-  expect(labConfig(labConfig(WHOLE))).toBe(labConfig(WHOLE));
+  expect(labConfig(labConfig(COMPLETE_CONFIG))).toBe(labConfig(COMPLETE_CONFIG));
 });
 
 test.each([

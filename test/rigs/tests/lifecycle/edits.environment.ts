@@ -1,6 +1,6 @@
 /** Each edit of a rehearsal gives a valid configuration, or says why the environment can't have it. */
 
-import { ENVIRONMENTS } from "../../../support/stack/recorded-environment";
+import { TEST_ENVIRONMENT_NAMES } from "../../../support/stack/recorded-environment";
 import { anotherImage, EDITS } from "../../lifecycle/edits";
 import { type Edited, editsOf } from "./situations";
 
@@ -22,7 +22,7 @@ it("have unique names that fit into the table", () => {
   );
 });
 
-describe.each(ENVIRONMENTS)("%s", (environment) => {
+describe.each(TEST_ENVIRONMENT_NAMES)("%s", (environment) => {
   // Throws if a configuration is refused.
   const all = editsOf(environment);
   const here = all.filter(({ prepared }) => !("notHere" in prepared));

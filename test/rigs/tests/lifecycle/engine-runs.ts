@@ -28,11 +28,11 @@ export function urnOf(type: string, name: string): string {
   return `urn:pulumi:test::palisade::palisade:aws:Thing$aws:x/y:${type}::${name}`;
 }
 
-export function told(message: string): Partial<EngineEvent> {
+export function createErrorEvent(message: string): Partial<EngineEvent> {
   return { diagnosticEvent: { message, color: "never", severity: "error" } };
 }
 
-export function refused(
+export function createPolicyViolationEvent(
   policyName: string,
   resourceUrn: string,
   enforcementLevel: "mandatory" | "warning",

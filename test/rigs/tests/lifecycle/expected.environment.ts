@@ -1,16 +1,20 @@
 /** Checks that a rehearsal only expects changes of resources that exist. A misspelt name would never match, and the engine would get the blame. */
 
 import { ThrowAwayKeys } from "../../../../cli/offline/throw-away-keys";
-import { ENVIRONMENTS, type EnvironmentName, recordedStack } from "../../../support/stack/recorded-environment";
-import { nameOf } from "../../lifecycle/step";
+import {
+  recordStackFile,
+  TEST_ENVIRONMENT_NAMES,
+  type TestEnvironmentName,
+} from "../../../support/stack/recorded-environment";
+import { nameOf } from "../../lifecycle/step-result";
 import { editsOf } from "./situations";
 
 const keys = new ThrowAwayKeys();
 
-type Variant = readonly [string, EnvironmentName, NonNullable<Parameters<typeof editsOf>[1]>];
+type Variant = readonly [string, TestEnvironmentName, NonNullable<Parameters<typeof editsOf>[1]>];
 
 const VARIANTS: readonly Variant[] = [
-  ...ENVIRONMENTS.map((environment): Variant => [environment, environment, {}]),
+  ...TEST_ENVIRONMENT_NAMES.map((environment): Variant => [environment, environment, {}]),
   // These have an admin network but no zone to add, so the edits take another course.
   [
     "staging in every zone of its region",
@@ -23,10 +27,10 @@ describe.each(VARIANTS)("%s", (_, environment, settings) => {
   const here = editsOf(environment, settings).filter(({ prepared }) => !("notHere" in prepared));
   const recorded = new Map<object, ReadonlySet<string>>();
 
-  async function namesIn(stackFile: Parameters<typeof recordedStack>[0]): Promise<ReadonlySet<string>> {
+  async function namesIn(stackFile: Parameters<typeof recordStackFile>[0]): Promise<ReadonlySet<string>> {
     const known = recorded.get(stackFile);
     if (known !== undefined) return known;
-    const { deployment } = await recordedStack(stackFile, "recorded", keys);
+    const { deployment } = await recordStackFile(stackFile, "recorded", keys);
     const names = new Set(deployment.deployment.resources.filter(({ custom }) => custom).map(({ urn }) => nameOf(urn)));
     recorded.set(stackFile, names);
     return names;

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ClusterStatus, ControlPlaneState } from "../../../../model/control-plane/cluster-target";
+import type { ClusterStatus, ControlPlaneNodeState } from "../../../../model/control-plane/cluster-target";
 import { FUNCTION_CALLS } from "../../drills/fleet";
 import { replacements, statuses, tooEarly } from "../../lifecycle/nodes/moments";
 import type { JournalEntry } from "../../mock-cloud/cloud";
@@ -19,7 +19,7 @@ function entry(operation: JournalEntry["operation"], identity: string, id: strin
   return { operation, type, urn, id, start, end: start + 1 };
 }
 
-function status(settled: boolean, nodes: Readonly<Record<string, ControlPlaneState>>): ClusterStatus {
+function status(settled: boolean, nodes: Readonly<Record<string, ControlPlaneNodeState>>): ClusterStatus {
   const controlPlanes = Object.entries(nodes).map(([instance, state]) => ({
     identity: instance.charAt(0),
     state,

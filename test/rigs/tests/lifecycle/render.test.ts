@@ -4,8 +4,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { EDITS } from "../../lifecycle/edits";
-import { notHere, type StepResult } from "../../lifecycle/step";
-import { keptNote, rehearsalHeader, rehearsalVerdict, renderStep } from "../../lifecycle/table";
+import { notHere, type StepResult } from "../../lifecycle/step-result";
+import { formatLifecycleHeader, formatLifecycleSummary, keptNote, renderStep } from "../../lifecycle/table";
 import { ownFolder } from "../mock-cloud/cloud-folder";
 
 const LONG = "a-name-of-an-environment-that-is-as-long-as-anyone-may-want-it-to-be-for-once";
@@ -70,21 +70,21 @@ it("every step's name fits on one line", () => {
 });
 
 it.each(["staging", LONG, "x".repeat(100)])("header and verdict of %s fit", (environment) => {
-  const header = rehearsalHeader(environment, { version: "3.259.0-alpha.1763550000", from: "get.pulumi.com" });
+  const header = formatLifecycleHeader(environment, { version: "3.259.0-alpha.1763550000", from: "get.pulumi.com" });
   expect(tooLong(header)).toEqual([]);
   expect(plain(header).replaceAll("\n", "")).toContain(environment);
   expect(plain(header)).toContain("STEP                    SECONDS OPERATIONS                              RESULT");
   const steps = [done, { ...done, findings: ["x"], operations: ["a", "b"] }, notHere("a", "b")];
-  const verdict = rehearsalVerdict(environment, steps, 1234.56);
+  const verdict = formatLifecycleSummary(environment, steps, 1234.56);
   expect(tooLong(verdict)).toEqual([]);
 });
 
 it("the verdict counts what was done", () => {
   const steps = [done, { ...done, operations: ["a", "b"] }, notHere("a", "b")];
-  expect(plain(rehearsalVerdict("staging", steps, 61.4))).toBe(
+  expect(plain(formatLifecycleSummary("staging", steps, 61.4))).toBe(
     "\nPASSED staging: 2 steps passed, 0 failed, 2 operations, 61 s",
   );
-  expect(plain(rehearsalVerdict("staging", [...steps, { ...done, findings: ["x"] }], 61.6))).toBe(
+  expect(plain(formatLifecycleSummary("staging", [...steps, { ...done, findings: ["x"] }], 61.6))).toBe(
     "\nFAILED staging: 2 steps passed, 1 failed, 2 operations, 62 s",
   );
 });

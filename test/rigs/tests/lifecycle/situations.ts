@@ -1,8 +1,8 @@
 /** An environment before and after each edit of a rehearsal, without an engine. */
-import { checkedEnvironment, type LoadedEnvironment } from "../../../../cli/lib/environment";
-import { changed } from "../../../support/stack/changed-settings";
-import { ownStackFile } from "../../../support/stack/own-environments";
-import type { EnvironmentName } from "../../../support/stack/recorded-environment";
+import { type LoadedEnvironment, validateAndPlanEnvironment } from "../../../../cli/lib/environment";
+import { changeStackFileSection } from "../../../support/stack/changed-settings";
+import type { TestEnvironmentName } from "../../../support/stack/recorded-environment";
+import { readTestStackFile } from "../../../support/stack/test-environments";
 import { EDITS, type Edit, liftProtection, type Situation } from "../../lifecycle/edits";
 
 export interface Edited {
@@ -15,18 +15,18 @@ export interface Edited {
 
 /** The edits in the order of a rehearsal, each on top of the one before. `settings` replace those of the stack file, by section. */
 export function editsOf(
-  environment: EnvironmentName,
+  environment: TestEnvironmentName,
   settings: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {},
 ): readonly Edited[] {
   const stackFile = Object.entries(settings).reduce(
-    (file, [section, given]) => changed(file, section, given),
-    ownStackFile(environment),
+    (file, [section, given]) => changeStackFileSection(file, section, given),
+    readTestStackFile(environment),
   );
-  const start = checkedEnvironment(stackFile);
+  const start = validateAndPlanEnvironment(stackFile);
   let before: Situation = { ...start, first: start };
   return [...EDITS, liftProtection].map((edit) => {
     const prepared = edit.prepare(before);
-    const after = "notHere" in prepared ? before : checkedEnvironment(prepared.stackFile);
+    const after = "notHere" in prepared ? before : validateAndPlanEnvironment(prepared.stackFile);
     const edited = { edit, before, prepared, after };
     before = { ...before, ...after };
     return edited;

@@ -1,8 +1,8 @@
 /** Compares the measured tables with the program's own inputs and the SDK's typings. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { DeploymentResource } from "../../../../cli/offline/deployment";
-import { inClear } from "../../../../cli/offline/secret-marks";
+import type { RecordedResource } from "../../../../cli/offline/deployment";
+import { unwrapSecrets } from "../../../../cli/offline/secret-marks";
 import type { PropertyMap, PropertyValue } from "../../../../model/state";
 import { recordAwsResources } from "../../../support/stack/aws-resources";
 import {
@@ -19,7 +19,7 @@ const SDK = dirname(require.resolve("@pulumi/aws/package.json"));
 
 const TYPES = Object.keys(REPLACED_BY);
 
-let recorded: readonly DeploymentResource[];
+let recorded: readonly RecordedResource[];
 
 beforeAll(async () => {
   recorded = await recordAwsResources();
@@ -36,7 +36,7 @@ function pathsOf(value: PropertyValue, path = ""): string[] {
 }
 
 function recordedPaths(type: string): ReadonlySet<string> {
-  return new Set(recorded.filter((one) => one.type === type).flatMap(({ inputs }) => pathsOf(inClear(inputs))));
+  return new Set(recorded.filter((one) => one.type === type).flatMap(({ inputs }) => pathsOf(unwrapSecrets(inputs))));
 }
 
 /** Text of an interface or a class in the typings of a type like "aws:ec2/vpc:Vpc". */

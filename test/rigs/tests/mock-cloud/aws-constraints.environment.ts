@@ -1,13 +1,13 @@
 /** What the simulated AWS refuses: each rule by itself, and then that none of them stands in the way of the program. */
 import fc from "fast-check";
-import { placeOf } from "../../../../cli/offline/aws-resource-model";
-import type { DeploymentResource } from "../../../../cli/offline/deployment";
-import { inClear } from "../../../../cli/offline/secret-marks";
+import { readProviderAccountAndRegion } from "../../../../cli/offline/aws-resource-model";
+import type { RecordedResource } from "../../../../cli/offline/deployment";
+import { unwrapSecrets } from "../../../../cli/offline/secret-marks";
 import type { PropertyMap } from "../../../../model/state";
-import { ENVIRONMENTS, judgedResources } from "../../../support/stack/recorded-environment";
-import { HELD_BY, LOCKS, refusedCreation, refusedDeletion, UNIQUE } from "../../mock-cloud/aws-constraints";
+import { getResourcesWithSecrets, TEST_ENVIRONMENT_NAMES } from "../../../support/stack/recorded-environment";
+import { findCreationRejection, findDeletionRejection, HELD_BY, LOCKS, UNIQUE } from "../../mock-cloud/aws-constraints";
 import type { Cloud, CloudResource } from "../../mock-cloud/cloud";
-import { made, ownCloud } from "./cloud-folder";
+import { createCloudResource, ownCloud } from "./cloud-folder";
 
 const openedCloud = ownCloud();
 let cloud: Cloud;
@@ -21,38 +21,42 @@ const holders = Object.entries(HELD_BY).flatMap(([type, { code, by }]) =>
 
 describe("a deletion", () => {
   it.each(holders)("of %s waits for %s", (type, by, code) => {
-    const held = made({ type, id: "held-1", outputs: { id: "held-1", arn: "arn:aws:x:::held/1", name: "held" } });
-    const stranger = made({ type: by, id: "stranger", inputs: { list: [{ of: "held-2" }] } });
-    const elsewhere = made({ type: "aws:x/y:Z", id: "elsewhere", inputs: { held: "held-1" } });
+    const held = createCloudResource({
+      type,
+      id: "held-1",
+      outputs: { id: "held-1", arn: "arn:aws:x:::held/1", name: "held" },
+    });
+    const stranger = createCloudResource({ type: by, id: "stranger", inputs: { list: [{ of: "held-2" }] } });
+    const elsewhere = createCloudResource({ type: "aws:x/y:Z", id: "elsewhere", inputs: { held: "held-1" } });
     for (const one of [held, stranger, elsewhere]) cloud.put(one);
-    expect(refusedDeletion(cloud, held)).toBeUndefined();
+    expect(findDeletionRejection(cloud, held)).toBeUndefined();
     for (const name of ["held-1", "arn:aws:x:::held/1", "held"]) {
-      const holder = made({ type: by, id: "holder", inputs: { list: [{ of: name }] } });
+      const holder = createCloudResource({ type: by, id: "holder", inputs: { list: [{ of: name }] } });
       cloud.put(holder);
-      expect(refusedDeletion(cloud, held)).toBe(`${code}: held-1 is used by ${by} holder`);
+      expect(findDeletionRejection(cloud, held)).toBe(`${code}: held-1 is used by ${by} holder`);
       cloud.remove(holder);
-      expect(refusedDeletion(cloud, held)).toBeUndefined();
+      expect(findDeletionRejection(cloud, held)).toBeUndefined();
     }
   });
 
   it("waits only for resources of its own region, unless the service has no regions", () => {
-    const rule = made({ type: "aws:cloudwatch/eventRule:EventRule", id: "alarm" });
+    const rule = createCloudResource({ type: "aws:cloudwatch/eventRule:EventRule", id: "alarm" });
     const target = { type: "aws:cloudwatch/eventTarget:EventTarget", id: "alarm-a", inputs: { rule: "alarm" } };
-    cloud.put(made({ ...target, region: "us-east-1" }));
-    expect(refusedDeletion(cloud, rule)).toBeUndefined();
-    cloud.put(made(target));
-    expect(refusedDeletion(cloud, rule)).toContain("ValidationException");
-    const role = made({ type: "aws:iam/role:Role", id: "node" });
+    cloud.put(createCloudResource({ ...target, region: "us-east-1" }));
+    expect(findDeletionRejection(cloud, rule)).toBeUndefined();
+    cloud.put(createCloudResource(target));
+    expect(findDeletionRejection(cloud, rule)).toContain("ValidationException");
+    const role = createCloudResource({ type: "aws:iam/role:Role", id: "node" });
     const policy = { type: "aws:iam/rolePolicy:RolePolicy", id: "node:p", inputs: { role: "node" } };
-    cloud.put(made({ ...policy, region: "us-east-1" }));
-    expect(refusedDeletion(cloud, role)).toContain("DeleteConflict");
+    cloud.put(createCloudResource({ ...policy, region: "us-east-1" }));
+    expect(findDeletionRejection(cloud, role)).toContain("DeleteConflict");
   });
 
   it.each(Object.entries(LOCKS))("of %s needs %s switched off", (type, lock) => {
-    const locked = (value: boolean) => made({ type, id: "i-1", inputs: { [lock]: value } });
-    expect(refusedDeletion(cloud, locked(true))).toBe(`OperationNotPermitted: ${lock} is set on i-1`);
-    expect(refusedDeletion(cloud, locked(false))).toBeUndefined();
-    expect(refusedDeletion(cloud, made({ type, id: "i-1" }))).toBeUndefined();
+    const locked = (value: boolean) => createCloudResource({ type, id: "i-1", inputs: { [lock]: value } });
+    expect(findDeletionRejection(cloud, locked(true))).toBe(`OperationNotPermitted: ${lock} is set on i-1`);
+    expect(findDeletionRejection(cloud, locked(false))).toBeUndefined();
+    expect(findDeletionRejection(cloud, createCloudResource({ type, id: "i-1" }))).toBeUndefined();
   });
 });
 
@@ -61,26 +65,26 @@ const inputsOf = (names: readonly string[]): PropertyMap =>
 
 describe("a creation", () => {
   describe.each(Object.entries(UNIQUE))("of %s", (type, { of, and = [] }) => {
-    const wanted = made({ type, id: "new", inputs: { ...inputsOf([...of, ...and]), other: "x" } });
+    const wanted = createCloudResource({ type, id: "new", inputs: { ...inputsOf([...of, ...and]), other: "x" } });
 
     it("is refused if another resource has the same identity", () => {
-      const twin = made({ type, id: "old", inputs: { ...wanted.inputs, other: "y" } });
+      const twin = createCloudResource({ type, id: "old", inputs: { ...wanted.inputs, other: "y" } });
       cloud.put(twin);
-      expect(refusedCreation(cloud, wanted)).toBe("AlreadyExists: old has the same name or place");
-      expect(refusedCreation(cloud, { ...wanted, region: "us-east-1" })).toBeUndefined();
+      expect(findCreationRejection(cloud, wanted)).toBe("AlreadyExists: old has the same name or place");
+      expect(findCreationRejection(cloud, { ...wanted, region: "us-east-1" })).toBeUndefined();
       cloud.remove(twin);
-      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+      expect(findCreationRejection(cloud, wanted)).toBeUndefined();
     });
 
     it.each([...of, ...and])("is allowed with another %s", (property) => {
-      cloud.put(made({ type, id: "old", inputs: { ...wanted.inputs, [property]: "another" } }));
-      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+      cloud.put(createCloudResource({ type, id: "old", inputs: { ...wanted.inputs, [property]: "another" } }));
+      expect(findCreationRejection(cloud, wanted)).toBeUndefined();
     });
 
     it.each(of)("is allowed if AWS chooses %s", (property) => {
       const { [property]: _, ...inputs } = wanted.inputs;
-      cloud.put(made({ type, id: "old", inputs }));
-      expect(refusedCreation(cloud, { ...wanted, inputs })).toBeUndefined();
+      cloud.put(createCloudResource({ type, id: "old", inputs }));
+      expect(findCreationRejection(cloud, { ...wanted, inputs })).toBeUndefined();
     });
   });
 
@@ -100,55 +104,63 @@ describe("a creation", () => {
     ],
   ] as const)("of %s keeps within AWS' quota for one %s: %i", (type, owner, most, code) => {
     const rule = (place: number, others: PropertyMap = {}) =>
-      made({ type, id: `rule-${place}`, inputs: { [owner]: "first", ruleNumber: place, fromPort: place, ...others } });
+      createCloudResource({
+        type,
+        id: `rule-${place}`,
+        inputs: { [owner]: "first", ruleNumber: place, fromPort: place, ...others },
+      });
     for (let place = 0; place < most - 1; place++) cloud.put(rule(place));
-    expect(refusedCreation(cloud, rule(most))).toBeUndefined();
+    expect(findCreationRejection(cloud, rule(most))).toBeUndefined();
     cloud.put(rule(most - 1));
-    expect(refusedCreation(cloud, rule(most))).toBe(`${code}: there are ${most} already`);
-    expect(refusedCreation(cloud, rule(most, { [owner]: "second" }))).toBeUndefined();
-    if (owner === "networkAclId") expect(refusedCreation(cloud, rule(most, { egress: true }))).toBeUndefined();
+    expect(findCreationRejection(cloud, rule(most))).toBe(`${code}: there are ${most} already`);
+    expect(findCreationRejection(cloud, rule(most, { [owner]: "second" }))).toBeUndefined();
+    if (owner === "networkAclId") expect(findCreationRejection(cloud, rule(most, { egress: true }))).toBeUndefined();
     cloud.remove(rule(0));
-    expect(refusedCreation(cloud, rule(most))).toBeUndefined();
+    expect(findCreationRejection(cloud, rule(most))).toBeUndefined();
   });
 
   it("needs an id that is unique in its type and region", () => {
-    const bucket = made({ type: "aws:s3/bucket:Bucket", id: "logs" });
+    const bucket = createCloudResource({ type: "aws:s3/bucket:Bucket", id: "logs" });
     cloud.put(bucket);
-    expect(refusedCreation(cloud, bucket)).toBe("AlreadyExists: logs has the same name or place");
+    expect(findCreationRejection(cloud, bucket)).toBe("AlreadyExists: logs has the same name or place");
     cloud.remove(bucket);
-    expect(refusedCreation(cloud, bucket)).toBeUndefined();
+    expect(findCreationRejection(cloud, bucket)).toBeUndefined();
   });
 
   it.each(["vpc", "subnet", "sg", "eni", "igw", "rtb", "acl", "eipalloc", "nat", "lt", "vpce", "i"])(
     "needs each %s that it refers to",
     (prefix) => {
       const id = `${prefix}-0123456789abcdef0`;
-      const wanted = made({ type: "aws:x/y:Z", id: "new", inputs: { deep: [{ down: id }] } });
-      expect(refusedCreation(cloud, wanted)).toBe(`NotFound: ${id} does not exist`);
-      const source = made({ type: "aws:a/b:C", id: "c", outputs: { default: id } });
+      const wanted = createCloudResource({ type: "aws:x/y:Z", id: "new", inputs: { deep: [{ down: id }] } });
+      expect(findCreationRejection(cloud, wanted)).toBe(`NotFound: ${id} does not exist`);
+      const source = createCloudResource({ type: "aws:a/b:C", id: "c", outputs: { default: id } });
       cloud.put(source);
-      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+      expect(findCreationRejection(cloud, wanted)).toBeUndefined();
       cloud.remove(source);
-      cloud.put(made({ type: "aws:a/b:C", id }));
-      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+      cloud.put(createCloudResource({ type: "aws:a/b:C", id }));
+      expect(findCreationRejection(cloud, wanted)).toBeUndefined();
     },
   );
 
   it("does not count a reference in another resource as the resource itself", () => {
     const id = "eni-0123456789abcdef0";
-    const instance = made({ type: "aws:ec2/instance:Instance", id: "i-1", inputs: { networkInterfaceId: id } });
+    const instance = createCloudResource({
+      type: "aws:ec2/instance:Instance",
+      id: "i-1",
+      inputs: { networkInterfaceId: id },
+    });
     cloud.put(instance);
-    expect(refusedCreation(cloud, { ...instance, id: "i-2" })).toBe(`NotFound: ${id} does not exist`);
+    expect(findCreationRejection(cloud, { ...instance, id: "i-2" })).toBe(`NotFound: ${id} does not exist`);
   });
 
   it("treats anything that does not look like a reference as a value", () => {
     const inputs = { ami: "ami-0123456789abcdef0", tag: "vpc-1", text: "a vpc-0123456789abcdef0" };
-    expect(refusedCreation(cloud, made({ type: "aws:x/y:Z", id: "new", inputs }))).toBeUndefined();
+    expect(findCreationRejection(cloud, createCloudResource({ type: "aws:x/y:Z", id: "new", inputs }))).toBeUndefined();
   });
 });
 
 /** Types in both environments that other resources depend on. */
-const REFUSED = [
+const TYPES_WITH_DEPENDENTS = [
   "aws:cloudwatch/eventRule:EventRule",
   "aws:ec2/eip:Eip",
   "aws:ec2/launchTemplate:LaunchTemplate",
@@ -163,25 +175,25 @@ const REFUSED = [
   "aws:route53/zone:Zone",
 ];
 
-describe.each(ENVIRONMENTS)("the program of %s", (environment) => {
-  let recorded: readonly DeploymentResource[];
+describe.each(TEST_ENVIRONMENT_NAMES)("the program of %s", (environment) => {
+  let recorded: readonly RecordedResource[];
   let resources: ReadonlyMap<string, CloudResource>;
 
   beforeAll(async () => {
-    recorded = await judgedResources(environment);
-    const regions = new Map(recorded.map(({ urn, inputs }) => [urn, placeOf(inputs).region]));
+    recorded = await getResourcesWithSecrets(environment);
+    const regions = new Map(recorded.map(({ urn, inputs }) => [urn, readProviderAccountAndRegion(inputs).region]));
     resources = new Map(
       recorded
         .filter(({ type, custom }) => custom && type.startsWith("aws:"))
         .map(({ urn, type, id = "", inputs, outputs, provider = "" }) => {
           const own = inputs["region"] ?? regions.get(provider.slice(0, provider.lastIndexOf("::")));
           const unlocked = {
-            ...(inClear(inputs) as PropertyMap),
+            ...(unwrapSecrets(inputs) as PropertyMap),
             ...(type in LOCKS ? { [LOCKS[type] ?? ""]: false } : {}),
           };
           return [
             urn,
-            { urn, type, id, region: String(own), inputs: unlocked, outputs: inClear(outputs) as PropertyMap },
+            { urn, type, id, region: String(own), inputs: unlocked, outputs: unwrapSecrets(outputs) as PropertyMap },
           ];
         }),
     );
@@ -211,7 +223,7 @@ describe.each(ENVIRONMENTS)("the program of %s", (environment) => {
 
   function creationsRefused(order: readonly CloudResource[]): readonly string[] {
     return order.flatMap((resource) => {
-      const refused = refusedCreation(cloud, resource);
+      const refused = findCreationRejection(cloud, resource);
       cloud.put(resource);
       return refused === undefined ? [] : [`${resource.urn}: ${refused}`];
     });
@@ -219,7 +231,7 @@ describe.each(ENVIRONMENTS)("the program of %s", (environment) => {
 
   function deletionsRefused(order: readonly CloudResource[]): readonly string[] {
     return order.flatMap((resource) => {
-      const refused = refusedDeletion(cloud, resource);
+      const refused = findDeletionRejection(cloud, resource);
       cloud.remove(resource);
       return refused === undefined ? [] : [`${resource.type}: ${refused}`];
     });
@@ -239,7 +251,7 @@ describe.each(ENVIRONMENTS)("the program of %s", (environment) => {
     const types = new Set(refused.map((text) => text.slice(0, text.indexOf(": "))));
     // By hand: a row that is lost from the table is missed here.
     expect([...types].sort()).toEqual(
-      [...REFUSED, ...(environment === "prod" ? ["aws:ec2clientvpn/endpoint:Endpoint"] : [])].sort(),
+      [...TYPES_WITH_DEPENDENTS, ...(environment === "prod" ? ["aws:ec2clientvpn/endpoint:Endpoint"] : [])].sort(),
     );
   });
 

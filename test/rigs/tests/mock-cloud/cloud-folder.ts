@@ -20,7 +20,7 @@ export function ownCloud(): () => Cloud {
 }
 
 /** A resource with the given fields and defaults for the others. */
-export function made(given: Partial<CloudResource> & Pick<CloudResource, "type" | "id">): CloudResource {
+export function createCloudResource(given: Partial<CloudResource> & Pick<CloudResource, "type" | "id">): CloudResource {
   const inputs = given.inputs ?? {};
   return { region: "eu-central-1", urn: `urn:${given.id}`, outputs: inputs, ...given, inputs };
 }

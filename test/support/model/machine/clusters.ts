@@ -4,16 +4,16 @@
  */
 import type { StackConfig } from "../../../../config/schema/schema";
 import { type MachinePlan, planMachines } from "../../../../model/machine/plan";
-import { mapSecrets, NAMED_SECRETS } from "../../../../model/machine/redaction";
+import { mapSecrets, PLACEHOLDER_SECRETS_BUNDLE } from "../../../../model/machine/redaction";
 import { planNetwork } from "../../../../model/network/network";
-import { planFlows } from "../../../../model/network/ports";
+import { planNetworkFlows } from "../../../../model/network/ports";
 import type { SecretsBundle } from "../../../../pki/bundle";
-import { stackConfig } from "../stack-config";
+import { createStackConfig } from "../stack-config";
 
-export const CONTRACTS = ["1.13", "1.14"] as const;
-export type Contract = (typeof CONTRACTS)[number];
+export const TALOS_MINOR_VERSIONS = ["1.13", "1.14"] as const;
+export type TalosMinorVersion = (typeof TALOS_MINOR_VERSIONS)[number];
 
-const RELEASES: Readonly<Record<Contract, { readonly talos: string; readonly kubernetes: string }>> = {
+const RELEASES: Readonly<Record<TalosMinorVersion, { readonly talos: string; readonly kubernetes: string }>> = {
   "1.13": { talos: "v1.13.9", kubernetes: "1.36.2" },
   "1.14": { talos: "v1.14.1", kubernetes: "1.37.0" },
 };
@@ -31,8 +31,8 @@ const pool: StackConfig["workers"][number] = {
 };
 
 /** Returns a configuration for a Talos minor version with as few settings as possible. */
-export function plain(contract: Contract): StackConfig {
-  const config = stackConfig();
+export function createMinimalConfig(contract: TalosMinorVersion): StackConfig {
+  const config = createStackConfig();
   return {
     ...config,
     talos: { ...config.talos, version: RELEASES[contract].talos },
@@ -46,8 +46,8 @@ const CERTIFICATE = `-----BEGIN CERTIFICATE-----\n${Buffer.from([0x30, 0x03, 0x0
 const PUBLIC_KEY = CERTIFICATE.replaceAll("CERTIFICATE", "PUBLIC KEY");
 
 /** Returns a configuration with every setting that adds a document or a field to a machine configuration. */
-export function full(contract: Contract): StackConfig {
-  const config = plain(contract);
+export function createFullConfig(contract: TalosMinorVersion): StackConfig {
+  const config = createMinimalConfig(contract);
   return {
     ...config,
     access: {
@@ -97,14 +97,14 @@ export function full(contract: Contract): StackConfig {
   };
 }
 
-export function machinesOf(config: StackConfig): MachinePlan {
-  return planMachines(config, planNetwork(config), planFlows(config));
+export function planMachinesForConfig(config: StackConfig): MachinePlan {
+  return planMachines(config, planNetwork(config), planNetworkFlows(config));
 }
 
 /**
  * A secrets bundle whose values name their own paths, so that a document shows which secrets it contains. Certificates
  * and keys look like PEM.
  */
-export const MARKED_SECRETS: SecretsBundle = mapSecrets(NAMED_SECRETS, (path) =>
+export const SELF_DESCRIBING_BUNDLE: SecretsBundle = mapSecrets(PLACEHOLDER_SECRETS_BUNDLE, (path) =>
   path.startsWith("certs.") ? `-----BEGIN ${path}-----\n` : `marked-${path}`,
 );

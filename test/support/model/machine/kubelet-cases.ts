@@ -1,7 +1,7 @@
 /** Writes kubelet settings as a patch for either Talos minor version. */
-import type { Contract } from "./clusters";
+import type { TalosMinorVersion } from "./clusters";
 
-export function createKubeletPatch(contract: Contract, config: object, extraArgs: object = {}): string {
+export function createKubeletPatch(contract: TalosMinorVersion, config: object, extraArgs: object = {}): string {
   return JSON.stringify(
     contract === "1.13"
       ? { machine: { kubelet: { extraConfig: config, extraArgs } } }

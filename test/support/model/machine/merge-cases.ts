@@ -2,19 +2,20 @@
  * Patches for a control plane node, with their expected results. `npm test` checks the results, and `npm run
  * test:talos` checks that Talos agrees.
  */
-import type { Contract } from "./clusters";
+import type { TalosMinorVersion } from "./clusters";
 
 export type MergeCase = {
   readonly title: string;
-  readonly contract: Contract;
+  readonly contract: TalosMinorVersion;
   readonly patches: readonly string[];
 } & ({ readonly at: readonly (string | number)[]; readonly is: unknown } | { readonly error: RegExp });
 
-export const createDocument = (kind: string, fields: string): string =>
+export const createDocumentPatch = (kind: string, fields: string): string =>
   `{apiVersion: v1alpha1, kind: ${kind}, ${fields}}`;
 
-const kubelet = (config: string): string => createDocument("KubeletConfig", `config: ${config}`);
-const volume = (fields: string): string => createDocument("UserVolumeConfig", `name: data, provisioning: {${fields}}`);
+const kubelet = (config: string): string => createDocumentPatch("KubeletConfig", `config: ${config}`);
+const volume = (fields: string): string =>
+  createDocumentPatch("UserVolumeConfig", `name: data, provisioning: {${fields}}`);
 const SYSCTLS = ["v1alpha1", "machine", "sysctls"];
 const API_SERVER = ["v1alpha1", "cluster", "apiServer"];
 
@@ -94,7 +95,7 @@ export const MERGE_CASES: readonly MergeCase[] = [
   {
     title: "1.13 cannot delete a missing document",
     contract: "1.13",
-    patches: [createDocument("ZswapConfig", "$patch: delete")],
+    patches: [createDocumentPatch("ZswapConfig", "$patch: delete")],
     error: /^ZswapConfig is not in the configuration/,
   },
   {
@@ -120,14 +121,14 @@ export const MERGE_CASES: readonly MergeCase[] = [
   {
     title: "1.14 ignores the deletion of a missing document",
     contract: "1.14",
-    patches: [createDocument("KubeFlannelCNIConfig", "$patch: delete")],
+    patches: [createDocumentPatch("KubeFlannelCNIConfig", "$patch: delete")],
     at: ["KubeFlannelCNIConfig"],
     is: undefined,
   },
   {
     title: "a document is deleted",
     contract: "1.14",
-    patches: [createDocument("FilesystemTrimConfig", "$patch: delete")],
+    patches: [createDocumentPatch("FilesystemTrimConfig", "$patch: delete")],
     at: ["FilesystemTrimConfig"],
     is: undefined,
   },
@@ -148,20 +149,20 @@ export const MERGE_CASES: readonly MergeCase[] = [
   {
     title: "a rule for images replaces the one with its pattern",
     contract: "1.14",
-    patches: [createDocument("ImageVerificationConfig", 'rules: [{image: "*", deny: yes}]')],
+    patches: [createDocumentPatch("ImageVerificationConfig", 'rules: [{image: "*", deny: yes}]')],
     at: ["ImageVerificationConfig", "rules", 3],
     is: { image: "*", deny: true },
   },
   {
     title: "values of different types are not merged",
     contract: "1.14",
-    patches: [createDocument("KubeSchedulerConfig", "config: {enableProfiling: [a]}")],
+    patches: [createDocumentPatch("KubeSchedulerConfig", "config: {enableProfiling: [a]}")],
     error: /enableProfiling is a boolean, and Talos cannot merge a list into it/,
   },
   {
     title: "a string is not deleted from a list",
     contract: "1.14",
-    patches: [createDocument("KubeAPIServerConfig", "certExtraSANs: [{name: a, $patch: delete}]")],
+    patches: [createDocumentPatch("KubeAPIServerConfig", "certExtraSANs: [{name: a, $patch: delete}]")],
     error: /is a list from which Talos cannot delete single entries/,
   },
   ...(["1.13", "1.14"] as const).flatMap((contract): readonly MergeCase[] => [
@@ -180,31 +181,37 @@ export const MERGE_CASES: readonly MergeCase[] = [
     {
       title: "a misspelled kind",
       contract,
-      patches: [createDocument("ZswpConfig", "")],
+      patches: [createDocumentPatch("ZswpConfig", "")],
       error: /^ZswpConfig is not a kind/,
     },
     { title: "a string for a boolean", contract, patches: ['debug: "true"'], error: /^debug must be true or false/ },
     {
       title: "a duration without a unit",
       contract,
-      patches: [createDocument("WatchdogTimerConfig", "timeout: 60")],
+      patches: [createDocumentPatch("WatchdogTimerConfig", "timeout: 60")],
       error: /timeout must be a duration/,
     },
   ]),
 ];
 
 /** Documents that Talos' validation rejects in both versions, with Palisade's message. */
-export const INCOMPLETE_CASES: readonly (readonly [patch: string, message: string])[] = [
+export const INCOMPLETE_DOCUMENT_CASES: readonly (readonly [patch: string, message: string])[] = [
   [volume("maxSize: 1GiB"), "UserVolumeConfig[data] has no provisioning.diskSelector.match"],
   [volume("diskSelector: {match: system_disk}"), "has no provisioning.minSize or provisioning.maxSize"],
-  [createDocument("UserVolumeConfig", "name: data, volumeType: disk"), "has no provisioning.diskSelector.match"],
-  [createDocument("RawVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"), "has no provisioning.diskSelector"],
-  [createDocument("SwapVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"), "has no provisioning.diskSelector"],
-  [createDocument("ExistingVolumeConfig", "name: data"), "has no discovery.volumeSelector.match"],
-  [createDocument("VolumeConfig", "name: EPHEMRAL"), "VolumeConfig[EPHEMRAL] is no system volume"],
-  [createDocument("ExtensionServiceConfig", "name: a, environment: []"), "has no configFiles or environment"],
-  [createDocument("StaticHostConfig", "name: 10.9.9.9"), "has no hostnames"],
-  [createDocument("KmsgLogConfig", "name: a"), "has no url"],
-  [createDocument("EventSinkConfig", ""), "has no endpoint"],
-  [createDocument("WatchdogTimerConfig", "timeout: 1m"), "has no device"],
+  [createDocumentPatch("UserVolumeConfig", "name: data, volumeType: disk"), "has no provisioning.diskSelector.match"],
+  [
+    createDocumentPatch("RawVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"),
+    "has no provisioning.diskSelector",
+  ],
+  [
+    createDocumentPatch("SwapVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"),
+    "has no provisioning.diskSelector",
+  ],
+  [createDocumentPatch("ExistingVolumeConfig", "name: data"), "has no discovery.volumeSelector.match"],
+  [createDocumentPatch("VolumeConfig", "name: EPHEMRAL"), "VolumeConfig[EPHEMRAL] is no system volume"],
+  [createDocumentPatch("ExtensionServiceConfig", "name: a, environment: []"), "has no configFiles or environment"],
+  [createDocumentPatch("StaticHostConfig", "name: 10.9.9.9"), "has no hostnames"],
+  [createDocumentPatch("KmsgLogConfig", "name: a"), "has no url"],
+  [createDocumentPatch("EventSinkConfig", ""), "has no endpoint"],
+  [createDocumentPatch("WatchdogTimerConfig", "timeout: 1m"), "has no device"],
 ];

@@ -1,0 +1,66 @@
+/**
+ * Compares the account with the state backend that an environment needs before its first `up`. This changes nothing in
+ * AWS, and both `bootstrap` and `doctor` use it.
+ */
+import { IAM } from "@aws-sdk/client-iam";
+import { ignoreMissingResource } from "../../../operations/aws-error";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { rejectConflictingBackend } from "../../lib/backend-settings";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { ExpectedError } from "../../lib/exit";
+import { createPulumiStack } from "../up/pulumi";
+import type { S3StateBackend } from "./backend";
+import { planStateBucketSteps } from "./bucket";
+import { BootstrapKmsKey } from "./kms-key";
+import type { StackFileText } from "./stack-text";
+import { type BootstrapStep, planStepIf } from "./step";
+
+/** The status of an environment's KMS keys and Pulumi stack, and the steps that would complete its state backend. */
+export interface StateBackendStatus {
+  readonly stateKey: BootstrapKmsKey;
+  readonly configKey: BootstrapKmsKey;
+  readonly secretsProvider: string;
+  readonly hasStack: boolean;
+  readonly steps: readonly BootstrapStep[];
+}
+
+/**
+ * Inspects the state bucket, both KMS keys and the Pulumi stack, and returns the steps that are still needed. Throws
+ * `ExpectedError` if a new key or a new stack would take the place of one that is in use.
+ */
+export async function inspectStateBackend(
+  { config, plan }: LoadedEnvironment,
+  backend: S3StateBackend,
+  file: StackFileText,
+): Promise<StateBackendStatus> {
+  rejectConflictingBackend(config);
+  const { environment, account } = config;
+  const stateKey = new BootstrapKmsKey(config, "state");
+  const configKey = new BootstrapKmsKey(config, "config");
+  const [keySteps, bucketSteps, state] = await Promise.all([
+    configKey.plan(file.findConfigKey()),
+    planStateBucketSteps(config, backend, stateKey),
+    backend.findState(),
+  ]);
+  if (configKey.arn === undefined && file.secrets.encryptedkey !== undefined) {
+    throw new ExpectedError(
+      `${file.name}: has an encryptedkey, but ${configKey.alias} does not exist; restore the alias, or, if the file was copied from a sample, remove encryptedkey and all secrets`,
+    );
+  }
+  const hasStack = state !== undefined;
+  // IAM roles are the first resources that a stack creates, so an existing role shows that the environment is deployed.
+  const RoleName = plan.roles[0]?.name;
+  if (!hasStack && (await createAccountSetupClient(IAM, account).getRole({ RoleName }).catch(ignoreMissingResource))) {
+    throw new ExpectedError(
+      `${environment} is deployed (the role ${RoleName} exists), but its state is not in ${backend.bucket.Bucket}; set account.stateBucket to the bucket of your pulumi login, or use another name for a new environment`,
+    );
+  }
+  const secretsProvider =
+    file.secrets.secretsprovider ?? `awskms://${configKey.alias}?region=${account.region}&context_stack=${environment}`;
+  const stackSteps = await configKey.planDecryptRestriction(
+    planStepIf(!hasStack, `Initialize the Pulumi stack ${environment}`, () =>
+      createPulumiStack(config, backend, secretsProvider),
+    ),
+  );
+  return { stateKey, configKey, secretsProvider, hasStack, steps: [...keySteps, ...bucketSteps, ...stackSteps] };
+}

@@ -1,0 +1,182 @@
+/** Builds the IAM, bucket and key policy documents that `bootstrap` writes, and parses those that it reads from AWS. */
+import type { StackConfig } from "../../../config/schema/schema";
+import { listDeployRoleArns } from "../../../model/arns";
+import { buildArn, buildBucketArn, getAccountRootArn } from "../../../model/names";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { buildDeployIamPolicies } from "../deploy-role/deploy-role";
+
+/** Matches the unique ID of an IAM user (AIDA...) or role (AROA...). */
+const UNIQUE_ID_PATTERN = /^A(?:ID|RO)A[A-Z0-9]+$/;
+
+/** One statement of an IAM, bucket or key policy, in AWS' JSON form. */
+export interface IamStatementJson {
+  readonly Sid?: string;
+  readonly Effect: string;
+  readonly Principal?: unknown;
+  readonly Action?: string | readonly string[];
+  readonly Resource?: unknown;
+  readonly Condition?: unknown;
+}
+
+/** An IAM, bucket or key policy document, in AWS' JSON form. */
+export interface IamPolicyJson {
+  readonly Version: string;
+  readonly Statement: readonly IamStatementJson[];
+}
+
+export function toIamPolicyJson(statements: readonly IamStatementJson[]): IamPolicyJson {
+  return { Version: "2012-10-17", Statement: statements };
+}
+
+/**
+ * Parses a policy document that AWS has returned, or returns an empty document for undefined. IAM URL-encodes its
+ * documents, and S3 and KMS don't. A single statement that comes without a list is wrapped in one.
+ */
+export function parseIamPolicyJson(text: string | undefined): IamPolicyJson {
+  if (text === undefined) return toIamPolicyJson([]);
+  const document = JSON.parse(text.startsWith("%") ? decodeURIComponent(text) : text) as IamPolicyJson;
+  return { ...document, Statement: [document.Statement].flat() };
+}
+
+/**
+ * Removes deleted IAM users and roles from the statements' principals, and drops statements that have no principal
+ * left. AWS shows a deleted user or role by its unique ID, and rejects a policy that still contains such an ID.
+ */
+export function dropDeletedPrincipals(statements: readonly IamStatementJson[]): {
+  readonly kept: readonly IamStatementJson[];
+  readonly deleted: readonly string[];
+} {
+  const deleted = new Set<string>();
+  const kept = statements.flatMap((statement) => {
+    const { AWS = [], ...others } = (statement.Principal ?? {}) as { readonly AWS?: string | string[] };
+    const principals = [AWS].flat();
+    const ids = principals.filter((principal) => UNIQUE_ID_PATTERN.test(principal));
+    if (ids.length === 0) return [statement];
+    for (const id of ids) deleted.add(id);
+    const rest = principals.filter((principal) => !ids.includes(principal));
+    const Principal = { ...others, ...(rest.length > 0 && { AWS: rest }) };
+    return Object.keys(Principal).length === 0 ? [] : [{ ...statement, Principal }];
+  });
+  return { kept, deleted: [...deleted] };
+}
+
+/**
+ * Returns whether two policy documents or statements are equal apart from formatting. AWS reorders lists and keys, and
+ * replaces a list of one item with the item.
+ */
+export function isEquivalentIamJson(first: unknown, second: unknown): boolean {
+  return toCanonicalText(first) === toCanonicalText(second);
+}
+
+/** Serializes a JSON value with sorted lists and keys, and with each list of one item replaced by that item. */
+function toCanonicalText(value: unknown): string {
+  if (Array.isArray(value)) {
+    return value.length === 1 ? toCanonicalText(value[0]) : `[${value.map(toCanonicalText).sort()}]`;
+  }
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const entries = Object.entries(value).map(([key, child]) => `${key}:${toCanonicalText(child)}`);
+  return `{${entries.sort()}}`;
+}
+
+/** A customer managed IAM policy that `bootstrap` creates. */
+export interface ManagedIamPolicy {
+  readonly name: string;
+  readonly arn: string;
+  /** True if the policy is a permissions boundary. Boundaries are not attached to the deploy role. */
+  readonly isBoundary: boolean;
+  readonly document: IamPolicyJson;
+}
+
+/**
+ * A function that returns the managed IAM policies for the given KMS keys. A key whose ARN is undefined appears as a
+ * placeholder.
+ */
+export type ManagedPolicyRenderer = (
+  stateKeyArn: string | undefined,
+  configKeyArn: string | undefined,
+) => readonly ManagedIamPolicy[];
+
+/**
+ * Builds the managed IAM policies with placeholders for the ARNs of the two KMS keys, and returns a function that fills
+ * in the real ARNs. Placeholders are needed because a process can record the program only once, and `bootstrap` shows
+ * its steps before the keys exist. Each placeholder is as long as a key ID.
+ *
+ * Palisade's boundaries are included only if the stack file names them. A boundary with another name is the team's own.
+ */
+export async function createManagedPolicyRenderer(
+  loaded: LoadedEnvironment,
+  bucket: string,
+): Promise<ManagedPolicyRenderer> {
+  const { config } = loaded;
+  const stateKeyArn = buildArn(config, "kms", `key/${"STATE-KEY-".padEnd(36, "X")}`);
+  const configKeyArn = buildArn(config, "kms", `key/${"CONFIG-KEY-".padEnd(36, "X")}`);
+  const { policies, boundary, podBoundary } = await buildDeployIamPolicies(loaded, {
+    bucket,
+    stateKeyArn,
+    configKeyArn,
+  });
+  const toPolicyArn = (name: string) => buildArn(config, "iam", `policy/${name}`, "");
+  const namedBoundaryArns = [config.account.permissionsBoundaryArn, config.account.podBoundaryArn];
+  const text = JSON.stringify([
+    ...[boundary, podBoundary]
+      .map((policy) => ({ ...policy, arn: toPolicyArn(policy.name), isBoundary: true }))
+      .filter((policy) => namedBoundaryArns.includes(policy.arn)),
+    ...policies.map((policy) => ({ ...policy, arn: toPolicyArn(policy.name), isBoundary: false })),
+  ] satisfies ManagedIamPolicy[]);
+  return (state = stateKeyArn, secrets = configKeyArn) =>
+    JSON.parse(text.replaceAll(stateKeyArn, state).replaceAll(configKeyArn, secrets)) as ManagedIamPolicy[];
+}
+
+/**
+ * Returns the statements of the state bucket's policy. They deny plain HTTP, and the deletion of the bucket and of
+ * object versions.
+ */
+export function buildStateBucketStatements(config: StackConfig, bucket: string): readonly IamStatementJson[] {
+  const deny = {
+    Effect: "Deny",
+    Principal: "*",
+    Resource: ["", "/*"].map((end) => buildBucketArn(config, bucket + end)),
+  };
+  return [
+    { Sid: "TlsOnly", ...deny, Action: "s3:*", Condition: { Bool: { "aws:SecureTransport": "false" } } },
+    { Sid: "KeepVersions", ...deny, Action: ["s3:DeleteBucket", "s3:DeleteObjectVersion"] },
+  ];
+}
+
+/**
+ * Returns the key policy statement that lets only the deploy roles decrypt the stack's secrets, which include the
+ * cluster's CA keys. With the default key policy alone, any role that may read buckets and decrypt could get the CA
+ * keys from the state, although Secrets Manager denies that role the same keys. Other stacks that share the KMS key
+ * aren't affected.
+ */
+export function buildDenyDecryptStatement(config: StackConfig): IamStatementJson {
+  return {
+    Sid: `OnlyDeployRolesDecrypt-${config.environment}`,
+    Effect: "Deny",
+    Principal: "*",
+    Action: ["kms:Decrypt", "kms:ReEncryptFrom"],
+    Resource: "*",
+    Condition: {
+      StringEquals: { "kms:EncryptionContext:stack": config.environment },
+      ArnNotEquals: { "aws:PrincipalArn": listDeployRoleArns(config) },
+    },
+  };
+}
+
+/**
+ * Returns the trust policy statement that lets an IAM user or role assume the deploy role. The statement requires MFA
+ * only of users, because AWS reports MFA only for them. For a role, its own sign-in has to require MFA.
+ */
+export function buildTrustStatement(config: StackConfig, principal: string): IamStatementJson {
+  const allow = { Effect: "Allow", Action: "sts:AssumeRole", Principal: { AWS: principal } };
+  if (principal.includes(":user/")) return { ...allow, Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } };
+  if (!principal.startsWith(buildArn(config, "iam", "role/aws-reserved/sso.amazonaws.com/", ""))) return allow;
+  // An IAM Identity Center role is matched by a pattern, because Identity Center recreates the role with another suffix
+  // when its permission set is assigned again.
+  const pattern = principal.replace(/[0-9a-f]{16}$/, "?".repeat(16));
+  return {
+    ...allow,
+    Principal: { AWS: getAccountRootArn(config) },
+    Condition: { ArnLike: { "aws:PrincipalArn": pattern } },
+  };
+}

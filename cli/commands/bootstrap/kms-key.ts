@@ -1,0 +1,131 @@
+/** Plans the `bootstrap` steps for a KMS key. */
+import { type KeyMetadata, KMS, paginateListAliases, paginateListKeys } from "@aws-sdk/client-kms";
+import type { StackConfig } from "../../../config/schema/schema";
+import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
+import { getBaseTags, getPhysicalName } from "../../../model/names";
+import { ignoreMissingOrDenied, ignoreMissingResource } from "../../../operations/aws-error";
+import { collectPageItems, createAccountSetupClient } from "../../lib/aws/client";
+import { ExpectedError } from "../../lib/exit";
+import {
+  buildDenyDecryptStatement,
+  dropDeletedPrincipals,
+  type IamPolicyJson,
+  type IamStatementJson,
+  isEquivalentIamJson,
+  parseIamPolicyJson,
+} from "./iam-documents";
+import { type BootstrapStep, describeRemovedPrincipals, planStepIf } from "./step";
+
+/**
+ * One of the two KMS keys that `bootstrap` manages. The "state" key encrypts the state bucket, and the "config" key
+ * encrypts the secrets in the state and in the stack file.
+ */
+export class BootstrapKmsKey {
+  readonly alias: string;
+  /** The key's ARN. It is undefined until the key has been found or created. */
+  arn: string | undefined;
+  readonly #config: StackConfig;
+  readonly #kms: KMS;
+  readonly #description: string;
+
+  constructor(config: StackConfig, purpose: "state" | "config") {
+    this.alias = `alias/${getPhysicalName(config, purpose)}`;
+    this.#config = config;
+    this.#kms = createAccountSetupClient(KMS, config.account);
+    this.#description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
+  }
+
+  /**
+   * Looks up the key, sets `arn`, and returns the steps that create the key or complete its setup.
+   *
+   * @param inUse The key that the bucket or the stack file already names. A new key never replaces it.
+   */
+  async plan(inUse: string | undefined): Promise<readonly BootstrapStep[]> {
+    const kms = this.#kms;
+    const KeyId = inUse ?? this.alias;
+    const named = (await kms.describeKey({ KeyId }).catch(ignoreMissingResource))?.KeyMetadata;
+    if (named === undefined && KeyId !== this.alias) {
+      throw new ExpectedError(
+        `the KMS key ${KeyId} is in use, but is not in ${this.#config.account.region}; correct the state bucket's encryption or the stack file's secretsprovider`,
+      );
+    }
+    const key = named ?? (await this.#findWithoutAlias());
+    if (key !== undefined && key.KeyState !== "Enabled") {
+      const cancel = key.KeyState === "PendingDeletion" ? "aws kms cancel-key-deletion and " : "";
+      throw new ExpectedError(
+        `the KMS key ${KeyId} must be enabled, got ${key.KeyState}; run ${cancel}aws kms enable-key with --key-id ${key.KeyId}`,
+      );
+    }
+    this.arn = key?.Arn;
+    if (key === undefined) return [{ text: `Create the KMS key ${this.alias}`, run: () => this.#create() }];
+    if (named === undefined)
+      return [{ text: `Name the KMS key ${key.KeyId} ${this.alias}`, run: () => this.#create() }];
+    const needsRotation =
+      key.Description === this.#description && !(await kms.getKeyRotationStatus({ KeyId: key.Arn })).KeyRotationEnabled;
+    return planStepIf(needsRotation, `Enable rotation of ${KeyId}`, () => kms.enableKeyRotation({ KeyId: key.Arn }));
+  }
+
+  /**
+   * Returns `steps`, followed by a step that lets only the deploy roles decrypt with the key, unless that restriction
+   * is current. The administrator uses the key in `steps`, so an existing restriction is lifted before them and
+   * restored after them.
+   */
+  async planDecryptRestriction(steps: readonly BootstrapStep[]): Promise<readonly BootstrapStep[]> {
+    const wanted = buildDenyDecryptStatement(this.#config);
+    const policy = this.arn === undefined ? undefined : await this.#readPolicy();
+    const current = policy?.Statement.find(({ Sid }) => Sid === wanted.Sid);
+    const write = async (limit: readonly IamStatementJson[]) => {
+      const { Statement, ...rest } = await this.#readPolicy();
+      const others = dropDeletedPrincipals(Statement).kept.filter(({ Sid }) => Sid !== wanted.Sid);
+      const Policy = JSON.stringify({ ...rest, Statement: [...others, ...limit] });
+      await this.#kms.putKeyPolicy({ KeyId: this.arn, PolicyName: "default", Policy });
+    };
+    const { deleted } = dropDeletedPrincipals(policy?.Statement ?? []);
+    const isLifted = current !== undefined && steps.length > 0;
+    return [
+      ...planStepIf(isLifted, "Let administrators decrypt the stack's secrets for the next step", () => write([])),
+      ...steps,
+      ...planStepIf(
+        isLifted || !isEquivalentIamJson(current, wanted),
+        `Let only the deploy role decrypt the stack's secrets${describeRemovedPrincipals(deleted)}`,
+        () => write([wanted]),
+      ),
+    ];
+  }
+
+  async #readPolicy(): Promise<IamPolicyJson> {
+    return parseIamPolicyJson((await this.#kms.getKeyPolicy({ KeyId: this.arn, PolicyName: "default" })).Policy);
+  }
+
+  /**
+   * Creates the key unless it was found, enables its rotation and creates its alias. The alias comes last, so that a
+   * key with the alias is known to be complete.
+   */
+  async #create(): Promise<void> {
+    // The key's environment tag gets a value that is no environment's name. Deploy roles may administer keys that have
+    // their environment's tag, and can tag keys that have none as their own.
+    const tags = { ...getBaseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
+    const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
+    this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;
+    await this.#kms.enableKeyRotation({ KeyId: this.arn });
+    await this.#kms.createAlias({ AliasName: this.alias, TargetKeyId: this.arn });
+  }
+
+  /**
+   * Finds the key that an interrupted `bootstrap` left behind: an enabled key with this key's description and no alias.
+   */
+  async #findWithoutAlias(): Promise<KeyMetadata | undefined> {
+    const client = this.#kms;
+    const [keys, aliases] = await Promise.all([
+      collectPageItems(paginateListKeys({ client }, {}), (page) => page.Keys),
+      collectPageItems(paginateListAliases({ client }, {}), (page) => page.Aliases),
+    ]);
+    const keysWithoutAlias = keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId));
+    for (const { KeyId } of keysWithoutAlias) {
+      // Keys that can't be described are skipped, because the policy of an unrelated key may deny even administrators.
+      const key = (await client.describeKey({ KeyId }).catch(ignoreMissingOrDenied))?.KeyMetadata;
+      if (key?.Description === this.#description && key.KeyState === "Enabled") return key;
+    }
+    return undefined;
+  }
+}

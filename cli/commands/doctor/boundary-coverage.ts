@@ -1,0 +1,188 @@
+/**
+ * Evaluates how many of the requests that a role's IAM policies allow also pass a permissions boundary. A statement
+ * describes many requests, and their context is only partly known, so the result is "all", "some" or "none".
+ */
+import type { ParsedIamCondition, ParsedIamStatement } from "../../../policy/identity/iam";
+
+/** How many requests of a set match or are allowed. "some" also stands for a result that can't be determined. */
+export type RequestCoverage = "all" | "some" | "none";
+
+/**
+ * The values that each IAM condition key may have in a request, by the key's name in lower case. An empty list means
+ * that requests lack the key. A missing entry means that the key's value is unknown.
+ */
+export type IamRequestContext = Readonly<Record<string, readonly string[]>>;
+
+/** The requests that a role's statement allows for one action and one resource. Both may contain wildcards. */
+export interface NeededPermission {
+  readonly action: string;
+  readonly resource: string;
+  readonly conditions: readonly ParsedIamCondition[];
+  readonly context: IamRequestContext;
+}
+
+function negate(extent: RequestCoverage): RequestCoverage {
+  if (extent === "some") return extent;
+  return extent === "all" ? "none" : "all";
+}
+
+function intersect(extents: readonly RequestCoverage[]): RequestCoverage {
+  if (extents.includes("none")) return "none";
+  return extents.includes("some") ? "some" : "all";
+}
+
+function unite(extents: readonly RequestCoverage[]): RequestCoverage {
+  return negate(intersect(extents.map(negate)));
+}
+
+/** Combines the results of disjoint sets of requests: their common result if they agree, and "some" otherwise. */
+export function combineCoverages(extents: readonly RequestCoverage[]): RequestCoverage {
+  return extents.every((extent) => extent === extents[0]) ? (extents[0] ?? "all") : "some";
+}
+
+/** Returns how many of the needed requests the boundary's statements allow and don't deny. */
+export function evaluateBoundaryCoverage(
+  boundary: readonly ParsedIamStatement[],
+  need: NeededPermission,
+): RequestCoverage {
+  const pinned = need.conditions.filter(({ operator }) => operator === "stringequals");
+  const context = { ...need.context, ...Object.fromEntries(pinned.map(({ key, values }) => [key, values])) };
+  const measure = (effect: ParsedIamStatement["effect"]): RequestCoverage => {
+    const statements = boundary.filter((statement) => statement.effect === effect);
+    return unite(statements.map((statement) => matchStatement(statement, { ...need, context })));
+  };
+  return intersect([measure("Allow"), negate(measure("Deny"))]);
+}
+
+/** Returns how many of the needed requests a statement applies to, by its actions, resources and conditions. */
+function matchStatement(statement: ParsedIamStatement, need: NeededPermission): RequestCoverage {
+  const listed = unite(
+    statement.actions.map((pattern) => matchWildcards(pattern.toLowerCase(), need.action.toLowerCase())),
+  );
+  const action = statement.allBut ? negate(listed) : listed;
+  if (action === "none") return action;
+  const resource = unite(statement.resources.map((pattern) => matchResource(pattern, need)));
+  return intersect([
+    action,
+    statement.allResourcesBut ? negate(resource) : resource,
+    ...statement.conditions.map((condition) => matchCondition(condition, need)),
+  ]);
+}
+
+/**
+ * Matches the needed resource against a resource pattern of the boundary. IAM documents policy variables only after an
+ * ARN's account field, so a pattern with an earlier variable is matched as if no variable were known.
+ */
+function matchResource(pattern: string, { resource, context }: NeededPermission): RequestCoverage {
+  const hasEarlyVariable = /^(?:[^:$]*:){0,4}[^:$]*\$\{/.test(pattern);
+  return matchWithVariables(matchArn, pattern, resource, hasEarlyVariable ? {} : context);
+}
+
+type PatternMatcher = (pattern: string, text: string) => RequestCoverage;
+
+const matchExactly: PatternMatcher = (value, text) => (value === text ? "all" : "none");
+const matchIgnoringCase: PatternMatcher = (value, text) => matchExactly(value.toLowerCase(), text.toLowerCase());
+
+/**
+ * The match function of each IAM condition operator. The keys are in lower case, and lack "Not", "IfExists" and a set
+ * prefix such as "ForAllValues:".
+ */
+const MATCHERS_BY_OPERATOR: Readonly<Record<string, PatternMatcher>> = {
+  stringequals: matchExactly,
+  stringequalsignorecase: matchIgnoringCase,
+  stringlike: matchWildcards,
+  arnequals: matchArn,
+  arnlike: matchArn,
+  bool: matchIgnoringCase,
+};
+
+/** Returns how many of the needed requests satisfy one condition of a boundary statement. */
+function matchCondition(condition: ParsedIamCondition, { conditions, context }: NeededPermission): RequestCoverage {
+  const { operator, key, values } = condition;
+  const isRequiredByRole = conditions.some((own) => serializeCondition(own) === serializeCondition(condition));
+  if (isRequiredByRole) return "all";
+  const actual = Object.hasOwn(context, key) ? context[key] : undefined;
+  if (actual === undefined) return "some";
+  if (operator === "null") return unite(values.map((value) => matchIgnoringCase(value, String(actual.length === 0))));
+  const [, set, name = "", ifExists] = /^(?:(\w+):)?(\w+?)(ifexists)?$/.exec(operator) ?? [];
+  const isNegated = name.includes("not");
+  if (actual.length === 0) {
+    const matchesMissingKey = set === "forallvalues" || ifExists !== undefined || (isNegated && set === undefined);
+    return matchesMissingKey ? "all" : "none";
+  }
+  const match = MATCHERS_BY_OPERATOR[name.replace("not", "")];
+  if (match === undefined) return "some";
+  const matchAnyValue = (text: string): RequestCoverage =>
+    unite(values.map((value) => matchWithVariables(match, value, text, context)));
+  const matched = combineCoverages(actual.map(matchAnyValue));
+  return isNegated ? negate(matched) : matched;
+}
+
+function serializeCondition({ operator, key, values }: ParsedIamCondition): string {
+  return JSON.stringify([operator, key, values.toSorted()]);
+}
+
+/**
+ * Replaces the IAM policy variables in `pattern`, and matches `text` against the result. A variable whose value isn't
+ * known may stand for anything.
+ */
+function matchWithVariables(
+  match: PatternMatcher,
+  pattern: string,
+  text: string,
+  context: IamRequestContext,
+): RequestCoverage {
+  let isKnown = true;
+  const replaced = pattern.replace(/\$\{([^}]*)\}/g, (_, key: string) => {
+    const [value, ...others] = Object.hasOwn(context, key.toLowerCase()) ? (context[key.toLowerCase()] ?? []) : [];
+    if (value !== undefined && others.length === 0) return value;
+    isKnown = false;
+    return "*";
+  });
+  if (isKnown) return match(replaced, text);
+  return match === matchArn && match(replaced, text) === "none" ? "none" : "some";
+}
+
+/**
+ * Matches an ARN against a pattern field by field, because a wildcard in one of an ARN's first five fields stays within
+ * that field. Missing fields match everything.
+ */
+function matchArn(pattern: string, arn: string): RequestCoverage {
+  const split = (text: string): readonly string[] => {
+    const fields = text.split(":");
+    const head = ["arn", ...[1, 2, 3, 4].map((index) => fields[index] ?? "*")];
+    return [...head, fields.length > 5 ? fields.slice(5).join(":") : "*"];
+  };
+  const fields = split(arn);
+  return intersect(split(pattern).map((field, index) => matchWildcards(field, fields[index] ?? "")));
+}
+
+/** Returns how many of the strings that `wanted` stands for match `pattern`. Both may contain `*` and `?`. */
+function matchWildcards(pattern: string, wanted: string): RequestCoverage {
+  if (canAlign(pattern, wanted, false)) return "all";
+  return /[*?]/.test(wanted) && canAlign(pattern, wanted, true) ? "some" : "none";
+}
+
+/**
+ * Returns whether two wildcard patterns can be matched character by character. With `isMutual`, the wildcards of
+ * `wanted` also match, which tests whether the patterns overlap. Without it, a wildcard of `wanted` is matched only by
+ * a wildcard that is at least as wide, which tests whether `pattern` covers `wanted`.
+ */
+function canAlign(pattern: string, wanted: string, isMutual: boolean): boolean {
+  // A position in both strings is encoded as one number: the index in `pattern` times `width`, plus that in `wanted`.
+  const width = wanted.length + 1;
+  const reached = new Set([0]);
+  // The set serves as the search's queue, because iterating over a Set also visits the entries that the loop adds.
+  for (const position of reached) {
+    const left = pattern[Math.floor(position / width)];
+    const right = wanted[position % width];
+    if (left === undefined && right === undefined) return true;
+    if (left === "*" || (isMutual && right === "*")) {
+      if (left !== undefined) reached.add(position + width);
+      if (right !== undefined) reached.add(position + 1);
+    } else if (left !== undefined && right !== undefined && right !== "*") {
+      if (left === right || left === "?" || (isMutual && right === "?")) reached.add(position + width + 1);
+    }
+  }
+  return false;
+}

@@ -1,0 +1,123 @@
+/**
+ * Collects a stack's network flows, machine configurations and cost for the gate's report, so that a later report can
+ * be compared with it.
+ */
+import { CONFIG_NAMESPACE } from "../../../config/read/check";
+import { buildConfigSnapshot } from "../../../model/change/config-snapshot";
+import { omitUndefined } from "../../../model/optional-properties";
+import { getResourceNameFromUrn } from "../../../model/state";
+import { AWS_PROVIDER } from "../../../policy/stack/aws-types";
+import { buildStackView } from "../../../policy/stack/existing-vpc";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import type { ResourceView } from "../../../policy/stack/stack";
+import type { EvaluatedState } from "../../evaluate/evaluator";
+import { listReachableFlows, type ReachableFlow } from "../../evaluate/flows";
+import { toResourceOutputsView } from "../../evaluate/state-view";
+import { estimateMonthlyCost, type PricedResource } from "../../lib/cost/cost";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { readPalisadeVersion } from "../../lib/project";
+import { collectChartDigests } from "./charts";
+import { collectResourceLifecycles } from "./lifecycle";
+import { digestMachineConfigFields } from "./machine-fields";
+import { digestProgramAndMocks } from "./mocks";
+import type { ReportComparisonData } from "./report";
+import { computeShortDigest } from "./resource-changes";
+
+/**
+ * Collects the comparison data that can be read from a stack's resources.
+ *
+ * @param secrets "throw-away" for a recorded program, whose secrets are new in each run.
+ * @param inClear The same state with the values of its secrets.
+ */
+export function collectComparisonData(
+  state: EvaluatedState,
+  secrets: "kept" | "throw-away",
+  inClear?: EvaluatedState,
+): ReportComparisonData {
+  const { resources } = state.deployment;
+  const views = resources.map((resource) => toResourceOutputsView(resource));
+  const region = String(views.find(({ type }) => type === AWS_PROVIDER)?.props["region"]);
+  return {
+    flows: listFlows(views),
+    machines: digestMachineConfigFields(state, secrets),
+    lifecycles: collectResourceLifecycles(resources, secrets === "throw-away" ? inClear?.deployment.resources : []),
+    charts: collectChartDigests(inClear ?? state),
+    release: readPalisadeVersion(),
+    monthlyCost: Math.round(estimateMonthlyCost(resources as readonly PricedResource[], region).monthly),
+    nodeCosts: priceNodes(resources as readonly PricedResource[], region),
+  };
+}
+
+/** Collects the comparison data that comes from the stack file, which an exported state doesn't have. */
+export function collectStackFileComparisonData(
+  { config, plan, stackFile }: LoadedEnvironment,
+  { deployment }: EvaluatedState,
+): Pick<ReportComparisonData, "configuration" | "secrets" | "encryption" | "mocked"> {
+  const { secretsprovider, encryptedkey, ...secretDigests } = stackFile.digests ?? {};
+  const digests = Object.entries(secretDigests);
+  const isOwn = ([key]: readonly [string, string]): boolean => key.startsWith(`${CONFIG_NAMESPACE}:`);
+  const secrets = Object.fromEntries(
+    digests.filter(isOwn).map(([key, value]) => [key.slice(CONFIG_NAMESPACE.length + 1), value]),
+  );
+  const types = [...new Set(deployment.resources.map(({ type }) => type))];
+  return {
+    configuration: buildConfigSnapshot(config, plan, { secrets, types }),
+    ...omitUndefined({ mocked: digestProgramAndMocks(stackFile) }),
+    encryption: omitUndefined({ secretsprovider, encryptedkey }),
+    secrets: computeShortDigest(digests.filter((entry) => !isOwn(entry)).sort(), 8),
+  };
+}
+
+/** Returns the monthly cost in USD of one node of each Auto Scaling group, by the group's name. */
+function priceNodes(resources: readonly PricedResource[], region: string): Readonly<Record<string, number>> {
+  const templates = resources.filter(({ type }) => type === "aws:ec2/launchTemplate:LaunchTemplate");
+  return Object.fromEntries(
+    resources
+      .filter(({ type }) => type === "aws:autoscaling/group:Group")
+      .map((group) => {
+        const singleNodeGroup = { ...group, inputs: { ...group.inputs, desiredCapacity: 1 } };
+        return [
+          getResourceNameFromUrn(group.urn),
+          estimateMonthlyCost([...templates, singleNodeGroup], region).monthly,
+        ];
+      }),
+  );
+}
+
+/**
+ * A public CIDR block that takes the place of a prefix list. No network uses it, because RFC 2544 reserves it for
+ * benchmarks.
+ */
+const PREFIX_LIST_PLACEHOLDER_CIDR = "198.18.0.0/15";
+
+/**
+ * Returns the stack's possible network connections, one text for each.
+ *
+ * The policies treat the gateway's prefix list as the whole internet, which is the worst case. That would hide the
+ * removal of the list from a comparison, so here the list is traced as a CIDR block of its own, and shown by its ID.
+ */
+function listFlows(resources: readonly ResourceView[]): readonly string[] {
+  const usesPrefixList = ({ type, urn, props }: ResourceView): boolean =>
+    type.endsWith(":SecurityGroupIngressRule") && isFromStackFile(urn) && typeof props["prefixListId"] === "string";
+  const id = resources.find(usesPrefixList)?.props["prefixListId"];
+  const traced = resources.map((resource) =>
+    usesPrefixList(resource)
+      ? { ...resource, props: { ...resource.props, prefixListId: null, cidrIpv4: PREFIX_LIST_PLACEHOLDER_CIDR } }
+      : resource,
+  );
+  const flows = listReachableFlows(buildStackView(traced)).map(formatFlow);
+  return typeof id === "string" ? flows.map((text) => text.replace(PREFIX_LIST_PLACEHOLDER_CIDR, () => id)) : flows;
+}
+
+/**
+ * Formats a flow as text, such as "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for
+ * 10.200.10.0/24".
+ */
+function formatFlow({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
+  const what = [
+    ports === "" ? protocol : `${protocol} ${ports}`,
+    ...(via.length === 0 ? [] : [`by ${via.join(", ")}`]),
+    ...(addresses.length === 0 ? [] : [`for ${addresses.join(", ")}`]),
+  ];
+  return `${from} to ${to}: ${what.join(" ")}${certain ? "" : ", perhaps"}`;
+}

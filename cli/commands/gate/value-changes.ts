@@ -1,0 +1,185 @@
+/**
+ * Works out the effects that depend on how an input's value changes, such as a shorter retention period or a smaller
+ * volume.
+ */
+import type { SettingChange } from "../../../config/schema/change-conditions";
+import type { ChangeEffect } from "../../../model/change/effect";
+import { parseQuantity } from "../../../policy/admission/quantity";
+import { toModuleAndTypeName } from "./resource-types";
+import type { InputValuesByPath } from "./values";
+
+/** A check that turns the change of a matching input into an effect. */
+interface ValueChangeCheck {
+  /** Matches the input's path. The providers use the same names for most of these inputs in all resource types. */
+  readonly path: RegExp;
+  readonly type?: RegExp;
+  readonly kind: ChangeEffect["kind"];
+  /** Returns the text of the effect, or undefined if the change is harmless. */
+  describe(change: SettingChange, type: string, now: InputValuesByPath): string | undefined;
+  readonly fix?: string;
+}
+
+const DELETION_PROTECTION_INPUT = /^(?:(?:enable)?deletionProtection(?:Enabled)?|disableApiTermination)$/i;
+const RDS_TYPE_PATTERN = /^aws:rds\/(?:instance:Instance|cluster:Cluster)$/;
+
+function isLower({ before, after }: SettingChange): boolean {
+  const oldQuantity = parseQuantity(before);
+  const newQuantity = parseQuantity(after);
+  return oldQuantity !== undefined && newQuantity !== undefined && newQuantity < oldQuantity;
+}
+
+/**
+ * Describes how a changed retention period loses data, if it does. A log group without a period keeps its events
+ * forever, while other types have a default, which may be anything.
+ */
+function describeRetention(change: SettingChange, type: string): string | undefined {
+  const { before, after } = change;
+  if (type.endsWith(":LogGroup")) {
+    const oldDays = Number(before) || Infinity;
+    const newDays = Number(after) || Infinity;
+    return newDays < oldDays ? "older data expires" : undefined;
+  }
+  if (after === 0) return "nothing is retained any more";
+  if (before === null || after === null) return "older data may expire, depending on the default";
+  return isLower(change) ? "older data expires" : undefined;
+}
+
+/**
+ * Compares the first `parts` numbers of two versions, and returns a negative number for a downgrade and a positive one
+ * for an upgrade. Only numbers that both versions have are compared, because "16" and "6.x" stand for several versions.
+ */
+function compareVersions({ before, after }: SettingChange, parts = Infinity): number {
+  const old: readonly string[] = String(before).match(/\d+/g) ?? [];
+  const now: readonly string[] = String(after).match(/\d+/g) ?? [];
+  return now.slice(0, parts).reduce((order, part, index) => order || Number(part) - Number(old[index] ?? part), 0);
+}
+
+const isDowngrade = (change: SettingChange): boolean => compareVersions(change) < 0;
+
+/**
+ * Checks whether a database engine's major version rises. PostgreSQL's major version has one part since version 10, and
+ * that of the other engines has two.
+ */
+function isMajorUpgrade(change: SettingChange, { engine }: InputValuesByPath): boolean {
+  return compareVersions(change, String(engine).includes("postgres") ? 1 : 2) > 0;
+}
+
+function describeEngineVersion(change: SettingChange, _: string, now: InputValuesByPath): string | undefined {
+  if (isDowngrade(change)) return "RDS cannot return to an earlier version";
+  const isAllowed = !isMajorUpgrade(change, now) || now["allowMajorVersionUpgrade"];
+  return isAllowed ? undefined : "RDS needs allowMajorVersionUpgrade";
+}
+
+const describeIfWeaker = (isWeaker: boolean): string | undefined => (isWeaker ? "less protected" : undefined);
+
+const VALUE_CHANGE_CHECKS: readonly ValueChangeCheck[] = [
+  { path: /^(?!performanceInsights)(?:\w+\.)?\w*retention\w*(?:\.\w+)?$/i, kind: "data", describe: describeRetention },
+  { path: DELETION_PROTECTION_INPUT, kind: "protection", describe: ({ before }) => describeIfWeaker(before === true) },
+  {
+    path: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled|skipDestroy|finalSnapshot)$/,
+    kind: "protection",
+    describe: ({ before }) => describeIfWeaker(before === true),
+  },
+  {
+    path: /^(?:forceDestroy|forceDelete|skipFinalSnapshot|skipFinalBackup|deleteAutomatedBackups)$/,
+    kind: "protection",
+    describe: ({ after }) => describeIfWeaker(after === true),
+  },
+  {
+    path: /^(?:allocatedStorage|size|storageCapacity|rootBlockDevice\.volumeSize|spec\.resources\.requests\.storage)$/,
+    type: /^aws:(?:rds\/instance|ebs\/volume|fsx\/\w+FileSystem|ec2\/instance):|:PersistentVolumeClaim$/,
+    kind: "rejected",
+    // With storage autoscaling (`maxAllocatedStorage`), the provider ignores a lower value.
+    describe: (change, _, now) =>
+      isLower(change) && !now["maxAllocatedStorage"] ? "storage can only grow" : undefined,
+    fix: "restore the value, or move the data to a new resource",
+  },
+  {
+    path: /^engineVersion$/,
+    type: RDS_TYPE_PATTERN,
+    kind: "rejected",
+    describe: describeEngineVersion,
+    fix: "correct it",
+  },
+  {
+    path: /^(?:engineVersion|instanceClass|instanceType|nodeType)$/,
+    type: /^aws:.*(?:Instance|Cluster|ReplicationGroup|Domain|Broker)$/,
+    kind: "capacity",
+    describe: (change, type, now) =>
+      RDS_TYPE_PATTERN.test(type) && change.key === "engineVersion" && isMajorUpgrade(change, now)
+        ? "down during this major upgrade"
+        : "may restart",
+  },
+  {
+    path: /^spec\.replicas$/,
+    type: /^kubernetes:apps\//,
+    kind: "capacity",
+    describe: ({ after }) => (after === 0 ? "all pods stop" : undefined),
+  },
+  {
+    path: /^spec\.hard\./,
+    type: /:ResourceQuota$/,
+    kind: "capacity",
+    describe: (change) => (isLower(change) ? "pods above the quota cannot be created again" : undefined),
+  },
+];
+
+/** Returns the input that turns on a resource's deletion protection in AWS, or undefined if none is on. */
+export function findDeletionProtectionInput(values: InputValuesByPath = {}): string | undefined {
+  return Object.keys(values).find((path) => values[path] === true && DELETION_PROTECTION_INPUT.test(path));
+}
+
+/** Returns the effects of one input's changed value. `now` holds the resource's values after the change. */
+export function listValueChangeEffects(
+  type: string,
+  change: SettingChange,
+  now: InputValuesByPath = {},
+): readonly ChangeEffect[] {
+  return VALUE_CHANGE_CHECKS.filter((check) => check.path.test(change.key) && check.type?.test(type) !== false).flatMap(
+    (check) => {
+      const text = check.describe(change, type, now);
+      return text === undefined
+        ? []
+        : [{ kind: check.kind, causes: [change], text, ...(check.fix && { fix: check.fix }) }];
+    },
+  );
+}
+
+/**
+ * The conditions under which the AWS provider replaces a resource, by "type input". `npm run test:providers --
+ * change-tables` plans each change in both directions with the real provider.
+ */
+export const REPLACEMENT_CONDITIONS: Readonly<
+  Record<string, (change: SettingChange, now: InputValuesByPath) => boolean | undefined>
+> = {
+  "ec2:Instance enablePrimaryIpv6": ({ after }) => !after,
+  "elasticache:Cluster engineVersion": isDowngrade,
+  "elasticache:Cluster nodeType": (_, { engine }) => engine === "memcached",
+  "elasticache:ReplicationGroup engine": ({ after }) => after === "redis",
+  "elasticache:ReplicationGroup engineVersion": isDowngrade,
+  "elasticache:ServerlessCache engine": ({ before, after }) => before === "memcached" || after === "memcached",
+  "elasticache:ServerlessCache majorEngineVersion": isDowngrade,
+  "fsx:LustreFileSystem fileSystemTypeVersion": isDowngrade,
+  "fsx:LustreFileSystem storageCapacity": (change, now) =>
+    isLower(change) || (now["deploymentType"] ?? "SCRATCH_1") === "SCRATCH_1",
+  "msk:Cluster kafkaVersion": isDowngrade,
+  "opensearch:Domain advancedSecurityOptions.enabled": ({ after }) => !after,
+  "opensearch:Domain encryptAtRest.enabled": ({ after }) => !after || undefined,
+  "opensearch:Domain ipAddressType": ({ before }) => before === "dualstack",
+  "opensearch:Domain nodeToNodeEncryption.enabled": ({ after }) => !after || undefined,
+  "rds:Cluster storageType": (_, { engine }) => !String(engine).startsWith("aurora"),
+  "ssm:Parameter tier": ({ before, after }) => before === "Advanced" && after === "Standard",
+};
+
+/**
+ * Checks whether the change of a value replaces the resource. Returns undefined if that is not known, for example
+ * because it depends on a value that the program doesn't set.
+ */
+export function isReplacedByValueChange(
+  type: string,
+  change: SettingChange | undefined,
+  now: InputValuesByPath = {},
+): boolean | undefined {
+  if (change === undefined || change.before === null || change.after === null) return undefined;
+  return REPLACEMENT_CONDITIONS[`${toModuleAndTypeName(type)} ${change.key}`]?.(change, now);
+}

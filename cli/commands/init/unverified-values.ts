@@ -1,0 +1,52 @@
+/**
+ * Finds and removes marks: the `# unverified` comments after the values of a stack file that haven't been looked up in
+ * AWS. Edits leave every other byte of the file unchanged.
+ */
+import { isMap, isNode, isSeq, parseDocument } from "yaml";
+
+export const UNVERIFIED_MARK = "# unverified";
+
+export type StringOrList = string | readonly string[];
+
+/** A stack file value that is followed by the comment `# unverified`. */
+export interface UnverifiedValue {
+  /** The value's key, such as "account.zones" or "workers[0].instanceType". */
+  readonly key: string;
+  readonly value: StringOrList;
+  /** The offsets in the file's text at which the value starts, the value ends, and the mark ends. */
+  readonly range: readonly [number, number, number];
+}
+
+/** Returns the values of a stack file that are marked as unverified, in the order of the file. */
+export function findUnverifiedValues(text: string): readonly UnverifiedValue[] {
+  const walk = (node: unknown, key: string): readonly UnverifiedValue[] => {
+    if (!isNode(node)) return [];
+    if (isMap(node)) return node.items.flatMap((pair) => walk(pair.value, `${key}.${String(pair.key)}`));
+    if (isSeq(node) && !node.flow) return node.items.flatMap((item, index) => walk(item, `${key}[${index}]`));
+    const [start = 0, end = 0] = node.range ?? [];
+    const [mark] = new RegExp(`^[ \\t]+${UNVERIFIED_MARK}[ \\t]*(?=\\r?\\n|$)`).exec(text.slice(end)) ?? [];
+    if (mark === undefined) return [];
+    const value = node.toJSON() as StringOrList;
+    return [{ key: key.replace(/^\.(?:palisade:)?/, ""), value, range: [start, end, end + mark.length] }];
+  };
+  return walk(parseDocument(text).get("config"), "");
+}
+
+/**
+ * Returns the stack file's text with `values` in place of the marked values of the same keys, and without their marks.
+ */
+export function replaceUnverifiedValues(text: string, values: ReadonlyMap<string, StringOrList>): string {
+  // The marks are replaced from last to first, so that the offsets of the remaining marks stay valid.
+  return findUnverifiedValues(text).reduceRight((result, { key, value, range: [start, end, markEnd] }) => {
+    const pinned = values.get(key);
+    if (pinned === undefined) return result;
+    const written = String(pinned) === String(value) ? text.slice(start, end) : formatYamlValue(pinned);
+    return result.slice(0, start) + written + result.slice(markEnd);
+  }, text);
+}
+
+/** Formats a value as YAML on one line. A string is quoted unless it is a plain word. */
+export function formatYamlValue(value: StringOrList): string {
+  if (typeof value !== "string") return `[${value.map(formatYamlValue).join(", ")}]`;
+  return /^[a-z][\w.@+-]*$/i.test(value) ? value : JSON.stringify(value);
+}

@@ -1,0 +1,21 @@
+/**
+ * Completes the result of the policies with what only the stack file and the program's source show. Both the preview
+ * and the gate use it.
+ */
+import { addDeploymentWarnings } from "../../evaluate/deployment-warnings";
+import type { StackEvaluation } from "../../evaluate/evaluation";
+import type { EvaluatedState } from "../../evaluate/evaluator";
+import { addTypeErrorFindings, type TypeCheckResult } from "../../evaluate/type-check";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { addStandbyWarnings } from "./standby-warnings";
+
+/** Adds deployment warnings, standby warnings and the program's type errors to the result of the policies. */
+export function addWarningsAndTypeErrors(
+  evaluation: StackEvaluation,
+  loaded: LoadedEnvironment,
+  state: EvaluatedState,
+  types: TypeCheckResult | undefined,
+): StackEvaluation {
+  const warned = addStandbyWarnings(addDeploymentWarnings(evaluation, loaded, state), loaded, state);
+  return addTypeErrorFindings(warned, types, state.deployment.resources[0]?.urn ?? "");
+}

@@ -1,0 +1,62 @@
+/** Reads the Pulumi state for the `recover` command, and checks that it belongs to the environment. */
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { type ExportedState, parseStackAndProject } from "../../../model/state";
+import {
+  EXPORT_AGAIN_ADVICE,
+  exportState,
+  STACK_EXPORT_COMMAND,
+  type StateExportError,
+} from "../../../operations/state";
+import { ExpectedError } from "../../lib/exit";
+import { readExportedStateFile } from "../../lib/exported-state";
+import { formatInputName } from "../../lib/input-text";
+import { readProjectName } from "../../lib/project";
+import { PROJECT_FOLDER } from "../../lib/root";
+
+/**
+ * Reads the state from the user's own backend, or from `file` ("-" for standard input). Throws `ExpectedError` if the
+ * state belongs to another project or stack.
+ */
+export async function readEnvironmentState(environment: string, file: string | undefined): Promise<ExportedState> {
+  const name = file === undefined ? STACK_EXPORT_COMMAND : formatInputName(file);
+  const state = file === undefined ? await exportFromBackend(environment) : readExportedStateFile(file);
+  const ownProject = readProjectName();
+  for (const urn of listAllUrns(state)) {
+    const { stack, project } = parseStackAndProject(urn) ?? {};
+    if (stack === undefined || project === undefined) {
+      throw new ExpectedError(
+        `${name}: has a resource without a stack, got ${escapeControlCharacters(urn)}; ${EXPORT_AGAIN_ADVICE}`,
+      );
+    }
+    if (project !== ownProject) {
+      throw new ExpectedError(
+        `${name}: is the state of another project, got ${escapeControlCharacters(project)}; name an export of ${ownProject}`,
+      );
+    }
+    if (stack !== environment) {
+      throw new ExpectedError(
+        `${name}: is the state of another stack, got ${escapeControlCharacters(stack)}; name that environment`,
+      );
+    }
+  }
+  return state;
+}
+
+function exportFromBackend(stack: string): Promise<ExportedState> {
+  return exportState({ stack, cwd: PROJECT_FOLDER, isInteractive: true }).catch(({ reason }: StateExportError) => {
+    throw new ExpectedError(
+      reason === undefined
+        ? "pulumi: is not on PATH; install it, or name an export of the state with --state FILE"
+        : `${STACK_EXPORT_COMMAND}: failed (${reason}); see its message, or use --state FILE`,
+    );
+  });
+}
+
+/**
+ * Lists the URNs of all resources, including pending ones. All are checked, because a state that was merged by hand may
+ * have resources of another stack anywhere.
+ */
+function listAllUrns({ deployment }: ExportedState): readonly string[] {
+  const pending = (deployment.pending_operations ?? []).map(({ resource }) => resource);
+  return [...(deployment.resources ?? []), ...pending].map(({ urn }) => urn);
+}

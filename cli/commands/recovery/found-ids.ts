@@ -1,0 +1,46 @@
+/**
+ * Validates the resource IDs that the user copied from AWS CLI output into `--found`. A value in the wrong form belongs
+ * to another type of resource, or is not an ID.
+ */
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { AWS_RESOURCE_TYPES } from "../../../model/aws/services";
+import { ExpectedError } from "../../lib/exit";
+import { RESOURCE_LOOKUPS_BY_TYPE } from "./lookups";
+import type { PendingOperation } from "./pending";
+import { RESOURCE_ID_PLACEHOLDER } from "./steps";
+
+/** The words that the AWS CLI prints for a missing value. */
+const MISSING_VALUE_WORDS: ReadonlySet<string> = new Set(["None", "null"]);
+
+/**
+ * Returns the resource ID in the text that a lookup command printed. Throws `ExpectedError` if the pending resource
+ * can't have this ID.
+ */
+export function parseFoundResourceId({ type, label, id: expected }: PendingOperation, printed: string): string {
+  const where = escapeControlCharacters(label);
+  if (printed === RESOURCE_ID_PLACEHOLDER || MISSING_VALUE_WORDS.has(printed)) {
+    throw new ExpectedError(
+      `${where}: has no id yet, got ${printed}; use the id that its command prints, or --absent if it prints nothing`,
+    );
+  }
+  const id = RESOURCE_LOOKUPS_BY_TYPE[type]?.idOf?.(printed) ?? printed;
+  if (expected !== undefined && id !== expected) {
+    throw new ExpectedError(
+      `${where}: must have another id by its inputs, got ${escapeControlCharacters(id)}; use ${escapeControlCharacters(expected)}, or --absent`,
+    );
+  }
+  const known = AWS_RESOURCE_TYPES[type]?.form;
+  if (known !== undefined && !known.form.test(id)) {
+    throw new ExpectedError(
+      `${where}: is not an id of this type, got ${escapeControlCharacters(id)}; use what its command prints, such as ${known.example}`,
+    );
+  }
+  // This last check only rejects empty IDs, spaces and control characters, because nothing else is known about the IDs
+  // of types without a lookup command.
+  if (/[\s\p{Cc}\p{Cf}]/u.test(id) || id === "") {
+    throw new ExpectedError(
+      `${where}: is not an id, got ${JSON.stringify(escapeControlCharacters(id))}; use one id without spaces`,
+    );
+  }
+  return id;
+}

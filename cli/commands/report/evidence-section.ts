@@ -1,0 +1,76 @@
+/**
+ * Renders the section of the HTML report about what users still have to prove: assumptions about the network, evidence
+ * with its age limit, suppressed findings, and undecided items.
+ */
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
+import type { EvidenceRequirement } from "../../../policy/checklist/evidence";
+import { formatCountWithNoun } from "../../lib/render/findings";
+import { listDistinctSuppressions, type ReportedChecklistGroup, type ReportedChecklistItem } from "./items";
+import { type EscapedHtml, type HtmlContent, html } from "./markup";
+import { type ReportSection, renderHtmlTable, renderResultBadge } from "./section";
+
+export function buildEvidenceSection(groups: readonly ReportedChecklistGroup[]): ReportSection {
+  const items = groups.flatMap((group) => group.items);
+  return {
+    id: "proof",
+    title: "Evidence to provide",
+    content: [
+      renderAssumptionsTable(items),
+      renderEvidenceTable(items),
+      renderSuppressionsTable(items),
+      renderUndecidedItems(items),
+    ],
+  };
+}
+
+function renderAssumptionsTable(items: readonly ReportedChecklistItem[]): HtmlContent {
+  const rows = items.flatMap(({ id, rules }) =>
+    describeNetworkAssumptions(rules.flatMap(({ assumptions }) => assumptions)).map((text) => [
+      id,
+      text,
+      renderResultBadge("assumed"),
+    ]),
+  );
+  if (rows.length === 0) return [];
+  return renderHtmlTable("checklist", "Assumptions about the network", ["Item", "Assumption", "Result"], [["", rows]]);
+}
+
+function renderEvidenceTable(items: readonly ReportedChecklistItem[]): HtmlContent {
+  const rows = items.flatMap(({ id, evidence }): readonly (readonly HtmlContent[])[] =>
+    evidence === undefined
+      ? []
+      : [[id, renderRequiredEvidence(evidence), `within ${formatCountWithNoun(evidence.longestDays, "day")}`]],
+  );
+  return renderHtmlTable(
+    "checklist",
+    "Evidence that a stack does not have",
+    ["Item", "Evidence", "Dated"],
+    [["", rows]],
+  );
+}
+
+function renderSuppressionsTable(items: readonly ReportedChecklistItem[]): HtmlContent {
+  const rows = items.flatMap(({ id, rules }) =>
+    listDistinctSuppressions(rules.flatMap(({ findings }) => findings)).map(({ reason, owner, expires }) => [
+      id,
+      `${reason} (${owner})`,
+      expires ?? "permanent: declared public",
+    ]),
+  );
+  if (rows.length === 0) return [];
+  return renderHtmlTable("checklist", "Suppressed findings", ["Item", "Reason", "Until"], [["", rows]]);
+}
+
+function renderUndecidedItems(items: readonly ReportedChecklistItem[]): HtmlContent {
+  const undecided = items.filter(({ result }) => result === "undecided" || result === "no-rule");
+  if (undecided.length === 0) return [];
+  return html`<p>Undecided, or without a rule yet. Check these yourself: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
+}
+
+/**
+ * Renders a piece of required evidence, such as "Document: report on the last drill". The caller adds its age limit.
+ */
+export function renderRequiredEvidence({ kind, what, command }: EvidenceRequirement): EscapedHtml {
+  const name = kind === "document" ? "Document" : "Run";
+  return html`${name}: ${what}${command === undefined ? "" : html` (<code>${command}</code>)`}`;
+}

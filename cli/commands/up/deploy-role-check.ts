@@ -1,0 +1,29 @@
+/** Stops `up` before its first change if the deploy role lacks a permission that this version of Palisade needs. */
+import { CloudWatch } from "@aws-sdk/client-cloudwatch";
+import type { Plan } from "../../../model/plan";
+import type { TemporaryCredentials } from "../../../operations/aws-client";
+import { isAwsErrorOfKind, retryUntilConsistent } from "../../../operations/aws-error";
+import { createAccountSetupClient } from "../../lib/aws/client";
+import { ExpectedError } from "../../lib/exit";
+import { describeUnfinishedBootstrap } from "../bootstrap/backend";
+
+/**
+ * Throws if the deploy role is outdated. It tries the newest permission that every environment needs, which is to read
+ * its CloudWatch dashboard. A preview doesn't call AWS for a new resource, so the denial would otherwise come in the
+ * middle of the update. Errors other than a denial, such as a dashboard that doesn't exist yet, are left to Pulumi.
+ */
+export async function requireUpToDateDeployRole(
+  { account, environment, prefix }: Pick<Plan, "account" | "environment" | "prefix">,
+  credentials: TemporaryCredentials | undefined,
+  waitSeconds: number,
+): Promise<void> {
+  const cloudWatch = createAccountSetupClient(CloudWatch, { region: account.region, credentials });
+  const isDenied = (error: unknown): boolean => isAwsErrorOfKind(error, "denied") && !error.isDeniedByScp;
+  try {
+    await retryUntilConsistent(() => cloudWatch.getDashboard({ DashboardName: prefix }), isDenied, waitSeconds);
+  } catch (error) {
+    if (!isDenied(error)) return;
+    const missing = `nothing was changed: the deploy role may not call cloudwatch:GetDashboard for ${prefix}, which this version of Palisade needs`;
+    throw new ExpectedError(describeUnfinishedBootstrap(environment, missing));
+  }
+}

@@ -1,0 +1,74 @@
+/**
+ * Caches the pinned downloads, such as Helm charts, in the state bucket, so that a fresh checkout can deploy even if
+ * their publishers are unreachable.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { listLocalChartFiles, type PinnedChart } from "../../../model/add-ons/release";
+import { formatErrorMessage } from "../../../operations/step-error";
+import { PROJECT_FOLDER } from "../../lib/root";
+import type { S3StateBackend } from "../bootstrap/backend";
+import { computeSha256Hex, fileMatchesDigest, saveDownloadAtomically } from "../charts/charts";
+import { printWarningWithCiAnnotation } from "./warning";
+
+/**
+ * Restores missing downloads from the state bucket to the project folder, and returns the downloads of which the bucket
+ * has no good copy. A failure is only a warning, because the Pulumi program downloads what is still missing.
+ */
+export async function restoreDownloadsFromBucket(
+  backend: S3StateBackend,
+  downloads: readonly PinnedChart[],
+  root = PROJECT_FOLDER,
+): Promise<readonly PinnedChart[]> {
+  const cachedKeys = await backend.list(backend.downloads).catch((error: unknown) => {
+    printWarningWithCiAnnotation(`The downloads in the state bucket cannot be listed: ${formatErrorMessage(error)}`);
+  });
+  const restore = async (chart: PinnedChart): Promise<boolean> => {
+    const Key = toObjectKey(backend, chart);
+    const file = join(root, listLocalChartFiles(chart)[0]);
+    if (!cachedKeys?.includes(Key)) return false;
+    try {
+      if (fileMatchesDigest(file, chart)) return true;
+      const { Body } = await backend.s3.getObject({ ...backend.bucket, Key });
+      const bytes = Buffer.from((await Body?.transformToByteArray()) ?? []);
+      if (computeSha256Hex(bytes) !== chart.digest)
+        throw new Error(`it has the wrong SHA-256 (${computeSha256Hex(bytes)})`);
+      saveDownloadAtomically(file, bytes);
+      return true;
+    } catch (error) {
+      printWarningWithCiAnnotation(
+        `The state bucket's copy of ${chart.name} ${chart.version} is not used: ${formatErrorMessage(error)}`,
+      );
+      return false;
+    }
+  };
+  const restored = await Promise.all(downloads.map(restore));
+  return downloads.filter((_, index) => !restored[index]);
+}
+
+/**
+ * Copies downloads to the state bucket, if this machine has them with their pinned digest. A failure is only a warning.
+ */
+export async function cacheDownloadsInBucket(
+  backend: S3StateBackend,
+  downloads: readonly PinnedChart[],
+  root = PROJECT_FOLDER,
+): Promise<void> {
+  const upload = async (chart: PinnedChart): Promise<void> => {
+    const file = join(root, listLocalChartFiles(chart)[0]);
+    if (!fileMatchesDigest(file, chart)) return;
+    const object = { ...backend.bucket, Key: toObjectKey(backend, chart), Body: readFileSync(file) };
+    await backend.s3.putObject(object);
+  };
+  const results = await Promise.allSettled(downloads.map(upload));
+  const failed = downloads.filter((_, index) => results[index]?.status === "rejected").map(({ name }) => name);
+  const first = results.find((result) => result.status === "rejected");
+  if (first === undefined) return;
+  printWarningWithCiAnnotation(
+    `The state bucket has no copy of ${failed.join(", ")}; the next up tries again: ${formatErrorMessage(first.reason)}`,
+  );
+}
+
+function toObjectKey(backend: S3StateBackend, { name, version, digest }: PinnedChart): string {
+  return `${backend.downloads}${name}-${version}-sha256-${digest}`;
+}

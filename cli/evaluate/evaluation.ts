@@ -1,0 +1,197 @@
+/** Defines the result of evaluating the policies on a stack, and summarizes it. */
+import type { NetworkAssumption } from "../../policy/assumptions";
+import type { PolicyMetadata, PolicyOutcome } from "../../policy/definition";
+import type { RequirementsVersion } from "../../policy/requirements";
+import type { UnevaluatedItems } from "./not-evaluated";
+
+/** A failed or undecided result of one policy for one resource. */
+export interface EvaluationFinding {
+  readonly id: PolicyMetadata["id"];
+  /** The name of the policy. */
+  readonly policy: string;
+  readonly severity: PolicyMetadata["severity"];
+  readonly level: PolicyMetadata["level"];
+  /**
+   * The requirements version from which this finding is mandatory. Under the stack's older pin, it is only advisory.
+   */
+  readonly deferred?: RequirementsVersion;
+  readonly outcome: Exclude<PolicyOutcome, "pass">;
+  readonly urn: string;
+  readonly message: string;
+  readonly remediation: string;
+  /** The digest that a suppression of this finding must name. */
+  readonly digest?: string;
+  /** The suppression that applies to the finding. A suppressed finding stays open, but doesn't fail the gate. */
+  readonly suppression?: FindingSuppression;
+  readonly source?: FindingSourceLocation;
+}
+
+/** A location in the project's source: a file, and a line that is counted from 1. */
+export interface FindingSourceLocation {
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface FindingSuppression {
+  readonly reason: string;
+  readonly owner: string;
+  /**
+   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing if the resource is declared
+   * public, which does not expire.
+   */
+  readonly expires?: string;
+}
+
+/** The overall result of one policy for a stack. */
+export interface PolicySummary {
+  readonly id: PolicyMetadata["id"];
+  readonly policy: string;
+  readonly statement: string;
+  /** The policy's level in this environment. It is "advisory" for a disabled policy. */
+  readonly level: PolicyMetadata["level"];
+  /**
+   * The worst outcome of the policy's resources, or one of these:
+   * - `suppressed`: the policy has findings, but all of them are suppressed.
+   * - `not-applicable`: the stack has nothing that the policy applies to.
+   * - `disabled`: the policy is turned off in this environment, and checked nothing.
+   * - `assumed`: the policy has no findings, but depends on a network that another team manages.
+   */
+  readonly outcome: PolicyOutcome | "assumed" | "suppressed" | "not-applicable" | "disabled";
+  /**
+   * Set if the policy is mandatory by definition, but only advisory in this environment. It then counts as lowered,
+   * whatever its outcome.
+   */
+  readonly lowered?: true;
+  /**
+   * The version that added the policy, if that is newer than the stack's pin. The policy then only warns, and counts as
+   * deferred, whatever its outcome.
+   */
+  readonly deferred?: RequirementsVersion;
+  /** The number of resources that the policy checked. The next four fields count them by outcome. */
+  readonly checked: number;
+  readonly passed: number;
+  readonly failed: number;
+  readonly inconclusive: number;
+  readonly suppressed: number;
+  /**
+   * The URNs of the resources that a deployment would correct before it creates them (level `remediate`). They are
+   * evaluated with the corrections applied.
+   */
+  readonly remedied?: readonly string[];
+}
+
+/** The result of evaluating all policies on a stack. */
+export interface StackEvaluation {
+  /**
+   * True if no mandatory policy has a failed or undecided finding that isn't suppressed, and at least one policy found
+   * resources to check.
+   */
+  readonly passed: boolean;
+  /** The requirements version that the stack pins. */
+  readonly requirements: RequirementsVersion;
+  /**
+   * The number of policies with each result. `rules` is the total. `fail` and `inconclusive` count only policies that
+   * fail the stack, while advisory policies with findings count as `advice`.
+   */
+  readonly counts: Readonly<Record<PolicySummary["outcome"] | "advice" | "lowered" | "deferred" | "rules", number>>;
+  readonly rules: readonly PolicySummary[];
+  readonly findings: readonly EvaluationFinding[];
+  readonly notEvaluated: UnevaluatedItems;
+  readonly assumptions: readonly NetworkAssumption[];
+  /** Warnings about the stack file, the program and the suppressions, as plain text. They never fail the evaluation. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Adds a failure to an evaluation for a problem that no policy of the pack can detect. These findings cannot be
+ * suppressed or lowered.
+ */
+export function addMandatoryFailure(
+  evaluation: StackEvaluation,
+  {
+    statement,
+    remediation,
+    urn,
+    policy,
+  }: Pick<EvaluationFinding, "policy" | "remediation" | "urn"> & Pick<PolicySummary, "statement">,
+  problems: readonly Pick<EvaluationFinding, "message" | "source">[],
+): StackEvaluation {
+  const common = { id: "CMP-09", policy, level: "mandatory", outcome: "fail" } as const;
+  const summary = { ...common, statement, checked: 0, passed: 0, failed: 0, inconclusive: 0, suppressed: 0 };
+  const { counts, rules, findings } = evaluation;
+  return {
+    ...evaluation,
+    passed: false,
+    counts: { ...counts, rules: counts.rules + 1, fail: counts.fail + 1 },
+    rules: [...rules, summary],
+    findings: [
+      ...findings,
+      ...problems.map((problem): EvaluationFinding => ({ ...common, severity: "high", urn, remediation, ...problem })),
+    ],
+  };
+}
+
+/** Returns whether a policy is advisory and has findings that aren't suppressed. */
+export function hasAdvisoryFindings({ level, outcome }: PolicySummary): boolean {
+  return level === "advisory" && (outcome === "fail" || outcome === "inconclusive");
+}
+
+/** The number of policies with each result, as summaries show them. */
+export interface PolicyOutcomeCounts {
+  readonly passed: number;
+  readonly failed: number;
+  readonly undecided: number;
+  /** The policies that depend on a network which another team manages. They don't count as passed. */
+  readonly assumed: number;
+  /** The advisory policies with findings. They don't fail the stack. */
+  readonly advice: number;
+  /** The policies whose findings are all suppressed. They don't count as passed. */
+  readonly open: number;
+  readonly notApplicable: number;
+  /**
+   * The policies that this environment lowers to advisory or disables. They don't count as passed, whatever they found.
+   */
+  readonly lowered: number;
+  /** The policies that are newer than the stack's requirements pin. They don't count as passed. */
+  readonly deferred: number;
+}
+
+/** Counts the policies of an evaluation by result. Each policy is counted once. */
+export function countPolicyOutcomes({ counts }: Pick<StackEvaluation, "counts">): PolicyOutcomeCounts {
+  return {
+    passed: counts.pass,
+    failed: counts.fail,
+    undecided: counts.inconclusive,
+    assumed: counts.assumed,
+    advice: counts.advice,
+    open: counts.suppressed,
+    notApplicable: counts["not-applicable"],
+    lowered: counts.lowered + counts.disabled,
+    deferred: counts.deferred,
+  };
+}
+
+/**
+ * Returns the parts of a summary line, such as "36 policies passed", "1 failed" and "0 undecided". Other results are
+ * included only if there are any.
+ */
+export function formatPolicyOutcomeCounts(counts: PolicyOutcomeCounts): readonly string[] {
+  return [
+    `${counts.passed} policies passed`,
+    `${counts.failed} failed`,
+    `${counts.undecided} undecided`,
+    ...(counts.assumed === 0 ? [] : [`${counts.assumed} assumed`]),
+    ...(counts.advice === 0 ? [] : [`${counts.advice} with advice`]),
+    ...(counts.lowered === 0 ? [] : [`${counts.lowered} lowered in this environment`]),
+    ...(counts.deferred === 0 ? [] : [`${counts.deferred} newer than the pin`]),
+    ...(counts.open === 0 ? [] : [`${counts.open} suppressed`]),
+    ...(counts.notApplicable === 0 ? [] : [`${counts.notApplicable} not applicable`]),
+  ];
+}
+
+/** Returns the findings that fail the gate: those that are mandatory and not suppressed. */
+export function listBlockingFindings<
+  FindingLike extends { readonly level: string; readonly suppression?: object | undefined },
+>(report: { readonly findings: readonly FindingLike[] }): readonly FindingLike[] {
+  return report.findings.filter(({ level, suppression }) => level === "mandatory" && suppression === undefined);
+}

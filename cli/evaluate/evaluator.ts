@@ -1,0 +1,350 @@
+/**
+ * Evaluates a recorded or exported stack with the policies of the pack, without Pulumi's engine, providers or the
+ * network.
+ */
+import { escapeControlCharacters } from "../../config/read/visible-text";
+import { listNetworkAssumptions } from "../../policy/assumptions";
+import { POLICIES } from "../../policy/catalogue";
+import { evaluateSafely, type PolicyDefinition, type PolicyResult, type PropertyChange } from "../../policy/definition";
+import { listLegacyDigestWarnings, upgradeLegacyChartDigests } from "../../policy/kubernetes/earlier-digests";
+import {
+  DEFAULT_ENFORCEMENT_LEVELS,
+  type EnforcementLevels,
+  getEnforcementLevel,
+  isDeferredByPin,
+  isLevelLowered,
+  type PolicyEnforcementLevel,
+} from "../../policy/levels";
+import { findRemediationChanges } from "../../policy/remediation";
+import { readRequirementsPin } from "../../policy/stack/environment";
+import { buildStackView } from "../../policy/stack/existing-vpc";
+import type { ResourceView, StackView } from "../../policy/stack/stack";
+import { isObjectValue, type ResourceProperties, type ResourceValue } from "../../policy/stack/value";
+import { findStackFileAdvice } from "../../policy/stack-file-advice";
+import {
+  createSuppressionsFilePolicy,
+  findSuppression,
+  NO_SUPPRESSIONS,
+  type Suppressions,
+} from "../../policy/suppressions";
+import type { PricedResource } from "../lib/cost/cost";
+import { type EvaluationFinding, hasAdvisoryFindings, type PolicySummary, type StackEvaluation } from "./evaluation";
+import { findUnevaluatedItems } from "./not-evaluated";
+import { toResourceInputsView, toResourceOutputsView, type UntypedStateResource } from "./state-view";
+import { collectStackWarnings } from "./warnings";
+
+/** The part of a state (`pulumi stack export` or state.json) that policies read. */
+export interface EvaluatedState {
+  readonly reads?: readonly string[] | undefined;
+  readonly deployment: { readonly resources: readonly UntypedStateResource[] };
+}
+
+/**
+ * Evaluates the policies on a state, and returns their results and findings.
+ *
+ * @param suppressions The suppressions to apply. The problems of their file are reported as findings too.
+ * @param levels The enforcement level of each policy in the environment.
+ */
+export function evaluateState(
+  state: EvaluatedState,
+  definitions: readonly PolicyDefinition[] = POLICIES,
+  suppressions: Suppressions = NO_SUPPRESSIONS,
+  levels: EnforcementLevels = DEFAULT_ENFORCEMENT_LEVELS,
+): StackEvaluation {
+  const remediating = definitions.filter((definition) => getEnforcementLevel(levels, definition) === "remediate");
+  const stateViews =
+    remediating.length === 0 ? getCachedViews(state) : buildRemediatedViews(state, remediating, suppressions);
+  const { stack } = stateViews;
+  const currentSuppressions = upgradeLegacyChartDigests(suppressions, stack);
+  const assumptions = listNetworkAssumptions(stack);
+  const pin = readRequirementsPin(stack);
+  const context: EvaluationContext = { ...stateViews, suppressions: currentSuppressions, assumptions, levels, pin };
+  const evaluated = definitions.map((definition) => evaluateOnePolicy(definition, context));
+  const allFindings = evaluated.flatMap(({ findings }) => findings);
+  if (suppressions !== NO_SUPPRESSIONS)
+    evaluated.push(evaluateOnePolicy(createSuppressionsFilePolicy(suppressions), context));
+  return combineResults(
+    pin,
+    evaluated,
+    findUnevaluatedItems(stack, state.deployment.resources as readonly PricedResource[], state.reads),
+    assumptions,
+    [
+      ...collectStackWarnings(stack, currentSuppressions, allFindings),
+      ...listLegacyDigestWarnings(suppressions, stack).map(escapeControlCharacters),
+    ],
+  );
+}
+
+/** Everything that the evaluation of one policy needs, apart from the policy. */
+interface EvaluationContext extends StateViews {
+  readonly suppressions: Suppressions;
+  readonly assumptions: StackEvaluation["assumptions"];
+  readonly levels: EnforcementLevels;
+  readonly pin: StackEvaluation["requirements"];
+}
+
+/** Evaluates one policy, and applies its enforcement level, the suppressions and the requirements pin. */
+function evaluateOnePolicy(definition: PolicyDefinition, context: EvaluationContext): EvaluatedPolicy {
+  const { corrected, inputs, stack, suppressions, assumptions, levels, pin } = context;
+  const level = getEnforcementLevel(levels, definition);
+  const policyResults = level === "disabled" ? [] : runPolicy(definition, inputs, stack);
+  const findings = toFindings(definition, level, policyResults, suppressions, stack);
+  const remedied =
+    level === "remediate" ? corrected.filter(isCorrectedBy(definition)).map(({ resource }) => resource.urn) : [];
+  const isAssumed = assumptions.some(({ policies }) => policies.includes(definition.name));
+  const result = summarizePolicy(definition, level, policyResults, findings, isAssumed);
+  const evaluation: EvaluatedPolicy = {
+    appliesToEveryStack: definition.appliesToEveryStack === true,
+    findings,
+    result: remedied.length === 0 ? result : { ...result, remedied },
+  };
+  return isDeferredByPin(definition, pin, levels) ? markDeferred(evaluation, definition) : evaluation;
+}
+
+/** The views of a state that policies evaluate: `inputs` for resource policies, and `stack` for stack policies. */
+interface StateViews {
+  readonly corrected: readonly RemediatedResource[];
+  readonly inputs: readonly ResourceView[];
+  readonly stack: StackView;
+}
+
+const viewCache = new WeakMap<EvaluatedState, StateViews>();
+
+function getCachedViews(state: EvaluatedState): StateViews {
+  const known = viewCache.get(state) ?? buildRemediatedViews(state, [], NO_SUPPRESSIONS);
+  viewCache.set(state, known);
+  return known;
+}
+
+/**
+ * Returns the stack view of a state. It is built only once, because policies cache results for each view and share
+ * them.
+ */
+export function getStackViewOfState(state: EvaluatedState): StackView {
+  return getCachedViews(state).stack;
+}
+
+/** Builds the views of a state, with the changes of the remediating policies applied. */
+function buildRemediatedViews(
+  { deployment: { resources } }: EvaluatedState,
+  remediating: readonly PolicyDefinition[],
+  suppressions: Suppressions,
+): StateViews {
+  const corrected = resources.map((resource) =>
+    remediateResource(toResourceInputsView(resource), remediating, suppressions),
+  );
+  const stack = buildStackView(
+    resources.map((resource, index) => {
+      const view = toResourceOutputsView(resource);
+      const changes = (corrected[index]?.remedies ?? []).flatMap((remedy) => remedy.changes);
+      return changes.length === 0 ? view : { ...view, props: withChanges(view.props, changes) };
+    }),
+  );
+  return { corrected, inputs: corrected.map(({ resource }) => resource), stack };
+}
+
+interface RemediatedResource {
+  readonly resource: ResourceView;
+  readonly remedies: readonly { readonly policy: string; readonly changes: readonly PropertyChange[] }[];
+}
+
+const isCorrectedBy =
+  ({ name }: PolicyDefinition) =>
+  ({ remedies }: RemediatedResource) =>
+    remedies.some(({ policy }) => policy === name);
+
+/**
+ * Remediates a resource as the engine does before it evaluates: each policy receives the output of the previous policy.
+ */
+function remediateResource(
+  resource: ResourceView,
+  definitions: readonly PolicyDefinition[],
+  suppressions: Suppressions,
+): RemediatedResource {
+  let corrected: RemediatedResource = { resource, remedies: [] };
+  for (const definition of definitions) {
+    const changes = findRemediationChanges(definition, corrected.resource, suppressions);
+    if (changes.length === 0) continue;
+    corrected = {
+      resource: { ...corrected.resource, props: withChanges(corrected.resource.props, changes) },
+      remedies: [...corrected.remedies, { policy: definition.name, changes }],
+    };
+  }
+  return corrected;
+}
+
+interface EvaluatedPolicy {
+  readonly appliesToEveryStack: boolean;
+  readonly findings: readonly EvaluationFinding[];
+  readonly result: PolicySummary;
+}
+
+/** Makes the result and the mandatory findings of a policy advisory, because the policy is newer than the pin. */
+function markDeferred(
+  { appliesToEveryStack, findings, result }: EvaluatedPolicy,
+  { since }: PolicyDefinition,
+): EvaluatedPolicy {
+  const mark = { level: "advisory", deferred: since } as const;
+  return {
+    appliesToEveryStack,
+    findings: findings.map((finding) => (finding.level === "mandatory" ? { ...finding, ...mark } : finding)),
+    result: { ...result, ...mark },
+  };
+}
+
+/** Combines the results of all policies into the evaluation of the stack. */
+function combineResults(
+  requirements: StackEvaluation["requirements"],
+  evaluated: readonly EvaluatedPolicy[],
+  notEvaluated: StackEvaluation["notEvaluated"],
+  assumptions: StackEvaluation["assumptions"],
+  warnings: StackEvaluation["warnings"],
+): StackEvaluation {
+  const results = evaluated.map(({ result }) => result);
+  const enforcedAsDefined = results.filter(({ lowered, deferred }) => lowered !== true && deferred === undefined);
+  const advice = enforcedAsDefined.filter(hasAdvisoryFindings);
+  const count = (outcome: PolicySummary["outcome"]) =>
+    enforcedAsDefined.filter((result) => result.outcome === outcome && !advice.includes(result)).length;
+  const hasCheckedResources = evaluated.some(
+    ({ appliesToEveryStack, result }) =>
+      !appliesToEveryStack && enforcedAsDefined.includes(result) && result.checked > 0,
+  );
+  const hasMandatoryFailure = results.some(
+    ({ level, outcome }) => level === "mandatory" && (outcome === "fail" || outcome === "inconclusive"),
+  );
+  return {
+    passed: hasCheckedResources && !hasMandatoryFailure,
+    requirements,
+    counts: {
+      rules: results.length,
+      pass: count("pass"),
+      fail: count("fail"),
+      inconclusive: count("inconclusive"),
+      advice: advice.length,
+      assumed: count("assumed"),
+      suppressed: count("suppressed"),
+      "not-applicable": count("not-applicable"),
+      disabled: count("disabled"),
+      lowered: results.filter(({ lowered }) => lowered === true).length,
+      deferred: results.filter(({ deferred }) => deferred !== undefined).length,
+    },
+    rules: results,
+    findings: evaluated.flatMap(({ findings }) => findings),
+    notEvaluated,
+    assumptions,
+    warnings,
+  };
+}
+
+function runPolicy(
+  definition: PolicyDefinition,
+  inputs: readonly ResourceView[],
+  stack: StackView,
+): readonly PolicyResult[] {
+  if (definition.scope === "stack")
+    return evaluateSafely(stack.resources[0]?.urn ?? "", () => definition.evaluate(stack));
+  return inputs
+    .filter(({ type }) => definition.types === undefined || definition.types.includes(type))
+    .flatMap((resource) => evaluateSafely(resource.urn, () => definition.evaluate(resource)));
+}
+
+const OUTCOME_RANK = { pass: 0, suppressed: 1, inconclusive: 2, fail: 3 } as const;
+
+/** Summarizes one policy: its overall outcome, and how many resources had each outcome. */
+function summarizePolicy(
+  definition: PolicyDefinition,
+  level: PolicyEnforcementLevel,
+  policyResults: readonly PolicyResult[],
+  findings: readonly EvaluationFinding[],
+  isAssumed: boolean,
+): PolicySummary {
+  // A resource's outcome is that of its worst finding. A suppressed finding ranks below an undecided or failed one.
+  const byUrn = new Map<string, keyof typeof OUTCOME_RANK>(policyResults.map(({ urn }) => [urn, "pass"]));
+  for (const { urn, outcome, suppression } of findings) {
+    const effectiveOutcome = suppression === undefined ? outcome : "suppressed";
+    if (OUTCOME_RANK[effectiveOutcome] > OUTCOME_RANK[byUrn.get(urn) ?? "pass"]) byUrn.set(urn, effectiveOutcome);
+  }
+  const outcomes = [...byUrn.values()];
+  const count = (outcome: keyof typeof OUTCOME_RANK) => outcomes.filter((candidate) => candidate === outcome).length;
+  const worst = outcomes.toSorted((a, b) => OUTCOME_RANK[b] - OUTCOME_RANK[a])[0];
+  const overallOutcome = isAssumed && (worst ?? "pass") === "pass" ? "assumed" : (worst ?? "not-applicable");
+  return {
+    id: definition.id,
+    policy: definition.name,
+    statement: definition.statement,
+    level: toFindingLevel(level),
+    outcome: level === "disabled" ? level : overallOutcome,
+    ...(level === "advisory" && isLevelLowered(definition, level) ? { lowered: true } : {}),
+    checked: outcomes.length,
+    passed: isAssumed ? 0 : count("pass"),
+    failed: count("fail"),
+    inconclusive: count("inconclusive"),
+    suppressed: count("suppressed"),
+  };
+}
+
+/**
+ * Returns whether a failure at this enforcement level stops a deployment ("mandatory") or not ("advisory"). At the
+ * level `remediate`, a resource that can't be corrected stops it too.
+ */
+function toFindingLevel(level: PolicyEnforcementLevel): PolicySummary["level"] {
+  return level === "mandatory" || level === "remediate" ? "mandatory" : "advisory";
+}
+
+/**
+ * Converts the failed and undecided results of a policy to findings, each with its advice and its suppression, if any.
+ */
+function toFindings(
+  { id, name: policy, severity, remediation: general }: PolicyDefinition,
+  level: PolicyEnforcementLevel,
+  policyResults: readonly PolicyResult[],
+  suppressions: Suppressions,
+  stack: StackView,
+): readonly EvaluationFinding[] {
+  return policyResults.flatMap(({ urn, outcome, message, digest }) => {
+    if (outcome === "pass") return [];
+    const suppression = findSuppression(suppressions, { id, policy, urn, digest, severity }, stack);
+    const remediation = findStackFileAdvice(policy, urn) ?? general;
+    const finding = {
+      id,
+      policy,
+      severity,
+      level: toFindingLevel(level),
+      outcome,
+      urn,
+      message,
+      remediation,
+      ...(digest && { digest }),
+    };
+    if (suppression === undefined) return [finding];
+    const { reason, owner, expires } = suppression;
+    return [{ ...finding, suppression: { reason, owner, ...(expires && { expires }) } }];
+  });
+}
+
+/** Returns a copy of a resource's properties with the changes applied. */
+function withChanges(props: ResourceProperties, changes: readonly PropertyChange[]): ResourceProperties {
+  return changes.reduce((corrected, { path, value }) => asObject(withValueAtPath(corrected, path, value)), props);
+}
+
+function withValueAtPath(
+  current: ResourceValue | undefined,
+  [key, ...rest]: readonly (string | number)[],
+  value: PropertyChange["value"],
+): ResourceValue {
+  if (key === undefined) return value;
+  if (Array.isArray(current)) {
+    return (current as readonly ResourceValue[]).map((item, index) =>
+      index === key ? withValueAtPath(item, rest, value) : item,
+    );
+  }
+  const object = asObject(current);
+  return Object.fromEntries<ResourceValue>([
+    ...Object.entries(object),
+    [String(key), withValueAtPath(object[key], rest, value)],
+  ]);
+}
+
+function asObject(value: ResourceValue | undefined): ResourceProperties {
+  return isObjectValue(value) ? value : {};
+}

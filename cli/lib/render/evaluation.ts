@@ -1,0 +1,182 @@
+/** Formats a policy evaluation for the terminal: a table of the policies, and the findings below it. */
+import { escapeControlCharacters } from "../../../config/read/visible-text";
+import { groupByKey } from "../../../model/grouping";
+import { getResourceNameFromUrn, getResourceTypeFromUrn } from "../../../model/state";
+import { describeNetworkAssumptions } from "../../../policy/assumptions";
+import {
+  countPolicyOutcomes,
+  type EvaluationFinding,
+  formatPolicyOutcomeCounts,
+  hasAdvisoryFindings,
+  listBlockingFindings,
+  type PolicySummary,
+  type StackEvaluation,
+} from "../../evaluate/evaluation";
+import { describeUnevaluatedItems } from "../../evaluate/not-evaluated";
+import { separateStandbyWarnings } from "../../evaluate/warnings";
+import { joinWordsIntoLines, OUTPUT_COLUMNS, renderBullet, renderTerminalTable, terminalColors } from "../terminal";
+import { type FindingGroup, formatFirstNames, groupIdenticalFindings, sortFindingsBySeverity } from "./findings";
+
+const OUTCOME_LABELS: Readonly<Record<PolicySummary["outcome"], string>> = {
+  pass: "passed",
+  fail: "FAILED",
+  inconclusive: "UNDECIDED",
+  assumed: "assumed",
+  suppressed: "suppressed",
+  "not-applicable": "n/a",
+  disabled: "disabled",
+};
+
+const OUTCOMES_WITHOUT_FINDINGS: ReadonlySet<PolicySummary["outcome"]> = new Set([
+  "pass",
+  "not-applicable",
+  "disabled",
+]);
+
+/**
+ * Formats a policy evaluation as a table of policies followed by the findings. With "with-findings", which the gate
+ * uses, the table omits the policies that passed, didn't apply or are disabled.
+ */
+export function renderPolicyEvaluation(evaluation: StackEvaluation, selection: "all" | "with-findings"): string {
+  const shown =
+    selection === "all"
+      ? evaluation.rules
+      : evaluation.rules.filter((policyResult) => !OUTCOMES_WITHOUT_FINDINGS.has(policyResult.outcome));
+  const rows = shown.map((policyResult) => [
+    policyResult.id,
+    policyResult.statement,
+    String(policyResult.checked),
+    describeResult(policyResult),
+  ]);
+  const results = renderTerminalTable(
+    [
+      { title: "ITEM", width: 8 },
+      { title: "POLICY", width: 51, grows: true },
+      { title: "CHECKED", width: 9 },
+      { title: "RESULT", width: 12 },
+    ],
+    rows,
+  );
+  const findings = groupIdenticalFindings(sortFindingsBySeverity(listBlockingFindings(evaluation))).map(renderFindings);
+  const suppressedBlocks = renderSuppressedFindings(
+    evaluation.findings.filter(({ suppression }) => suppression !== undefined),
+  );
+  const advice = evaluation.rules
+    .filter(hasAdvisoryFindings)
+    .map((policyResult) => renderAdvice(policyResult, evaluation.findings));
+  const remedied = evaluation.rules.flatMap((policyResult) =>
+    policyResult.remedied === undefined ? [] : [renderRemediated(policyResult)],
+  );
+  const warnings = separateStandbyWarnings(evaluation.warnings);
+  const details = [
+    ...renderBlock(
+      terminalColors.yellow("Assumed, not checked"),
+      describeNetworkAssumptions(evaluation.assumptions),
+      renderBullet,
+    ),
+    ...renderBlock(
+      terminalColors.bold("Not evaluated"),
+      describeUnevaluatedItems(evaluation.notEvaluated).map(escapeControlCharacters),
+    ),
+    ...renderBlock(terminalColors.yellow("Standby"), warnings.standby, renderBullet),
+    ...warnings.others.flatMap((warning) => renderBlock(terminalColors.yellow("warning"), [warning])),
+    ...advice,
+    ...remedied,
+    ...suppressedBlocks,
+    ...findings,
+  ];
+  return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
+}
+
+function describeResult(policyResult: PolicySummary): string {
+  if (policyResult.deferred !== undefined) return `from ${policyResult.deferred}`;
+  if (policyResult.lowered === true) return "lowered";
+  return hasAdvisoryFindings(policyResult) ? "advice" : OUTCOME_LABELS[policyResult.outcome];
+}
+
+function renderBlock(title: string, texts: readonly string[], wrap = (text: string) => wrapIndented(text.split(" "))) {
+  return texts.length === 0 ? [] : [[title, ...texts.flatMap(wrap)].join("\n")];
+}
+
+/**
+ * Formats the advice of an advisory or not yet enforced policy once for all its resources. preview.json has each single
+ * finding.
+ */
+function renderAdvice({ id, policy, deferred }: PolicySummary, findings: readonly EvaluationFinding[]): string {
+  const about = findings.filter((finding) => finding.policy === policy);
+  return [
+    `${terminalColors.bold(id)} ${policy}: ${terminalColors.yellow(deferred === undefined ? "advice" : "warning")}`,
+    ...(deferred === undefined
+      ? renderResourceNames(about.map(({ urn }) => urn))
+      : [
+          ...about.flatMap(({ urn, message, suppression }) =>
+            suppression ? [] : `${getResourceNameFromUrn(urn)}: ${message}`,
+          ),
+          `Enforced from requirements.version ${deferred}.`,
+        ].flatMap((text) => wrapIndented(text.split(" ")))),
+    ...wrapIndented((about[0]?.remediation ?? "").split(" ")).map((line) => terminalColors.dim(line)),
+  ].join("\n");
+}
+
+function renderRemediated({ id, policy, remedied = [] }: PolicySummary): string {
+  const what = terminalColors.yellow("corrected before it is created");
+  return [`${terminalColors.bold(id)} ${policy}: ${what}`, ...renderResourceNames(remedied)].join("\n");
+}
+
+/** Returns indented lines with the distinct names of the resources, separated by commas. */
+function renderResourceNames(urns: readonly string[]): readonly string[] {
+  const names = [...new Set(urns.map(getResourceNameFromUrn))];
+  return wrapIndented(names.map((name, index) => (index < names.length - 1 ? `${name},` : name)));
+}
+
+/** Wraps words to the terminal's width, indented by two columns. */
+function wrapIndented(words: readonly string[]): readonly string[] {
+  return joinWordsIntoLines(words, OUTPUT_COLUMNS, " ", (word) => [`  ${word}`]);
+}
+
+/** Formats a group of identical findings once for all its resources. The JSON formats list each single finding. */
+function renderFindings({ first, findings, what, names }: FindingGroup): string {
+  const { id, policy, outcome, urn, message, remediation } = first;
+  const verb = outcome === "fail" ? terminalColors.red("failed") : terminalColors.yellow("could not be decided");
+  const about =
+    findings.length === 1
+      ? [`${getResourceNameFromUrn(urn)} (${getResourceTypeFromUrn(urn)})`, message]
+      : [`${names.length} resources: ${formatFirstNames(names)}`, what];
+  return [
+    `${terminalColors.bold(id)} ${policy}: ${verb}`,
+    ...about.flatMap((text) => wrapIndented(text.split(" "))),
+    ...wrapIndented(remediation.split(" ")).map((line) => terminalColors.dim(line)),
+  ].join("\n");
+}
+
+/**
+ * Formats the suppressed findings, grouped by suppression. They are listed because a suppressed finding has not passed.
+ */
+function renderSuppressedFindings(findings: readonly EvaluationFinding[]): readonly string[] {
+  const byReason = groupByKey(findings, ({ suppression }) => JSON.stringify(suppression));
+  return [...byReason.values()].map((group) => {
+    const { reason = "", owner = "", expires } = group[0]?.suppression ?? {};
+    const ids = [...new Set(group.map(({ id }) => id))].join(", ");
+    const duration = expires === undefined ? "permanently" : `until ${expires}`;
+    const noun = group.length === 1 ? "finding" : "findings";
+    return [
+      `${terminalColors.yellow("suppressed")} ${duration} by ${owner}: ${group.length} ${noun}`,
+      ...wrapIndented(`${ids}:`.split(" ")).map((line) => terminalColors.bold(line)),
+      ...wrapIndented(reason.split(/\s+/)).map((line) => terminalColors.dim(line)),
+    ].join("\n");
+  });
+}
+
+/** Returns the last line of the output, which says whether the stack passed, and how many policies had each result. */
+export function formatEvaluationSummary(
+  environment: string,
+  { passed, counts }: StackEvaluation,
+  disposable: boolean,
+): string {
+  const notes = disposable ? ["disposable: nothing is protected"] : [];
+  const counted = [...formatPolicyOutcomeCounts(countPolicyOutcomes({ counts })), ...notes].join(", ");
+  const line = `${passed ? "PASSED" : "FAILED"} ${environment}: ${counted}`;
+  // Colours are added after wrapping, because their escape sequences would be counted as width.
+  const [first = "", ...more] = wrapIndented(line.split(" ")).map((text, index) => (index === 0 ? text.trim() : text));
+  return [first.replace(/^[A-Z]+/, passed ? terminalColors.green : terminalColors.red), ...more].join("\n");
+}

@@ -1,0 +1,89 @@
+/** Formats values and paths for error messages, with secrets redacted and control characters escaped. */
+import { isNonSecretValue, looksLikeSecret, nameImpliesSecret } from "./secret-detection";
+import { escapeControlCharacters } from "./visible-text";
+
+type Path = readonly PropertyKey[];
+
+/**
+ * The smallest number that counts as a secret under a name such as `password` or `tokens`. Smaller numbers are taken
+ * for counts.
+ */
+const MIN_SECRET_NUMBER = 100_000;
+
+/**
+ * Returns whether a value under a name such as `password` is really a secret. A list is a secret if any of its items
+ * is.
+ */
+function isNamedSecret(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(isNamedSecret);
+  if (typeof value === "number") return Math.abs(value) >= MIN_SECRET_NUMBER;
+  return typeof value === "string" && !isNonSecretValue(value);
+}
+
+/** Returns the paths of all values and keys in a parsed configuration that look like secrets. */
+export function findSecretPaths(value: unknown, path: Path = []): readonly Path[] {
+  if (typeof value === "string") return looksLikeSecret(value) ? [path] : [];
+  if (Array.isArray(value)) return value.flatMap((child, index) => findSecretPaths(child, [...path, index]));
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([key, child]) =>
+    looksLikeSecret(key) || (nameImpliesSecret(key) && isNamedSecret(child))
+      ? [[...path, key]]
+      : findSecretPaths(child, [...path, key]),
+  );
+}
+
+const MAX_VALUE_LENGTH = 80;
+/**
+ * The length at which a name in a message is truncated. It exceeds that of any valid name, so that the Pulumi CLI
+ * accepts the printed paths.
+ */
+const MAX_NAME_LENGTH = 200;
+
+function truncate(text: string, longest: number): string {
+  return text.length > longest ? `${text.slice(0, longest)}...` : text;
+}
+
+/**
+ * A replacer for `JSON.stringify` that hides the user and the query of URLs, because either can be a key in any format.
+ * It also writes infinite numbers and NaN as text.
+ */
+function redactUrls(_: string, value: unknown): unknown {
+  if (typeof value === "number" && !Number.isFinite(value)) return String(value);
+  return typeof value === "string" && value.includes("://")
+    ? value.replace(/\?[^\s"]+/g, "?[hidden]").replace(/:\/\/[^/\s@"]{1,200}@/g, "://[hidden]@")
+    : value;
+}
+
+/**
+ * Formats a value for a message, as truncated JSON. Returns "[secret]" if any part of the value looks like a secret.
+ */
+export function formatRedactedValue(value: unknown): string {
+  if (findSecretPaths(value).length > 0) return "[secret]";
+  return escapeControlCharacters(truncate(JSON.stringify(value, redactUrls) ?? String(value), MAX_VALUE_LENGTH));
+}
+
+/** Formats a name for a message, without quotes. Returns "[secret]" if the name looks like a secret. */
+export function formatRedactedName(name: string): string {
+  return looksLikeSecret(name) ? "[secret]" : escapeControlCharacters(truncate(name, MAX_NAME_LENGTH));
+}
+
+/**
+ * Formats a path below a configuration key in the syntax of `pulumi config set --path`, such as
+ * `other:key.list[0]["a.b"]`.
+ */
+export function formatPathBelowKey(fullKey: string, path: Path): string {
+  const start = fullKey.indexOf(":") + 1;
+  const parts = path.map((part) => {
+    if (typeof part === "number") return `[${part}]`;
+    const name = looksLikeSecret(String(part)) ? "[secret]" : truncate(String(part), MAX_NAME_LENGTH);
+    return /^[A-Za-z_][\w-]*$/.test(name) ? `.${name}` : `[${escapeControlCharacters(JSON.stringify(name))}]`;
+  });
+  const name = looksLikeSecret(fullKey) ? "[secret]" : formatRedactedName(fullKey.slice(start));
+  return [formatRedactedName(fullKey.slice(0, start)), name, ...parts].join("");
+}
+
+/** Formats a path in Palisade's configuration for a message, such as `palisade:workers[0].labels["a.b"]`. */
+export function formatConfigPath(path: Path): string {
+  const [first = "", ...rest] = path;
+  return formatPathBelowKey(`palisade:${String(first)}`, rest);
+}

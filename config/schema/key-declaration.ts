@@ -1,0 +1,110 @@
+/**
+ * Declares stack file keys on top of Zod: attaches a key's documentation and change effects to its schema, and adds
+ * constraints that report what is wrong and how to fix it.
+ */
+import type { z } from "zod";
+import type { KeyChangeEffect } from "./effects";
+
+/** The documentation of a stack file key, as the configuration reference prints it. */
+export interface KeyDocumentation {
+  /** The explanation of the key, with its units, in one or two sentences. */
+  readonly meaning: string;
+  /** The allowed values of the key, in the words that the documentation prints. */
+  readonly limits?: string;
+  /** An example value, as it would be written in the stack file. Sections have no example. */
+  readonly example?: unknown;
+  /** The description of what happens when the key is not set, for a key whose default isn't a fixed value. */
+  readonly absent?: string;
+}
+
+/** The documentation of a stack file key, together with the effects of changing it. */
+export interface KeyDeclaration extends KeyDocumentation {
+  /**
+   * The effects of changing the key, or `UPDATES_IN_PLACE` if there are none. If the key's child keys declare their own
+   * effects, these are the effects of adding or removing the map or an entry. Omit `onChange` for a map that always
+   * exists, and for the children of a key that is compared as a whole.
+   */
+  readonly onChange?: readonly KeyChangeEffect[] | undefined;
+}
+
+/**
+ * Attaches a stack file key's documentation and change effects to its schema. Call this function last, because schemas
+ * that are derived from the result don't inherit the metadata.
+ */
+export function defineKey<S extends z.ZodType>(schema: S, { onChange, ...doc }: KeyDeclaration): S {
+  return schema.meta({ description: doc.meaning, key: doc, onChange }) as S;
+}
+
+/** Returns the documentation that `defineKey` attached to a schema, if any. */
+export function getKeyDocumentation(schema: z.ZodType): KeyDocumentation | undefined {
+  return schema.meta()?.["key"] as KeyDocumentation | undefined;
+}
+
+/** Returns the change effects that `defineKey` attached to a schema, if any. */
+export function getKeyChangeEffects(schema: z.ZodType): KeyDeclaration["onChange"] {
+  return schema.meta()?.["onChange"] as KeyDeclaration["onChange"];
+}
+
+/**
+ * Makes a map optional whose keys are all optional. If the stack file omits the map, each of its keys gets its own
+ * default.
+ */
+export function withKeyDefaults<S extends z.ZodObject>(schema: S): z.ZodDefault<S> {
+  return schema.default(() => schema.parse({}) as z.core.util.NoUndefined<z.output<S>>);
+}
+
+/** A violation that a schema constraint reports: what is wrong with the value, and how to fix it. */
+export interface ValidationFault {
+  /**
+   * The description of what is wrong, such as "must be private". The final message adds the path, the value and the
+   * fix.
+   */
+  readonly wrong: string;
+  readonly fix: string;
+  /** The path of the wrong part, relative to the validated value. It is absent if the whole value is wrong. */
+  readonly at?: readonly PropertyKey[];
+}
+
+function toFaultList(result: ValidationFault | readonly ValidationFault[] | undefined): readonly ValidationFault[] {
+  if (result === undefined) return [];
+  return "wrong" in result ? [result] : result;
+}
+
+/**
+ * Adds a custom constraint to a schema. `find` receives a value that already has the right type, and returns its
+ * faults.
+ */
+export function withConstraint<S extends z.ZodType>(
+  schema: S,
+  find: (value: z.output<S>) => ValidationFault | readonly ValidationFault[] | undefined,
+): S {
+  return schema.check((context) => {
+    const faults = toFaultList(find(context.value as z.output<S>));
+    for (const { wrong, fix, at } of faults) {
+      context.issues.push({
+        code: "custom",
+        input: context.value,
+        message: wrong,
+        params: { fix },
+        path: [...(at ?? [])],
+      });
+    }
+  }) as S;
+}
+
+/**
+ * Returns a fault for each element of a list that repeats an earlier element. `at` maps an index to the fault's path.
+ */
+export function findDuplicateFaults(
+  values: readonly unknown[],
+  at: (index: number) => readonly PropertyKey[] = (index) => [index],
+): readonly ValidationFault[] {
+  const firstIndexes = new Map<unknown, number>();
+  return values.flatMap((value, index) => {
+    const first = firstIndexes.get(value) ?? index;
+    if (first === index) firstIndexes.set(value, index);
+    return value === undefined || first === index
+      ? []
+      : [{ wrong: `repeats entry ${first}`, fix: "list each value once", at: at(index) }];
+  });
+}

@@ -1,9 +1,0 @@
-/**
- * Names the service accounts of the add-ons that have AWS permissions. The add-ons create these accounts, and their IAM
- * roles refer to them by name.
- */
-export const VOLUME_DRIVER = { namespace: "kube-system", name: "ebs-csi-controller-sa" } as const;
-export const CLUSTER_AUTOSCALER = { namespace: "kube-system", name: "cluster-autoscaler" } as const;
-export const CERT_MANAGER = { namespace: "cert-manager", name: "cert-manager" } as const;
-export const LOG_FORWARDER = { namespace: "kube-system", name: "log-forwarder" } as const;
-export const WORKER_LOG_FORWARDER = { namespace: "kube-system", name: "log-forwarder-worker" } as const;

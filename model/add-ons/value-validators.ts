@@ -1,0 +1,82 @@
+/** Defines validators for Helm values. They check what the charts, and the programs that the charts start, accept. */
+
+import type { ChartValues } from "./release";
+
+/** What is wrong with a Helm value, and how to fix it. */
+export interface HelmValueFault {
+  readonly message: string;
+  readonly fix: string;
+  /** Whether the fault is only a warning, because the release can still be installed and its pods start. */
+  readonly isWarning?: boolean;
+}
+
+/**
+ * Validates one Helm value, and returns its fault, or undefined if it is valid. `values` are the Helm values of the
+ * entire release.
+ */
+export type HelmValueValidator = (value: unknown, values: ChartValues) => HelmValueFault | undefined;
+
+/**
+ * Returns a validator that requires a scalar whose text matches `pattern`. It treats 2 and "2" alike, because templates
+ * paste a value into a manifest or a flag.
+ */
+export function createPatternValidator(pattern: RegExp, message: string, fix: string): HelmValueValidator {
+  return (value) => (typeof value !== "object" && pattern.test(String(value)) ? undefined : { message, fix });
+}
+
+/** Returns a validator that accepts only the given log levels. */
+export function createLogLevelValidator(...words: readonly string[]): HelmValueValidator {
+  return createPatternValidator(
+    new RegExp(`^(?:${words.join("|")})$`),
+    "is not a log level",
+    `use one of ${words.join(", ")}`,
+  );
+}
+
+/** Returns a validator that reports the fault of `first`, or else that of `second`. */
+export function combineValidators(first: HelmValueValidator, second: HelmValueValidator): HelmValueValidator {
+  return (value, values) => first(value, values) ?? second(value, values);
+}
+
+/** Returns a validator that reports the faults of another validator as warnings. */
+export function downgradeToWarning(validate: HelmValueValidator): HelmValueValidator {
+  return (value, values) => {
+    const fault = validate(value, values);
+    return fault && { ...fault, isWarning: true };
+  };
+}
+
+/** Validates a whole number without a sign. */
+export const validateCount = createPatternValidator(/^\d+$/, "must be a whole number", "write for example 2");
+export const validateInteger = createPatternValidator(
+  /^[+-]?\d+$/,
+  "must be a whole number",
+  "write it without a unit or a fraction",
+);
+/** Rejects a string. Charts with a values.schema.json need this validator, because Helm enforces the schema's types. */
+export const validateUnquoted: HelmValueValidator = (value) =>
+  typeof value === "string" ? { message: "must not be a string", fix: "remove the quotes" } : undefined;
+export const validateUnquotedCount = combineValidators(validateCount, validateUnquoted);
+export const validateBoolean = combineValidators(
+  createPatternValidator(/^(?:true|false)$/, "must be a boolean", "write true or false"),
+  validateUnquoted,
+);
+
+/** Validates a duration in the syntax of Go's `time.ParseDuration`. */
+export const validateGoDuration = createPatternValidator(
+  /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:[nuµμm]?s|m|h))+)$/,
+  "must be a duration with the unit s, m or h",
+  'write for example "600s" or "1h30m"',
+);
+/** Validates a boolean flag in the syntax of Go's `strconv.ParseBool`. */
+export const validateGoBoolean = createPatternValidator(
+  /^(?:[01tTfF]|[tT]rue|TRUE|[fF]alse|FALSE)$/,
+  "must be a boolean",
+  "write true or false",
+);
+
+/**
+ * Accepts any value, and only marks a container's `resources` as tuning values. release-values.ts validates the
+ * `resources` of every container, whether or not they are tuning values.
+ */
+export const acceptAnyResources: HelmValueValidator = () => undefined;

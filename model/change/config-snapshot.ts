@@ -1,0 +1,205 @@
+/**
+ * Builds the snapshot of a configuration that is one side of a comparison: the stack file's values, and the parts of
+ * the plan that several keys decide together. The gate's report stores the snapshot, so each side is described by its
+ * own version of Palisade. A property that a snapshot lacks is treated as unknown.
+ */
+import { z } from "zod";
+import type { SettingValue } from "../../config/schema/change-conditions";
+import type { StackConfig } from "../../config/schema/schema";
+import { computeControlPlaneConfigDigests, computeMachineConfigDigest } from "../machine/digests";
+import type { Plan } from "../plan";
+import { encodeUserData, renderCanonicalDocuments } from "../user-data";
+import { iamStatementSummarySchema, listBootstrapIamStatements } from "./permissions";
+import { buildComparableSettings, computeJsonDigest, formatImageName } from "./settings";
+
+const instanceSchema = z.object({
+  name: z.string(),
+  /** The instance's location: the IP address of a control plane node, or the zone of a bastion. */
+  place: z.string(),
+  image: z.string().optional(),
+  instanceType: z.string().optional(),
+  volumeGiB: z.number().optional(),
+  /** The digest of the node's Talos machine configuration. */
+  configuration: z.string().optional(),
+  /** The digest of the instance's user data. */
+  userData: z.string().optional(),
+  /** Whether the instance is in `account.unavailableZone`, where a deployment leaves it unchanged. */
+  isHeld: z.boolean().optional(),
+  /** Whether the instance has termination protection that the AWS provider is not allowed to turn off. */
+  isLocked: z.boolean().optional(),
+});
+/** The properties of a control plane node or bastion that decide whether a change replaces or restarts it. */
+export type InstanceSnapshot = z.infer<typeof instanceSchema>;
+
+const groupSchema = z.object({
+  name: z.string(),
+  pool: z.string(),
+  zone: z.string(),
+  image: z.string(),
+  /** The digest of the group's launch template. */
+  template: z.string(),
+  /** The digest of the group's instance types and its share of Spot Instances. */
+  mix: z.string(),
+  min: z.number(),
+  size: z.number(),
+  max: z.number(),
+});
+/** The properties of a worker Auto Scaling group that a comparison needs. */
+export type WorkerGroupSnapshot = z.infer<typeof groupSchema>;
+
+const protectableSchema = z.object({ name: z.string(), isProtected: z.boolean() });
+/** A resource that stores data, such as a bucket or a log group, and whether Pulumi protects it from deletion. */
+export type DataStoreSnapshot = z.infer<typeof protectableSchema>;
+
+export const configSnapshotSchema = z.object({
+  settings: z.record(z.string(), z.custom<SettingValue>()),
+  controlPlane: z.array(instanceSchema).optional(),
+  bastions: z.array(instanceSchema).optional(),
+  groups: z.array(groupSchema).optional(),
+  loadBalancers: z.array(protectableSchema.extend({ zones: z.array(z.string()) })).optional(),
+  /**
+   * The resources whose deletion loses data: log groups and buckets by their names in AWS, the KMS keys of other
+   * regions, the signing key, and the cluster's generated keys.
+   */
+  stores: z.array(protectableSchema).optional(),
+  permissions: z.array(iamStatementSummarySchema).optional(),
+});
+/** One side of a comparison: the stack file's values and a summary of the planned or deployed resources. */
+export type ConfigSnapshot = z.infer<typeof configSnapshotSchema>;
+
+/**
+ * The name under which a snapshot lists the CAs and tokens that Pulumi generates if the stack has no `secretsBundle`.
+ */
+export const GENERATED_CLUSTER_KEYS_LABEL = "the generated keys of the cluster";
+/** The name under which a snapshot lists the KMS key that signs users' certificates. */
+export const SIGNING_KEY_LABEL = "the KMS key that signs users' certificates";
+
+/** The kind of data that is copied to another region. */
+export type ReplicatedDataKind = "backups" | "volume snapshots";
+
+/** Returns the name under which a snapshot lists the KMS key that encrypts the copies in another region. */
+export function formatRegionalKmsKeyLabel(copies: ReplicatedDataKind, region: string): string {
+  return `the KMS key of the ${copies} in ${region}`;
+}
+
+/** What a snapshot needs besides the configuration and the plan. */
+export interface ConfigSnapshotInputs {
+  /** A digest of the ciphertext of each secret key, by the key's name. */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** The types of the program's resources, which decide the deploy role's IAM permissions. */
+  readonly types: readonly string[];
+}
+
+/** Builds the complete snapshot of a configuration and its plan. */
+export function buildConfigSnapshot(
+  config: StackConfig,
+  plan: Plan,
+  { secrets, types }: ConfigSnapshotInputs,
+): ConfigSnapshot {
+  return {
+    ...buildSnapshotFromPlan(plan, secrets["secretsBundle"] !== undefined),
+    settings: buildComparableSettings(config, plan, secrets),
+    bastions: listBastions(plan),
+    groups: listGroups(plan),
+    permissions: listBootstrapIamStatements(config, types),
+  };
+}
+
+/**
+ * Builds the part of a snapshot that `up` compares with the state. It uses only the plan, because a program may have a
+ * plan without the configuration.
+ */
+export function buildSnapshotFromPlan(plan: Plan, hasSecretsBundle: boolean): ConfigSnapshot {
+  const { account, audit, controlPlane, machines, storage } = plan;
+  const digests = computeControlPlaneConfigDigests(machines);
+  const userData = computeJsonDigest(encodeUserData(renderCanonicalDocuments(plan.bootFirewall), "controlPlane"));
+  const buckets = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)];
+  const stores = [
+    ...[...audit.logGroups, ...buckets].map(({ name }) => name),
+    ...(plan.disabledParts.includes("talos-access") ? [] : [SIGNING_KEY_LABEL]),
+    ...storage.replicas.map(({ region }) => formatRegionalKmsKeyLabel("backups", region)),
+    ...(plan.backups?.volumes.copies ?? []).map(({ region }) => formatRegionalKmsKeyLabel("volume snapshots", region)),
+  ];
+  return {
+    settings: {
+      "account.id": account.id,
+      "account.region": account.region,
+      "account.zones": account.zones,
+      "network.vpcCidr": machines.cluster.vpcCidr,
+      "network.vpcId": plan.network.vpcId ?? null,
+      "network.subnets": plan.network.declaredSubnets ?? null,
+      "network.podCidr": machines.cluster.podCidr,
+      "network.serviceCidr": machines.cluster.serviceCidr,
+      "network.dnsZone": plan.dns.zone,
+      "talos.version": plan.versions.talos,
+      "talos.image": formatImageName(controlPlane.image),
+      "talos.architecture": controlPlane.architecture,
+      "controlPlane.volume.sizeGiB": controlPlane.volume.sizeGiB,
+      "encryption.diskKey": machines.cluster.diskKey,
+      "applications.pool": plan.applications?.pool ?? null,
+      backups: plan.backups !== undefined || null,
+      secretsBundle: hasSecretsBundle ? "secret" : null,
+    },
+    controlPlane: controlPlane.nodes.map(({ identity, address, isUnavailable }) => ({
+      name: `control-plane-${identity}`,
+      place: address,
+      image: formatImageName(controlPlane.image),
+      instanceType: controlPlane.instanceType,
+      volumeGiB: controlPlane.volume.sizeGiB,
+      configuration: digests[identity],
+      userData,
+      isHeld: isUnavailable === true,
+      isLocked: controlPlane.terminationProtection && controlPlane.liftsProtection !== true,
+    })),
+    loadBalancers: [...plan.apiLoadBalancers, ...plan.gateways.map(({ loadBalancer }) => loadBalancer)].map(
+      ({ name, deletionProtection }) => ({ name, zones: [...account.zones], isProtected: deletionProtection }),
+    ),
+    stores: [...stores, ...(hasSecretsBundle ? [] : [GENERATED_CLUSTER_KEYS_LABEL])].map((name) => ({
+      name,
+      isProtected: storage.protect,
+    })),
+  };
+}
+
+/**
+ * Returns a snapshot whose control plane image is the AMI ID that a lookup found. If there is no such ID and the stack
+ * file has only the image's name, the image becomes unknown.
+ */
+export function withResolvedControlPlaneAmi(planned: ConfigSnapshot, ami: string | undefined): ConfigSnapshot {
+  const { "talos.image": named, ...settings } = planned.settings;
+  const image = ami ?? (/^ami-\w+$/.test(String(named)) ? String(named) : undefined);
+  return {
+    ...planned,
+    settings: image === undefined ? settings : { ...settings, "talos.image": image },
+    controlPlane: planned.controlPlane?.map((node) => ({ ...node, image })),
+  };
+}
+
+function listBastions({ access: { bastion } }: Plan): InstanceSnapshot[] {
+  if (bastion === undefined) return [];
+  const zones = { bastion: bastion.zoneKey, "bastion-standby": bastion.standbyZoneKey };
+  return Object.entries(zones).flatMap(([name, place]) => {
+    if (place === undefined) return [];
+    const { image, instanceType, unavailableZoneKey } = bastion;
+    return [{ name, place, image: formatImageName(image), instanceType, isHeld: place === unavailableZoneKey }];
+  });
+}
+
+function listGroups({ machines, workers }: Plan): WorkerGroupSnapshot[] {
+  // Each registry's name replaces its password in the digest. A worker's user data contains the password itself, so a
+  // login's revision doesn't change the user data.
+  const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));
+  const cluster = { ...machines.cluster, ...(logins && { logins }) };
+  const userData = new Map(machines.workers.map((node) => [node.pool, computeMachineConfigDigest(cluster, node)]));
+  return workers.map(({ key, pool, zone, min, size, max, image, instanceType, volume, ...otherKeys }) => ({
+    name: `workers-${key}`,
+    pool,
+    zone,
+    image: formatImageName(image),
+    template: computeJsonDigest([formatImageName(image), instanceType, volume, userData.get(pool)]),
+    mix: computeJsonDigest([instanceType, otherKeys.additionalInstanceTypes ?? [], otherKeys.spotPercent]),
+    min,
+    size,
+    max,
+  }));
+}

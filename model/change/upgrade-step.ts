@@ -1,0 +1,147 @@
+/** Chooses the next step of a Talos and Kubernetes upgrade, and explains until when that step can be reverted. */
+import { findSupportedTalosContract } from "../../config/schema/contracts";
+import { findMinorVersionInfo, SUPPORTED_MINOR_VERSIONS, type TalosOrKubernetes } from "../../config/schema/releases";
+import { formatCliCommand } from "../../policy/spelling";
+import { type ClusterStatus, compareReleaseVersions, getMinorVersion } from "../control-plane/cluster-target";
+
+/** A Talos and a Kubernetes version, written as in the stack file: "v1.14.1" and "1.36.2". */
+export type TalosAndKubernetesVersions = Readonly<Record<TalosOrKubernetes, string>>;
+
+/**
+ * The Talos and Kubernetes releases that an upgrade can choose: the newest release of each minor version, oldest first.
+ */
+export type AvailableReleases = Readonly<Record<TalosOrKubernetes, readonly string[]>>;
+
+/**
+ * Returns the releases that an upgrade can choose, from Palisade's table of releases.
+ * @param talos The Talos releases that have AMIs. The newest of each minor version replaces the table's release.
+ */
+export function listAvailableReleases(talos: readonly string[] = []): AvailableReleases {
+  const sorted = talos.toSorted(compareReleaseVersions);
+  return {
+    talos: SUPPORTED_MINOR_VERSIONS.talos.map(
+      ({ minor, release }) => sorted.findLast((candidate) => getMinorVersion(candidate) === minor) ?? release,
+    ),
+    kubernetes: SUPPORTED_MINOR_VERSIONS.kubernetes.map(({ release }) => release),
+  };
+}
+
+/**
+ * Returns the newest release of a minor version. `current` is a candidate too, so the result is never an older patch
+ * release of the current minor version.
+ */
+export function findNewestPatchRelease(
+  releases: readonly string[],
+  minor: number,
+  current: string,
+): string | undefined {
+  return [...releases, current]
+    .filter((release) => getMinorVersion(release) === minor)
+    .toSorted(compareReleaseVersions)
+    .at(-1);
+}
+
+/**
+ * Returns the versions of the next upgrade step, or the current versions if nothing is newer. Talos goes first if its
+ * next minor version supports the current Kubernetes. Patch releases come last, because a new minor version replaces
+ * the same nodes anyway.
+ */
+export function chooseNextUpgradeVersions(
+  current: TalosAndKubernetesVersions,
+  available: AvailableReleases,
+): TalosAndKubernetesVersions {
+  const advance = (product: TalosOrKubernetes, minors: number): string | undefined =>
+    findNewestPatchRelease(available[product], getMinorVersion(current[product]) + minors, current[product]);
+  const talos = advance("talos", 1);
+  const kubernetes = advance("kubernetes", 1);
+  const steps = [
+    ...(talos === undefined ? [] : [{ ...current, talos }]),
+    ...(kubernetes === undefined ? [] : [{ ...current, kubernetes }]),
+  ];
+  return (
+    steps.find(isCompatible) ?? {
+      talos: advance("talos", 0) ?? current.talos,
+      kubernetes: advance("kubernetes", 0) ?? current.kubernetes,
+    }
+  );
+}
+
+function isCompatible({ talos, kubernetes }: TalosAndKubernetesVersions): boolean {
+  const range = findSupportedTalosContract(talos)?.kubernetes;
+  return (
+    range !== undefined && range.lowest <= getMinorVersion(kubernetes) && getMinorVersion(kubernetes) <= range.highest
+  );
+}
+
+/** Returns the oldest Talos and Kubernetes versions that the control plane nodes run. */
+export function getRunningVersions({
+  talos,
+  kubernetes,
+}: ClusterStatus): Readonly<Record<TalosOrKubernetes, string | undefined>> {
+  return { talos, kubernetes: kubernetes?.replace(/^v/, "") };
+}
+
+/**
+ * Returns the reasons why the control plane is not ready for another upgrade step: it runs other versions than the
+ * stack file has, or it isn't healthy. The running versions are reliable only while every node reports them.
+ */
+export function listUpgradeBlockers(
+  status: ClusterStatus,
+  planned: TalosAndKubernetesVersions,
+  environment: string,
+): readonly string[] {
+  const running = getRunningVersions(status);
+  const differences = (["talos", "kubernetes"] as const).flatMap((product) => {
+    const version = running[product];
+    const wanted = planned[product];
+    if (version === undefined || version === wanted) return [];
+    const fix =
+      compareReleaseVersions(version, wanted) < 0
+        ? `first deploy it with ${formatCliCommand("up", environment)}`
+        : "update your checkout, or deploy the stack file if it is a revert";
+    return [`${product}.version: is ${wanted}, but the control plane runs ${version}; ${fix}`];
+  });
+  const isHealthy =
+    status.cluster === "whole" &&
+    Object.values(running).every((version) => version !== undefined) &&
+    status.controlPlanes.every(({ apiDown, isolated, unready }) => !apiDown && !unready && !isolated);
+  if (isHealthy) return differences;
+  return [
+    ...differences,
+    `the control plane is not healthy; first repair what ${formatCliCommand("status", environment)} shows`,
+  ];
+}
+
+/**
+ * Returns a message for each moment after which an upgrade can no longer be reverted. etcd raises its cluster version
+ * as soon as every member has a newer one (decideClusterVersion in its etcdserver/version/monitor.go), and then admits
+ * no older member (isCompatibleWithVers in etcdserver/cluster_util.go). For Kubernetes, `up` compares the stack file
+ * with the oldest API server that is ready.
+ */
+export function listPointsOfNoReturn(
+  before: TalosAndKubernetesVersions,
+  after: TalosAndKubernetesVersions,
+  isSingle: boolean,
+): readonly string[] {
+  const points: string[] = [];
+  const talos = getMinorVersion(before.talos);
+  const kubernetes = getMinorVersion(before.kubernetes);
+  if (getMinorVersion(after.talos) > talos) {
+    const from = findMinorVersionInfo("talos", before.talos)?.etcd;
+    const to = findMinorVersionInfo("talos", after.talos)?.etcd;
+    points.push(
+      from === to
+        ? `When the last control plane node with Talos 1.${talos} is gone, up rejects a revert.`
+        : `When the last control plane node with Talos 1.${talos} leaves etcd, etcd moves from ${from} to ${to}, and no 1.${talos} node can join again. That is before its instance is terminated: from then on, up rejects a revert.`,
+    );
+  }
+  if (getMinorVersion(after.kubernetes) > kubernetes) {
+    const when = isSingle
+      ? `the node's API server is ready with Kubernetes 1.${getMinorVersion(after.kubernetes)}`
+      : `the last API server of Kubernetes 1.${kubernetes} is gone`;
+    points.push(
+      `When ${when}, up rejects a revert. An earlier revert restores the nodes, but not what the new version has written to etcd.`,
+    );
+  }
+  return points;
+}

@@ -1,0 +1,330 @@
+/**
+ * Decides when nodes may change during `up`. Instances, stored machine configurations, launch templates and the add-ons
+ * that depend on the Kubernetes version change only while every planned control plane node votes in etcd and is Ready,
+ * including its control plane pods. Control plane nodes change one at a time, each in its own turn. The exception is
+ * the repair of a node that is down. A node or resource that must not change in this run is called "held".
+ *
+ * `planRollingUpdate` applies these conditions to the status at the start of a run, and `canStartNextNodeUpdate`
+ * applies them between two turns.
+ */
+
+import { formatCliCommand } from "../../policy/spelling";
+import {
+  type ClusterProblem,
+  type ClusterStatus,
+  type ControlPlaneNodeStatus,
+  compareReleaseVersions,
+} from "./cluster-target";
+
+/** A planned control plane node, with the facts that the rolling update needs about it. */
+export interface PlannedControlPlaneNode {
+  readonly identity: string;
+  /** The digest of the node's planned machine configuration. */
+  readonly digest?: string | undefined;
+  /** True if the node is in the zone that `account.unavailableZone` names. */
+  readonly isUnavailable?: boolean | undefined;
+  /** True if the stack's state has an EC2 instance for the node. */
+  readonly hasInstance?: boolean | undefined;
+}
+
+/** The order in which a run of `up` updates the control plane nodes, and the nodes that it must leave unchanged. */
+export interface RollingUpdatePlan {
+  /**
+   * Whether a cluster exists, or has existed. If not, no node is held back, and none waits for another to join etcd.
+   */
+  readonly clusterExists: boolean;
+  /** The identities of the control plane nodes, in the order in which they are updated. */
+  readonly order: readonly string[];
+  /** The identities of the control plane nodes that are neither replaced nor stopped in this run. */
+  readonly held: ReadonlySet<string>;
+  /** The nodes that keep their stored machine configuration, because the planned one may not fit their AMI. */
+  readonly heldConfigurations: ReadonlySet<string>;
+  /**
+   * Why this run only repairs nodes, with advice for the user. If this is set, launch templates and the add-ons that
+   * depend on the Kubernetes version stay unchanged too.
+   */
+  readonly reason?: string;
+}
+
+/**
+ * The entry in a node's `unready` list if its pods or its Node can't be read. That is no reason to replace the node.
+ */
+export const NODE_STATUS_UNREADABLE = "status unreadable";
+
+const RETRY_ADVICE = `Run ${formatCliCommand("up")} again when every node votes and is Ready`;
+
+/**
+ * Returns the rolling update for a cluster that doesn't exist yet: all nodes in the given order, and none held back.
+ */
+export function planClusterCreation(planned: readonly PlannedControlPlaneNode[]): RollingUpdatePlan {
+  const order = planned.map(({ identity }) => identity);
+  return { clusterExists: false, order, held: new Set(), heldConfigurations: new Set() };
+}
+
+/**
+ * Decides which control plane nodes may change in this run, and in which order. `status` describes the deployed plan,
+ * so it lacks the nodes that this run adds.
+ */
+export function planRollingUpdate(
+  status: ClusterStatus,
+  planned: readonly PlannedControlPlaneNode[],
+): RollingUpdatePlan {
+  if (status.controlPlanes.length === 0)
+    return planNoNodeChanges(planned, `${describeOutage(status)}. ${RETRY_ADVICE}`);
+  // A node that has a machine configuration doesn't count as empty, because it may have the data of a cluster that
+  // users started themselves.
+  const isEmpty = ({ state }: ControlPlaneNodeStatus): boolean => ["absent", "booting", "waiting"].includes(state);
+  if (status.cluster === "none" && status.controlPlanes.every(isEmpty)) return planClusterCreation(planned);
+
+  const existing = planned.filter(({ identity }) => findNodeStatus(status, identity) !== undefined);
+  const added = planned.filter((node) => !existing.includes(node));
+  const reason = findReasonToHoldNodes(status, existing, added.length);
+  if (reason !== undefined) {
+    const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
+    // Nodes that an unfinished scale-down removed from the Lambda function's cluster target may still vote in etcd, so
+    // they stay unchanged too.
+    const unobserved = added.filter(({ hasInstance }) => hasInstance);
+    return holdNodes(planned, [...held, ...unobserved], reason, status);
+  }
+  // New nodes come first, so that the existing nodes change while every planned node votes, and so that a bad AMI costs
+  // no etcd member.
+  return { ...planClusterCreation([...added, ...existing]), clusterExists: true };
+}
+
+/**
+ * Returns a rolling update that leaves every control plane node unchanged. It is used when a run can't tell whether the
+ * cluster is healthy, or can't remove an etcd member safely.
+ */
+export function planNoNodeChanges(
+  planned: readonly PlannedControlPlaneNode[],
+  reason: string,
+  status?: ClusterStatus,
+): RollingUpdatePlan {
+  return holdNodes(planned, planned, reason, status);
+}
+
+function holdNodes(
+  planned: readonly PlannedControlPlaneNode[],
+  held: readonly PlannedControlPlaneNode[],
+  reason: string,
+  status: ClusterStatus | undefined,
+): RollingUpdatePlan {
+  // A node whose digest is unchanged may get a new stored configuration, because the digest leaves out secrets and
+  // other nodes' addresses. So may the only control plane node, because it keeps its AMI permanently.
+  const outdated = held.filter(
+    ({ identity, digest }) => planned.length > 1 && findNodeStatus(status, identity)?.configuration !== digest,
+  );
+  return {
+    ...planClusterCreation(planned),
+    clusterExists: true,
+    held: new Set(held.map(({ identity }) => identity)),
+    heldConfigurations: new Set(outdated.map(({ identity }) => identity)),
+    reason,
+  };
+}
+
+/** Returns the reason why this run may only repair nodes, with advice, or undefined if all nodes may change. */
+function findReasonToHoldNodes(
+  status: ClusterStatus,
+  existing: readonly PlannedControlPlaneNode[],
+  added: number,
+): string | undefined {
+  const unavailable = existing.find(({ isUnavailable }) => isUnavailable);
+  if (unavailable !== undefined)
+    return `${unavailable.identity} is in account.unavailableZone. Remove that key when the zone has returned`;
+  if (!status.settled || !existing.every(({ identity }) => isHealthy(findNodeStatus(status, identity))))
+    return `${describeOutage(status)}. ${RETRY_ADVICE}`;
+  // The Lambda function reaches etcd only through planned nodes, so a single control plane node can't be replaced. It
+  // is changed in place instead.
+  const resizesSingleNode = existing.length === 1 && added + countLeavingMembers(status, existing) > 0;
+  return resizesSingleNode
+    ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${formatCliCommand("up")} again for other changes`
+    : undefined;
+}
+
+/** Returns whether a control plane node may be replaced as a repair: it is down, and etcd can do without its disk. */
+function isRepairable(identity: string, status: ClusterStatus, existing: readonly PlannedControlPlaneNode[]): boolean {
+  const node = findNodeStatus(status, identity);
+  const voters = existing.filter(
+    (plannedNode) => findNodeStatus(status, plannedNode.identity)?.state === "voting",
+  ).length;
+  if (node?.state === "absent") return true;
+  if (node?.unready?.includes(NODE_STATUS_UNREADABLE)) return false;
+  // A serving node is not repaired while another node isn't serving, because its removal from etcd would be rejected,
+  // and the run would never reach the node without an API server.
+  if (
+    isVotingAndServingApi(node) &&
+    existing.some(({ identity }) => !isVotingAndServingApi(findNodeStatus(status, identity)))
+  )
+    return false;
+  if (node?.state === "voting") return !isHealthy(node) && status.settled && voters === existing.length && voters > 2;
+  if (node?.dispensable === true) return true;
+  // The Lambda function of release 0.2.0 doesn't report `dispensable`, so the remaining checks infer it.
+  if (voters === 0) return false;
+  // If every etcd member votes, this node is either not a member, or is moving and still votes at its previous address.
+  if (status.settled) return true;
+  // Members that leave the plan count toward the quorum, because they stay until this node votes. Extra members (those
+  // outside the deployed plan) don't count as voters, because it isn't known whether they vote.
+  const leaving = countLeavingMembers(status, existing);
+  const leavingVoters = leaving - status.extraMembers.length;
+  // The node is replaced only if a majority votes without it. Otherwise it may have data that the others lack, even if
+  // it seems to be in maintenance mode, because a member with a certificate from another CA looks the same.
+  return voters + leavingVoters > (existing.length + leaving) / 2;
+}
+
+/**
+ * Returns whether the next control plane node may be updated: the cluster is no worse than at the start of the run, and
+ * the node that was just updated (`identity`) is healthy. A node that was already down, and that the run has not
+ * replaced, doesn't block the next update.
+ */
+export function canStartNextNodeUpdate(before: ClusterStatus, now: ClusterStatus, identity?: string): boolean {
+  const lost = now.controlPlanes.filter(
+    (candidate) => candidate.state !== "voting" && findNodeStatus(before, candidate.identity)?.state === "voting",
+  );
+  const node = now.controlPlanes.find((candidate) => candidate.identity === identity);
+  return (
+    now.controlPlanes.length > 0 &&
+    (now.settled || !before.settled) &&
+    // One lost vote is allowed for each extra member, because a node that moves to another address is an extra member
+    // until it is updated.
+    lost.length <= now.extraMembers.length &&
+    now.controlPlanes.every(
+      (candidate) => candidate.apiDown !== true || wasDown(before, candidate, isVotingAndServingApi),
+    ) &&
+    // Only the node that was just updated must be Ready, because in a key rotation the kubelets of later nodes can be
+    // locked out until they are updated too.
+    (node === undefined || isHealthy(node) || wasDown(before, node))
+  );
+}
+
+/**
+ * Returns whether a node that the run is about to repair has become a voting member, and a new run would leave it
+ * unchanged.
+ */
+export function hasNodeRejoinedBeforeRepair(
+  identity: string,
+  now: ClusterStatus,
+  planned: readonly PlannedControlPlaneNode[],
+): boolean {
+  return findNodeStatus(now, identity)?.state === "voting" && planRollingUpdate(now, planned).held.has(identity);
+}
+
+/**
+ * Returns whether the run may go on to the add-ons and applications: every planned node is healthy, except for those
+ * that were already down and won't come back by waiting. No etcd member may still have to leave, because the run then
+ * deletes its instance.
+ */
+export function isRollingUpdateComplete(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
+  const { controlPlanes, problem } = now;
+  // A node that has only just started isn't stuck, because no problem is reported yet. The Lambda function configures a
+  // node in maintenance mode, so that node is stuck only if the reported problem names it.
+  const isStuck = ({ identity, state }: ControlPlaneNodeStatus): boolean => {
+    if (state === "absent") return true;
+    return state === "waiting" ? problem?.node === identity : problem !== undefined;
+  };
+  const missing = controlPlanes.filter(({ state }) => state !== "voting");
+  const hasClusterWideProblem = problem !== undefined && problem.node === undefined;
+  const hasQuorum = missing.length < controlPlanes.length / 2 && !hasClusterWideProblem;
+  return (
+    now.apiReady &&
+    now.unregistered === undefined &&
+    now.extraMembers.length === 0 &&
+    (now.cluster === "whole" || (hasQuorum && missing.length > 0)) &&
+    controlPlanes.every(
+      (node) => before === undefined || node.apiDown !== true || wasDown(before, node, isVotingAndServingApi),
+    ) &&
+    missing.every((node) => wasDown(before, node, isVotingAndServingApi) && isStuck(node))
+  );
+}
+
+/**
+ * Returns whether the `reconcile` Lambda function has given up on a replacement instance that this run launched, and
+ * that is still booting.
+ */
+export function hasReplacementFailedToBoot(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
+  const identity = now.problem?.node ?? "";
+  const former = findNodeStatus(before, identity);
+  const node = findNodeStatus(now, identity);
+  return former?.instance !== undefined && node?.state === "booting" && node.instance !== former.instance;
+}
+
+/** Returns whether kubelets of version `kubernetes` would be newer than the API server's version, `running`. */
+export function isKubeletNewerThanApiServer(kubernetes: string, running: string | undefined): boolean {
+  return running !== undefined && compareReleaseVersions(running, `v${kubernetes}`) < 0;
+}
+
+/** Returns the nodes that were down at the start of the run, and that the run has neither replaced nor repaired. */
+export function listNodesStillDown(
+  before: ClusterStatus | undefined,
+  now: ClusterStatus,
+): readonly ControlPlaneNodeStatus[] {
+  return now.controlPlanes.filter((node) => !isHealthy(node) && wasDown(before, node));
+}
+
+export function findNodeStatus(
+  status: ClusterStatus | undefined,
+  identity: string,
+): ControlPlaneNodeStatus | undefined {
+  return status?.controlPlanes.find((node) => node.identity === identity);
+}
+
+/**
+ * Returns the later of two statuses, except that a node that was healthy in the earlier one still counts as Ready. This
+ * keeps a single failed probe from causing a node's replacement.
+ */
+export function ignoreTransientUnreadiness(earlier: ClusterStatus, later: ClusterStatus): ClusterStatus {
+  const controlPlanes = later.controlPlanes.map(({ unready, ...node }) =>
+    unready === undefined || isHealthy(findNodeStatus(earlier, node.identity)) ? node : { ...node, unready },
+  );
+  return { ...later, controlPlanes };
+}
+
+/** Returns a phrase such as "a is not Ready (Node)" in a list, or an empty list if the node reports nothing unready. */
+export function describeUnreadyNode({ identity, unready }: ControlPlaneNodeStatus): readonly string[] {
+  return unready === undefined ? [] : [`${identity} is not Ready (${unready.join(", ")})`];
+}
+
+function isHealthy(node: ControlPlaneNodeStatus | undefined): boolean {
+  return isVotingAndServingApi(node) && node?.unready === undefined;
+}
+
+/** Returns whether a control plane node is a voting etcd member whose API server is ready. */
+export function isVotingAndServingApi(node: ControlPlaneNodeStatus | undefined): boolean {
+  return node?.state === "voting" && node.apiDown !== true;
+}
+
+/** Returns whether the node was down at the start of the run, and still has the same instance (or still has none). */
+function wasDown(
+  before: ClusterStatus | undefined,
+  { identity, instance }: ControlPlaneNodeStatus,
+  isUp = isHealthy,
+): boolean {
+  const former = findNodeStatus(before, identity);
+  return former !== undefined && !isUp(former) && former.instance === instance;
+}
+
+/** Counts the etcd members that the new plan no longer contains. */
+function countLeavingMembers(
+  { controlPlanes, extraMembers }: ClusterStatus,
+  existing: readonly PlannedControlPlaneNode[],
+): number {
+  const isPlanned = ({ identity }: ControlPlaneNodeStatus): boolean =>
+    existing.some((node) => node.identity === identity);
+  return extraMembers.length + controlPlanes.filter((node) => !isPlanned(node) && node.state === "voting").length;
+}
+
+/** Describes why the cluster isn't healthy: the reported problem, or else the nodes that are down or not Ready. */
+export function describeOutage({ controlPlanes, problem }: ClusterStatus): string {
+  if (problem !== undefined) return formatClusterProblem(problem);
+  const down = controlPlanes
+    .filter((node) => !isVotingAndServingApi(node))
+    .map(({ identity, state }) => `${identity} ${state === "voting" ? "has no ready API server" : `is ${state}`}`);
+  return [...down, ...controlPlanes.flatMap(describeUnreadyNode)].join(", ") || "not every member of etcd votes";
+}
+
+type Problem = Omit<ClusterProblem, "node"> & { readonly node?: string | undefined };
+
+/** Formats a problem that the `reconcile` Lambda function reported as one line, with its node, step and advice. */
+export function formatClusterProblem({ node, step, message, next }: Problem): string {
+  return `${node === undefined ? "" : `control plane node ${node}: `}${step}: ${message}; ${next}`;
+}

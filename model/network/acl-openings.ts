@@ -1,0 +1,218 @@
+/**
+ * Computes the packets that each tier's network ACL must allow so that the flows of the port matrix work. This covers
+ * requests and replies, packets that pass through gateways, and packets with preserved client addresses.
+ */
+import type { StackConfig } from "../../config/schema/schema";
+import { isPrivateCidr } from "./cidr";
+import { getTierPlan, isBehindTransitGateway, type NetworkPlan } from "./network";
+import { isSecurityGroupRole, listPeerCidrs, listPreservedClientIpFlows } from "./peers";
+import { getServicePort, type NetworkFlow, type SecurityGroupRole, SUBNET_TIER_BY_ROLE } from "./ports";
+import type { SubnetTier } from "./subnet-tiers";
+
+type OutsidePeer = Exclude<NetworkFlow["to"], SecurityGroupRole>;
+type PortRange = readonly [number, number];
+type Direction = AclOpening["direction"];
+/**
+ * Packets that a tier's network ACL must allow. `cidr` is the peer's address block, and the ports are the packets'
+ * destination ports.
+ */
+export interface AclOpening {
+  readonly direction: "ingress" | "egress";
+  readonly protocol: "tcp" | "udp";
+  readonly cidr: string;
+  readonly fromPort: number;
+  readonly toPort: number;
+  /**
+   * True if the ports between this range and another were left out on purpose, so that the ranges must not be joined.
+   */
+  readonly exact: boolean;
+}
+
+/**
+ * The ephemeral ports that replies go to. The client chooses the port, and NAT gateways, load balancers and clients of
+ * any operating system stay within this range.
+ */
+const REPLY_PORTS: readonly PortRange[] = [[1024, 65535]];
+
+/**
+ * The ports for replies from outside the VPC to nodes, which leave out those of etcd, the Kubernetes API, kubelets and
+ * Talos. Linux picks ports from 32768 to 60999, and Talos reserves 50000 and 50001 on the host. Pods have their own
+ * range, so a pod that happens to pick 50000 or 50001 (2 of 28,232 ports) gets no reply from outside the VPC, and has
+ * to connect again.
+ */
+const NODE_REPLY_PORTS: readonly PortRange[] = [
+  [1024, 2378],
+  [2381, 6442],
+  [6444, 10249],
+  [10251, 49999],
+  [50002, 65535],
+];
+
+/**
+ * The ports for UDP replies to nodes, starting at Linux's ephemeral range. Lower ports would include VXLAN (8472),
+ * which has no authentication.
+ */
+const NODE_UDP_REPLY_PORTS: readonly PortRange[] = [[32768, 65535]];
+
+/**
+ * Returns the packets that each tier's network ACL must allow: both directions of every flow, at every tier that the
+ * packets enter or leave.
+ */
+export function computeAclOpeningsByTier(
+  config: StackConfig,
+  network: NetworkPlan,
+  flows: readonly NetworkFlow[],
+): ReadonlyMap<SubnetTier, AclOpening[]> {
+  const hasEtcdMetrics = flows.some(({ service }) => service === "etcd-metrics");
+  const context: OpeningContext = { config, network, hasEtcdMetrics, openings: new Map() };
+  for (const flow of flows) {
+    openSourceTier(context, flow);
+    openTargetTier(context, flow);
+    openBetweenMembers(context, flow);
+    if (isSecurityGroupRole(flow.from) && !isSecurityGroupRole(flow.to))
+      openGatewayTiers(context, flow, flow.from, flow.to, "leave");
+    if (isSecurityGroupRole(flow.to) && !isSecurityGroupRole(flow.from))
+      openGatewayTiers(context, flow, flow.to, flow.from, "enter");
+  }
+  // Preserved client addresses need openings only in the target's tier, because only the target sees them. Nothing
+  // changes between a load balancer and its clients.
+  for (const flow of listPreservedClientIpFlows(flows)) openTargetTier(context, flow);
+  return context.openings;
+}
+
+/** The inputs for computing network ACL openings, and the map that collects the openings of each tier. */
+interface OpeningContext {
+  readonly config: StackConfig;
+  readonly network: NetworkPlan;
+  readonly hasEtcdMetrics: boolean;
+  readonly openings: Map<SubnetTier, AclOpening[]>;
+}
+
+/** Opens the tier in which a flow starts, if its source is a role in the VPC. */
+function openSourceTier(context: OpeningContext, flow: NetworkFlow): void {
+  if (!isSecurityGroupRole(flow.from)) return;
+  const tier = SUBNET_TIER_BY_ROLE[flow.from];
+  const replies = selectReplyPorts(context, flow, tier);
+  for (const cidr of listPeerCidrs(context.config, context.network, flow.to)) {
+    addOpenings(context, flow, tier, "egress", cidr, replies);
+  }
+}
+
+/** Returns the ports on which the tier in which a flow starts accepts the flow's replies. */
+function selectReplyPorts(
+  { hasEtcdMetrics }: OpeningContext,
+  flow: NetworkFlow,
+  tier: SubnetTier,
+): readonly PortRange[] {
+  const hasNodes = tier === "control-plane" || tier === "worker";
+  if (!hasNodes || isSecurityGroupRole(flow.to)) return REPLY_PORTS;
+  if (flow.protocol === "udp") return NODE_UDP_REPLY_PORTS;
+  if (!hasEtcdMetrics || tier !== "control-plane") return NODE_REPLY_PORTS;
+  // etcd's metrics port is closed to replies from outside the VPC too, because the metrics need no credentials.
+  const metricsPort = getServicePort("etcd-metrics");
+  return NODE_REPLY_PORTS.map(([from, to]): PortRange => [from === metricsPort ? from + 1 : from, to]);
+}
+
+/** Opens the tier in which a flow ends, if its target is in the VPC. */
+function openTargetTier(context: OpeningContext, flow: NetworkFlow): void {
+  const tier = isSecurityGroupRole(flow.to) ? SUBNET_TIER_BY_ROLE[flow.to] : flow.destination?.segment;
+  if (tier === undefined) return;
+  // The network ACL opens the public gateway to the internet, because only the security group has room for the
+  // gateway's allowlist.
+  const source = flow.from === "web-public-client" ? "internet" : flow.from;
+  for (const cidr of listPeerCidrs(context.config, context.network, source)) {
+    addOpenings(context, flow, tier, "ingress", cidr);
+  }
+}
+
+/**
+ * Opens a destination's tier to itself, because resources with the destination's security group may be in different
+ * zones, such as an RDS proxy and its database.
+ */
+function openBetweenMembers(context: OpeningContext, flow: NetworkFlow): void {
+  const tier = flow.destination?.segment;
+  if (tier === undefined) return;
+  for (const cidr of getTierPlan(context.network, tier).cidrs) {
+    addOpenings(context, flow, tier, "ingress", cidr);
+    addOpenings(context, flow, tier, "egress", cidr);
+  }
+}
+
+/**
+ * Opens the tiers of the gateways that a flow passes through. Gateways have network interfaces in subnets too, whose
+ * ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's attachment in its own tier.
+ */
+function openGatewayTiers(
+  context: OpeningContext,
+  flow: NetworkFlow,
+  inside: SecurityGroupRole,
+  outside: OutsidePeer,
+  requests: "leave" | "enter",
+): void {
+  // A peering connection needs no opening, because it has no network interface in a subnet.
+  if (flow.destination?.peeringConnectionId !== undefined) return;
+  const { config, network } = context;
+  for (const cidr of listPeerCidrs(config, network, outside)) {
+    const insideCidr = getTierPlan(network, SUBNET_TIER_BY_ROLE[inside]).cidr;
+    const gateway = findGatewayToPeer(config, outside, cidr, requests);
+    if (gateway === "transit" || (gateway === "nat" && config.network.nat === "transit-gateway")) {
+      const transit = network.transitGateway;
+      if (transit === undefined) continue;
+      // In the subnet of a transit gateway's attachment, AWS applies only two kinds of ACL entry: ingress by source for
+      // packets from the VPC, and egress by destination for packets into the VPC.
+      addOpenings(context, flow, transit.segment, requests === "leave" ? "ingress" : "egress", insideCidr);
+    } else if (gateway === "nat" && network.natZoneKeys.length > 0) {
+      addOpenings(context, flow, "public", "ingress", insideCidr);
+      addOpenings(context, flow, "public", "egress", cidr);
+    }
+  }
+}
+
+/** Opens a tier in `direction` for a flow's requests, and in the opposite direction for their replies. */
+function addOpenings(
+  { openings }: OpeningContext,
+  flow: NetworkFlow,
+  tier: SubnetTier,
+  direction: Direction,
+  cidr: string,
+  replies = REPLY_PORTS,
+): void {
+  const { protocol, fromPort, toPort } = flow;
+  const list = openings.get(tier) ?? [];
+  openings.set(tier, list);
+  list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
+  // UDP between nodes needs no reply ports. It uses the same ports in both directions (a test checks that), so each
+  // direction has its own flow.
+  if (flow.protocol === "udp" && flow.destination === undefined) return;
+  const back = direction === "ingress" ? "egress" : "ingress";
+  for (const [from, to] of replies)
+    list.push({ direction: back, protocol, cidr, fromPort: from, toPort: to, exact: replies.length > 1 });
+}
+
+/**
+ * Returns the gateway that packets to or from an outside peer pass through. Returns undefined if they go through a load
+ * balancer or the S3 gateway endpoint, or stay within the VPC.
+ */
+function findGatewayToPeer(
+  config: StackConfig,
+  outside: OutsidePeer,
+  cidr: string,
+  requests: "leave" | "enter",
+): "transit" | "nat" | undefined {
+  switch (outside) {
+    case "admin-network":
+    case "web-client":
+      return "transit";
+    case "internet":
+      // Requests from the internet don't pass through NAT, because they go straight to a load balancer's public
+      // address.
+      return requests === "leave" ? "nat" : undefined;
+    case "api-client":
+    case "web-public-client":
+    case "s3":
+      return undefined;
+    default:
+      if (isBehindTransitGateway(config, cidr)) return "transit";
+      return isPrivateCidr(cidr) ? undefined : "nat";
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * Connects this machine to any address of an environment, directly or through the bastion, for the commands that call
+ * nodes.
+ */
+import { connect } from "node:net";
+import { ExpectedError } from "../expected-error";
+import type { RunningEnvironment } from "../running-environment";
+import { ClusterAccessLookups } from "./aws-lookups";
+import type { TcpEndpoint } from "./relay";
+import { API_LOAD_BALANCER_PORT, buildBastionTunnelTarget } from "./routes";
+import { BastionTunnel, listMissingTunnelTools } from "./session";
+
+/** Finds the endpoints at which this machine reaches an environment's nodes, and opens bastion tunnels where needed. */
+export interface NodeConnector {
+  /**
+   * Returns the endpoint to connect to for a port of a node. Rejects with `ExpectedError` if the node can't be reached.
+   */
+  reach(address: string, port: number): Promise<TcpEndpoint>;
+  /**
+   * Returns the endpoint to connect to for the Kubernetes API. It leads to a load balancer, because only the load
+   * balancers are open from outside, and not the API servers on the nodes.
+   */
+  api(): Promise<TcpEndpoint>;
+  /** Ends every Session Manager session. Call it when done, because open sessions keep the process alive. */
+  close(): Promise<void>;
+}
+
+const DIRECT_TIMEOUT_MILLISECONDS = 1_000;
+
+/** Creates a connector that tries each address directly first, and otherwise opens a tunnel through the bastion. */
+export function createNodeConnector({ config, plan }: Pick<RunningEnvironment, "config" | "plan">): NodeConnector {
+  const aws = new ClusterAccessLookups(config);
+  const sessions = new Map<string, Promise<BastionTunnel>>();
+  let bastions: Promise<readonly string[]> | undefined;
+  let balancers: Promise<readonly string[]> | undefined;
+
+  async function open(host: string, port: number): Promise<BastionTunnel> {
+    bastions ??= aws.bastions(plan);
+    const instances = await bastions;
+    const missing = listMissingTunnelTools();
+    if (instances.length > 0 && missing.length === 0) {
+      return await BastionTunnel.open(buildBastionTunnelTarget(plan, instances, host, port));
+    }
+    const fix = instances.length === 0 ? "run this from inside its network" : `install ${missing.join(" and ")}`;
+    throw new ExpectedError(`this machine cannot reach ${host}:${port}; ${fix}`);
+  }
+
+  async function tunnelThroughBastion(host: string, port: number): Promise<TcpEndpoint> {
+    const key = `${host}:${port}`;
+    // The session's promise is stored before any await, so that concurrent calls share one session. Otherwise `close`
+    // would miss some sessions.
+    const former = Promise.resolve(sessions.get(key)).catch(() => undefined);
+    const session = former.then((formerSession) => (formerSession?.isOpen === true ? formerSession : open(host, port)));
+    sessions.set(key, session);
+    return (await session).localEndpoint;
+  }
+
+  return {
+    async reach(address, port) {
+      return (await acceptsConnection(address, port))
+        ? { host: address, port }
+        : await tunnelThroughBastion(address, port);
+    },
+    async api() {
+      balancers ??= aws.balancerAddresses(plan);
+      const endpoints = (await balancers).map((host) => ({ host, port: API_LOAD_BALANCER_PORT }));
+      const open = await Promise.all(endpoints.map(({ host, port }) => acceptsConnection(host, port)));
+      return (
+        endpoints[open.indexOf(true)] ??
+        (await tunnelThroughBastion(plan.access.kubernetes.serverName, API_LOAD_BALANCER_PORT))
+      );
+    },
+    async close() {
+      await Promise.allSettled([...sessions.values()].map(async (session) => (await session).close()));
+    },
+  };
+}
+
+/** Returns whether a TCP connection to the address succeeds within the timeout for direct connections. */
+function acceptsConnection(host: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: DIRECT_TIMEOUT_MILLISECONDS });
+    const end = (answer: boolean) => {
+      socket.destroy();
+      resolve(answer);
+    };
+    socket.once("connect", () => end(true));
+    socket.once("timeout", () => end(false));
+    socket.once("error", () => end(false));
+  });
+}

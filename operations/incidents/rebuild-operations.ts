@@ -1,0 +1,362 @@
+/** Implements the operations of a rebuild with calls to AWS, Talos and Kubernetes. */
+import { status as grpcStatus } from "@grpc/grpc-js";
+import { listHelmReleases } from "../../model/add-ons/plan";
+import { getLambdaFunctionName } from "../../model/arns";
+import type { ClusterStatus } from "../../model/control-plane/cluster-target";
+import type { ByteStream } from "../../pki/age-stream";
+import { formatDocsPath } from "../../policy/spelling";
+import type { BackupName } from "../backup/store";
+import { ExpectedError } from "../expected-error";
+import {
+  deleteKubernetesObject,
+  getNodeApiPath,
+  getNodeInternalIp,
+  listKubernetesNodes,
+  sendKubernetesRequest,
+} from "../kubernetes/api";
+import type { ControlPlaneObservation } from "../reconcile/observation";
+import { observeControlPlane } from "../reconcile/observe";
+import { CloudAssumingEtcdBootstrapped, type RebuildStep, runRebuildStep } from "../reconcile/rebuild-step";
+import { ClusterSession } from "../reconcile/session";
+import type { RunningEnvironment } from "../running-environment";
+import { formatErrorMessage } from "../step-error";
+import { buildEtcdDebugAdvice } from "../talos/advice";
+import { describeTalosError, getGrpcStatusCode } from "../talos/client";
+import { isEtcdStopped } from "../talos/machine-service";
+import { describeOldDiskUuids } from "./disk-access";
+import { formatNodeTitle, NodeInstanceManager } from "./machines";
+import { waitFor } from "./procedure";
+import type { RebuildOperations } from "./rebuild";
+import { moveDnsToWorkers } from "./rebuild-dns";
+import { clearRebuildProgress, readRebuildProgress, recordRebuildProgress } from "./rebuild-progress";
+import { copyNodeEtcdData, readEtcdDatabaseHeader } from "./rebuild-snapshot";
+import type { BackupReader, RestorableSnapshot } from "./rebuild-source";
+import { isNodeOfInstance } from "./rebuild-storage";
+import { repairVolumeAttachments } from "./rebuild-volumes";
+import { restartApiWatchers } from "./rebuild-watchers";
+
+const UPLOAD_ATTEMPTS = 3;
+/**
+ * The longest pause between checks for the static pods. It is short because each call is cheap on the open connection,
+ * and the Kubernetes API is down until a check succeeds.
+ */
+const STATIC_POD_POLL_MILLISECONDS = 100;
+const PROGRESS_INTERVAL_MILLISECONDS = 30_000;
+/**
+ * How long a session is reused. Its certificates are valid for 15 minutes, most of which must remain for the step that
+ * gets the session.
+ */
+const SESSION_REUSE_MILLISECONDS = 30_000;
+
+/**
+ * Adapts a deployed environment for a rebuild, so that the steps share sessions and don't depend on the bucket with the
+ * marker that shows that the cluster exists.
+ */
+export function adaptDeployedForRebuild(deployed: RunningEnvironment): RunningEnvironment {
+  const dependencies = { ...deployed.dependencies, cloud: new CloudAssumingEtcdBootstrapped(deployed.target) };
+  return { ...deployed, dependencies, session: reuseSession(() => ClusterSession.open(deployed.target, dependencies)) };
+}
+
+/**
+ * Returns the operations that `planRebuild` uses on a real cluster. `deployed` must come from `adaptDeployedForRebuild`. `from`
+ * is the backup's environment, if that is not this one.
+ */
+export function createRebuildOperations(
+  deployed: RunningEnvironment,
+  storage: BackupReader & Pick<RebuildOperations, "keep">,
+  from?: string,
+): RebuildOperations {
+  const machines = new NodeInstanceManager(deployed.config);
+  // The add-ons are planned now, so that an invalid key in the stack file stops the rebuild before its first step.
+  const addOns = listHelmReleases(deployed.plan.addOns).map(({ namespace }) => namespace);
+  const log = (what: string): void => deployed.dependencies.log({ step: "look", what });
+  return {
+    ...storage,
+    environment: deployed.config.environment,
+    hasBackups: deployed.plan.backups !== undefined,
+    log,
+    observe: async () => {
+      const [fromThisMachine, fromLambda] = await Promise.all([
+        deployed.session().then(observeControlPlane),
+        invokeRebuildStep(deployed, "look"),
+      ]);
+      return mergeNodeObservations(fromThisMachine, fromLambda);
+    },
+    readProgress: () => readRebuildProgress(machines),
+    recordProgress: (stage, id) => recordRebuildProgress(machines, stage, id),
+    clearProgress: () => clearRebuildProgress(machines),
+    moveDns: () =>
+      moveDns(deployed).catch((error: unknown) => log(`CoreDNS was not moved: ${formatErrorMessage(error)}`)),
+    takeBackup: async (node) => {
+      const request = { survivor: node?.target.address };
+      const { id } = (await deployed.invoke(
+        getLambdaFunctionName(deployed.config, "etcd-backup"),
+        request,
+      )) as BackupName;
+      log(`saved as ${id}`);
+      return id;
+    },
+    copyData: async (node) => copyNodeEtcdData(await deployed.session(), node),
+    readStamp: async (node) => readEtcdDatabaseHeader(await deployed.session(), node),
+    ensureMarker: () => ensureClusterExistsMarker(deployed),
+    wipe: (instance) => machines.renewDisk(instance),
+    upload: (snapshot) => upload(deployed, snapshot, log),
+    bootstrap: async (address) => {
+      const session = await openSingleNodeSession(deployed, address);
+      await bootstrapFromSnapshot(session, address);
+      await startApiServer(session, address).catch((error: unknown) =>
+        log(`the API server may start later: ${describeTalosError(error)}`),
+      );
+    },
+    joinOthers: () => joinOthers(deployed),
+    restartClients: (reportFailure, isRestored) => restartClients(deployed, addOns, reportFailure, isRestored),
+    repairVolumes: (reportFailure) => repairVolumeAttachments(deployed, reportFailure, from),
+    proveWrite: () => checkWrite(deployed),
+  };
+}
+
+/** Wraps `open` so that it returns the previous session while that session is recent. */
+function reuseSession(open: () => Promise<ClusterSession>): () => Promise<ClusterSession> {
+  let last: { readonly session: ClusterSession; readonly opened: number } | undefined;
+  return async () => {
+    if (last === undefined || Date.now() - last.opened > SESSION_REUSE_MILLISECONDS)
+      last = { session: await open(), opened: Date.now() };
+    return last.session;
+  };
+}
+
+async function moveDns({ session, target }: RunningEnvironment): Promise<void> {
+  const api = await (await session()).readyKubernetes();
+  if (api === undefined) throw new Error("no API server is ready");
+  await moveDnsToWorkers(
+    api,
+    target.controlPlanes.map(({ address }) => address),
+  );
+}
+
+/**
+ * Returns a session for only one node. Nodes in maintenance mode drop this machine's packets, so each observation of
+ * all nodes would wait for them.
+ */
+async function openSingleNodeSession(deployed: RunningEnvironment, address: string): Promise<ClusterSession> {
+  return (await deployed.session()).narrowTo(address);
+}
+
+/**
+ * Runs a rebuild step in the reconcile Lambda function, and rejects if the function can't do its part. Every
+ * observation calls the function, so such a failure shows before any disk is replaced.
+ */
+async function invokeRebuildStep(
+  { invoke, plan, target, dependencies }: RunningEnvironment,
+  step: RebuildStep,
+): Promise<ClusterStatus> {
+  const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
+  // The Lambda function of an earlier release doesn't know this request. The step then runs here, because the nodes of
+  // that release accept connections from this machine.
+  const status = answer.problem?.step === "request" ? await runRebuildStep(step, target, dependencies) : answer;
+  if (status.problem === undefined) return status;
+  const { message, next } = status.problem;
+  if (status.controlPlanes.length === 0 && step !== "join")
+    throw new ExpectedError(`${plan.reconcile.name}: ${message}; ${next}`);
+  dependencies.log({ step: "look", what: message });
+  return status;
+}
+
+/**
+ * Combines this machine's observation of the nodes with the reconcile Lambda function's, and throws if only the
+ * function reaches a configured node. From this machine, a node in maintenance mode and a broken tunnel both look like
+ * a dead node.
+ */
+export function mergeNodeObservations(
+  observation: ControlPlaneObservation,
+  { controlPlanes }: ClusterStatus,
+): ControlPlaneObservation {
+  const unreached: string[] = [];
+  const nodes = observation.nodes.map((node) => {
+    const state = controlPlanes.find(({ identity }) => identity === node.target.identity)?.state;
+    if (node.talos !== "silent" || state === "absent" || state === "booting") return node;
+    if (state !== "waiting") unreached.push(node.target.identity);
+    return { ...node, talos: "waiting" as const };
+  });
+  if (unreached.length === 0) return { ...observation, nodes };
+  throw new ExpectedError(
+    `control plane node ${unreached.join(", ")}: does not answer this machine, but may be healthy; check your access method (${formatDocsPath("docs/guides/access.md")}), and run this again`,
+  );
+}
+
+/**
+ * Writes the marker that shows that the cluster exists. Without it, the reconcile Lambda function would start an empty
+ * etcd on the wiped nodes. A failed write is ignored if the function would not start etcd anyway, as when the bucket
+ * fails for it too.
+ */
+export async function ensureClusterExistsMarker({ session, invoke, plan }: RunningEnvironment): Promise<void> {
+  await (await session()).records.recordFirstMember([]).catch(async (error: unknown) => {
+    const { cluster } = (await invoke(plan.reconcile.name, { request: "look" })) as ClusterStatus;
+    if (cluster === "none" || cluster === "forming") throw error;
+  });
+}
+
+/**
+ * Configures an empty control plane node, uploads the snapshot to it, and returns its address. The upload runs on this
+ * machine, because AWS must not get the identity that decrypts backups. A failed upload starts over, because Talos
+ * can't resume it.
+ */
+async function upload(
+  deployed: RunningEnvironment,
+  snapshot: RestorableSnapshot,
+  log: RebuildOperations["log"],
+): Promise<string> {
+  const { identity } = await waitFor("an empty control plane node; read their consoles", 10, async () =>
+    (await invokeRebuildStep(deployed, "configure")).controlPlanes.find(({ state }) => state === "configured"),
+  );
+  deployed.dependencies.log({ step: "configure", node: identity, what: "done" });
+  const address = deployed.target.controlPlanes.find((node) => node.identity === identity)?.address ?? "";
+  for (let attempt = 1; ; attempt++) {
+    const session = await openSingleNodeSession(deployed, address);
+    const { target } = await waitFor(
+      `control plane node ${identity} to answer this machine; see ${formatDocsPath("docs/guides/access.md")}`,
+      10,
+      async () => (await observeControlPlane(session)).nodes.find(({ isReadyForEtcd }) => isReadyForEtcd),
+    );
+    try {
+      // The last attempt is uncompressed, because Talos accepts gzip but doesn't document it.
+      const options = { gzip: attempt < UPLOAD_ATTEMPTS };
+      await session.withTalos(target.address, (talos) => talos.uploadSnapshot(reportProgress(snapshot, log), options));
+      session.log({ step: "upload", node: target.identity, what: "done" });
+      return target.address;
+    } catch (error) {
+      if (attempt === UPLOAD_ATTEMPTS) throw error;
+      log(`the upload starts over: ${describeTalosError(error)}`);
+    }
+  }
+}
+
+async function* reportProgress(snapshot: RestorableSnapshot, log: RebuildOperations["log"]): ByteStream {
+  let sent = 0;
+  let reported = Date.now();
+  for await (const chunk of snapshot.read()) {
+    yield chunk;
+    sent += chunk.length;
+    if (Date.now() - reported < PROGRESS_INTERVAL_MILLISECONDS) continue;
+    reported = Date.now();
+    log(`uploaded ${Math.floor((100 * sent) / snapshot.bytes)} %`);
+  }
+}
+
+/** Starts etcd on a node from the uploaded snapshot, and waits until it reports its members. */
+export async function bootstrapFromSnapshot(session: ClusterSession, address: string): Promise<void> {
+  const start = (): Promise<void> =>
+    session
+      .withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }))
+      .catch((error: unknown) => {
+        // A timeout is tolerated, because Talos stops etcd first, which can outlast the call while the image is being
+        // pulled.
+        if (getGrpcStatusCode(error) !== grpcStatus.DEADLINE_EXCEEDED) throw error;
+        session.log({ step: "bootstrap", what: "failed", reason: describeTalosError(error) });
+      });
+  await start();
+  await waitFor(`etcd; ${buildEtcdDebugAdvice(address)}`, 10, async () => {
+    if ((await observeControlPlane(session)).members !== undefined) return true;
+    const services = await session.withTalos(address, (talos) => talos.services()).catch(() => []);
+    // The bootstrap is repeated only if etcd is stopped. In any other state, a second call could interrupt the restore.
+    if (isEtcdStopped(services)) await start();
+    return false;
+  });
+}
+
+/**
+ * Speeds up the start of the API server by restarting the kubelet once the static pods exist. A kubelet asks Talos for
+ * static pods at its start, and then only every 20 seconds (`httpCheckFrequency`).
+ */
+async function startApiServer(session: ClusterSession, address: string): Promise<void> {
+  await session.withTalos(address, async (talos) => {
+    const hasPods = async () => (await talos.listResources("k8s", "StaticPods.kubernetes.talos.dev")).length > 0;
+    await waitFor("the static pods", 0.5, hasPods, STATIC_POD_POLL_MILLISECONDS);
+    // Only a running kubelet is restarted. A kubelet that is still pulling its image asks for the static pods when it
+    // starts.
+    if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
+      await talos.restartService("kubelet");
+  });
+  // The API comes up before the other members join, so that clients are served first. Each joining member copies the
+  // entire database from this node, and its old Node must be deleted.
+  await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes());
+}
+
+async function joinOthers(deployed: RunningEnvironment): Promise<void> {
+  await waitFor("the control plane nodes; terminate one that does not come back", 20, async () => {
+    const { apiReady, controlPlanes } = await invokeRebuildStep(deployed, "join");
+    return (
+      apiReady && controlPlanes.every(({ state, isolated }) => isolated || state === "absent" || state === "voting")
+    );
+  });
+}
+
+/**
+ * Deletes the Nodes whose instances are gone, restarts kubelets and the workloads that watch the API, and returns lines
+ * for the user. A kubelet registers only at its start, and the backup lacks the nodes that were created later. Pods
+ * keep running while their kubelet restarts.
+ */
+async function restartClients(
+  deployed: RunningEnvironment,
+  addOns: readonly string[],
+  reportFailure: (problem: string) => void,
+  isRestored: boolean,
+): Promise<readonly string[]> {
+  const session = await deployed.session();
+  const api = await waitFor("the Kubernetes API", 5, () => session.readyKubernetes());
+  const nodes = await waitFor("the list of nodes", 2, () => listKubernetesNodes(api).catch(() => undefined));
+  const machines = await new NodeInstanceManager(deployed.config).all();
+  const registered = new Set<string | undefined>();
+  for (const node of nodes) {
+    if (machines.some((machine) => isNodeOfInstance(node, machine))) registered.add(getNodeInternalIp(node));
+    else await deleteKubernetesObject(api, getNodeApiPath(node.metadata.name));
+  }
+  for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
+    // Registered control plane nodes are skipped, because their kubelet is new, and a restart would interrupt their API
+    // server.
+    if (machine.identity !== undefined && registered.has(machine.address)) continue;
+    await session
+      .withTalos(machine.address, (talos) => talos.restartService("kubelet"))
+      .catch((error: unknown) => reportFailure(`${formatNodeTitle(machine)}: ${describeTalosError(error)}; reboot it`));
+  }
+  const remainingPods = await restartApiWatchers(api, addOns, isRestored).catch((error: unknown) => {
+    reportFailure(formatErrorMessage(error));
+    return [];
+  });
+  const wiped = machines.filter(({ identity, isIsolated }) => identity !== undefined && !isIsolated);
+  return [
+    ...(isRestored ? await describeOldDiskUuids(deployed, wiped) : []),
+    `Restart what else watches the Kubernetes API: clients outside the cluster${remainingPods.length === 0 ? "." : ", and these pods:"}`,
+    ...remainingPods.map((pod) => `  ${pod}`),
+  ];
+}
+
+/**
+ * Checks that Kubernetes accepts a write, by creating and deleting a ConfigMap. Reads are not enough, because a
+ * snapshot of a full etcd includes the NOSPACE alarm, which rejects only writes.
+ */
+async function checkWrite(deployed: RunningEnvironment): Promise<void> {
+  const session = await deployed.session();
+  const path = "/api/v1/namespaces/kube-system/configmaps";
+  const content = { metadata: { name: "palisade-rebuild" } };
+  let reason = "no API server is ready";
+  const write = async (): Promise<boolean> => {
+    const api = await session.readyKubernetes();
+    if (api === undefined) return false;
+    const { status } = await sendKubernetesRequest(api, "POST", path, { type: "application/json", content });
+    reason = `status ${status}`;
+    // The ConfigMap is also deleted after a conflict, because an interrupted run may have left it behind.
+    await deleteKubernetesObject(api, `${path}/${content.metadata.name}`);
+    return status === 201;
+  };
+  await waitFor("a write", 2, () =>
+    write().catch((error: unknown) => {
+      reason = formatErrorMessage(error);
+      return false;
+    }),
+  ).catch(() => {
+    throw new ExpectedError(
+      `creating a ConfigMap in kube-system failed (${reason}); check talosctl etcd alarm list, and your admission webhooks`,
+    );
+  });
+}

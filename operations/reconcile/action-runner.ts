@@ -1,0 +1,203 @@
+/**
+ * Carries out the actions that the reconcile loop has decided on. Each action is safe to repeat, and may run in two
+ * invocations at once.
+ */
+import { status } from "@grpc/grpc-js";
+import { deleteFormerNodes } from "../kubernetes/api";
+import { type OperationStep, StepError } from "../step-error";
+import { buildEtcdDebugAdvice } from "../talos/advice";
+import { describeTalosError, getGrpcStatusCode, type TalosClient } from "../talos/client";
+import { computeTalosFingerprint, findLastConsoleFingerprint } from "../talos/peer";
+import type { ControlPlaneInstance } from "./cloud";
+import type { ReconcileAction } from "./decision";
+import { type ControlPlaneObservation, isVotingMember, type NodeObservation } from "./observation";
+import { removeNodeFromEtcd } from "./removal";
+import type { ClusterSession } from "./session";
+
+/**
+ * The time after requesting a start record within which the Bootstrap call must be sent. It is well below the time
+ * after which another invocation can create the next record.
+ */
+const PERMITTED_MILLISECONDS = 10_000;
+
+/** Carries out reconcile actions on the cluster, based on one observation. */
+export class ReconcileActionRunner {
+  readonly #session: ClusterSession;
+  readonly #observation: ControlPlaneObservation;
+
+  constructor(session: ClusterSession, observation: ControlPlaneObservation) {
+    this.#session = session;
+    this.#observation = observation;
+  }
+
+  /** Carries out one action. Throws a `StepError` if the action fails. */
+  async take(action: ReconcileAction): Promise<void> {
+    switch (action.do) {
+      case "configure":
+        return await this.#configure(action.node);
+      case "bootstrap":
+        return await this.#bootstrap(action.node, action.attempt);
+      case "record-cluster":
+        return await this.#recordCluster();
+      case "remove-member":
+        return await this.#removeMember(action);
+      case "leave":
+        return await removeNodeFromEtcd(this.#session, action.extra);
+    }
+  }
+
+  /**
+   * Sends a node its machine configuration, but only if the server's certificate has the fingerprint that the instance
+   * itself wrote to its console.
+   */
+  async #configure(node: NodeObservation): Promise<void> {
+    const { target, instance } = node;
+    if (instance === undefined) return;
+    const peer = await this.#session.talosPeer(target.address);
+    if (peer === undefined || peer.isOfCluster) return;
+    await this.#verifyFingerprint(computeTalosFingerprint(peer.certificate), instance, target.address);
+    const configuration = await this.#session.configuration(target);
+    await this.#session.requireTrustedAuthority(configuration, target);
+    await this.#deleteFormerNodes(target.address, instance);
+    await this.#runStep("configure", target.identity, CONFIGURE_ADVICE, () =>
+      this.#session.withWaiting(target.address, peer.certificate, (talos) => talos.applyConfiguration(configuration)),
+    );
+  }
+
+  /** Throws a `StepError` unless `fingerprint` is the last one in the instance's console output. */
+  async #verifyFingerprint(fingerprint: string, instance: ControlPlaneInstance, address: string): Promise<void> {
+    const written = findLastConsoleFingerprint(await this.#session.cloud.console(instance));
+    if (written === fingerprint) return;
+    const { id, identity } = instance;
+    const consoleAdvice = `read the console of ${id} (aws ec2 get-console-output --latest --instance-id ${id})`;
+    if (written === undefined) {
+      throw new StepError(
+        "read-console",
+        identity,
+        `the console of ${id} shows no Talos fingerprint`,
+        consoleAdvice,
+        "early",
+      );
+    }
+    throw new StepError(
+      "connect",
+      identity,
+      `${address} answers with the certificate ${shortenFingerprint(fingerprint)}, but the console of ${id} shows ${shortenFingerprint(written)}: nothing was sent`,
+      `${consoleAdvice}, and find out what has this address`,
+      "early",
+    );
+  }
+
+  /**
+   * Deletes the Kubernetes Node of an instance that is gone. Otherwise the next node with that name would take over the
+   * Node with its old provider ID. If no API server responds, the failure is only logged, because restoring the etcd
+   * member matters more.
+   */
+  async #deleteFormerNodes(address: string, { identity, launched }: ControlPlaneInstance): Promise<void> {
+    const { members = [], nodes } = this.#observation;
+    for (const { target } of nodes.filter((node) => isVotingMember(node, members))) {
+      try {
+        const api = await this.#session.kubernetes(target.address);
+        const names = await deleteFormerNodes(api, address, launched);
+        for (const name of names) this.#session.log({ step: "delete-node", node: identity, what: "done", name });
+        return;
+      } catch (error) {
+        this.#session.log({
+          step: "delete-node",
+          node: identity,
+          what: "failed",
+          by: target.identity,
+          reason: describeTalosError(error),
+        });
+      }
+    }
+  }
+
+  async #bootstrap({ target, instance }: NodeObservation, attempt: number): Promise<void> {
+    if (instance === undefined) return;
+    const { records, log } = this.#session;
+    const begun = Date.now();
+    log({ step: "record-start", node: target.identity, what: "begins", attempt });
+    const isPermitted = await records.permit(attempt, instance);
+    log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
+    // The elapsed time is checked because Lambda may have suspended the process, so that another invocation could have
+    // created the next start record by now.
+    if (!isPermitted || Date.now() - begun > PERMITTED_MILLISECONDS) return;
+    await this.#runStep(
+      "bootstrap",
+      target.identity,
+      `if this continues, ${buildEtcdDebugAdvice(target.address)}`,
+      async () => {
+        try {
+          await this.#session.withTalos(target.address, (talos) => talos.bootstrap());
+        } catch (error) {
+          // ALREADY_EXISTS is ignored, because it means that the node has data, so etcd was started before.
+          if (getGrpcStatusCode(error) !== status.ALREADY_EXISTS) throw error;
+        }
+      },
+    );
+  }
+
+  async #recordCluster(): Promise<void> {
+    const { members = [] } = this.#observation;
+    this.#session.log({ step: "record-cluster", what: "begins" });
+    await this.#session.records.recordFirstMember(members.map(({ hostname }) => hostname));
+    this.#session.log({ step: "record-cluster", what: "done" });
+  }
+
+  async #removeMember({ member, waiting }: Extract<ReconcileAction, { do: "remove-member" }>): Promise<void> {
+    // The node is probed again. If it is still in maintenance mode, it wasn't a member when the members were listed, so
+    // the member to remove belongs to its previous instance.
+    if (waiting?.instance !== undefined) {
+      const peer = await this.#session.talosPeer(waiting.target.address);
+      if (peer?.isOfCluster !== false) return;
+      // The console is checked because a healthy member whose CA has just been replaced also looks like a node in
+      // maintenance mode, but its console shows another fingerprint.
+      await this.#verifyFingerprint(
+        computeTalosFingerprint(peer.certificate),
+        waiting.instance,
+        waiting.target.address,
+      );
+    }
+    const node = waiting?.target.identity;
+    await this.#runStep("remove-member", node, MEMBER_ADVICE, () =>
+      this.#withVoter((talos) => talos.removeEtcdMember(member.id)),
+    );
+  }
+
+  async #withVoter(change: (talos: TalosClient) => Promise<void>): Promise<void> {
+    const { members = [], nodes } = this.#observation;
+    const voter = nodes.find((node) => isVotingMember(node, members));
+    if (voter !== undefined) await this.#session.withTalos(voter.target.address, change);
+  }
+
+  /** Runs a change through the Talos API, logs its start and result, and converts a failure to a `StepError`. */
+  async #runStep(
+    step: OperationStep,
+    node: string | undefined,
+    next: string,
+    change: () => Promise<void>,
+  ): Promise<void> {
+    const { log } = this.#session;
+    log({ step, node, what: "begins" });
+    try {
+      await change();
+    } catch (error) {
+      const reason = describeTalosError(error);
+      log({ step, node, what: "failed", reason });
+      // UNAVAILABLE is normal for a new node, because Talos restarts its API when it gets its configuration, and
+      // another invocation may have been faster.
+      const when = getGrpcStatusCode(error) === status.UNAVAILABLE ? "early" : "always";
+      throw new StepError(step, node, `Talos failed: ${reason}`, next, when);
+    }
+    log({ step, node, what: "done" });
+  }
+}
+
+const CONFIGURE_ADVICE = "if this continues, read the node's console";
+const MEMBER_ADVICE = "if this continues, check the members: talosctl etcd status";
+
+/** Shortens a fingerprint for a message, and leaves it long enough to be found in the console output. */
+function shortenFingerprint(fingerprint: string): string {
+  return `${fingerprint.slice(0, 12)}...`;
+}

@@ -1,0 +1,25 @@
+/**
+ * Stops the destruction of a cluster while its PVCs still have EBS volumes. Nothing would point to those volumes
+ * afterwards, although they cost money and contain data.
+ */
+import { StepError } from "../step-error";
+import type { CloudOperations } from "./cloud";
+
+const MAX_LISTED_VOLUMES = 10;
+
+/**
+ * Throws a `StepError` if the cluster's PVCs still have EBS volumes. `pulumi destroy` then shows the message, and
+ * deletes nothing.
+ */
+export async function rejectIfPvcVolumesRemain(cloud: CloudOperations): Promise<void> {
+  const volumes = await cloud.claimedVolumes();
+  if (volumes.length === 0) return;
+  const named = volumes.slice(0, MAX_LISTED_VOLUMES).map(({ id, claim }) => `${id} (PVC ${claim})`);
+  const others = volumes.length > MAX_LISTED_VOLUMES ? ` and ${volumes.length - MAX_LISTED_VOLUMES} others` : "";
+  throw new StepError(
+    "find-volumes",
+    undefined,
+    `the cluster's pods still have volumes, which would stay behind: ${named.join(", ")}${others}`,
+    `delete the PVCs (kubectl delete pvc NAME --namespace NAMESPACE) or, if the cluster is gone, the volumes (aws ec2 delete-volume --volume-id ID), and run pulumi destroy again`,
+  );
+}

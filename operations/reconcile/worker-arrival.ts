@@ -1,0 +1,145 @@
+/**
+ * Completes the launch lifecycle hook of new workers. An Auto Scaling group counts a new worker only when its node is
+ * Ready and can mount volumes, and a gateway node only when it is also a healthy load balancer target. Until then, an
+ * instance refresh keeps the old worker. Auto Scaling's ELB health checks aren't used, because they would terminate
+ * running nodes, and all of them if a route or a certificate is broken.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { WORKER_READY_TIMEOUT_SECONDS } from "../../model/control-plane/reconcile";
+import { EBS_CSI_DRIVER_NAME } from "../../model/kubernetes/volume-classes";
+import { getNodeInternalIp, hasReadyCondition, type KubernetesNode, listKubernetesNodes } from "../kubernetes/api";
+import { formatErrorMessage, StepError } from "../step-error";
+import type { TargetGroupsClient, WorkerInstance } from "./cloud";
+import { reconcileTokensAndCsrs } from "./identities";
+import { ClusterSession, type ReconcileDependencies } from "./session";
+import { createWorkerGroupsClient, listGroupsWithOtherHealthyTargets, type WorkerGroup } from "./worker-groups";
+
+const PAUSE_MILLISECONDS = 5_000;
+/**
+ * How long a new gateway node and its Cilium agent must have been ready before the node is registered with a load
+ * balancer. The agent is ready, and Envoy passes the health check, before the agent has compiled and attached the BPF
+ * programs that carry Envoy's requests to other nodes. That took 41 seconds in the lab with three nodes on two busy
+ * cores, and no Kubernetes object shows it.
+ */
+export const GATEWAY_WARM_UP_SECONDS = 60;
+/**
+ * How long a Ready worker is held back while its EBS CSI plugin hasn't registered. The wait is limited, because the
+ * add-on's Helm values can keep the plugin off a node on purpose.
+ */
+const VOLUME_PLUGIN_SECONDS = 300;
+/** The Node annotation in which the kubelet lists the CSI drivers that have registered with it (nodeinfomanager.go). */
+const CSI_DRIVERS_ANNOTATION = "csi.volume.kubernetes.io/nodeid";
+
+/**
+ * Waits until a new worker is ready, and then completes its launch lifecycle hook. Throws a `StepError` if the worker
+ * isn't ready within `seconds`.
+ */
+export async function admitWorkerWhenReady(
+  instanceId: string,
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  seconds: number,
+): Promise<void> {
+  const end = Date.now() + seconds * 1000;
+  const workers = await dependencies.cloud.workers(instanceId);
+  if (workers.length === 0) return;
+  const session = await ClusterSession.open(target, dependencies);
+  while ((await admitReadyWorkers(workers, session)) === 0) {
+    if (Date.now() >= end) {
+      throw new StepError(
+        "admit",
+        undefined,
+        `${instanceId} is not Ready yet, lacks the EBS plugin, or is not a healthy target of its gateways`,
+        "that is normal at first, and later calls check again",
+      );
+    }
+    await sleep(PAUSE_MILLISECONDS);
+  }
+}
+
+/**
+ * Completes the launch lifecycle hook of recently launched workers that are ready by now. This catches workers that
+ * took longer than the Lambda invocations for their launch event.
+ */
+export async function admitLateWorkers(target: ClusterTarget, dependencies: ReconcileDependencies): Promise<void> {
+  const since = Date.now() - WORKER_READY_TIMEOUT_SECONDS * 1000;
+  const workers = (await dependencies.cloud.workers()).filter(({ launched }) => launched.getTime() > since);
+  if (workers.length > 0) await admitReadyWorkers(workers, await ClusterSession.open(target, dependencies));
+}
+
+/** Completes the launch lifecycle hook of each given worker that is ready, and returns the number of those workers. */
+async function admitReadyWorkers(workers: readonly WorkerInstance[], session: ClusterSession): Promise<number> {
+  const api = await session.readyKubernetes();
+  if (api !== undefined) {
+    await reconcileTokensAndCsrs(session, api).catch(({ message }: StepError) =>
+      session.log({ step: "admit", what: "failed", reason: message }),
+    );
+  }
+  const nodes = api === undefined ? [] : await listKubernetesNodes(api).catch(() => []);
+  const byAddress = new Map(nodes.filter(hasReadyCondition).map((node) => [getNodeInternalIp(node), node]));
+  const { gateways, list } = createWorkerGroupsClient(session.target);
+  let groups: readonly WorkerGroup[] | undefined;
+  let count = 0;
+  for (const worker of workers) {
+    const node = byAddress.get(worker.address);
+    if (node === undefined) continue;
+    groups ??= await list();
+    const group = groups.find(({ name }) => name === worker.group);
+    const reason = awaitsVolumePlugin(node, nodes)
+      ? "the EBS plugin has not registered"
+      : await joinGateways(gateways, group, worker, node).catch(formatErrorMessage);
+    if (reason === undefined) {
+      await session.cloud.admit(worker);
+      count++;
+    }
+    session.log({ step: "admit", what: reason === undefined ? "done" : "waits", instance: worker.id, reason });
+  }
+  return count;
+}
+
+/**
+ * Returns whether a node must still wait for its EBS CSI plugin to register. Without this wait, a database pod that was
+ * drained from an old node would be stuck on the new one. If no node of the cluster has the plugin, no node waits.
+ */
+function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode[]): boolean {
+  const hasPlugin = ({ metadata }: KubernetesNode): boolean =>
+    metadata.annotations?.[CSI_DRIVERS_ANNOTATION]?.includes(`"${EBS_CSI_DRIVER_NAME}"`) === true;
+  return !hasPlugin(node) && nodes.some(hasPlugin) && !isReadyFor(node, VOLUME_PLUGIN_SECONDS);
+}
+
+/**
+ * Registers a new worker in its gateways' target groups, which Auto Scaling would do only after the lifecycle hook.
+ * Returns what the worker still waits for, or undefined if there is nothing. A gateway without a healthy target holds
+ * no node back, because it is new, lacks its certificate or is already down.
+ */
+async function joinGateways(
+  gateways: TargetGroupsClient,
+  group: WorkerGroup | undefined,
+  { id }: WorkerInstance,
+  node: KubernetesNode,
+): Promise<string | undefined> {
+  // Only instances in the launch hook are registered, because a recently launched instance may already be terminating,
+  // and must then stay deregistered.
+  if (!group?.arriving.includes(id)) return undefined;
+  const pendingGroups = (await listGroupsWithOtherHealthyTargets(gateways, group, id)).filter(
+    ({ states }) => states[id] !== "healthy",
+  );
+  if (pendingGroups.length === 0) return undefined;
+  if (!isReadyFor(node, GATEWAY_WARM_UP_SECONDS))
+    return `the node and Cilium have not been ready for ${GATEWAY_WARM_UP_SECONDS} s`;
+  for (const { arn, states } of pendingGroups) if (states[id] === undefined) await gateways.register(arn, id);
+  return pendingGroups.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", ");
+}
+
+/**
+ * Returns whether a Ready node and its Cilium agent have been ready for at least `seconds`. When the agent is ready,
+ * Cilium's operator removes the node's taint and sets its NetworkUnavailable condition to False.
+ */
+function isReadyFor({ spec, status }: KubernetesNode, seconds: number): boolean {
+  if (spec?.taints?.some(({ key }) => key === "node.cilium.io/agent-not-ready")) return false;
+  return (status?.conditions ?? [])
+    .filter(({ type }) => type === "Ready" || type === "NetworkUnavailable")
+    .every(({ lastTransitionTime = "" }) => Date.now() - Date.parse(lastTransitionTime) >= seconds * 1000);
+}

@@ -1,0 +1,181 @@
+/**
+ * Drains workers before they are terminated. Auto Scaling never returns an instance to service once it has entered the
+ * terminating lifecycle hook, even if the instance refresh is canceled. So a node whose drain is blocked stays in the
+ * hook for as long as AWS allows. An instance enters the hook only after it is deregistered from the gateways' target
+ * groups ("How lifecycle hooks work" in AWS' guide).
+ */
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { BLOCKED_DRAIN_MINUTES } from "../../model/monitoring/health";
+import { formatDocsPath } from "../../policy/spelling";
+import type { KubernetesApiConnection } from "../kubernetes/api";
+import { beginDrain, cordonAndReadDrainStatus, drainNodeAtAddress, type NodeDrainStatus } from "../kubernetes/drain";
+import { formatErrorMessage, StepError } from "../step-error";
+import type { WorkerInstance } from "./cloud";
+import { toMetricsLogEntry } from "./health";
+import { ClusterSession, type ReconcileDependencies } from "./session";
+import { createWorkerGroupsClient, listGroupsWithOtherHealthyTargets, type WorkerGroupsClient } from "./worker-groups";
+
+/**
+ * How long a leaving node must be NotReady before it is released without a drain. By then Kubernetes has begun to
+ * delete the node's pods itself, and no kubelet would confirm an eviction.
+ */
+const DEAD_NODE_MINUTES = 5;
+/**
+ * How long a node of a removed worker pool is drained before it is released anyway. Its pods may have nowhere to go,
+ * and Pulumi is waiting to delete the Auto Scaling group.
+ */
+const REMOVED_POOL_MINUTES = 15;
+
+/** A worker that waits in the terminating lifecycle hook. `isRemoved` is true if its whole group is being deleted. */
+interface TerminatingWorker {
+  readonly worker: WorkerInstance;
+  readonly isRemoved: boolean;
+  /** The worker's Kubernetes Node, or undefined if the worker never joined the cluster. */
+  readonly node: NodeDrainStatus | undefined;
+}
+
+/**
+ * Drains a Spot Instance immediately after its interruption warning, because AWS reclaims it two minutes later
+ * regardless of the lifecycle hook. Throws a `StepError` if pods remain after `seconds`.
+ */
+export async function drainSpotInstance(
+  instanceId: string,
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  seconds: number,
+  groups: WorkerGroupsClient = createWorkerGroupsClient(target),
+): Promise<void> {
+  const end = Date.now() + seconds * 1000;
+  const [worker] = await dependencies.cloud.workers(instanceId);
+  if (worker === undefined) return;
+  await leaveGateways(groups, worker).catch((error: unknown) =>
+    dependencies.log({ step: "deregister", what: "failed", reason: formatErrorMessage(error) }),
+  );
+  const remainingPods = await drainNodeAtAddress(await connect(target, dependencies), worker.address, end);
+  if (remainingPods.length > 0)
+    throw new StepError("drain", undefined, describeRemainingPods(worker, remainingPods), "Lambda retries twice");
+  dependencies.log({ step: "drain", what: "done", instance: instanceId });
+}
+
+/**
+ * Deregisters a Spot Instance from each gateway target group that has another healthy target. Auto Scaling may still be
+ * waiting for the replacement when AWS reclaims the instance.
+ */
+async function leaveGateways({ gateways, list }: WorkerGroupsClient, { id, group }: WorkerInstance): Promise<void> {
+  const workerGroup = (await list()).find(({ name }) => name === group);
+  for (const { arn } of await listGroupsWithOtherHealthyTargets(gateways, workerGroup, id))
+    await gateways.deregister(arn, id);
+}
+
+/**
+ * Runs one drain pass over the workers in the terminating lifecycle hook. Only a schedule starts a pass, so passes
+ * don't compete over which worker is drained next. Failures are reported in the BlockedDrains metric instead of a
+ * rejection, because Lambda's retry would run at the same time as the next pass.
+ */
+export async function drainTerminatingWorkers(
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  seconds: number,
+  groups: WorkerGroupsClient = createWorkerGroupsClient(target),
+): Promise<void> {
+  const start = new Date();
+  const errors: string[] = [];
+  const report = (error: unknown): void => void errors.push(formatErrorMessage(error));
+  await runDrainPass(target, dependencies, groups, start.getTime() + seconds * 1000, report).catch(report);
+  const metrics = { BlockedDrains: errors.length };
+  dependencies.log({ ...toMetricsLogEntry(target.environment, { metrics, errors }, start), step: "drain" });
+}
+
+async function runDrainPass(
+  target: ClusterTarget,
+  dependencies: ReconcileDependencies,
+  groups: WorkerGroupsClient,
+  end: number,
+  report: (error: unknown) => void,
+): Promise<void> {
+  const { cloud, log } = dependencies;
+  const all = await groups.list();
+  const leaving = all.flatMap(({ name, isRemoved, leaving: ids }) => ids.map((id) => ({ id, group: name, isRemoved })));
+  if (leaving.length === 0) return;
+  // The lifecycle hooks are extended first, so that no later failure lets a hook time out.
+  for (const { group, id, isRemoved } of leaving) if (!isRemoved) await groups.extendHook(group, id).catch(report);
+  const release = async (worker: Pick<WorkerInstance, "id" | "group">, reason: string): Promise<void> => {
+    await cloud.finishTermination(worker);
+    log({ step: "drain", what: "done", instance: worker.id, reason });
+  };
+
+  const workers = await cloud.workers();
+  const queue: TerminatingWorker[] = [];
+  let api: KubernetesApiConnection | undefined;
+  for (const instance of leaving) {
+    const worker = workers.find(({ id }) => id === instance.id);
+    if (worker === undefined) await release(instance, "the instance is terminated");
+    else if (all.every(({ isRemoved }) => isRemoved)) await release(instance, "all pools are being removed");
+    else {
+      api ??= await connect(target, dependencies);
+      const departure = {
+        worker,
+        isRemoved: instance.isRemoved,
+        node: await cordonAndReadDrainStatus(api, worker.address),
+      };
+      const reason = findReasonToRelease(departure);
+      if (reason === undefined) queue.push(departure);
+      else await release(worker, reason);
+    }
+  }
+
+  const [first] = queue.filter(({ isRemoved }) => !isRemoved).toSorted(compareTurns);
+  if (first?.node !== undefined && hasLasted(first.node.drainingSince, BLOCKED_DRAIN_MINUTES)) {
+    report(describeRemainingPods(first.worker, first.node.pods));
+    for (const { name } of all) await groups.cancelRefresh(name).catch(report);
+  }
+  const evict = async ({ worker, node }: TerminatingWorker): Promise<void> => {
+    if (api === undefined || node === undefined) return;
+    if (node.drainingSince === undefined) await beginDrain(api, node.name);
+    const remainingPods = await drainNodeAtAddress(api, worker.address, end);
+    if (remainingPods.length === 0) await release(worker, "drained");
+    else log({ step: "drain", what: "waits", reason: describeRemainingPods(worker, remainingPods) });
+  };
+  const drainingNow = queue.filter((departure) => departure === first || departure.isRemoved);
+  await Promise.all(drainingNow.map((departure) => evict(departure).catch(report)));
+}
+
+/** Returns why a worker may be terminated now, or undefined if it must still be drained. */
+function findReasonToRelease({ node, isRemoved }: TerminatingWorker): string | undefined {
+  if (node === undefined) return "it is not a node of the cluster";
+  if (node.pods.length === 0) return "drained";
+  if (hasLasted(node.notReadySince, DEAD_NODE_MINUTES)) return "the node is dead";
+  if (isRemoved && hasLasted(node.drainingSince, REMOVED_POOL_MINUTES)) return "its pool is being removed";
+  return undefined;
+}
+
+/**
+ * Orders workers by their turn to be drained. A drain that has begun keeps its turn, and the oldest instance is next.
+ */
+function compareTurns(a: TerminatingWorker, b: TerminatingWorker): number {
+  const readStart = ({ node }: TerminatingWorker): number => node?.drainingSince ?? Number.MAX_SAFE_INTEGER;
+  return (
+    readStart(a) - readStart(b) ||
+    a.worker.launched.getTime() - b.worker.launched.getTime() ||
+    a.worker.id.localeCompare(b.worker.id)
+  );
+}
+
+function hasLasted(since: number | undefined, minutes: number): boolean {
+  return since !== undefined && Date.now() - since >= minutes * 60_000;
+}
+
+function describeRemainingPods({ id, group }: WorkerInstance, pods: readonly string[]): string {
+  return `${id} of ${group} still has the pods ${pods.join(", ")}`;
+}
+
+async function connect(target: ClusterTarget, dependencies: ReconcileDependencies): Promise<KubernetesApiConnection> {
+  const api = await (await ClusterSession.open(target, dependencies)).readyKubernetes();
+  if (api !== undefined) return api;
+  throw new StepError(
+    "api",
+    undefined,
+    "no API server is ready",
+    `see ${formatDocsPath("docs/runbooks/lost-quorum.md")}`,
+  );
+}

@@ -1,0 +1,88 @@
+/**
+ * Manages a temporary admission policy that keeps StatefulSets, Flux and operators from creating empty PVCs during a
+ * restore. Their pods wait instead. If the command is interrupted, the admission policy stays until the command has run
+ * again.
+ */
+import { waitFor } from "../incidents/procedure";
+import {
+  ignoreKubernetesStatus,
+  KubernetesApiError,
+  type KubernetesObjectClient,
+  RESTORED_FROM_ANNOTATION,
+} from "../kubernetes/objects";
+import { getPvcsApiPath } from "./pvcs";
+
+/** The settings of an admission policy that rejects empty PVCs during a restore. */
+export interface EmptyPvcGuard {
+  readonly name: string;
+  /** The PVCs to reject, each as "<namespace>/<name>": either only the listed PVC, or all except the listed PVCs. */
+  readonly claims: { readonly only: readonly [string] } | { readonly except: readonly string[] };
+  /** The message with which the API server rejects a PVC. */
+  readonly message: string;
+  /**
+   * The data that a later run of the command needs to continue. It is stored in an annotation of the admission policy.
+   */
+  readonly record?: object;
+}
+
+const ADMISSION_API_VERSION = "admissionregistration.k8s.io/v1";
+const ADMISSION_POLICIES_PATH = `/apis/${ADMISSION_API_VERSION}/validatingadmissionpolicies`;
+const POLICY_BINDINGS_PATH = `/apis/${ADMISSION_API_VERSION}/validatingadmissionpolicybindings`;
+const RECORD_ANNOTATION = "palisade/restore";
+
+/** Creates or updates the admission policy and its binding, and waits until the API server enforces it. */
+export async function createEmptyPvcGuard(
+  cluster: KubernetesObjectClient,
+  { name, claims, message, record = {} }: EmptyPvcGuard,
+): Promise<void> {
+  const isListed = (titles: readonly string[]): string =>
+    titles.length === 0 ? "false" : `request.namespace + '/' + request.name in ${JSON.stringify(titles)}`;
+  const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["persistentvolumeclaims"], operations: ["CREATE"] };
+  const isRestored = `object.metadata.?annotations[?'${RESTORED_FROM_ANNOTATION}'].hasValue()`;
+  // The PVCs of generic ephemeral volumes are allowed, because they always start empty.
+  const isEphemeral = "object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'Pod')";
+  const policy = {
+    metadata: { name, annotations: { [RECORD_ANNOTATION]: JSON.stringify(record) } },
+    spec: {
+      matchConstraints: { resourceRules: [rule] },
+      matchConditions: [
+        { name: "guarded", expression: "only" in claims ? isListed(claims.only) : `!(${isListed(claims.except)})` },
+      ],
+      // The reason is Forbidden, because Pulumi's Kubernetes provider tolerates that status in a preview, but not the
+      // default, Invalid.
+      validations: [{ expression: `${isRestored} || ${isEphemeral}`, message, reason: "Forbidden" }],
+    },
+  };
+  const binding = { metadata: { name }, spec: { policyName: name, validationActions: ["Deny"] } };
+  const created = await cluster.send("POST", ADMISSION_POLICIES_PATH, policy).catch(ignoreKubernetesStatus(409));
+  // An existing admission policy is updated, because this run may have other options than the run that created it.
+  if (created === undefined) await cluster.send("PATCH", `${ADMISSION_POLICIES_PATH}/${name}`, policy);
+  await cluster.send("POST", POLICY_BINDINGS_PATH, binding).catch(ignoreKubernetesStatus(409));
+
+  const [namespace = "", pvcName] = ("only" in claims ? claims.only[0] : `default/${name}`).split("/");
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1" } } };
+  await waitFor(`the admission policy ${name}`, 1, () =>
+    cluster.send("POST", `${getPvcsApiPath(namespace)}?dryRun=All`, { metadata: { name: pvcName }, spec }).then(
+      () => false,
+      (error: unknown) =>
+        error instanceof KubernetesApiError && error.message.includes(`ValidatingAdmissionPolicy '${name}'`),
+    ),
+  );
+}
+
+/** Returns the record that an interrupted run has stored in its admission policy, or undefined if there is none. */
+export async function findPvcGuardResumeRecord<T>(
+  cluster: KubernetesObjectClient,
+  name: string,
+): Promise<T | undefined> {
+  type Policy = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
+  const text = (await cluster.find<Policy>(`${ADMISSION_POLICIES_PATH}/${name}`))?.metadata.annotations?.[
+    RECORD_ANNOTATION
+  ];
+  return text === undefined ? undefined : (JSON.parse(text) as T);
+}
+
+export async function deleteEmptyPvcGuard(cluster: KubernetesObjectClient, name: string): Promise<void> {
+  await cluster.delete(`${POLICY_BINDINGS_PATH}/${name}`);
+  await cluster.delete(`${ADMISSION_POLICIES_PATH}/${name}`);
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads PVCs from an etcd backup or a running cluster, and removes their binding to a volume so that they can be
+ * created again.
+ */
+import { omitUndefined } from "../../model/optional-properties";
+import { tryOrUndefined } from "../../pki/attempt";
+import type { EtcdDatabase } from "../etcd/database";
+import { convertToJson } from "../etcd/object-json";
+import { decodeStoredObject, type OwnerReference, type StoredObject } from "../etcd/stored-object";
+import { ExpectedError } from "../expected-error";
+
+type Strings = Readonly<Record<string, string>>;
+
+/** The fields of a PersistentVolumeClaim that a restore reads or writes. */
+export interface PvcManifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly labels?: Strings;
+    readonly annotations?: Strings;
+    readonly ownerReferences?: readonly OwnerReference[];
+  };
+  readonly spec: {
+    readonly accessModes?: readonly string[];
+    readonly storageClassName?: string;
+    readonly volumeAttributesClassName?: string;
+    readonly volumeMode?: string;
+    readonly resources?: { readonly requests?: { readonly storage?: string } };
+    readonly volumeName?: string;
+    readonly dataSource?: object;
+  };
+}
+
+export interface PersistentVolume {
+  readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly deletionTimestamp?: string };
+  readonly spec: PvcManifest["spec"] & {
+    readonly capacity?: { readonly storage: string };
+    readonly claimRef?: { readonly namespace: string; readonly name: string };
+    readonly csi?: { readonly driver: string; readonly volumeHandle: string; readonly fsType?: string };
+    readonly awsElasticBlockStore?: { readonly volumeID?: string; readonly fsType?: string };
+  };
+  readonly status?: { readonly phase: string };
+}
+
+/** A PVC that can be created again, with what is known about the volume that it had. */
+export interface SavedPvc {
+  /** The PVC's name as "<namespace>/<name>". */
+  readonly title: string;
+  /** The PVC's manifest, without a volume name or a data source. */
+  readonly manifest: PvcManifest;
+  /**
+   * Where the PVC's data was: on EBS, on a volume of another driver, or nowhere, because no pod had used the PVC yet.
+   */
+  readonly storage: "ebs" | "other" | "none";
+  readonly persistentVolume?: string;
+  readonly volumeId?: string;
+  readonly fsType?: string;
+}
+
+export const PVC_KIND = "PersistentVolumeClaim";
+export const PVC_ETCD_KEY_PREFIX = "/registry/persistentvolumeclaims/";
+export const PV_ETCD_KEY_PREFIX = "/registry/persistentvolumes/";
+/** Matches the annotations that the scheduler and the volume controllers write while they bind a PVC. */
+const BINDING_ANNOTATION =
+  /^(?:pv\.kubernetes\.io\/|volume\.kubernetes\.io\/|volume\.beta\.kubernetes\.io\/storage-prov)/;
+
+export function isPvc({ apiVersion, kind }: Pick<StoredObject, "apiVersion" | "kind">): boolean {
+  return apiVersion === "v1" && kind === PVC_KIND;
+}
+
+/** Returns the Kubernetes API path of the PVCs in a namespace. */
+export function getPvcsApiPath(namespace: string): string {
+  return `/api/v1/namespaces/${namespace}/persistentvolumeclaims`;
+}
+
+/**
+ * Converts a PVC and its PersistentVolume to a `SavedPvc`. It keeps the labels, annotations and owners by which Helm,
+ * Pulumi and operators recognize their PVC.
+ */
+export function toSavedPvc(pvc: PvcManifest, volume: PersistentVolume | undefined): SavedPvc {
+  const { name, namespace, labels, annotations = {}, ownerReferences } = pvc.metadata;
+  const { accessModes, storageClassName, volumeAttributesClassName, volumeMode, resources } = pvc.spec;
+  const kept = Object.fromEntries(Object.entries(annotations).filter(([key]) => !BINDING_ANNOTATION.test(key)));
+  const manifest = {
+    apiVersion: "v1",
+    kind: PVC_KIND,
+    metadata: { name, namespace, annotations: kept, ...omitUndefined({ labels, ownerReferences }) },
+    spec: omitUndefined({ accessModes, storageClassName, volumeAttributesClassName, volumeMode, resources }),
+  };
+  const { csi, awsElasticBlockStore: inTree } = volume?.spec ?? {};
+  // The volume ID may follow a slash, because the in-tree EBS plugin writes it as aws://ZONE/ID.
+  const volumeId = /(?<=^|\/)vol-[0-9a-f]+$/.exec(csi?.volumeHandle ?? inTree?.volumeID ?? "")?.[0];
+  const { volumeName: persistentVolume, dataSource } = pvc.spec;
+  let storage: SavedPvc["storage"] = "ebs";
+  if (volume !== undefined && volumeId === undefined) storage = "other";
+  if (!persistentVolume && dataSource === undefined) storage = "none";
+  return {
+    title: `${namespace}/${name}`,
+    manifest,
+    storage,
+    ...omitUndefined({ persistentVolume, volumeId, fsType: (csi ?? inTree)?.fsType }),
+  };
+}
+
+/** Decodes a PVC from etcd, and looks up its PersistentVolume in `values`, a map of etcd keys to values. */
+export function decodeSavedPvc(stored: StoredObject, values: ReadonlyMap<string, Buffer>): SavedPvc {
+  const pvc = convertToJson(stored).json as unknown as PvcManifest;
+  const key = `${PV_ETCD_KEY_PREFIX}${pvc.spec.volumeName}`;
+  const value = values.get(key);
+  const volume = value && tryOrUndefined(() => convertToJson(decodeStoredObject(key, value)).json);
+  return toSavedPvc(pvc, volume as PersistentVolume | undefined);
+}
+
+/** Reads one PVC from an etcd database, and throws if it is not there. `title` is "<namespace>/<name>". */
+export async function readPvcFromEtcd(database: Pick<EtcdDatabase, "readValues">, title: string): Promise<SavedPvc> {
+  const key = `${PVC_ETCD_KEY_PREFIX}${title}`;
+  const values = await database.readValues(
+    (candidate) => candidate === key || candidate.startsWith(PV_ETCD_KEY_PREFIX),
+  );
+  const value = values.get(key);
+  if (value !== undefined) return decodeSavedPvc(decodeStoredObject(key, value), values);
+  throw new ExpectedError(
+    `${title}: is not in this snapshot of etcd; check the name, or choose an earlier backup with --backup`,
+  );
+}

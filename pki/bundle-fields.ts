@@ -1,0 +1,190 @@
+/**
+ * Lists the fields of talosctl's `secrets.yaml`, and reads their texts from the YAML. Anything that a YAML parser would
+ * read differently than a person, such as an alias or a tag, is rejected.
+ */
+import { isAlias, isMap, isScalar, LineCounter, type Node, type ParsedNode, parseDocument, type YAMLError } from "yaml";
+import { type BundleProblem, toBundleProblem } from "./bundle-problem";
+
+export const REQUIRED_BUNDLE_FIELDS = [
+  "cluster.id",
+  "cluster.secret",
+  "secrets.bootstraptoken",
+  "secrets.secretboxencryptionsecret",
+  "trustdinfo.token",
+  "certs.etcd.crt",
+  "certs.etcd.key",
+  "certs.k8s.crt",
+  "certs.k8s.key",
+  "certs.k8saggregator.crt",
+  "certs.k8saggregator.key",
+  "certs.k8sserviceaccount.key",
+  "certs.os.crt",
+  "certs.os.key",
+] as const;
+
+/** The fields that only the secrets bundle of a rotated cluster has. talosctl ignores them. */
+const ROTATION_FIELDS = ["rotation.accepted", "rotation.retired"] as const;
+
+/** The dotted path of a field in the secrets bundle's YAML, such as "certs.os.key". */
+export type BundleFieldPath = (typeof REQUIRED_BUNDLE_FIELDS | typeof ROTATION_FIELDS)[number];
+
+/**
+ * The path of the legacy AES-CBC key. The field is recognized so that it can be rejected with a specific explanation.
+ */
+const AESCBC_FIELD = "secrets.aescbcencryptionsecret";
+const SECRETBOX_FIELD: BundleFieldPath = "secrets.secretboxencryptionsecret";
+
+export interface ParsedBundleFields {
+  readonly texts: ReadonlyMap<BundleFieldPath, string>;
+  readonly problems: readonly BundleProblem[];
+}
+
+const MAX_BUNDLE_LENGTH = 1024 * 1024;
+
+/**
+ * Reads the text of each field from a secrets bundle's YAML, and reports missing, duplicate and unknown fields. Returns
+ * `noBundle` if the text is not a readable secrets bundle at all.
+ */
+export function parseBundleFields(text: string): ParsedBundleFields | { readonly noBundle: readonly BundleProblem[] } {
+  const reject = (message: string, fix: string) => ({ noBundle: [toBundleProblem("the text", { message, fix })] });
+  if (text.length > MAX_BUNDLE_LENGTH)
+    return reject("is larger than 1 MiB", "use a secrets bundle, which has about 9 kilobytes");
+  const lineCounter = new LineCounter();
+  // The failsafe schema keeps every scalar as text, as talosctl does, so that a token of digits doesn't become a
+  // number. `BundleFieldReader` finds duplicate keys, because the library's `uniqueKeys` would compare each key with
+  // every other.
+  const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: "failsafe" });
+  const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
+  if (errors.length > 0) return { noBundle: toSyntaxProblems(errors, lineCounter) };
+  // A file that SOPS encrypted gets its own message. Its `sops` block has the data key, so the usual advice to remove
+  // an unknown field would lose the secrets.
+  if (isMap(document.get("sops")) && text.includes("ENC[")) {
+    return reject("is encrypted with SOPS", "decrypt it with sops -d, and pass the output instead");
+  }
+  const reader = new BundleFieldReader();
+  reader.readNode(document.contents, "");
+  if (reader.hasKnownField)
+    return { texts: reader.texts, problems: [...reader.problems, ...reader.listMissingFields()] };
+  return reject(
+    "has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs)",
+    "use what Palisade's command secrets new or talosctl gen secrets wrote",
+  );
+}
+
+/**
+ * Converts YAML errors into problems, at most one for each line. Only the library's error codes are shown, because its
+ * messages may quote a line, which may be a secret.
+ */
+function toSyntaxProblems(errors: readonly YAMLError[], lineCounter: LineCounter): readonly BundleProblem[] {
+  const lines = new Map<number, BundleProblem>();
+  for (const { pos, code } of errors) {
+    const { line } = lineCounter.linePos(pos[0]);
+    const reason = code.toLowerCase().replaceAll("_", " ");
+    const fault = { message: `is not valid YAML (${reason})`, fix: "correct the line or the one above it" };
+    if (!lines.has(line)) lines.set(line, toBundleProblem(`line ${line}`, fault));
+  }
+  return [...lines.values()];
+}
+
+/** The paths of all known fields and of the maps that contain them, such as "certs", "certs.os" and "certs.os.key". */
+const KNOWN_PATHS: ReadonlySet<string> = new Set(
+  [...REQUIRED_BUNDLE_FIELDS, ...ROTATION_FIELDS, AESCBC_FIELD].flatMap((field) => {
+    const names = field.split(".");
+    return names.map((_, index) => names.slice(0, index + 1).join("."));
+  }),
+);
+
+function isFieldPath(path: string): path is BundleFieldPath {
+  return [...REQUIRED_BUNDLE_FIELDS, ...ROTATION_FIELDS].some((field) => field === path);
+}
+
+/**
+ * Matches a YAML key that is safe to show in a message, because it has only letters, and few of them. Any other key may
+ * be a misplaced secret.
+ */
+const PLAIN_NAME = /^[A-Za-z]{1,24}$/;
+
+const PLAIN_TAGS: readonly string[] = ["tag:yaml.org,2002:str", "tag:yaml.org,2002:map"];
+
+/** Walks the YAML of a secrets bundle, and collects the texts of its fields and the problems in its structure. */
+class BundleFieldReader {
+  readonly texts = new Map<BundleFieldPath, string>();
+  readonly problems: BundleProblem[] = [];
+  /** Whether the YAML has at least one key that belongs to a secrets bundle. */
+  hasKnownField = false;
+  readonly #seen = new Set<string>();
+  /**
+   * The paths of the maps that were read. If a map is missing or invalid, only that is reported, and not each field
+   * below it.
+   */
+  readonly #maps = new Set<string>();
+
+  readNode(node: Node | ParsedNode | null, path: string): void {
+    if (isAlias(node)) this.#report(path, "is a YAML alias", "write the value out");
+    else if (node?.tag !== undefined && !PLAIN_TAGS.includes(node.tag))
+      this.#report(path, "has a YAML tag", "write the plain value");
+    else if (path === AESCBC_FIELD) this.#rejectAescbcKey();
+    else if (isFieldPath(path)) this.#readText(node, path);
+    else if (isMap<ParsedNode, ParsedNode | null>(node)) this.#readMap(node.items, path);
+    else if (path !== "") this.#report(path, "must be a map", "write its parts below it, each on a line of its own");
+  }
+
+  /**
+   * Returns a problem for each missing field. Only the outermost missing path is reported: "certs.os", and not both of
+   * its fields.
+   */
+  listMissingFields(): readonly BundleProblem[] {
+    const absentPaths = [...KNOWN_PATHS].filter((path) => path !== AESCBC_FIELD && !this.#seen.has(path));
+    return absentPaths
+      .filter((path) => !path.startsWith("rotation"))
+      .filter((path) => path !== SECRETBOX_FIELD || !this.#seen.has(AESCBC_FIELD))
+      .filter((path) => this.#maps.has(path.slice(0, Math.max(path.lastIndexOf("."), 0))))
+      .map((path) => toBundleProblem(path, { message: "is missing", fix: "copy it from the original bundle" }));
+  }
+
+  #readMap(items: readonly { readonly key: ParsedNode; readonly value: ParsedNode | null }[], path: string): void {
+    this.#maps.add(path);
+    for (const { key, value } of items) {
+      const name = isScalar(key) ? String(key.value) : "";
+      const child = path === "" ? name : `${path}.${name}`;
+      if (!KNOWN_PATHS.has(child)) this.#reportUnknownKey(path, name, child);
+      else if (this.#seen.has(child)) this.#report(child, "is there twice", "remove the wrong one");
+      else {
+        this.hasKnownField = true;
+        this.#seen.add(child);
+        this.readNode(value, child);
+      }
+    }
+  }
+
+  #reportUnknownKey(path: string, name: string, child: string): void {
+    const known = child.toLowerCase();
+    if (PLAIN_NAME.test(name))
+      this.#report(child, "is not part of a secrets bundle", KNOWN_PATHS.has(known) ? `write ${known}` : "remove it");
+    else
+      this.#report(
+        path,
+        "has an unknown part",
+        "remove it, or correct its name, which is not shown because it may be a secret",
+      );
+  }
+
+  #readText(node: Node | ParsedNode | null, field: BundleFieldPath): void {
+    const value = isScalar(node) ? node.value : node;
+    if (typeof value === "string" && value !== "") this.texts.set(field, value);
+    else if (value === null || value === "") this.#report(field, "is empty", "copy it from the original bundle");
+    else this.#report(field, "must be text", "write the value itself");
+  }
+
+  #rejectAescbcKey(): void {
+    this.#report(
+      AESCBC_FIELD,
+      "belongs to a cluster from Talos 1.2 or older, which encrypts its secrets in etcd with this key; machine configurations here only have a secretbox key",
+      "encrypt all secrets of that cluster again with a secretbox key, then remove this line",
+    );
+  }
+
+  #report(path: string, message: string, fix: string): void {
+    this.problems.push(toBundleProblem(path === "" ? "the text" : path, { message, fix }));
+  }
+}

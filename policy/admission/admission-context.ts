@@ -1,0 +1,106 @@
+/**
+ * Indexes the objects that configure a cluster's admission control, and finds reasons why the real cluster may decide
+ * differently than these objects suggest.
+ */
+import { indexByNamespace, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { containsUnknownOrSecret, getAtPath, type ResourceValue, toArrayOrEmpty } from "../stack/value";
+import { matchesObjectCreation } from "./matching";
+import { isManagedByPalisade, ValidatingPolicyEvaluator } from "./validating-policies";
+
+const GROUP = "admissionregistration.k8s.io";
+/** The label selector that matches every object. */
+const EVERYTHING: ResourceValue = {};
+
+/**
+ * Returns whether an object is a mutating webhook configuration or admission policy that isn't Palisade's. A team's own
+ * mutation may add a field that validation requires. Palisade's mutations add nothing that validation reads.
+ */
+export function isTeamMutatingAdmission(object: KubernetesObject): boolean {
+  return (
+    isKind(object, `${GROUP}/MutatingWebhookConfiguration`, `${GROUP}/MutatingAdmissionPolicy`) &&
+    !isManagedByPalisade(object)
+  );
+}
+
+/** Returns the match constraints of a MutatingAdmissionPolicy, or those of each webhook in a webhook configuration. */
+function listConstraints({ body }: KubernetesObject): readonly ResourceValue[] {
+  const constraints = getAtPath(body, "spec", "matchConstraints");
+  if (constraints !== undefined) return [constraints];
+  return toArrayOrEmpty(body["webhooks"])
+    .filter((webhook) => getAtPath(webhook, "rules") !== undefined)
+    .map(
+      (webhook): ResourceValue => ({
+        resourceRules: getAtPath(webhook, "rules") ?? [],
+        namespaceSelector: getAtPath(webhook, "namespaceSelector") ?? EVERYTHING,
+        objectSelector: getAtPath(webhook, "objectSelector") ?? EVERYTHING,
+      }),
+    );
+}
+
+/** The admission policies, namespaces, LimitRanges, ResourceQuotas, autoscalers and mutations of a cluster. */
+export class AdmissionContext {
+  readonly policies: ValidatingPolicyEvaluator;
+  private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
+  private readonly inNamespace: ReturnType<typeof indexByNamespace>;
+  /**
+   * The key "<kind> <namespace>" of each patch, which shows where a Namespace, LimitRange or ResourceQuota is patched.
+   */
+  private readonly patched: ReadonlySet<string>;
+  /**
+   * The requests that each of a team's mutating webhooks and policies applies to, in the form of `matchConstraints`.
+   */
+  private readonly mutations: readonly ResourceValue[];
+
+  /** Indexes `cluster`, which lists every object that is known to be in the cluster, and the patches of objects. */
+  constructor(cluster: readonly KubernetesObject[]) {
+    const fullObjects = cluster.filter(({ partial }) => !partial);
+    this.policies = new ValidatingPolicyEvaluator(fullObjects);
+    this.namespaces = new Map(fullObjects.filter(isNamespace).map((one) => [one.name, one]));
+    const kinds = ["/LimitRange", "/ResourceQuota", "autoscaling/HorizontalPodAutoscaler"];
+    this.inNamespace = indexByNamespace(
+      fullObjects.filter((one) => typeof one.namespace === "string" && isKind(one, ...kinds)),
+    );
+    this.patched = new Set(
+      cluster.flatMap((one) =>
+        one.partial ? `${one.kind} ${String(isNamespace(one) ? one.name : one.namespace)}` : [],
+      ),
+    );
+    this.mutations = fullObjects.filter(isTeamMutatingAdmission).flatMap(listConstraints);
+  }
+
+  findNamespace({ namespace }: KubernetesObject): KubernetesObject | undefined {
+    return this.namespaces.get(namespace);
+  }
+
+  /** Returns the objects of a kind that are in the same namespace as the given object. */
+  list(
+    kind: "LimitRange" | "ResourceQuota" | "HorizontalPodAutoscaler",
+    { namespace }: KubernetesObject,
+  ): readonly KubernetesObject[] {
+    return this.inNamespace(namespace).filter((one) => one.kind === kind);
+  }
+
+  /** Returns the reason why an object may be validated in another form or namespace than declared, if there is one. */
+  doubtObject(object: KubernetesObject, origin: KubernetesObject): string | undefined {
+    if (origin.namespace === "default" && getAtPath(origin.body, "metadata", "namespace") === undefined)
+      return "it names no namespace, so its provider chooses one";
+    const labels = this.policies.readNamespaceLabels(object.namespace);
+    const isMutated = this.mutations.some((match) => matchesObjectCreation(match, object, labels) !== false);
+    return isMutated ? "a mutation may change the object first" : undefined;
+  }
+
+  /**
+   * Returns the reason why the object's LimitRanges, ResourceQuotas or Namespace may act differently in the cluster
+   * than the stack shows, if there is one.
+   */
+  doubtSettings(kind: "LimitRange" | "ResourceQuota" | "Namespace", object: KubernetesObject): string | undefined {
+    if (this.patched.has(`${kind} ${String(object.namespace)}`)) return `a patch changes the ${kind}`;
+    if (kind === "Namespace") return undefined;
+    if (this.list(kind, object).some(({ body }) => containsUnknownOrSecret(body["spec"])))
+      return `the ${kind} is not known`;
+    const hasDefaults = ({ body }: KubernetesObject): boolean =>
+      toArrayOrEmpty(getAtPath(body, "spec", "limits")).some((item) => getAtPath(item, "type") === "Container");
+    const isAmbiguous = isKind(object, "/Pod") && this.list("LimitRange", object).filter(hasDefaults).length > 1;
+    return isAmbiguous ? "Kubernetes takes the defaults from any one of the LimitRanges" : undefined;
+  }
+}

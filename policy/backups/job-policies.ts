@@ -1,0 +1,269 @@
+/** Policies for the scheduled jobs: etcd snapshots, restore tests and the certificate monitor. */
+
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  type PolicyResult,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { collectRolePermissions, mayPerformAction } from "../identity/role-permissions";
+import { formatDocsPath } from "../spelling";
+import { findEnvironmentComponent } from "../stack/environment";
+import type { ResourceView, StackView } from "../stack/stack";
+import { isUnknownOrSecret } from "../stack/value";
+import { checkBucketUsesCustomerKey, findBackupBuckets, listJobTargetBuckets } from "./buckets";
+import {
+  checkJobRaisesAlarm,
+  evaluateBestJob,
+  evaluateJobSchedule,
+  findJobVariable,
+  listJobsWithPurpose,
+  listJobVariableValues,
+  type ScheduledJobTarget,
+} from "./jobs";
+
+export const etcdBackupScheduledPolicy = defineStackPolicy({
+  id: "BCK-01",
+  name: "etcd-must-be-saved-on-a-schedule",
+  since: "0.2.0",
+  statement: "etcd is backed up at least once a day",
+  severity: "high",
+  remediation: `Set palisade:backups (${formatDocsPath("docs/guides/backups.md")}), or run a Lambda function tagged palisade:purpose etcd-backup daily.`,
+  evaluate: (stack) => evaluateJobSchedule(stack, "etcd-backup", 24),
+});
+
+const MONTH_HOURS = 31 * 24;
+
+export const restoreTestScheduledPolicy = defineStackPolicy({
+  id: "BCK-07",
+  name: "restores-must-be-tested-on-a-schedule",
+  since: "0.2.0",
+  statement: "A restore is tested every month, and a failure raises an alarm",
+  severity: "high",
+  remediation:
+    "Set palisade:backups and logs.alarmEmails, or schedule a Lambda function tagged palisade:purpose restore-test.",
+  evaluate: (stack) =>
+    evaluateJobSchedule(stack, "restore-test", MONTH_HOURS, (job) => checkJobRaisesAlarm(stack, job)),
+});
+
+/**
+ * Checks the targets of every etcd backup job, so that each faulty job is a finding. A missing job is reported by
+ * `etcdBackupScheduledPolicy` instead.
+ */
+function evaluateBackupJobs(
+  stack: StackView,
+  check: (target: ScheduledJobTarget) => readonly CheckResult[],
+): readonly PolicyResult[] {
+  return listJobsWithPurpose(stack, "etcd-backup").flatMap(({ resource, targets }) =>
+    toPolicyResults(resource.urn, targets.flatMap(check)),
+  );
+}
+
+const RECIPIENTS_VARIABLE = /^AGE_RECIPIENTS$/;
+/** Matches a recipient of age or of an age plugin, or an SSH public key, which age accepts too. */
+const AGE_RECIPIENT = /^(?:age1[a-z0-9]{50,}|ssh-(?:ed25519|rsa) \S.*)$/;
+
+export const etcdSnapshotsEncryptedPolicy = defineStackPolicy({
+  id: "BCK-02",
+  name: "snapshots-must-be-encrypted",
+  since: "0.2.0",
+  statement: "etcd snapshots are encrypted with age before upload, and with a customer-managed key in the bucket",
+  severity: "high",
+  references: ["AWS FSBP S3.17"],
+  remediation:
+    "Set AGE_RECIPIENTS on the Lambda function that backs up etcd, and encrypt the bucket with a key of the stack.",
+  evaluate: (stack) => {
+    const backups = evaluateBackupJobs(stack, (target) => [
+      checkAgeRecipients(target),
+      listJobTargetBuckets(stack, target).length > 0
+        ? PASS
+        : undecided("the bucket that it writes to is not in the stack"),
+    ]);
+    const others = findBackupBuckets(stack).home.flatMap((bucket) =>
+      toPolicyResults(bucket.urn, [checkBucketUsesCustomerKey(stack, bucket, `the key of bucket ${bucket.name}`)]),
+    );
+    // Without a backup job, a bucket's pass is left out, because an encrypted bucket proves nothing while there are no
+    // snapshots.
+    return backups.length > 0 ? [...backups, ...others] : others.filter(({ outcome }) => outcome !== "pass");
+  },
+});
+
+function checkAgeRecipients(target: ScheduledJobTarget): CheckResult {
+  const [name, value] = findJobVariable(target, RECIPIENTS_VARIABLE) ?? [];
+  if (name === undefined)
+    return target.mayHaveMoreVariables
+      ? undecided("its age recipients are not known")
+      : fail("has no age recipient, so whoever reads a snapshot has every secret of the cluster");
+  if (isUnknownOrSecret(value)) return undecided(`${name} is not known`);
+  const entries = String(value).split(/[,\n]/);
+  const areAllValid = entries.every((entry) => AGE_RECIPIENT.test(entry.trim()));
+  return requireThat(areAllValid, `${name} must list age recipients (age1…)`);
+}
+
+const TALOS_BACKUP_ROLE = "os:etcd:backup";
+
+export const backupUsesOnlyTalosBackupRolePolicy = defineStackPolicy({
+  id: "ACC-02",
+  name: "talosconfig-of-backups-must-be-for-backups-alone",
+  since: "0.2.0",
+  statement: `The etcd backup has the role ${TALOS_BACKUP_ROLE} in the Talos API, and no other`,
+  severity: "high",
+  remediation: `Give the backup a client certificate with the role ${TALOS_BACKUP_ROLE}, and set TALOS_ROLE to it.`,
+  evaluate: (stack) =>
+    evaluateBackupJobs(stack, (target) => {
+      const roles = listJobVariableValues(target).flatMap((text) => text.match(/\bos:[a-z:]+/g) ?? []);
+      if (roles.length === 0) return [undecided("its role in the Talos API is not known")];
+      const isAlone = roles.every((role) => role === TALOS_BACKUP_ROLE);
+      return [requireThat(isAlone, `its role in the Talos API must be ${TALOS_BACKUP_ROLE} alone`)];
+    }),
+});
+
+/** The IAM actions that delete a backup, or that change what protects it. */
+const DESTRUCTIVE_ACTIONS = [
+  "s3:BypassGovernanceRetention",
+  "s3:DeleteBucket",
+  "s3:DeleteBucketPolicy",
+  "s3:DeleteObject",
+  "s3:DeleteObjectVersion",
+  "s3:PutBucketObjectLockConfiguration",
+  "s3:PutBucketPolicy",
+  "s3:PutBucketVersioning",
+  "s3:PutLifecycleConfiguration",
+  "s3:PutObjectLegalHold",
+  "s3:PutObjectRetention",
+  "s3:PutReplicationConfiguration",
+  "kms:DisableKey",
+  "kms:PutKeyPolicy",
+  "kms:ScheduleKeyDeletion",
+];
+/** Matches the AWS managed policies that allow nothing on buckets and keys. */
+const HARMLESS_MANAGED_POLICIES = /^AWSLambda(?:Basic|VPCAccess)ExecutionRole$/;
+
+export const backupRoleCannotDeletePolicy = defineStackPolicy({
+  id: "BCK-06",
+  name: "role-of-backups-must-not-delete",
+  since: "0.2.0",
+  statement: "The role that writes etcd snapshots can neither delete them nor change their retention",
+  severity: "high",
+  remediation: "Allow the role s3:PutObject and the use of the key, and nothing that deletes or changes retention.",
+  evaluate: (stack) =>
+    evaluateBackupJobs(stack, ({ role }) =>
+      role === undefined ? [undecided("the role that it writes with is not in the stack")] : checkRole(stack, role),
+    ),
+});
+
+function checkRole(stack: StackView, role: ResourceView): readonly CheckResult[] {
+  const permissions = collectRolePermissions(stack, role);
+  const broadPolicies = permissions.ofAws.filter((name) =>
+    /^(?:AdministratorAccess|AmazonS3FullAccess|PowerUserAccess)$/.test(name),
+  );
+  const failures = [
+    ...DESTRUCTIVE_ACTIONS.filter((action) => mayPerformAction(permissions, action)).map((action) =>
+      fail(`its role ${role.name} must not be allowed ${action}`),
+    ),
+    ...broadPolicies.map((name) => fail(`its role ${role.name} must not have the AWS managed policy ${name}`)),
+  ];
+  if (failures.length > 0) return failures;
+  const isClear = !permissions.isPartial && permissions.ofAws.every((name) => HARMLESS_MANAGED_POLICIES.test(name));
+  return [isClear ? PASS : undecided(`not all permissions of its role ${role.name} are known`)];
+}
+
+export const certificatesMonitoredDailyPolicy = defineStackPolicy({
+  id: "MON-06",
+  name: "certificates-must-be-watched-daily",
+  since: "0.2.0",
+  statement: "Certificates are checked every day, and problems raise an alarm",
+  severity: "high",
+  references: ["AWS FSBP ACM.1"],
+  remediation:
+    "Schedule a Lambda function tagged palisade:purpose certificate-monitor every day, and subscribe to its topic.",
+  evaluate: (stack) => evaluateJobSchedule(stack, "certificate-monitor", 24, (job) => checkJobRaisesAlarm(stack, job)),
+});
+
+const WARNING_DAYS = 30;
+const WARNING_DAYS_VARIABLE = /(?:WARN|EXPIR|THRESHOLD|ALARM).*DAYS|DAYS.*(?:BEFORE|LEFT)/i;
+
+export const caExpiryMonitoredPolicy = defineStackPolicy({
+  id: "CRT-07",
+  name: "authority-must-be-watched-before-its-end",
+  since: "0.2.0",
+  statement: `The certificate monitor warns at least ${WARNING_DAYS} days before a CA certificate expires`,
+  severity: "high",
+  references: ["AWS FSBP ACM.1"],
+  remediation: `Set WARNING_DAYS of the monitor to ${WARNING_DAYS} or more.`,
+  evaluate: (stack) =>
+    evaluateBestJob(stack, "certificate-monitor", ({ targets }) =>
+      targets.map((target) =>
+        checkMonitorVariable(
+          target,
+          WARNING_DAYS_VARIABLE,
+          "WARNING_DAYS",
+          (days) => Number(days) >= WARNING_DAYS,
+          `be ${WARNING_DAYS} or more`,
+        ),
+      ),
+    ),
+});
+
+/** Matches one SHA-256 fingerprint in hexadecimal, with or without colons. */
+const SHA_256 = /^(?:[0-9a-f]{2}:?){31}[0-9a-f]{2}$/i;
+
+const NOT_EXPORTED = "the stack must have the fingerprint as an output";
+
+export const caFingerprintPinnedPolicy = defineStackPolicy({
+  id: "CRT-08",
+  name: "authority-must-be-pinned",
+  since: "0.2.0",
+  statement: "The CA's fingerprint is a stack output, and the certificate monitor compares it",
+  severity: "medium",
+  remediation: "Export caFingerprints from index.ts; set them as CA_FINGERPRINTS of a monitor of your own.",
+  evaluate: (stack) => {
+    const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
+    const results = evaluateBestJob(stack, "certificate-monitor", ({ targets }) => [
+      // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
+      // out an output that isn't known yet.
+      targets.some((target) => isUnknownOrSecret(findJobVariable(target, /FINGERPRINT/i)?.[1]))
+        ? PASS
+        : checkFingerprintOutput(stack),
+      ...targets.map((target) =>
+        checkMonitorVariable(target, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
+      ),
+    ]);
+    // A missing stack output is reported on the environment, because suppressions that were written for commit 27aa7bf
+    // expect it there.
+    const urn = findEnvironmentComponent(stack)?.urn;
+    if (urn === undefined) return results;
+    return results.map((result) => (result.message === NOT_EXPORTED ? { ...result, urn } : result));
+  },
+});
+
+function checkFingerprintOutput(stack: StackView): CheckResult {
+  const outputs = stack.ofType("pulumi:pulumi:Stack").flatMap(({ props }) => Object.keys(props));
+  return requireThat(
+    outputs.some((name) => /FINGERPRINT/i.test(name)),
+    NOT_EXPORTED,
+  );
+}
+
+/**
+ * Checks the monitor's environment variable whose name matches `namePattern`. `defaultName` is that variable's name in
+ * Palisade's own monitor.
+ */
+function checkMonitorVariable(
+  target: ScheduledJobTarget,
+  namePattern: RegExp,
+  defaultName: string,
+  isValid: (text: string) => boolean,
+  requirement: string,
+): CheckResult {
+  const [name, value] = findJobVariable(target, namePattern) ?? [];
+  if (name === undefined)
+    return target.mayHaveMoreVariables ? undecided(`${defaultName} is not known`) : fail(`must have ${defaultName}`);
+  // A hidden CA_FINGERPRINTS passes, because a fingerprint cannot be known before its certificate is created.
+  if (isUnknownOrSecret(value)) return defaultName === "CA_FINGERPRINTS" ? PASS : undecided(`${name} is not known`);
+  return requireThat(isValid(String(value)), `${name} must ${requirement}`);
+}

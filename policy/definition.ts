@@ -1,0 +1,243 @@
+/**
+ * Defines what a policy is, and the functions with which policies are written. A policy belongs to one checklist item,
+ * and gives each resource that it evaluates one of three outcomes.
+ */
+import type { RequirementsVersion } from "./requirements";
+import type { PropertyPath, ResourceView, StackView } from "./stack/stack";
+import { getAtPath, isUnknownOrSecret, type MaybeUnknown, type ResourceValue, UNKNOWN } from "./stack/value";
+
+/**
+ * The outcome of a policy for one resource. `inconclusive` (undecided) means that a deciding value is unknown, or that
+ * the policy itself threw an error. For a mandatory policy, it counts as a failure.
+ */
+export type PolicyOutcome = "pass" | "fail" | "inconclusive";
+
+/**
+ * The result of a policy for one resource. A message must never contain a property's value, because the policy SDK
+ * passes secrets to policies in plain text.
+ */
+export interface PolicyResult {
+  readonly urn: string;
+  readonly outcome: PolicyOutcome;
+  /** What is wrong and what is allowed, in lower case and without a full stop. It is empty for a pass. */
+  readonly message: string;
+  /** Identifies what could not be checked. Only a suppression with the same digest accepts the finding. */
+  readonly digest?: string | undefined;
+}
+
+/** A value that a remediation writes to one property of a resource. */
+export interface PropertyChange {
+  /** The keys and indexes that lead to the property. Missing objects along the path are created. */
+  readonly path: readonly [string, ...(string | number)[]];
+  /** The new value. It must not be copied from the resource, whose values could be secrets. */
+  readonly value: string | number | boolean;
+}
+
+/** Everything that defines a policy, apart from its scope and its evaluation. */
+export interface PolicyMetadata {
+  /** The ID of the policy's item in the pre-production checklist, such as "INF-03". */
+  readonly id: `${"INF" | "CRT" | "ACC" | "K8S" | "MON" | "BCK" | "CMP"}-${number}`;
+  /** The name of the CrossGuard policy, "<noun>-must-…". It is unique, and never changes once it is published. */
+  readonly name: string;
+  /** The release that added the policy. If a stack pins older requirements, the policy only warns. */
+  readonly since: RequirementsVersion;
+  readonly statement: string;
+  readonly severity: "low" | "medium" | "high" | "critical";
+  readonly level: "mandatory" | "advisory";
+  /**
+   * The controls of other standards that have the same requirement. AWS Foundational Security Best Practices (FSBP) are
+   * named by ID, and CIS controls by title.
+   */
+  readonly references: readonly string[];
+  readonly remediation: string;
+  /**
+   * Marks a policy that applies to every stack. Its pass therefore doesn't show that the stack had anything to
+   * evaluate.
+   */
+  readonly appliesToEveryStack?: true;
+  /**
+   * Returns the property changes that would make a resource pass. A change must have only one right value, lose no data
+   * and replace no resource. It is applied only at the enforcement level `remediate`, and only to resources that don't
+   * already pass.
+   */
+  readonly remediate?: (resource: ResourceView) => readonly PropertyChange[];
+}
+
+/** A policy that evaluates the inputs of one resource, so that `pulumi up` stops before the resource is created. */
+export interface ResourceScopedPolicy extends PolicyMetadata {
+  readonly scope: "resource";
+  /** The resource types that the policy evaluates. Undefined means every type. */
+  readonly types?: readonly string[];
+  evaluate(resource: ResourceView): readonly PolicyResult[];
+}
+
+/** A policy that evaluates all resources of a stack together. */
+export interface StackScopedPolicy extends PolicyMetadata {
+  readonly scope: "stack";
+  evaluate(stack: StackView): readonly PolicyResult[];
+}
+
+export type PolicyDefinition = ResourceScopedPolicy | StackScopedPolicy;
+
+/**
+ * A policy's metadata as its author writes it. `level` and `references` are optional, because most policies are
+ * mandatory, and most have no counterpart in another standard.
+ */
+export type PolicyMetadataArgs = Omit<PolicyMetadata, "level" | "references"> &
+  Partial<Pick<PolicyMetadata, "level" | "references">>;
+
+interface StackPolicyArgs extends PolicyMetadataArgs {
+  evaluate(stack: StackView): readonly PolicyResult[];
+}
+
+/** Defines a policy that evaluates a whole stack. It is mandatory unless `level` is set. */
+export function defineStackPolicy(policy: StackPolicyArgs): StackScopedPolicy {
+  const evaluate = (stack: StackView) => policy.evaluate(stack).map((result) => moveToStackResource(stack, result));
+  return { level: "mandatory", references: [], ...policy, evaluate, scope: "stack" };
+}
+
+/**
+ * Moves a result about a part of an existing VPC to that part's parent, the environment's component. The engine accepts
+ * findings only for resources of the stack, and the parts of an existing VPC are not among them.
+ */
+function moveToStackResource(stack: StackView, result: PolicyResult): PolicyResult {
+  const part = stack.existing.find(({ urn }) => urn === result.urn);
+  if (part?.parent === undefined) return result;
+  return { ...result, urn: part.parent, message: result.message && `${part.name} ${result.message}` };
+}
+
+/** The arguments of a policy that checks one resource at a time. `Rest` are the further parameters of `check`. */
+interface PerResourcePolicyArgs<Rest extends readonly unknown[]> extends PolicyMetadataArgs {
+  readonly types: readonly string[];
+  /** Checks one resource of `types`. Returns undefined if the policy doesn't apply to that resource. */
+  readonly check: (resource: ResourceView, ...rest: Rest) => readonly CheckResult[] | undefined;
+}
+
+/** Defines a policy that checks the inputs of each resource of `types`, or of every resource if `types` is omitted. */
+export function defineResourcePolicy({
+  types,
+  check,
+  ...metadata
+}: Omit<PerResourcePolicyArgs<[]>, "types"> & Partial<PerResourcePolicyArgs<[]>>): ResourceScopedPolicy {
+  const evaluate = (resource: ResourceView) => toResultsIfApplicable(resource, check(resource));
+  return { level: "mandatory", references: [], ...metadata, scope: "resource", ...(types && { types }), evaluate };
+}
+
+/**
+ * Defines a stack policy that checks each resource of `types`, except the parts of an existing VPC. Use it instead of
+ * `defineResourcePolicy` if the check needs other resources, or the outputs that AWS assigns.
+ */
+export function defineStackPolicyForEach({
+  types,
+  check,
+  ...metadata
+}: PerResourcePolicyArgs<[stack: StackView]>): StackScopedPolicy {
+  const evaluate = (stack: StackView) =>
+    stack
+      .ofType(...types)
+      .flatMap((resource) => (resource.isExisting ? [] : toResultsIfApplicable(resource, check(resource, stack))));
+  return defineStackPolicy({ ...metadata, evaluate });
+}
+
+/** Converts checks to the results of a resource. Returns no results if the resource or the checks are undefined. */
+export function toResultsIfApplicable(
+  resource: ResourceView | undefined,
+  checks: readonly CheckResult[] | undefined,
+): readonly PolicyResult[] {
+  return resource === undefined || checks === undefined ? [] : toPolicyResults(resource.urn, checks);
+}
+
+/** Checks each resource, and returns all results. A resource for which `check` returns undefined gets no result. */
+export function evaluateEach(
+  resources: readonly ResourceView[],
+  check: PerResourcePolicyArgs<[]>["check"],
+): readonly PolicyResult[] {
+  return resources.flatMap((resource) => toResultsIfApplicable(resource, check(resource)));
+}
+
+/** The outcome and message of one check, before it is attributed to a resource. */
+export type CheckResult = Omit<PolicyResult, "urn">;
+
+/**
+ * Converts the checks of one resource to its results: one for each distinct message of a failed or undecided check, or
+ * else a single pass.
+ */
+export function toPolicyResults(urn: string, checks: readonly CheckResult[]): readonly PolicyResult[] {
+  const messages = new Set<string>();
+  const findings = checks.filter(({ outcome, message }) => {
+    if (outcome === "pass" || messages.has(message)) return false;
+    messages.add(message);
+    return true;
+  });
+  if (findings.length === 0) return [{ urn, outcome: "pass", message: "" }];
+  return findings.map(({ outcome, message, digest }) => ({ urn, outcome, message, ...(digest && { digest }) }));
+}
+
+/**
+ * Returns the checks of the best candidate, for requirements that one good candidate is enough to meet. A candidate
+ * that passes is better than an undecided one, which is better than one that fails.
+ */
+export function pickBestChecks(candidates: readonly (readonly CheckResult[])[]): readonly CheckResult[] {
+  return [...candidates].sort((a, b) => rankWorstOutcome(a) - rankWorstOutcome(b))[0] ?? [];
+}
+
+/** Returns 2 if any check failed, 1 if any is undecided, and 0 if all passed. */
+function rankWorstOutcome(checks: readonly CheckResult[]): number {
+  if (checks.some(({ outcome }) => outcome === "fail")) return 2;
+  return checks.some(({ outcome }) => outcome !== "pass") ? 1 : 0;
+}
+
+/** The result of a check that passed. */
+export const PASS: CheckResult = { outcome: "pass", message: "" };
+
+/** Returns the result of a check that failed. */
+export function fail(message: string): CheckResult {
+  return { outcome: "fail", message };
+}
+
+/** Returns the result of a check that could not be decided. */
+export function undecided(message: string): CheckResult {
+  return { outcome: "inconclusive", message };
+}
+
+/**
+ * Returns a pass if the condition is true, a failure if it is false, and an undecided result if it is unknown.
+ * `requirement` is the message, and states what must be true.
+ */
+export function requireThat(condition: MaybeUnknown<boolean>, requirement: string): CheckResult {
+  if (condition === UNKNOWN) return undecided(`${requirement}; whether it is so is not known`);
+  return condition ? PASS : fail(requirement);
+}
+
+/**
+ * Checks one property of a resource with a predicate. The result is undecided if the value is unknown or a hidden
+ * secret. `requirement` completes the message "<property> must …".
+ */
+export function checkProperty(
+  { props }: Pick<ResourceView, "props">,
+  path: PropertyPath | string,
+  isValid: (value: ResourceValue | undefined) => boolean,
+  requirement: string,
+): CheckResult {
+  const keys = typeof path === "string" ? [path] : path;
+  const value = getAtPath(props, ...keys);
+  if (isUnknownOrSecret(value)) return undecided(`${keys.join(".")} is not known`);
+  return isValid(value) ? PASS : fail(`${keys.join(".")} must ${requirement}`);
+}
+
+/** Returns whether a value is `true` or "true", because some properties store a boolean as a string. */
+export const isTrueValue = (value: ResourceValue | undefined): boolean => value === true || value === "true";
+export const isNotTrueValue = (value: ResourceValue | undefined): boolean => !isTrueValue(value);
+
+/**
+ * Runs a policy's evaluation, and turns an error into an undecided result, so that one broken policy doesn't hide the
+ * results of the others.
+ */
+export function evaluateSafely(urn: string, evaluate: () => readonly PolicyResult[]): readonly PolicyResult[] {
+  try {
+    return evaluate();
+  } catch (error) {
+    const kind = error instanceof Error ? error.constructor.name : typeof error;
+    return [{ urn, outcome: "inconclusive", message: `the rule itself failed (${kind}): please report it` }];
+  }
+}

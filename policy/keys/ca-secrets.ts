@@ -1,0 +1,238 @@
+/**
+ * Policies for the secrets with the keys of the cluster's CAs: who may read them, and whether reads are recorded and
+ * raise an alarm.
+ */
+
+import {
+  type CheckResult,
+  defineStackPolicy,
+  evaluateEach,
+  fail,
+  PASS,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import {
+  deniesEveryPrincipal,
+  isSingleRoleArn,
+  type ParsedIamStatement,
+  parseAllowStatements,
+  readResourcePolicyStatements,
+  statementAppliesToSecret,
+  statementCoversAction,
+} from "../identity/iam";
+import { statementRequiresMfa } from "../identity/role-trust";
+import {
+  checkEventRaisesAlarm,
+  listMatchingEventRules,
+  pickWorstCheck,
+  summarizeMissingAlarms,
+} from "../monitoring/security-alarms";
+import { buildSecretReadEvents, OWN_ACCOUNT_VALUE } from "../monitoring/security-events";
+import { isTrailLogging, recordsAllManagementEvents } from "../monitoring/trail";
+import { CLOUDTRAIL_TRAIL, IAM_ROLE, SECRET_VERSION, SECRETS_MANAGER_SECRET } from "../stack/aws-types";
+import { findClusterResource } from "../stack/cluster";
+import { getResourceTag, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
+import { areAllTrue, getAtPath, isAnyTrue, isUnknownOrSecret, type ResourceProperties } from "../stack/value";
+import { isAwsManagedKey, resolveKmsKeyReference } from "./kms-keys";
+import { detectSecretsInText } from "./plain-secrets";
+
+/** Matches the names that suggest a secret with a CA's key. It is used if the secret's value is hidden. */
+const CA_SECRET_NAME = /talos|machine[-_]?config|(?:kubernetes|k8s|cluster)[-_/]?ca\b|secrets[-_]?bundle/i;
+
+/**
+ * Returns the Secrets Manager secrets that may contain a key of the cluster's CAs: those with a private key, and those
+ * with a hidden value and a name or tag of the cluster. All values are hidden before deployment and in an exported
+ * state.
+ */
+export const listCaKeySecrets = memoizePerStack((stack): readonly ResourceView[] => {
+  if (findClusterResource(stack) === undefined) return [];
+  return stack.ofType(SECRETS_MANAGER_SECRET).filter((secret) => {
+    const values = stack
+      .referrers(secret, SECRET_VERSION, "secretId")
+      .resources.flatMap(({ props }) => [getAtPath(props, "secretString"), getAtPath(props, "secretBinary")]);
+    const known = values.filter((value) => typeof value === "string");
+    if (known.some((value) => detectSecretsInText(value).has("private key"))) return true;
+    const names = [secret.name, getAtPath(secret.props, "name"), getAtPath(secret.props, "namePrefix")];
+    const isOfCluster =
+      getResourceTag(secret, "palisade:role") !== undefined || names.some((name) => CA_SECRET_NAME.test(String(name)));
+    return known.length === 0 && isOfCluster;
+  });
+});
+
+/**
+ * Requires that CloudTrail records reads of the CA secrets. It has no result if the stack has no trail: another policy
+ * reports a missing trail, and what another stack's trail records is not known.
+ */
+export const caSecretReadsRecordedPolicy = defineStackPolicy({
+  id: "CRT-04",
+  name: "reads-of-the-authority-must-be-recorded",
+  since: "0.2.0",
+  statement: "CloudTrail records each read of a secret with the keys of the cluster's CAs",
+  severity: "high",
+  remediation: "Let CloudTrail record all management events, including those of KMS and Secrets Manager.",
+  evaluate: (stack) => {
+    const trails = stack
+      .ofType(CLOUDTRAIL_TRAIL)
+      .map((trail) => areAllTrue([isTrailLogging(trail), recordsAllManagementEvents(trail)]));
+    const cluster = findClusterResource(stack);
+    if (trails.length === 0 || cluster === undefined || listCaKeySecrets(stack).length === 0) return [];
+    return toPolicyResults(cluster.urn, [
+      requireThat(isAnyTrue(trails), "a trail must record all management events, which show who reads the CAs' keys"),
+    ]);
+  },
+});
+
+export const caSecretReadsRaiseAlarmPolicy = defineStackPolicy({
+  id: "CRT-04",
+  name: "reads-of-the-authority-by-others-must-raise-an-alarm",
+  since: "0.2.0",
+  statement: "An alarm is raised when anybody but the listed readers reads a secret with the keys of the cluster's CAs",
+  severity: "high",
+  remediation:
+    "Add an aws.cloudwatch.EventRule that matches GetSecretValue of the secret, by name and by ARN, for every principal except its readers. Its state must include calls that only read.",
+  evaluate: (stack) => {
+    const cluster = findClusterResource(stack);
+    const secrets = listCaKeySecrets(stack);
+    if (cluster === undefined || secrets.length === 0) return [];
+    const rules = buildSecretReadEvents(OWN_ACCOUNT_VALUE).flatMap((event) => listMatchingEventRules(stack, event));
+    const checks = secrets.map((secret) => ({
+      what: secret.name,
+      check: checkAlarmOnReads(stack, secret, [...new Set(rules)]),
+    }));
+    return toPolicyResults(cluster.urn, summarizeMissingAlarms(checks, "when somebody else reads"));
+  },
+});
+
+/**
+ * Checks that an event rule raises an alarm when a secret is read. Both the name and the ARN are tried, because a
+ * reader may use either, and CloudTrail records the one that was used.
+ */
+function checkAlarmOnReads(
+  stack: StackView,
+  { props }: ResourceView,
+  rules: ReturnType<typeof listMatchingEventRules>,
+): CheckResult {
+  const text = findSampleName(props);
+  const arn = getAtPath(props, "arn");
+  if (text === undefined) return undecided("its name is not known");
+  const ids = [text, ...(typeof arn === "string" ? [arn] : [])];
+  // The rules that mention this secret are tried first. If each secret has its own rule, testing every rule for every
+  // secret would take quadratic time.
+  const rulesNamingSecret = rules.filter(({ rule }) => String(getAtPath(rule.props, "eventPattern")).includes(text));
+  const checks = ids.flatMap(buildSecretReadEvents).map((event) => {
+    const firstAttempt = checkEventRaisesAlarm(stack, event, rulesNamingSecret);
+    return firstAttempt.outcome === "pass" ? firstAttempt : checkEventRaisesAlarm(stack, event, rules);
+  });
+  return pickWorstCheck(checks);
+}
+
+/** Returns a secret's name, or an example of a name if only `namePrefix` is known. */
+function findSampleName(props: ResourceProperties): string | undefined {
+  const name = getAtPath(props, "name");
+  if (typeof name === "string") return name;
+  const prefix = getAtPath(props, "namePrefix");
+  return typeof prefix === "string" ? `${prefix}example` : undefined;
+}
+
+/** The IAM action that reads a secret. Reading a batch of secrets also needs this permission for each one. */
+const READ_SECRET_ACTION = "secretsmanager:GetSecretValue";
+/** The KMS actions that reveal the plain text, or that let the caller pass on the permission to decrypt. */
+const DECRYPT_ACTIONS = ["kms:Decrypt", "kms:ReEncryptFrom", "kms:CreateGrant"];
+
+export const caSecretReadableByNamedRolesPolicy = defineStackPolicy({
+  id: "CRT-05",
+  name: "authority-must-be-read-by-named-roles-only",
+  since: "0.2.0",
+  statement: "Only named roles can read secrets with a CA's key, and users need MFA to assume them",
+  severity: "high",
+  remediation:
+    "Deny secretsmanager:GetSecretValue unless aws:PrincipalArn is one of the listed roles. In the key's policy let only these roles decrypt, and leave administration to the account root.",
+  evaluate: (stack) =>
+    evaluateEach(listCaKeySecrets(stack), (secret) => [
+      ...checkReaders(stack, secret),
+      ...checkSecretKeyPolicy(stack, secret),
+    ]),
+});
+
+/**
+ * Checks that a secret's resource policy lets only named roles read it, and that users need MFA to assume those roles.
+ */
+function checkReaders(stack: StackView, secret: ResourceView): readonly CheckResult[] {
+  const statements = readResourcePolicyStatements(stack, secret);
+  if (statements === "unknown") return [undecided("its policy is not known or not a policy document")];
+  const exemptArns =
+    statements === "absent" ? [] : statements.flatMap((statement) => findExemptReaders(statement, secret) ?? []);
+  if (exemptArns.length === 0)
+    return [fail("its policy must deny reading to all principals except named roles (aws:PrincipalArn)")];
+  // Roles are matched by name, because a role's ARN may not be known yet, while its name and path are.
+  const readers = stack.ofType(IAM_ROLE).filter(({ props }) => {
+    const name = getAtPath(props, "name");
+    return typeof name === "string" && exemptArns.some((arn) => arn.endsWith(`/${name}`));
+  });
+  return [
+    requireThat(exemptArns.every(isSingleRoleArn), "its policy lets more than named roles read it"),
+    ...readers.map(checkRoleRequiresMfa),
+  ];
+}
+
+/**
+ * Returns the principal ARNs that a statement exempts from its denial to read the secret. Returns undefined if the
+ * statement denies something else, or exempts more principals than it names.
+ */
+function findExemptReaders(statement: ParsedIamStatement, secret: ResourceView): readonly string[] | undefined {
+  const { allBut, conditions } = statement;
+  const [condition, ...others] = conditions;
+  const isDenial =
+    !allBut &&
+    deniesEveryPrincipal(statement) &&
+    statementAppliesToSecret(statement, secret) &&
+    statementCoversAction(statement, READ_SECRET_ACTION);
+  if (!isDenial || condition?.key !== "aws:principalarn" || others.length > 0) return undefined;
+  return /^(?:arn|string)not(?:equals|like)(?:ifexists)?$/.test(condition.operator) ? condition.values : undefined;
+}
+
+/**
+ * Checks that a role's trust policy requires MFA from users, because a role's session has no information about MFA.
+ * Federated principals are exempt, because the identity provider asks for MFA itself.
+ */
+function checkRoleRequiresMfa(role: ResourceView): CheckResult {
+  const statements = parseAllowStatements(getAtPath(role.props, "assumeRolePolicy"));
+  if (statements === undefined) return undecided(`it is not known who may assume role ${role.name}, which reads it`);
+  const userStatements = statements.filter(({ principals }) =>
+    principals.some(({ kind, name }) => kind !== "Service" && kind !== "Federated" && !isSingleRoleArn(name)),
+  );
+  return requireThat(
+    userStatements.every(statementRequiresMfa),
+    `users may assume role ${role.name}, which reads it, without MFA (aws:MultiFactorAuthPresent)`,
+  );
+}
+
+/** Checks that the KMS key of a secret lets only named roles decrypt. */
+function checkSecretKeyPolicy(stack: StackView, secret: ResourceView): readonly CheckResult[] {
+  const keyId = getAtPath(secret.props, "kmsKeyId");
+  // The AWS managed key passes, because exactly those who may read the secret can decrypt with it.
+  if (isAwsManagedKey(keyId)) return [PASS];
+  const [key] = resolveKmsKeyReference(stack, { on: secret, path: ["kmsKeyId"] }).resources;
+  if (key === undefined)
+    return [undecided(isUnknownOrSecret(keyId) ? "kmsKeyId is not known" : "kmsKeyId names no key of the stack")];
+  const statements = readResourcePolicyStatements(stack, key);
+  if (statements === "unknown") return [undecided(`the policy of its key ${key.name} is not known`)];
+  const isNamed = statements !== "absent" && statements.every(letsOnlyNamedRolesDecrypt);
+  return [requireThat(isNamed, `its key ${key.name} lets more than named roles decrypt`)];
+}
+
+/**
+ * Returns whether a key policy's statement lets only named roles decrypt. That is so if it allows no decryption, if its
+ * principals are named roles, or if a condition narrows them to named roles.
+ */
+function letsOnlyNamedRolesDecrypt(statement: ParsedIamStatement): boolean {
+  const { effect, principals, allPrincipalsBut, conditions } = statement;
+  const isNarrowed = conditions.some(
+    ({ operator, key, values }) =>
+      key === "aws:principalarn" && /^(?:arn|string)(?:equals|like)$/.test(operator) && values.every(isSingleRoleArn),
+  );
+  const decrypts = effect === "Allow" && DECRYPT_ACTIONS.some((action) => statementCoversAction(statement, action));
+  return !decrypts || isNarrowed || (!allPrincipalsBut && principals.every(({ name }) => isSingleRoleArn(name)));
+}

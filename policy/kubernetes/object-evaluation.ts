@@ -1,0 +1,111 @@
+/**
+ * Builds the policies that evaluate Kubernetes objects. They are stack policies, because an object may be part of a
+ * manifest or a list instead of being a resource.
+ */
+import {
+  type CheckResult,
+  defineStackPolicy,
+  fail,
+  PASS,
+  type PolicyMetadataArgs,
+  type PolicyResult,
+  type StackScopedPolicy,
+  toPolicyResults,
+} from "../definition";
+import { formatDocsPath } from "../spelling";
+import { ENVIRONMENT_COMPONENT_TYPE } from "../stack/environment";
+import { appendToMapList, type StackView } from "../stack/stack";
+import {
+  collectKubernetesObjects,
+  findPodSpec,
+  isKind,
+  type KubernetesObject,
+  type WorkloadPodSpec,
+} from "./kubernetes-objects";
+
+/**
+ * Runs a check on every Kubernetes object of the stack, and groups the results by resource. `check` returns an empty
+ * list for an object that the policy doesn't apply to.
+ */
+export function evaluateObjects(
+  stack: StackView,
+  check: (object: KubernetesObject) => readonly CheckResult[],
+): readonly PolicyResult[] {
+  const byUrn = new Map<string, CheckResult[]>();
+  for (const object of collectKubernetesObjects(stack).objects) {
+    for (const result of check(object)) appendToMapList(byUrn, object.resource.urn, result);
+  }
+  return [...byUrn].flatMap(([urn, checks]) => toPolicyResults(urn, checks));
+}
+
+/**
+ * Runs a check on every Kubernetes object like `evaluateObjects`, and also fails a Palisade cluster that has no add-ons
+ * yet.
+ */
+export function evaluateObjectsRequiringAddOns(
+  stack: StackView,
+  check: (object: KubernetesObject) => readonly CheckResult[],
+): readonly PolicyResult[] {
+  return [...evaluateObjects(stack, check), ...reportMissingAddOns(stack)];
+}
+
+/** Runs a check on every Pod and pod template of the stack, and fails a Palisade cluster that has no add-ons yet. */
+export function evaluatePodSpecs(
+  stack: StackView,
+  check: (pod: WorkloadPodSpec) => readonly CheckResult[],
+): readonly PolicyResult[] {
+  return evaluateObjectsRequiringAddOns(stack, (object) => {
+    const pod = findPodSpec(object);
+    return pod === undefined ? [] : [PASS, ...check(pod)];
+  });
+}
+
+type PolicyWithCheck<Checked> = PolicyMetadataArgs & { readonly check: (checked: Checked) => readonly CheckResult[] };
+
+/** Defines a stack policy that runs its check on every Kubernetes object. */
+export function defineObjectPolicy({ check, ...metadata }: PolicyWithCheck<KubernetesObject>): StackScopedPolicy {
+  return defineStackPolicy({ ...metadata, evaluate: (stack) => evaluateObjectsRequiringAddOns(stack, check) });
+}
+
+/** Defines a stack policy that runs its check on every Pod and pod template. */
+export function definePodPolicy({ check, ...metadata }: PolicyWithCheck<WorkloadPodSpec>): StackScopedPolicy {
+  return defineStackPolicy({ ...metadata, evaluate: (stack) => evaluatePodSpecs(stack, check) });
+}
+
+/**
+ * Returns a failure for a Palisade environment whose stack has no Kubernetes objects at all. A Palisade cluster always
+ * starts with its add-ons, so they must be missing, and no policy about objects can pass. Other stacks get no result,
+ * because a cluster's workloads may be in a separate stack.
+ */
+export function reportMissingAddOns(stack: StackView): readonly PolicyResult[] {
+  if (collectKubernetesObjects(stack).sources.length > 0) return [];
+  return stack
+    .ofType(ENVIRONMENT_COMPONENT_TYPE)
+    .flatMap(({ urn }) =>
+      toPolicyResults(urn, [fail("the stack has no Kubernetes objects: the cluster's add-ons are missing")]),
+    );
+}
+
+/**
+ * Reports the Kubernetes objects and Helm charts that can't be evaluated, so that the other policies need not repeat
+ * it.
+ */
+export const objectsVisibleInStackPolicy = defineStackPolicy({
+  id: "K8S-10",
+  name: "kubernetes-objects-must-be-in-the-stack",
+  since: "0.2.0",
+  statement: "Everything that the stack installs in the cluster is in the stack, where policies can check it",
+  severity: "high",
+  remediation: `Keep a Helm chart in the project, where Helm can render it, and give a ConfigGroup its objects as yaml or objs. Or review the chart yourself, and suppress the finding with its digest, which a remote chart has only with an exact version (${formatDocsPath("docs/guides/add-ons.md#your-own-charts")}).`,
+  evaluate: (stack) => [
+    ...collectKubernetesObjects(stack).sources.flatMap(({ resource, unseen }) =>
+      toPolicyResults(resource.urn, [PASS, ...unseen]),
+    ),
+    ...reportMissingAddOns(stack),
+  ],
+});
+
+/** Returns the stack's Kubernetes objects of the given kinds, which are written as "apps/Deployment" or "/Pod". */
+export function listObjectsOfKind(stack: StackView, ...kinds: readonly string[]): readonly KubernetesObject[] {
+  return collectKubernetesObjects(stack).objects.filter((object) => isKind(object, ...kinds));
+}

@@ -1,0 +1,147 @@
+/**
+ * Checks for RBAC permissions that are harmless in a team's namespace, but lead to cluster-admin in a wider scope. See
+ * also https://kubernetes.io/docs/concepts/security/rbac-good-practices.
+ */
+
+import { type CheckResult, fail } from "../definition";
+import type { NamedField } from "../machine-config/machine-config";
+import { getAtPath, isObjectValue, type ResourceValue, toValueList } from "../stack/value";
+import { getObjectField, type KubernetesObject, listElementFields } from "./kubernetes-objects";
+import { BindingScope, readAggregationSelectors } from "./role-bindings";
+
+const UPDATE_VERBS = ["update", "patch"];
+const WRITE_VERBS = ["create", ...UPDATE_VERBS];
+
+interface ScopedPermission {
+  /** The description of the permission, which follows "must not allow to" in a message. */
+  readonly what: string;
+  /** The narrowest scope of a role binding in which the permission is dangerous. */
+  readonly from: BindingScope;
+  /** The pattern for the API resources of the permission, which are written as "group/resource". */
+  readonly resources: RegExp;
+  readonly verbs: readonly string[];
+  /** Returns whether an RBAC rule is still dangerous if `resourceNames` limits it to this name. By default it is. */
+  readonly isDangerous?: (name: string) => boolean;
+}
+
+const SCOPED_PERMISSIONS: readonly ScopedPermission[] = [
+  {
+    what: "create or change workloads",
+    from: BindingScope.privileged,
+    resources:
+      /^(?:\/(?:pods|replicationcontrollers)|apps\/(?:daemonsets|deployments|replicasets|statefulsets)|batch\/(?:cronjobs|jobs))$/,
+    verbs: WRITE_VERBS,
+  },
+  {
+    what: "read Secrets",
+    from: BindingScope.system,
+    resources: /^\/secrets$/,
+    verbs: ["get", "list", "watch"],
+    isDangerous: (name) => name.startsWith("bootstrap-token-"),
+  },
+  // Writing Secrets is dangerous, because Kubernetes fills a Secret of the token type with a token of any service
+  // account in its namespace.
+  { what: "write Secrets", from: BindingScope.system, resources: /^\/secrets$/, verbs: WRITE_VERBS },
+  {
+    what: "change the add-ons' ConfigMaps",
+    from: BindingScope.system,
+    resources: /^\/configmaps$/,
+    verbs: UPDATE_VERBS,
+    isDangerous: (name) =>
+      /^(?:cilium-.*config|coredns|extension-apiserver-authentication|falco|falco-rules|log-forwarder.*)$/.test(name),
+  },
+  {
+    what: "change Cilium's settings",
+    from: BindingScope.system,
+    resources: /^cilium\.io\/ciliumnodeconfigs$/,
+    verbs: WRITE_VERBS,
+  },
+  {
+    what: "have Flux act as any service account",
+    from: BindingScope.system,
+    resources: /^(?:kustomize\.toolkit\.fluxcd\.io\/kustomizations|helm\.toolkit\.fluxcd\.io\/helmreleases)$/,
+    verbs: WRITE_VERBS,
+  },
+  // Changing Namespaces is dangerous in any scope, because a RoleBinding grants it for the binding's own Namespace.
+  {
+    what: "change Pod Security labels",
+    from: BindingScope.namespace,
+    resources: /^\/namespaces$/,
+    verbs: UPDATE_VERBS,
+  },
+  { what: "create privileged namespaces", from: BindingScope.cluster, resources: /^\/namespaces$/, verbs: ["create"] },
+  // A PersistentVolume may be a directory of the node, and Pod Security doesn't check PersistentVolumes.
+  {
+    what: "write PersistentVolumes",
+    from: BindingScope.cluster,
+    resources: /^\/persistentvolumes$/,
+    verbs: WRITE_VERBS,
+  },
+  // A Node's labels and taints decide which node gets a pod and its tokens, and its addresses decide where the API
+  // server looks for the kubelet.
+  { what: "write Nodes", from: BindingScope.cluster, resources: /^\/nodes(?:\/status)?$/, verbs: WRITE_VERBS },
+  {
+    what: "redirect API requests with APIServices",
+    from: BindingScope.cluster,
+    resources: /^apiregistration\.k8s\.io\/apiservices$/,
+    verbs: WRITE_VERBS,
+  },
+  {
+    what: "remove the network policies that protect the nodes",
+    from: BindingScope.cluster,
+    resources: /^cilium\.io\/ciliumclusterwidenetworkpolicies$/,
+    verbs: [...UPDATE_VERBS, "delete", "deletecollection"],
+  },
+];
+
+/**
+ * Checks that a role has no permission that is dangerous in the scope of its widest binding. Wildcards are not
+ * expanded, because a rule with a wildcard is already a finding in any scope.
+ */
+export function checkScopedPermissions(
+  role: KubernetesObject,
+  binding: KubernetesObject,
+  scope: BindingScope,
+): readonly CheckResult[] {
+  const name = binding.field === "" ? binding.resource.name : String(binding.name);
+  const where = `${describeScope(scope, binding)}, where ${binding.kind} ${name} grants it`;
+  const permissions = SCOPED_PERMISSIONS.filter(({ from }) => from <= scope);
+  const checks = listElementFields(getObjectField(role, "rules")).flatMap((rule) => {
+    const allowed = permissions.filter((permission) => grantsPermission(rule, permission)).map(({ what }) => what);
+    return allowed.length === 0 ? [] : fail(`${rule.field} must not allow to ${allowed.join(" or ")} ${where}`);
+  });
+  if (scope === BindingScope.namespace || !readAggregationSelectors(role).some(maySelectForeignRoles)) return checks;
+  const { field } = getObjectField(role, "aggregationRule");
+  return [...checks, fail(`${field} must match labels of your own, not roles of Kubernetes or an add-on, ${where}`)];
+}
+
+function describeScope(scope: BindingScope, binding: KubernetesObject): string {
+  if (scope === BindingScope.cluster) return "across the cluster";
+  if (scope === BindingScope.system) return `in ${String(binding.namespace)}`;
+  return scope === BindingScope.privileged ? "in a privileged namespace" : "in its namespace";
+}
+
+function grantsPermission(
+  { value: rule }: NamedField,
+  { resources, verbs, isDangerous = () => true }: ScopedPermission,
+): boolean {
+  const read = (field: string): readonly string[] => toValueList(getAtPath(rule, field)).map(String);
+  const names = toValueList(getAtPath(rule, "resourceNames"));
+  return (
+    read("apiGroups").some((group) => read("resources").some((name) => resources.test(`${group}/${name}`))) &&
+    read("verbs").some((verb) => verbs.includes(verb)) &&
+    (names.length === 0 || names.some((name) => typeof name !== "string" || isDangerous(name)))
+  );
+}
+
+/**
+ * Returns whether an aggregation selector may select a ClusterRole that is not in the stack, other than the parts of
+ * `view`.
+ */
+function maySelectForeignRoles(selector: ResourceValue): boolean {
+  const labels = getAtPath(selector, "matchLabels");
+  const isCommon = (key: string): boolean => /^app$|^k8s-app$|(?:kubernetes\.io|k8s\.io|helm\.sh)\//.test(key);
+  return (
+    !isObjectValue(labels) || Object.keys(labels).every((key) => isCommon(key) && !key.endsWith("/aggregate-to-view"))
+  );
+}

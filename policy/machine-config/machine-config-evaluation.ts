@@ -1,0 +1,241 @@
+/** Finds the Talos machine configurations in a stack's resources, and builds the policies that evaluate them. */
+
+import {
+  type CheckResult,
+  defineStackPolicy,
+  type PolicyMetadataArgs,
+  type PolicyResult,
+  type StackScopedPolicy,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { EC2_INSTANCE, LAUNCH_TEMPLATE } from "../stack/aws-types";
+import { type MachineConfigPolicyFacts, readMachineConfigPolicyFacts } from "../stack/environment";
+import { getOrCompute, getResourceTag, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
+import { isObjectValue, isUnknownOrSecret, type ResourceValue } from "../stack/value";
+import { MachineConfig, parseMachineConfigText, type TalosMinorVersion } from "./machine-config";
+
+/**
+ * A machine configuration in a resource, or the reason why it can't be evaluated. `name` is the property's path, or the
+ * configuration's name in Palisade's MachineConfigs component, and never a value. In a message, `problem` follows the
+ * name.
+ */
+export type EmbeddedMachineConfig =
+  | { readonly name: string; readonly config: MachineConfig }
+  | { readonly name: string; readonly problem: string };
+
+/** A resource's URN, with the machine configurations that were found in its properties. */
+export interface ResourceMachineConfigs {
+  readonly urn: string;
+  readonly configs: readonly EmbeddedMachineConfig[];
+}
+
+export const MACHINE_CONFIGS_COMPONENT_TYPE = "palisade:talos:MachineConfigs";
+/**
+ * Matches the types of the stack and of Palisade's components, which are skipped because their outputs repeat what
+ * their resources have.
+ */
+const SKIPPED_TYPES = /^(?:pulumi|palisade):/;
+const TALOS_PROVIDER = /^talos:machine\//;
+/** The minimum length of a machine configuration. Most string properties are shorter, and need not be parsed. */
+const MIN_CONFIG_LENGTH = 12;
+const USER_DATA = ["userData", "userDataBase64"] as const;
+const ROLE_TAG = "palisade:role";
+const HIDDEN_PROBLEM = "is not known, so it cannot be evaluated";
+
+/**
+ * The cache of `MachineConfig` objects by Talos version and parsed documents, because every policy reads the same ones.
+ */
+const configs = new Map<TalosMinorVersion | undefined, WeakMap<object, MachineConfig>>();
+
+/** Returns the machine configurations of a stack, grouped by resource. The result is cached per stack. */
+export const listMachineConfigsByResource = memoizePerStack((stack): readonly ResourceMachineConfigs[] => {
+  const facts = readMachineConfigPolicyFacts(stack);
+  const shown = stack.ofType(MACHINE_CONFIGS_COMPONENT_TYPE);
+  const carriers: ResourceMachineConfigs[] = [
+    ...stack.resources
+      .filter(({ type }) => !SKIPPED_TYPES.test(type))
+      .map((resource) => ({
+        urn: resource.urn,
+        configs: [...findConfigsInValue(resource.props, [], facts.contract), ...listHiddenConfigs(resource, facts)],
+      })),
+    ...shown.map((component) => readShownConfigs(component, facts)),
+  ];
+  if (shown.length > 0 || facts.shown === undefined) return carriers;
+  const missing = facts.shown.names.map((name) => ({ name, problem: "is not shown by any component" }));
+  return [...carriers, { urn: facts.shown.urn, configs: missing }];
+});
+
+/**
+ * Searches every string in a resource's properties for machine configurations, because many services can pass one to a
+ * node.
+ */
+function findConfigsInValue(
+  value: ResourceValue,
+  path: readonly (string | number)[],
+  contract: TalosMinorVersion | undefined,
+): readonly EmbeddedMachineConfig[] {
+  if (typeof value === "string")
+    return value.length < MIN_CONFIG_LENGTH ? [] : readConfig(path.join("."), value, contract);
+  if (Array.isArray(value))
+    return value.flatMap((item: ResourceValue, index) => findConfigsInValue(item, [...path, index], contract));
+  return isObjectValue(value)
+    ? Object.entries(value).flatMap(([key, child]) => findConfigsInValue(child, [...path, key], contract))
+    : [];
+}
+
+/**
+ * Returns problems for the hidden configurations that a node may get and that no other resource shows, and for a node
+ * that boots without a firewall. Every machine configuration policy reports them, because none can evaluate them.
+ */
+function listHiddenConfigs(
+  resource: ResourceView,
+  { shown }: MachineConfigPolicyFacts,
+): readonly EmbeddedMachineConfig[] {
+  const { type, props } = resource;
+  const hidden = (names: readonly string[]) =>
+    names.filter((name) => isUnknownOrSecret(props[name])).map((name) => ({ name, problem: HIDDEN_PROBLEM }));
+  if (TALOS_PROVIDER.test(type)) return hidden(["machineConfigurationInput", "machineConfiguration"]);
+  const isInstance = type === EC2_INSTANCE;
+  if (!isInstance && type !== LAUNCH_TEMPLATE) return [];
+  if (shown === undefined) return hidden(USER_DATA);
+  const role = getResourceTag(resource, ROLE_TAG);
+  const isWorker = type === LAUNCH_TEMPLATE && role === "worker";
+  const isNode = isWorker || (isInstance && role === "control-plane");
+  // A worker's user data may be unknown, because the MachineConfigs component shows its configuration. A control plane
+  // node's user data has only a firewall, and is known in a preview.
+  return [
+    ...(isNode && bootsWithoutFirewall(props) ? [NO_FIREWALL_PROBLEM] : []),
+    ...(isWorker ? [] : hidden(USER_DATA)),
+  ];
+}
+
+const NO_FIREWALL_PROBLEM = {
+  name: "userData",
+  problem: "is no configuration with a firewall, so the node would boot open to its network",
+};
+
+/**
+ * Returns whether a node's user data lacks a host firewall. If Talos finds no configuration in the user data, it waits
+ * in maintenance mode and accepts one from anybody.
+ */
+function bootsWithoutFirewall(props: ResourceView["props"]): boolean {
+  const userData = USER_DATA.map((name) => props[name]).filter((value) => (value ?? null) !== null);
+  return !userData.some((value) => {
+    if (typeof value !== "string") return true;
+    const text = parseMachineConfigText(value);
+    // Unreadable user data doesn't count as a missing firewall, because it is reported as unreadable already.
+    return text.kind === "documents"
+      ? text.documents.some(({ kind }) => kind === "NetworkDefaultActionConfig")
+      : text.kind === "unreadable";
+  });
+}
+
+/**
+ * Reads the configurations that Palisade's MachineConfigs component shows. They have no secrets, so every preview knows
+ * them. A missing configuration is reported, because it couldn't be evaluated before a deployment.
+ */
+function readShownConfigs(
+  { urn, props }: ResourceView,
+  { shown, contract }: MachineConfigPolicyFacts,
+): ResourceMachineConfigs {
+  const { documents } = props;
+  if (!isObjectValue(documents)) return { urn, configs: [{ name: "documents", problem: HIDDEN_PROBLEM }] };
+  const expected = shown?.names ?? [];
+  const names = [...new Set([...expected, ...Object.keys(documents)])];
+  return {
+    urn,
+    configs: names.flatMap((name): readonly EmbeddedMachineConfig[] => {
+      const text = documents[name];
+      if (text === undefined) return [{ name, problem: "is not shown, so it cannot be evaluated" }];
+      if (isUnknownOrSecret(text)) return [{ name, problem: HIDDEN_PROBLEM }];
+      const embedded = typeof text === "string" ? readConfig(name, text, contract) : [];
+      const role = name.startsWith("worker-") ? "worker" : "control-plane";
+      const isComplete = embedded.some((candidate) => "problem" in candidate || candidate.config.role === role);
+      return expected.includes(name) && !isComplete
+        ? [...embedded, { name, problem: "shows no complete configuration of its role" }]
+        : embedded;
+    }),
+  };
+}
+
+function readConfig(
+  name: string,
+  text: string,
+  contract: TalosMinorVersion | undefined,
+): readonly EmbeddedMachineConfig[] {
+  const parsed = parseMachineConfigText(text);
+  if (parsed.kind === "other") return [];
+  if (parsed.kind === "unreadable") return [{ name, problem: parsed.problem }];
+  const byDocuments = getOrCompute(configs, contract, () => new WeakMap());
+  const config = getOrCompute(byDocuments, parsed.documents, () => new MachineConfig(parsed.documents, contract));
+  return [config.problem === undefined ? { name, config } : { name, problem: config.problem }];
+}
+
+/** A check of machine configurations, with the selection of configurations that it applies to. */
+export interface MachineConfigCheck {
+  /**
+   * The configurations that the check applies to: those with a v1alpha1 document, those of control plane nodes, or any
+   * set of Talos documents.
+   */
+  readonly of: "complete" | "control-plane" | "any";
+  /** The Talos version to which the check is limited. By default it applies to every version. */
+  readonly contract?: TalosMinorVersion | undefined;
+  /**
+   * Checks one configuration. Its messages begin with the field, and the configuration's name is put before them later.
+   */
+  check(config: MachineConfig, facts: MachineConfigPolicyFacts): readonly CheckResult[];
+}
+
+/**
+ * Runs a check on the stack's machine configurations, and groups the results by resource. A configuration that a
+ * resource has twice is reported once. One that can't be read is undecided for every policy.
+ */
+export function evaluateMachineConfigs(
+  stack: StackView,
+  { of, contract, check }: MachineConfigCheck,
+): readonly PolicyResult[] {
+  const facts = readMachineConfigPolicyFacts(stack);
+  const resultsByConfig = new Map<MachineConfig, readonly CheckResult[]>();
+  const checkOnce = (config: MachineConfig) => getOrCompute(resultsByConfig, config, () => check(config, facts));
+  const isSelected = (config: MachineConfig): boolean => {
+    if (contract !== undefined && config.contract !== contract) return false;
+    if (of === "any") return true;
+    return of === "complete" ? config.role !== undefined : config.role === of;
+  };
+  return listMachineConfigsByResource(stack).flatMap(({ urn, configs }) => {
+    const reported = new Set<MachineConfig>();
+    const selected = configs.filter((embedded) => {
+      if (!("config" in embedded)) return true;
+      if (!isSelected(embedded.config) || reported.has(embedded.config)) return false;
+      reported.add(embedded.config);
+      return true;
+    });
+    if (selected.length === 0) return [];
+    const checks = selected.flatMap((embedded) =>
+      "config" in embedded
+        ? checkOnce(embedded.config).map(({ outcome, message }) => ({
+            outcome,
+            message: `${embedded.name}: ${message}`,
+          }))
+        : [undecided(`${embedded.name} ${embedded.problem}`)],
+    );
+    return toPolicyResults(urn, checks);
+  });
+}
+
+/**
+ * Defines a stack policy that checks Talos machine configurations. By default, it applies to complete configurations,
+ * which have a v1alpha1 document.
+ */
+export function defineMachineConfigPolicy({
+  of = "complete",
+  contract,
+  check,
+  ...metadata
+}: PolicyMetadataArgs & Partial<MachineConfigCheck> & Pick<MachineConfigCheck, "check">): StackScopedPolicy {
+  return defineStackPolicy({
+    ...metadata,
+    evaluate: (stack) => evaluateMachineConfigs(stack, { of, contract, check }),
+  });
+}

@@ -1,0 +1,230 @@
+/** Checks the access methods for users, which must be a Client VPN endpoint or a bastion behind Session Manager. */
+
+import {
+  type CheckResult,
+  checkProperty,
+  defineResourcePolicy,
+  defineStackPolicy,
+  evaluateEach,
+  fail,
+  isNotTrueValue,
+  isTrueValue,
+  PASS,
+  type PolicyResult,
+  requireThat,
+  toPolicyResults,
+  undecided,
+} from "../definition";
+import { readResourceCidrBlocks } from "../reachability/network";
+import { allowsAlmostAllPorts, allowsAnyPortOf, portRangeToTraffic } from "../reachability/traffic";
+import { CLIENT_VPN_ENDPOINT, EC2_INSTANCE, VPC, VPN_AUTHORIZATION } from "../stack/aws-types";
+import { readMachineConfigPolicyFacts } from "../stack/environment";
+import type { ResourceView, StackView } from "../stack/stack";
+import {
+  getAtPath,
+  isUnknownOrSecret,
+  type MaybeUnknown,
+  parseBooleanValue,
+  type ResourceValue,
+  toValueList,
+  UNKNOWN,
+} from "../stack/value";
+import { parseYamlDocuments } from "../stack/yaml-documents";
+import { blockContains, parseCidrBlock } from "./cidr-block";
+import { isBastion, listClusterPartInterfaces } from "./interfaces";
+import { listSecurityGroupRules, type ParsedSecurityGroupRule } from "./security-group-rules";
+
+const SSM_DOCUMENT_TYPE = "aws:ssm/document:Document";
+const CERTIFICATE_AUTHENTICATION_TYPES = ["certificate-authentication"];
+/** The Client VPN authentication types that identify the user and the user's groups. */
+const SIGN_ON_AUTHENTICATION_TYPES = ["federated-authentication", "directory-service-authentication"];
+/** Returns whether a Client VPN endpoint requires one of the given authentication types. */
+function authenticatesBy({ props }: ResourceView, types: readonly string[]): MaybeUnknown<boolean> {
+  const configuredTypes = toValueList(getAtPath(props, "authenticationOptions")).map((option) =>
+    getAtPath(option, "type"),
+  );
+  if (configuredTypes.some((type) => typeof type === "string" && types.includes(type))) return true;
+  return configuredTypes.some(isUnknownOrSecret) ? UNKNOWN : false;
+}
+
+export const userAccessAuthenticatedPolicy = defineResourcePolicy({
+  id: "INF-15",
+  name: "way-in-must-ask-who-comes",
+  since: "0.2.0",
+  statement: "Users connect through a VPN with single sign-on and logs, or through Session Manager",
+  severity: "high",
+  references: ["AWS FSBP EC2.51"],
+  remediation:
+    "Give the Client VPN certificate-authentication and federated-authentication, a connection log and splitTunnel: true; give a bastion an instance profile for Session Manager and no public address.",
+  types: [CLIENT_VPN_ENDPOINT, EC2_INSTANCE],
+  check: (resource) => {
+    if (resource.type === CLIENT_VPN_ENDPOINT) return checkVpn(resource);
+    return isBastion(resource) ? checkBastion(resource) : undefined;
+  },
+});
+
+function checkVpn(endpoint: ResourceView): readonly CheckResult[] {
+  const checkRequires = (types: readonly string[], what: string) => {
+    const isRequired = authenticatesBy(endpoint, types);
+    if (isRequired === UNKNOWN) return undecided(`it is not known whether authenticationOptions ask for ${what}`);
+    return requireThat(isRequired, `authenticationOptions must ask for ${what}`);
+  };
+  return [
+    checkRequires(CERTIFICATE_AUTHENTICATION_TYPES, "a client certificate"),
+    checkRequires(SIGN_ON_AUTHENTICATION_TYPES, "a sign-on (federated or by a directory)"),
+    checkProperty(endpoint, ["connectionLogOptions", "enabled"], isTrueValue, "be true"),
+    // A `splitTunnel` of false fails even if it is intended, because the provider also fills in false when the program
+    // sets nothing.
+    checkProperty(endpoint, "splitTunnel", isTrueValue, "be true: all traffic of a client would go through the VPC"),
+  ];
+}
+
+function checkBastion(bastion: ResourceView): readonly CheckResult[] {
+  const isGiven = (profile: ResourceValue | undefined) => profile !== undefined;
+  return [
+    checkProperty(
+      bastion,
+      "associatePublicIpAddress",
+      isNotTrueValue,
+      "be false: Session Manager needs no public address",
+    ),
+    isUnknownOrSecret(getAtPath(bastion.props, "iamInstanceProfile"))
+      ? PASS
+      : checkProperty(bastion, "iamInstanceProfile", isGiven, "be set: Session Manager needs it"),
+  ];
+}
+
+export const userConnectionsLoggedPolicy = defineResourcePolicy({
+  id: "MON-10",
+  name: "connections-of-people-must-be-logged",
+  since: "0.2.0",
+  statement: "VPN connections and Session Manager shells are logged",
+  severity: "medium",
+  references: ["AWS FSBP EC2.51"],
+  remediation: "Set connectionLogOptions, and a log group or bucket in the inputs of a session document.",
+  types: [CLIENT_VPN_ENDPOINT, SSM_DOCUMENT_TYPE],
+  check: (resource) => {
+    if (resource.type === CLIENT_VPN_ENDPOINT) return [checkVpnLog(resource)];
+    return getAtPath(resource.props, "documentType") === "Session" ? [checkSession(resource)] : undefined;
+  },
+});
+
+function checkVpnLog({ props }: ResourceView): CheckResult {
+  const enabled = parseBooleanValue(getAtPath(props, "connectionLogOptions", "enabled"));
+  if (isUnknownOrSecret(enabled)) return undecided("connectionLogOptions.enabled is not known");
+  return requireThat(
+    enabled === true && (getAtPath(props, "connectionLogOptions", "cloudwatchLogGroup") ?? "") !== "",
+    "connectionLogOptions must be enabled and name a log group",
+  );
+}
+
+/**
+ * Checks that a Session Manager document logs sessions to a log group or a bucket. Port forwarding is exempt, because
+ * it has no text to log and CloudTrail records who opened it.
+ */
+function checkSession({ props }: ResourceView): CheckResult {
+  const content = getAtPath(props, "content");
+  const read = typeof content === "string" ? parseYamlDocuments(content) : { problem: "is not known" };
+  if ("problem" in read) return undecided(`content ${read.problem}`);
+  const [document] = read.documents;
+  const logDestinations = ["cloudWatchLogGroupName", "s3BucketName"].map(
+    (name) => getAtPath(document, "inputs", name) ?? "",
+  );
+  return requireThat(
+    getAtPath(document, "sessionType") === "Port" || logDestinations.some((destination) => destination !== ""),
+    "content must name a log group or bucket for what is typed",
+  );
+}
+
+/**
+ * The shortest prefix length that a VPN authorization rule may name. A wider CIDR block is more than one environment.
+ */
+const MIN_VPN_PREFIX_LENGTH = 16;
+const REMOTE_LOGIN_PORTS = [
+  { name: "SSH (22/tcp)", port: 22 },
+  { name: "Remote Desktop (3389/tcp)", port: 3389 },
+] as const;
+
+export const userAccessLimitedPolicy = defineStackPolicy({
+  id: "INF-15",
+  name: "way-in-must-be-narrow",
+  since: "0.2.0",
+  statement: "A VPN admits named groups to named networks, bastions have no ingress, and nothing opens SSH or RDP",
+  severity: "high",
+  remediation:
+    "Authorize one group for single subnet tiers; remove rules to bastions and SSH: Session Manager needs none.",
+  evaluate: (stack) => {
+    const rules = listSecurityGroupRules(stack).filter(({ direction }) => direction === "ingress");
+    return [
+      ...evaluateEach(stack.ofType(VPN_AUTHORIZATION), (rule) => [
+        checkAuthorizedNetwork(stack, rule),
+        checkAuthorizedGroup(stack, rule),
+      ]),
+      ...evaluateBastionIngress(stack, rules),
+      ...rules.flatMap((rule) => toPolicyResults(rule.resource.urn, checkRemoteLoginPorts(rule))),
+    ];
+  },
+});
+
+/**
+ * Checks that a VPN authorization rule names a network that is no wider than /16 and does not contain an entire VPC.
+ */
+function checkAuthorizedNetwork(stack: StackView, rule: ResourceView): CheckResult {
+  const block = parseCidrBlock(rule.props["targetNetworkCidr"]);
+  if (block === undefined) return undecided("targetNetworkCidr is not known");
+  const vpcs = [
+    readMachineConfigPolicyFacts(stack).vpcBlock ?? [],
+    ...stack.ofType(VPC).map(readResourceCidrBlocks),
+  ].flat();
+  return requireThat(
+    block.prefix >= MIN_VPN_PREFIX_LENGTH && !vpcs.some((vpc) => blockContains(block, vpc)),
+    "targetNetworkCidr must be a part of the VPC, not all of it or more",
+  );
+}
+
+/**
+ * Checks that a VPN authorization rule names a user group. A VPN with only certificates passes here, because
+ * certificates carry no group and its missing sign-on is reported on the VPN endpoint.
+ */
+function checkAuthorizedGroup(stack: StackView, rule: ResourceView): CheckResult {
+  const group = getAtPath(rule.props, "accessGroupId");
+  if (isUnknownOrSecret(group)) return undecided("accessGroupId is not known");
+  if (group !== undefined && group !== "") return PASS;
+  const [endpoint] = stack.refer(rule, ["clientVpnEndpointId"], CLIENT_VPN_ENDPOINT).resources;
+  const signsOn = endpoint === undefined ? UNKNOWN : authenticatesBy(endpoint, SIGN_ON_AUTHENTICATION_TYPES);
+  if (signsOn === UNKNOWN)
+    return undecided("has no accessGroupId, and it is not known whether its VPN asks for a sign-on, which has groups");
+  return requireThat(!signsOn, "accessGroupId must name a group: without it everybody who can sign on is let in");
+}
+
+/**
+ * Checks that no security group of an administration instance, such as a bastion, has an ingress rule with a source.
+ */
+function evaluateBastionIngress(stack: StackView, rules: readonly ParsedSecurityGroupRule[]): readonly PolicyResult[] {
+  const open = new Set(rules.filter(({ peers }) => peers.length > 0).map(({ group }) => group));
+  return listClusterPartInterfaces(stack)
+    .filter(({ part, kind }) => part === "administration" && kind === "node")
+    .flatMap(({ resources, groups }) =>
+      toPolicyResults(resources.at(-1)?.urn ?? "", [
+        ...(groups?.resources ?? [])
+          .filter((group) => open.has(group))
+          .map(({ name }) => fail(`its security group ${name} lets somebody in; Session Manager needs no rule`)),
+        ...(groups?.external || groups?.unknown
+          ? [undecided("a security group of it is not in the stack or not known")]
+          : []),
+      ]),
+    );
+}
+
+/**
+ * Checks that an ingress rule opens neither SSH nor Remote Desktop. A rule that opens every port passes here, because
+ * `ingress-must-list-its-ports` evaluates it.
+ */
+function checkRemoteLoginPorts(rule: ParsedSecurityGroupRule): readonly CheckResult[] {
+  if (rule.peers.length === 0 || allowsAlmostAllPorts(rule.ports) === true) return [PASS];
+  return REMOTE_LOGIN_PORTS.map(({ name, port }) => {
+    const open = allowsAnyPortOf(rule.ports, portRangeToTraffic("tcp", port, port));
+    if (open === undefined) return undecided(`protocol or ports are not known, so ${name} may be open`);
+    return requireThat(!open, `opens ${name}; users connect by VPN or Session Manager`);
+  });
+}

@@ -1,0 +1,346 @@
+/**
+ * Finds the pairs of hosts that may communicate and the traffic that gets through, and explains which rule or route
+ * opens or blocks a path.
+ */
+
+import type { ResourceView } from "../stack/stack";
+import type { ListenerForwardingRoute } from "./balancers";
+import { DESTINATION_ROLE_PREFIX } from "./managed-services";
+import type { ExternalHost, InternalHost, NetworkModel } from "./network";
+import {
+  buildGatewayEndpointPath,
+  buildInboundPaths,
+  buildInternalPath,
+  buildLoadBalancerPaths,
+  buildOutboundPaths,
+} from "./paths";
+import type { RemoteHost } from "./security-groups";
+import {
+  ALL_TCP_TRAFFIC,
+  ALL_TRAFFIC,
+  combineAlternativePaths,
+  computeReachableTraffic,
+  intersectTraffic,
+  isTrafficEmpty,
+  markTrafficUncertain,
+  type NetworkPath,
+  NO_REACHABLE_TRAFFIC,
+  NON_TCP_TRAFFIC,
+  type ReachableTraffic,
+  type TrafficFilter,
+  type TrafficFilterRule,
+  type TrafficSet,
+  trafficContains,
+  trafficOverlaps,
+} from "./traffic";
+
+/** The source or destination of a network flow, inside or outside the stack. */
+export type NetworkHost = InternalHost | ExternalHost;
+
+/** A source host and a destination host, with the traffic that gets from one to the other. */
+export interface HostPair {
+  readonly from: NetworkHost;
+  readonly to: NetworkHost;
+  readonly outcome: ReachableTraffic;
+  /** The part of the path behind a load balancer. It is absent if the hosts connect directly. */
+  readonly forwarded?: LoadBalancedFlow;
+}
+
+/**
+ * The flow from a load balancer to a target that a client reaches through it. The target's port may differ from the
+ * port that the client called.
+ */
+export interface LoadBalancedFlow {
+  readonly balancer: InternalHost;
+  readonly forward: ListenerForwardingRoute;
+  readonly target: InternalHost;
+  readonly paths: readonly NetworkPath[];
+  /** The traffic that reaches the target. Its `works` assumes that the client's request reaches the listener. */
+  readonly outcome: ReachableTraffic;
+}
+
+/** Returns a host's name for messages, such as "worker" or "internet". */
+export function getHostDisplayName(end: NetworkHost): string {
+  return ("place" in end ? end.place.name : end.name).replace(DESTINATION_ROLE_PREFIX, "");
+}
+
+/**
+ * Returns the possible paths between two hosts, of which packets take one. The list is empty if both hosts are outside
+ * the stack.
+ */
+export function listPathsBetweenHosts(
+  network: NetworkModel,
+  from: NetworkHost,
+  to: NetworkHost,
+): readonly NetworkPath[] {
+  if ("place" in from) {
+    if ("place" in to) return [buildInternalPath(network, from, to)];
+    return to.far.service === undefined
+      ? buildOutboundPaths(network, from, to)
+      : [buildGatewayEndpointPath(network, from, to)];
+  }
+  return "place" in to ? buildInboundPaths(network, from, to) : [];
+}
+
+/**
+ * Returns the hosts that can open connections: all except those that only listen, such as endpoints and AWS services.
+ */
+export function listSourceHosts({ spots, outside }: NetworkModel): readonly NetworkHost[] {
+  return [
+    ...spots.filter(({ place }) => place.kind !== "endpoint"),
+    ...outside.filter(({ far }) => far.service === undefined),
+  ];
+}
+
+/**
+ * Returns the hosts that can accept connections: all except those that only call, such as Lambda functions and VPN
+ * clients.
+ */
+export function listDestinationHosts({ spots, outside }: NetworkModel): readonly NetworkHost[] {
+  return [...spots.filter(({ place }) => place.kind !== "caller" && place.kind !== "vpn-clients"), ...outside];
+}
+
+/**
+ * Returns the pairs of hosts between which traffic flows or may flow, and those that `isAskedFor` selects, because all
+ * pairs would be too many. Pairs that connect through a load balancer come last.
+ */
+export function findReachableHostPairs(
+  network: NetworkModel,
+  from: readonly NetworkHost[],
+  to: readonly NetworkHost[],
+  isAskedFor: (from: NetworkHost, to: NetworkHost) => boolean = () => false,
+): readonly HostPair[] {
+  const direct: HostPair[] = [];
+  for (const caller of from) {
+    for (const called of to) {
+      if (!isPossiblePair(caller, called)) continue;
+      const outcome = computeTrafficBetween(network, caller, called);
+      if (outcome !== NO_REACHABLE_TRAFFIC || isAskedFor(caller, called))
+        direct.push({ from: caller, to: called, outcome });
+    }
+  }
+  return [...direct, ...direct.flatMap((pair) => listForwardedPairs(network, pair))];
+}
+
+/** Returns whether a connection between two hosts makes sense at all, before any rule or route is considered. */
+function isPossiblePair(from: NetworkHost, to: NetworkHost): boolean {
+  // An external destination needs an internal source other than a load balancer, which only calls targets inside the
+  // stack.
+  if (!("place" in to)) return "place" in from && from.place.kind !== "balancer";
+  return !("place" in from) || from.place !== to.place || to.place.several;
+}
+
+function computeTrafficBetween(network: NetworkModel, from: NetworkHost, to: NetworkHost): ReachableTraffic {
+  // Security groups are checked before any path is built, because they block most pairs of hosts.
+  if (!securityGroupsMayAllow(network, from, to)) return NO_REACHABLE_TRAFFIC;
+  const outcome = combineAlternativePaths(listPathsBetweenHosts(network, from, to).map(computeReachableTraffic));
+  return isTrafficEmpty(outcome.can.maybe) ? NO_REACHABLE_TRAFFIC : outcome;
+}
+
+/** Returns whether the source's egress rules and the destination's ingress rules may have any port in common. */
+function securityGroupsMayAllow({ groups }: NetworkModel, from: NetworkHost, to: NetworkHost): boolean {
+  if ("place" in from && !groups.mayPass(from.place, "egress", to.far)) return false;
+  if ("place" in to && !groups.mayPass(to.place, "ingress", from.far)) return false;
+  const out = "place" in from ? groups.gate(from.place, "egress", to.far).passes.maybe : ALL_TRAFFIC;
+  return (
+    !isTrafficEmpty(out) &&
+    trafficOverlaps(out, "place" in to ? groups.gate(to.place, "ingress", from.far).passes.maybe : ALL_TRAFFIC)
+  );
+}
+
+/**
+ * Returns the pairs of a client and the targets that it reaches, if the given pair's destination is a load balancer.
+ */
+function listForwardedPairs(network: NetworkModel, { from, to, outcome }: HostPair): readonly HostPair[] {
+  if (!("place" in to) || to.place.kind !== "balancer" || isTrafficEmpty(outcome.can.maybe)) return [];
+  return listForwardedFlows(network, from.far, to, outcome).map((forwarded) => ({
+    from,
+    to: forwarded.target,
+    outcome: forwarded.outcome,
+    forwarded,
+  }));
+}
+
+/**
+ * Returns the flows that a load balancer forwards for a client. `incoming` is the client's traffic that reaches the
+ * listeners. If a target is itself a load balancer, its flows are included too.
+ */
+function listForwardedFlows(
+  network: NetworkModel,
+  caller: RemoteHost,
+  balancer: InternalHost,
+  incoming: ReachableTraffic,
+  before: ReadonlySet<InternalHost> = new Set(),
+): readonly LoadBalancedFlow[] {
+  const seen = new Set(before).add(balancer);
+  return network.forwards
+    .filter((forward) => balancer.place.resources.includes(forward.balancer) && forward.targets !== undefined)
+    .flatMap((forward) => {
+      if (!trafficOverlaps(incoming.can.maybe, forward.listens.maybe)) return [];
+      const reachesListener = trafficOverlaps(incoming.can.sure, forward.listens.sure);
+      return network.spots.flatMap((target): readonly LoadBalancedFlow[] => {
+        const paths = buildLoadBalancerPaths(network, caller, balancer, forward, target);
+        if (paths.length === 0) return [];
+        const arrives = combineAlternativePaths(paths.map(computeReachableTraffic));
+        const outcome = reachesListener ? arrives : { ...arrives, can: markTrafficUncertain(arrives.can) };
+        const more = target.place.kind === "balancer" && !seen.has(target) && !isTrafficEmpty(outcome.can.maybe);
+        const own = { balancer, forward, target, paths, outcome };
+        return more ? [own, ...listForwardedFlows(network, caller, target, outcome, seen)] : [own];
+      });
+    });
+}
+
+/** The effect of one filter on a network path, such as a security group or a route table, on the ports in question. */
+export interface NetworkPathStep {
+  /**
+   * The kind of filter, such as "egress rules of security group". A kind appears again for the path from a load
+   * balancer to its target.
+   */
+  readonly what: string;
+  /** The resource that has the rules, routes or listeners, such as a security group or a subnet. */
+  readonly on: ResourceView | undefined;
+  /** The rule, route or listener that allows or blocks the traffic at this step. */
+  readonly by: ResourceView | undefined;
+  /** True if the step applies to the replies instead of the requests. */
+  readonly answers: boolean;
+  /**
+   * Whether the traffic passes this step. "assumed" means that somebody else manages the filter, so it counts as open.
+   */
+  readonly state: "open" | "assumed" | "closed" | "undecided";
+  readonly reason?: string;
+  /** The requested ports that pass this step. For a closed step, these are the ports that it blocks. */
+  readonly traffic: TrafficSet;
+}
+
+/**
+ * Traces some ports along a path, and returns the steps until the traffic is blocked. If `serving` is true, ports that
+ * are open only for health checks count as closed.
+ */
+function tracePath(
+  { requests, answers, clientPorts }: NetworkPath,
+  asked: TrafficSet,
+  serving: boolean,
+): readonly NetworkPathStep[] {
+  const steps: NetworkPathStep[] = [];
+  let left: TrafficSet = asked;
+  for (const trafficFilter of requests) {
+    const { sure, maybe } = serving ? (trafficFilter.serves ?? trafficFilter.passes) : trafficFilter.passes;
+    const passed = intersectTraffic(left, maybe);
+    const traffic = isTrafficEmpty(passed) ? left : passed;
+    steps.push({
+      ...describeStep(trafficFilter, traffic, false, !isTrafficEmpty(passed), trafficOverlaps(left, sure)),
+      traffic,
+    });
+    if (isTrafficEmpty(passed)) return steps;
+    left = passed;
+  }
+  if (!trafficOverlaps(left, ALL_TCP_TRAFFIC)) return steps;
+  for (const trafficFilter of answers) {
+    const ports = trafficFilter.clientPorts ?? clientPorts;
+    const open = trafficContains(trafficFilter.passes.maybe, ports);
+    steps.push({
+      ...describeStep(trafficFilter, ports, true, open, trafficContains(trafficFilter.passes.sure, ports)),
+      traffic: left,
+    });
+    if (!open && !trafficOverlaps(left, NON_TCP_TRAFFIC)) return steps;
+  }
+  return steps;
+}
+
+/** Describes what a filter does to some traffic, and finds the rule that is responsible. */
+function describeStep(
+  trafficFilter: TrafficFilter,
+  traffic: TrafficSet,
+  answers: boolean,
+  open: boolean,
+  surely: boolean,
+): Omit<NetworkPathStep, "traffic"> {
+  const decides = (filterRule: TrafficFilterRule) => {
+    const isAllowRule = filterRule.denies !== true;
+    return isAllowRule === open && trafficOverlaps(filterRule.passes.maybe, traffic);
+  };
+  return {
+    what: trafficFilter.what,
+    on: trafficFilter.resource,
+    by: trafficFilter.openers.find(decides)?.resource,
+    answers,
+    state: toStepState(trafficFilter, open, surely),
+    ...(trafficFilter.reason === undefined || surely ? {} : { reason: trafficFilter.reason }),
+  };
+}
+
+function toStepState(
+  { isAssumed }: TrafficFilter,
+  mayBeOpen: boolean,
+  isCertainlyOpen: boolean,
+): NetworkPathStep["state"] {
+  if (isAssumed) return "assumed";
+  if (isCertainlyOpen) return "open";
+  return mayBeOpen ? "undecided" : "closed";
+}
+
+/**
+ * Traces some ports between two hosts, and returns the steps. If a load balancer is in between, the steps to its
+ * listener come first, on the listener's port. Of several possible paths, the one that leads furthest is used.
+ */
+export function traceStepsBetweenHosts(
+  network: NetworkModel,
+  { from, to, forwarded }: HostPair,
+  traffic: TrafficSet,
+  serving = false,
+): readonly NetworkPathStep[] {
+  if (forwarded === undefined) return traceFurthestPath(listPathsBetweenHosts(network, from, to), traffic, serving);
+  const { balancer, forward, paths } = forwarded;
+  return [
+    ...traceFurthestPath(listPathsBetweenHosts(network, from, balancer), forward.listens.maybe, serving),
+    ...traceFurthestPath(paths, traffic, serving),
+  ];
+}
+
+/** Returns the steps of the first path that is not blocked, or else of the path with the most steps. */
+function traceFurthestPath(
+  paths: readonly NetworkPath[],
+  traffic: TrafficSet,
+  serving: boolean,
+): readonly NetworkPathStep[] {
+  const traces = paths.map((path) => tracePath(path, traffic, serving));
+  const closed = (steps: readonly NetworkPathStep[]) => steps.some(({ state }) => state === "closed");
+  return traces.find((steps) => !closed(steps)) ?? traces.toSorted((a, b) => b.length - a.length)[0] ?? [];
+}
+
+/**
+ * Returns the steps whose rules, routes or listeners open a path, each resource once. Steps for replies are left out,
+ * and so are network ACLs if something more specific also opens the path.
+ */
+export function listStepsThatOpenPath(steps: readonly NetworkPathStep[]): readonly NetworkPathStep[] {
+  const seen = new Set<ResourceView>();
+  const opened: NetworkPathStep[] = [];
+  for (const candidate of steps) {
+    const { by, answers } = candidate;
+    if (by === undefined || answers || seen.has(by)) continue;
+    seen.add(by);
+    opened.push(candidate);
+  }
+  const narrow = opened.filter(({ what }) => !what.endsWith("network ACL"));
+  return narrow.length > 0 ? narrow : opened;
+}
+
+/** Returns the step that a user should change to close a path: the last security group rule, or else the last step. */
+export function pickStepToChange(opened: readonly NetworkPathStep[]): NetworkPathStep | undefined {
+  return opened.findLast(({ what }) => what.endsWith("security group")) ?? opened.at(-1);
+}
+
+/** Returns the step that blocks a path, or else the first step that is undecided. */
+export function findBlockingStep(steps: readonly NetworkPathStep[]): NetworkPathStep | undefined {
+  return steps.find(({ state }) => state === "closed") ?? steps.find(({ state }) => state === "undecided");
+}
+
+/** Describes a step of a path for messages, such as "ingress rules of network ACL nodes (deny-ssh)". */
+export function describePathStep({ what, on, by, answers, reason }: NetworkPathStep): string {
+  const where = `${what}${on === undefined ? "" : ` ${on.name}`}`;
+  return [
+    answers ? `${where}, for answers` : where,
+    ...(by === undefined || by === on ? [] : [` (${by.name})`]),
+    ...(reason === undefined ? [] : [`: ${reason}`]),
+  ].join("");
+}

@@ -1,0 +1,297 @@
+/**
+ * Compares the flows that a stack's network allows with the port matrix. The analysis runs once for each stack, and all
+ * policies share it.
+ */
+import {
+  type DeclaredPortMatrix,
+  findEnvironmentComponent,
+  readDeclaredPortMatrix,
+  readPolicyFacts,
+} from "../stack/environment";
+import { getOrCompute, memoizePerStack, type ResourceView, type StackView } from "../stack/stack";
+import {
+  findReachableHostPairs,
+  getHostDisplayName,
+  type HostPair,
+  type LoadBalancedFlow,
+  listDestinationHosts,
+  listSourceHosts,
+  type NetworkHost,
+} from "./host-pairs";
+import { listDestinationRoles } from "./managed-services";
+import { type ExternalHost, type NetworkInterfaceGroup, NetworkModel } from "./network";
+import {
+  intersectTraffic,
+  isTrafficEmpty,
+  NO_TRAFFIC,
+  portRangeToTraffic,
+  subtractTraffic,
+  type TrafficSet,
+  trafficContains,
+  unionTraffic,
+} from "./traffic";
+
+const INTERNET = "internet";
+/** The port matrix name of the networks in `applications.cidrs`, whose hosts may reach the applications. */
+const WEB_CLIENT_PEER = "web-client";
+
+/**
+ * Traffic between two named hosts that the network allows but the port matrix doesn't list ("extra"), or that the port
+ * matrix lists but the network blocks ("missing").
+ */
+export interface PortMatrixDifference {
+  readonly kind: "extra" | "missing";
+  readonly from: string;
+  readonly to: string;
+  readonly traffic: TrafficSet;
+  /** False if the difference depends on a value that is not known. */
+  readonly certain: boolean;
+  /**
+   * A pair of hosts that serves as an example of the difference. `shown` is the differing traffic between those two.
+   */
+  readonly pair: HostPair;
+  readonly shown: TrafficSet;
+}
+
+/**
+ * Compares the traffic between pairs of hosts with the port matrix, and merges the differences of hosts with the same
+ * names.
+ */
+export function findPortMatrixDifferences(
+  matrixLookup: PortMatrixLookup,
+  pairs: readonly HostPair[],
+): readonly PortMatrixDifference[] {
+  const byKey = new Map<string, PortMatrixDifference>();
+  const add = (kind: PortMatrixDifference["kind"], traffic: TrafficSet, certain: boolean, pair: HostPair) => {
+    if (isTrafficEmpty(traffic)) return;
+    const from = getHostDisplayName(pair.from);
+    const to = getHostDisplayName(pair.to);
+    const key = `${kind} ${certain} ${from} ${to}`;
+    const before = byKey.get(key) ?? { pair, shown: traffic, traffic: NO_TRAFFIC };
+    byKey.set(key, { ...before, kind, from, to, certain, traffic: unionTraffic(before.traffic, traffic) });
+  };
+  for (const pair of pairs) {
+    const { from, to, forwarded, outcome } = pair;
+    const expected = matrixLookup.findExpected(pair);
+    const missing = subtractTraffic(expected, outcome.works.maybe);
+    add("missing", missing, true, pair);
+    add("missing", subtractTraffic(subtractTraffic(expected, outcome.works.sure), missing), false, pair);
+    // Extra traffic through a load balancer is skipped, because it also shows up between the load balancer and the
+    // client or the target.
+    if (forwarded !== undefined) continue;
+    const allowed = [
+      matrixLookup.findOptional(from, to),
+      matrixLookup.findPrivateInternet(from, to),
+      matrixLookup.findAsClient(from, to),
+    ].reduce(unionTraffic, expected);
+    const extra = subtractTraffic(outcome.can.sure, allowed);
+    add("extra", extra, true, pair);
+    add("extra", subtractTraffic(subtractTraffic(outcome.can.maybe, allowed), extra), false, pair);
+  }
+  const all = [...byKey.values()];
+  return all.filter((candidate) => !isReportedForInternet(candidate, all));
+}
+
+/**
+ * Returns whether an extra flow of a listed public network is already reported for the entire internet. The network is
+ * a part of the internet, so the flow is reported only once.
+ */
+function isReportedForInternet(candidate: PortMatrixDifference, all: readonly PortMatrixDifference[]): boolean {
+  return (["from", "to"] as const).some((side) => {
+    const end = candidate.pair[side];
+    if (candidate.kind !== "extra" || "place" in end || end.far.service !== undefined) return false;
+    if (end.name === INTERNET || !end.isPublic) return false;
+    const opposite = side === "from" ? "to" : "from";
+    return all.some(
+      (other) =>
+        other.kind === candidate.kind &&
+        other.certain === candidate.certain &&
+        other[side] === INTERNET &&
+        other[opposite] === candidate[opposite] &&
+        trafficContains(other.traffic, candidate.traffic),
+    );
+  });
+}
+
+/** Returns the ports of an entry of `network.destinations` as a traffic set. */
+export function toDestinationTraffic({
+  protocol,
+  ports: numbers,
+}: NonNullable<DeclaredPortMatrix["destinations"]>[number]): TrafficSet {
+  return numbers.map((port) => portRangeToTraffic(protocol, port, port)).reduce(unionTraffic, NO_TRAFFIC);
+}
+
+/**
+ * Returns the port matrix roles of a group of network interfaces. It has several if its resource has the security
+ * groups of several destinations.
+ */
+function listRoles({ role, groups }: NetworkInterfaceGroup): readonly string[] {
+  const peers = listDestinationRoles(groups);
+  return peers.includes(role) ? peers : [role];
+}
+
+/** Looks up which traffic the port matrix requires or tolerates between two hosts. */
+export class PortMatrixLookup {
+  private readonly network: NetworkModel;
+  private readonly matrix: DeclaredPortMatrix;
+  /** The cached traffic of the port matrix, by the names of the source and then by the names of the destination. */
+  private readonly known = new Map<string, Map<string, TrafficSet>>();
+  private readonly names = new Map<NetworkHost, string>();
+
+  constructor(network: NetworkModel, matrix: DeclaredPortMatrix) {
+    this.network = network;
+    this.matrix = matrix;
+  }
+
+  /** Returns the traffic that the port matrix lists from one host directly to another. */
+  between(from: NetworkHost, to: NetworkHost): TrafficSet {
+    const callers = this.getMatrixNames(from);
+    const called = this.getMatrixNames(to);
+    const own = getOrCompute(this.known, callers, () => new Map());
+    return getOrCompute(own, called, () => this.findListedTraffic(callers.split("\n"), called.split("\n")));
+  }
+
+  /** Returns the traffic that the port matrix requires for a pair of hosts, directly or through a load balancer. */
+  findExpected({ from, to, forwarded }: HostPair): TrafficSet {
+    return forwarded === undefined ? this.between(from, to) : this.behind(from, forwarded);
+  }
+
+  /** Returns whether the port matrix lists any traffic from one host to another. */
+  expects(from: NetworkHost, to: NetworkHost): boolean {
+    return !isTrafficEmpty(this.between(from, to));
+  }
+
+  /** Returns the traffic between two hosts that is tolerated because of `network.destinations`, but is not required. */
+  findOptional(from: NetworkHost, to: NetworkHost): TrafficSet {
+    const { destinations = [] } = this.matrix;
+    if (destinations.length === 0 || !("place" in from)) return NO_TRAFFIC;
+    if (!("place" in to)) return this.findSideEffects(String(from.place.role), to);
+    // Two resources that have the same destination's security group may connect to each other on its ports.
+    const shared = destinations.filter(({ peer }) => this.isPeer(from, peer) && this.isPeer(to, peer));
+    return shared.map(toDestinationTraffic).reduce(unionTraffic, NO_TRAFFIC);
+  }
+
+  /**
+   * Returns the traffic to a private network that is tolerated as a side effect of a declared destination.
+   *
+   * A security group rule for the internet names 0.0.0.0/0, so it also matches private networks that have a route.
+   * Network ACLs can't close that, because they must admit replies. It is accepted only where a destination causes it:
+   * to a destination's network, and on a destination's ports. Network policies keep pods out.
+   */
+  private findSideEffects(role: string, to: ExternalHost): TrafficSet {
+    const destinations = (this.matrix.destinations ?? []).filter(
+      ({ peer }) => role === "worker" || (peer !== INTERNET && !isTrafficEmpty(this.findListedTraffic([role], [peer]))),
+    );
+    const networks = this.listExternalNames(to);
+    if (to.isPublic || networks.length === 0) return NO_TRAFFIC;
+    const open = this.findListedTraffic([role], [INTERNET]);
+    if (destinations.some(({ peer }) => networks.includes(peer))) return open;
+    return intersectTraffic(open, destinations.map(toDestinationTraffic).reduce(unionTraffic, NO_TRAFFIC));
+  }
+
+  /**
+   * Returns the traffic with external hosts that is tolerated in an existing VPC or with central egress. Security group
+   * rules for the internet name 0.0.0.0/0, so where others manage the routes, a flow from or to the internet is also
+   * possible with private addresses, on the same ports.
+   */
+  findPrivateInternet(from: NetworkHost, to: NetworkHost): TrafficSet {
+    const { existingVpc, hasCentralEgress } = readPolicyFacts(this.network.stack);
+    if (existingVpc === undefined && hasCentralEgress !== true) return NO_TRAFFIC;
+    const widen = (end: NetworkHost) => ("place" in end ? listRoles(end.place) : [INTERNET]);
+    return "place" in from && "place" in to ? NO_TRAFFIC : this.findListedTraffic(widen(from), widen(to));
+  }
+
+  /**
+   * Returns the traffic that is tolerated because the source's address is in `applications.cidrs`. Those networks may
+   * contain the VPC, whose hosts then may do what application clients do, but need not be able to.
+   */
+  findAsClient(from: NetworkHost, to: NetworkHost): TrafficSet {
+    const isListed = this.matrix.networks
+      .get(WEB_CLIENT_PEER)
+      ?.some((block) => this.network.addresses.has(block, from.address));
+    return isListed && "place" in to ? this.findListedTraffic([WEB_CLIENT_PEER], listRoles(to.place)) : NO_TRAFFIC;
+  }
+
+  /** Returns whether `peer` is one of a host's names in the port matrix. */
+  isPeer(end: NetworkHost, peer: string): boolean {
+    return this.getMatrixNames(end).split("\n").includes(peer);
+  }
+
+  /** Returns the traffic that the port matrix lists from any of the source names to any of the destination names. */
+  private findListedTraffic(callers: readonly string[], called: readonly string[]): TrafficSet {
+    return this.matrix.flows
+      .filter(([from, to]) => callers.includes(from) && called.includes(to))
+      .reduce(
+        (all, [, , protocol, first, last]) => unionTraffic(all, portRangeToTraffic(protocol, first, last)),
+        NO_TRAFFIC,
+      );
+  }
+
+  /**
+   * Returns the ports of a load balancer's target that the port matrix lets a client reach through that load balancer.
+   */
+  behind(from: NetworkHost, { balancer, forward, target }: LoadBalancedFlow): TrafficSet {
+    const called = intersectTraffic(this.between(from, balancer), forward.listens.sure);
+    if (isTrafficEmpty(called) || forward.targets === undefined) return NO_TRAFFIC;
+    return intersectTraffic(this.between(balancer, target), forward.targets.to(target.place).sure);
+  }
+
+  /** Returns a host's names in the port matrix, joined by newlines so that they can serve as a map key. */
+  private getMatrixNames(end: NetworkHost): string {
+    return getOrCompute(this.names, end, () =>
+      ("place" in end ? listRoles(end.place) : this.listExternalNames(end)).join("\n"),
+    );
+  }
+
+  /**
+   * Returns the port matrix names of a host outside the stack. A listed network with public addresses also counts as
+   * the internet, and so does an AWS service.
+   */
+  private listExternalNames({ name, address, far, isPublic }: ExternalHost): readonly string[] {
+    const networks = [...this.matrix.networks].filter(([, blocks]) =>
+      blocks.some((block) => this.network.addresses.has(block, address)),
+    );
+    const own = far.service === undefined ? networks.map(([network]) => network) : [name];
+    return isPublic ? [...own, INTERNET] : own;
+  }
+}
+
+/** The result of comparing a stack's network with its port matrix. */
+export interface ReachabilityAnalysis {
+  readonly network: NetworkModel;
+  /**
+   * The pairs of hosts between which traffic may flow or should flow. Pairs that connect through a load balancer come
+   * last.
+   */
+  readonly pairs: readonly HostPair[];
+  /** The component that registers the port matrix, or undefined in a stack that Palisade did not create. */
+  readonly environment: ResourceView | undefined;
+  readonly matrix: DeclaredPortMatrix | undefined;
+  /** The flows in which the network differs from the port matrix. The list is empty if there is no port matrix. */
+  readonly differences: readonly PortMatrixDifference[];
+}
+
+export const buildNetworkModel = memoizePerStack((stack) => new NetworkModel(stack, readDeclaredPortMatrix(stack)));
+
+/**
+ * Finds all flows that a stack's network allows, and compares them with the port matrix. The result is cached for each
+ * stack.
+ */
+export const analyzeReachability = memoizePerStack((stack: StackView): ReachabilityAnalysis => {
+  const matrix = readDeclaredPortMatrix(stack);
+  const network = buildNetworkModel(stack);
+  const matrixLookup = matrix === undefined ? undefined : new PortMatrixLookup(network, matrix);
+  const pairs = findReachableHostPairs(
+    network,
+    listSourceHosts(network),
+    listDestinationHosts(network),
+    (from, to) => matrixLookup?.expects(from, to) === true,
+  );
+  return {
+    network,
+    pairs,
+    environment: findEnvironmentComponent(stack),
+    matrix,
+    differences: matrixLookup === undefined ? [] : findPortMatrixDifferences(matrixLookup, pairs),
+  };
+});

@@ -1,0 +1,114 @@
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { listKubernetesNodes } from "../../operations/kubernetes/api";
+import type { TargetGroupHealth } from "../../operations/reconcile/cloud";
+import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
+import { admitLateWorkers, admitWorkerWhenReady } from "../../operations/reconcile/worker-arrival";
+import { createWorkerGroupsClient } from "../../operations/reconcile/worker-groups";
+
+jest.mock("../../operations/reconcile/session", () => ({ ClusterSession: { open: jest.fn() } }));
+jest.mock("../../operations/kubernetes/api", () => ({
+  ...jest.requireActual("../../operations/kubernetes/api"),
+  listKubernetesNodes: jest.fn(),
+}));
+jest.mock("../../operations/reconcile/worker-groups", () => ({
+  ...jest.requireActual("../../operations/reconcile/worker-groups"),
+  createWorkerGroupsClient: jest.fn(),
+}));
+
+type Gateways = Readonly<Record<string, TargetGroupHealth["states"]>>;
+type Fault = "not Ready" | "just Ready" | "new agent" | "tainted" | "terminating" | "denied" | "none";
+
+const TARGET = {} as ClusterTarget;
+const SERVING = { old: "healthy" };
+
+/** The worker "new" is a gateway node, and "plain" is in another pool. */
+function arrange(gateways: Gateways, fault: Fault): [string[], ReconcileDependencies] {
+  const calls: string[] = [];
+  const record = async (call: string): Promise<void> => void calls.push(call);
+  const ids = ["new", "plain"];
+  const cloud: Partial<ReconcileDependencies["cloud"]> = {
+    workers: async (only) => (only ? [only] : ids).map((id) => ({ id, address: id, group: id, launched: new Date() })),
+    admit: ({ id }) => record(`admit ${id}`),
+  };
+  const dependencies = { cloud, log: (_) => undefined } as ReconcileDependencies;
+  jest
+    .mocked(ClusterSession.open)
+    .mockResolvedValue({ cloud, log: dependencies.log, readyKubernetes: async () => ({}) } as ClusterSession);
+  const date = (recent: Fault): string => new Date(Date.now() - (fault === recent ? 30_000 : 61_000)).toISOString();
+  jest.mocked(listKubernetesNodes).mockResolvedValue(
+    ids.map((name) => ({
+      metadata: { name, creationTimestamp: "" },
+      spec: { taints: fault === "tainted" ? [{ key: "node.cilium.io/agent-not-ready" }] : [] },
+      status: {
+        addresses: [{ type: "InternalIP", address: name }],
+        conditions: [
+          {
+            type: "Ready",
+            status: fault === "not Ready" && name === "new" ? "False" : "True",
+            lastTransitionTime: date("just Ready"),
+          },
+          { type: "NetworkUnavailable", status: "False", lastTransitionTime: date("new agent") },
+        ],
+      },
+    })),
+  );
+  jest.mocked(createWorkerGroupsClient).mockReturnValue({
+    list: async () =>
+      ids.map((name) => ({
+        name,
+        isRemoved: false,
+        leaving: [],
+        arriving: fault === "terminating" ? [] : [name],
+        targetGroupArns: name === "new" ? ["a", "b"] : [],
+      })),
+    gateways: {
+      list: async () => Object.entries(gateways).map(([arn, states]) => ({ arn, states })),
+      register: (arn) => (fault === "denied" ? Promise.reject(new Error("denied")) : record(`register in ${arn}`)),
+      deregister: jest.fn(),
+    },
+    extendHook: jest.fn(),
+    cancelRefresh: jest.fn(),
+  });
+  return [calls, dependencies];
+}
+
+// biome-ignore format: a table
+test.each<[string, Gateways, Fault, string[]]>([
+  ["is registered with both gateways, and waits", { a: SERVING, b: SERVING }, "none", ["register in a", "register in b"]],
+  ["waits for its first health checks", { a: { ...SERVING, new: "initial" } }, "none", []],
+  ["is admitted when healthy", { a: { ...SERVING, new: "healthy" } }, "none", ["admit new"]],
+  ["waits without the routes of one gateway", { a: { ...SERVING, new: "healthy" }, b: { ...SERVING, new: "unhealthy" } }, "none", []],
+  ["is admitted at once in a new cluster", { a: {} }, "just Ready", ["admit new"]],
+  ["ignores a gateway without a certificate", { a: { ...SERVING, new: "healthy" }, b: { old: "unhealthy" } }, "none", ["admit new"]],
+  ["ignores a target group that is not attached", { c: SERVING }, "none", ["admit new"]],
+  ["is not registered before it is Ready", { a: SERVING }, "not Ready", []],
+  ["warms up after it is Ready", { a: SERVING }, "just Ready", []],
+  ["warms up after Cilium is ready", { a: SERVING }, "new agent", []],
+  ["waits for Cilium", { a: SERVING }, "tainted", []],
+  ["is not registered outside the hook, where admitting does nothing", { a: SERVING }, "terminating", ["admit new"]],
+  ["waits if AWS denies the registration", { a: SERVING }, "denied", []],
+])("a gateway node %s", async (_, gateways, fault, expected) => {
+  const [calls, dependencies] = arrange(gateways, fault);
+  await admitLateWorkers(TARGET, dependencies);
+  expect(calls).toEqual([...expected, "admit plain"]);
+});
+
+test.each([
+  ["waits for the EBS plugin that other nodes have", ["plain"], 0, ["admit plain"]],
+  ["is admitted with the plugin", ["new", "plain"], 0, ["admit new", "admit plain"]],
+  ["waits for the plugin for five minutes at most", ["plain"], 240, ["admit new", "admit plain"]],
+])("a worker %s", async (_, withPlugin, seconds, expected) => {
+  const [calls, dependencies] = arrange({}, "none");
+  for (const { metadata } of await listKubernetesNodes({} as never)) {
+    const annotations = { "csi.volume.kubernetes.io/nodeid": '{"ebs.csi.aws.com":"i-0"}' };
+    if (withPlugin.includes(metadata.name)) Object.assign(metadata, { annotations });
+  }
+  const clock = jest.spyOn(Date, "now").mockReturnValue(Date.now() + seconds * 1000);
+  await admitLateWorkers(TARGET, dependencies).finally(() => clock.mockRestore());
+  expect(calls).toEqual(expected);
+});
+
+test("the event of a node without routes fails, so that Lambda retries it", async () => {
+  const [, dependencies] = arrange({ a: { ...SERVING, new: "unhealthy" } }, "none");
+  await expect(admitWorkerWhenReady("new", TARGET, dependencies, 0)).rejects.toThrow("not a healthy target");
+});

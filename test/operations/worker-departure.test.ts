@@ -1,0 +1,120 @@
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { beginDrain, cordonAndReadDrainStatus, drainNodeAtAddress } from "../../operations/kubernetes/drain";
+import { parseReconcileRequest } from "../../operations/reconcile/request";
+import { ClusterSession, type ReconcileDependencies } from "../../operations/reconcile/session";
+import { drainSpotInstance, drainTerminatingWorkers } from "../../operations/reconcile/worker-departure";
+import type { WorkerGroupsClient } from "../../operations/reconcile/worker-groups";
+
+jest.mock("../../operations/kubernetes/drain");
+jest.mock("../../operations/reconcile/session", () => ({ ClusterSession: { open: jest.fn() } }));
+
+/** The only worker of a group. Times are minutes ago. */
+interface WorkerScenario {
+  readonly is?: "staying" | "protected" | "empty" | "unregistered" | "terminated" | "failing";
+  readonly draining?: number;
+  readonly notReady?: number;
+  readonly removed?: true;
+}
+
+const TARGET = { environment: "prod" } as ClusterTarget;
+
+function arrange(
+  workers: Readonly<Record<string, WorkerScenario>>,
+  hasApi = true,
+): [string[], ReconcileDependencies, WorkerGroupsClient] {
+  const calls: string[] = [];
+  const record = async (call: string): Promise<void> => void calls.push(call);
+  const subtract = (minutes?: number): number | undefined => minutes && Date.now() - minutes * 60_000;
+  const entries = Object.entries(workers);
+  jest
+    .mocked(ClusterSession.open)
+    .mockResolvedValue({ readyKubernetes: async () => (hasApi ? {} : undefined) } as ClusterSession);
+  jest.mocked(beginDrain).mockImplementation((_, name) => record(`begin ${name}`));
+  jest.mocked(cordonAndReadDrainStatus).mockImplementation(async (_, name) => {
+    const { is, draining, notReady } = workers[name] ?? {};
+    const times = { drainingSince: subtract(draining), notReadySince: subtract(notReady) };
+    return is === "unregistered" ? undefined : { name, pods: is === "empty" ? [] : ["shop/db"], ...times };
+  });
+  jest.mocked(drainNodeAtAddress).mockImplementation(async (_, name) => {
+    await record(`evict ${name}`);
+    if (workers[name]?.is === "failing") throw new Error("status 500");
+    return workers[name]?.is === "protected" ? ["shop/db"] : [];
+  });
+  const cloud: Partial<ReconcileDependencies["cloud"]> = {
+    workers: async () =>
+      entries.flatMap(([id, { is }], index) =>
+        is === "terminated" ? [] : { id, address: id, group: id, launched: new Date(index) },
+      ),
+    finishTermination: ({ id }) => record(`release ${id}`),
+  };
+  const log: ReconcileDependencies["log"] = (entry) => void (entry["BlockedDrains"] && calls.push("alarm"));
+  const groups: WorkerGroupsClient = {
+    gateways: {
+      list: async () => [{ arn: "web", states: Object.fromEntries(entries.map(([id]) => [id, "healthy"])) }],
+      register: (_, id) => record(`register ${id}`),
+      deregister: (_, id) => record(`deregister ${id}`),
+    },
+    list: async () =>
+      entries.map(([name, { is, removed }]) => ({
+        name,
+        isRemoved: !!removed,
+        leaving: is === "staying" ? [] : [name],
+        arriving: [],
+        targetGroupArns: ["web"],
+      })),
+    extendHook: (_, id) => record(`hold ${id}`),
+    cancelRefresh: (name) => record(`cancel ${name}`),
+  };
+  return [calls, { cloud, log } as ReconcileDependencies, groups];
+}
+
+const STAYING = { is: "staying" } as const;
+const BUDGET = { is: "protected" } as const;
+
+// biome-ignore format: a table
+test.each<[string, Record<string, WorkerScenario>, string, boolean]>([
+  ["no departure", { a: STAYING }, "", false],
+  ["three zones: only the oldest node", { b: {}, a: {}, c: {} }, "hold b, hold a, hold c, begin b, evict b, release b", true],
+  ["a drain keeps its turn", { a: {}, b: { ...BUDGET, draining: 29 } }, "hold a, hold b, evict b", true],
+  ["blocked: all groups stop", { a: { ...BUDGET, draining: 30 }, b: {}, c: STAYING }, "hold a, hold b, cancel a, cancel b, cancel c, evict a, alarm", true],
+  ["blocked for 47 hours", { a: { ...BUDGET, draining: 2820 } }, "hold a, cancel a, evict a, alarm", true],
+  ["a failing eviction", { a: { is: "failing", draining: 1 } }, "hold a, evict a, alarm", true],
+  ["no API", { a: {} }, "hold a, alarm", false],
+  ["an empty node needs no turn", { a: { ...BUDGET, draining: 1 }, b: { is: "empty" } }, "hold a, hold b, release b, evict a", true],
+  ["briefly not Ready", { a: { ...BUDGET, notReady: 4 } }, "hold a, begin a, evict a", true],
+  ["a dead node", { a: { ...BUDGET, notReady: 5 } }, "hold a, release a", true],
+  ["a node that never joined", { a: { is: "unregistered" } }, "hold a, release a", true],
+  ["a reclaimed Spot Instance", { a: { is: "terminated" } }, "hold a, release a", false],
+  ["a removed pool", { a: { ...BUDGET, removed: true, draining: 14 }, b: { removed: true, draining: 1 }, c: STAYING }, "evict a, evict b, release b", true],
+  ["a removed pool, later", { a: { ...BUDGET, removed: true, draining: 15 }, b: STAYING }, "release a", true],
+  ["destroy", { a: { ...BUDGET, removed: true }, b: { removed: true } }, "release a, release b", false],
+])("%s", async (_name, workers, expected, hasApi) => {
+  const [calls, dependencies, groups] = arrange(workers, hasApi);
+  await drainTerminatingWorkers(TARGET, dependencies, 0, groups);
+  expect(calls.join(", ")).toBe(expected);
+});
+
+test.each(["list", "extendHook"] as const)("a failure of %s raises the alarm", async (method) => {
+  const [calls, dependencies, groups] = arrange({ a: BUDGET });
+  await drainTerminatingWorkers(TARGET, dependencies, 0, {
+    ...groups,
+    [method]: () => Promise.reject(new Error("denied")),
+  });
+  expect(calls.at(-1)).toBe("alarm");
+});
+
+test("a Spot interruption waits for no turn", async () => {
+  const event = { source: "aws.ec2", detail: { "instance-id": "a", "instance-action": "terminate" } };
+  expect(parseReconcileRequest(event, "prod")).toEqual({ request: "departure", instance: "a" });
+  const [calls, dependencies, groups] = arrange({ a: {}, b: { ...BUDGET, draining: 1 } });
+  await drainSpotInstance("a", TARGET, dependencies, 0, groups);
+  expect(calls).toEqual(["deregister a", "evict a"]);
+});
+
+test("an interrupted gateway node is deregistered first, and drained even if that fails", async () => {
+  const [calls, dependencies, groups] = arrange({ a: STAYING, b: STAYING });
+  await drainSpotInstance("a", TARGET, dependencies, 1, groups);
+  groups.gateways.deregister = () => Promise.reject(new Error("denied"));
+  await drainSpotInstance("a", TARGET, dependencies, 1, groups);
+  expect(calls).toEqual(["deregister a", "evict a", "evict a"]);
+});

@@ -1,0 +1,15 @@
+import { type PrivateKeyRequest, ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { cachePerJestWorker } from "../setup/worker-cache";
+
+/**
+ * A source of throwaway keys that caches RSA keys, because generating one takes a second. Each environment has its own
+ * key, which all recordings of a Jest worker share.
+ */
+export class CachedThrowAwayKeys extends ThrowAwayKeys {
+  override prepare(): void {}
+
+  override privateKey(urn: string, request: PrivateKeyRequest): Promise<string> {
+    const create = () => super.privateKey(urn, request);
+    return request.algorithm === "RSA" ? cachePerJestWorker(`RSA key of ${urn}`, create) : create();
+  }
+}
