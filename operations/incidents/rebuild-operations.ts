@@ -24,10 +24,11 @@ import { buildEtcdDebugAdvice } from "../talos/advice";
 import { describeTalosError, getGrpcStatusCode } from "../talos/client";
 import { isEtcdStopped } from "../talos/machine-service";
 import { describeOldDiskUuids } from "./disk-access";
-import { formatNodeTitle, NodeInstanceManager } from "./machines";
+import { formatNodeTitle, type NodeInstance, NodeInstanceManager } from "./machines";
 import { waitFor } from "./procedure";
 import type { RebuildOperations } from "./rebuild";
 import { moveDnsToWorkers } from "./rebuild-dns";
+import { readConfiguredLabels, restoreWorkerLabels } from "./rebuild-labels";
 import { clearRebuildProgress, readRebuildProgress, recordRebuildProgress } from "./rebuild-progress";
 import { copyNodeEtcdData, readEtcdDatabaseHeader } from "./rebuild-snapshot";
 import type { BackupReader, RestorableSnapshot } from "./rebuild-source";
@@ -311,14 +312,29 @@ async function restartClients(
     if (machines.some((machine) => isNodeOfInstance(node, machine))) registered.add(getNodeInternalIp(node));
     else await deleteKubernetesObject(api, getNodeApiPath(node.metadata.name));
   }
+  const reportNodeFailure = (machine: NodeInstance, error: unknown): void =>
+    reportFailure(`${formatNodeTitle(machine)}: ${describeTalosError(error)}; reboot it`);
+  const restartedWorkers: NodeInstance[] = [];
   for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
     // Registered control plane nodes are skipped, because their kubelet is new, and a restart would interrupt their API
     // server.
     if (machine.identity !== undefined && registered.has(machine.address)) continue;
-    await session
-      .withTalos(machine.address, (talos) => talos.restartService("kubelet"))
-      .catch((error: unknown) => reportFailure(`${formatNodeTitle(machine)}: ${describeTalosError(error)}; reboot it`));
+    try {
+      await session.withTalos(machine.address, (talos) => talos.restartService("kubelet"));
+      if (machine.identity === undefined) restartedWorkers.push(machine);
+    } catch (error) {
+      reportNodeFailure(machine, error);
+    }
   }
+  // Registered workers are included, because an interrupted run may have restarted a worker and not set its labels.
+  await Promise.all(
+    restartedWorkers.map((worker) =>
+      session
+        .withTalos(worker.address, readConfiguredLabels)
+        .then((labels) => restoreWorkerLabels(api, worker, labels))
+        .catch((error: unknown) => reportNodeFailure(worker, error)),
+    ),
+  );
   const remainingPods = await restartApiWatchers(api, addOns, isRestored).catch((error: unknown) => {
     reportFailure(formatErrorMessage(error));
     return [];

@@ -14,6 +14,8 @@ export interface KubernetesApiConnection {
   /** The PEM certificate of the cluster's CA. */
   readonly authority: string;
   readonly client: CertificateAndKey;
+  /** The name of a Node. If it is set, requests have the identity and the permissions of that node's kubelet. */
+  readonly impersonatedNode?: string;
 }
 
 const REQUEST_TIMEOUT_SECONDS = 5;
@@ -180,7 +182,7 @@ export function hasReadyCondition({ status }: ObjectWithConditions): boolean {
  * if the connection fails or times out.
  */
 export async function sendKubernetesRequest(
-  { server, name, authority, client }: KubernetesApiConnection,
+  { server, name, authority, client, impersonatedNode }: KubernetesApiConnection,
   method: string,
   path: string,
   body?: { readonly type: string; readonly content: object },
@@ -196,9 +198,15 @@ export async function sendKubernetesRequest(
       key: client.key,
       servername: name,
       agent: false,
-      // The content length is set explicitly, because Node sets none for DELETE, and the API server would then ignore
-      // the body and its preconditions.
-      ...(body === undefined ? {} : { headers: { "content-type": body.type, "content-length": payload?.length } }),
+      headers: {
+        // The content length is set explicitly, because Node sets none for DELETE, and the API server would then
+        // ignore the body and its preconditions.
+        ...(body && { "content-type": body.type, "content-length": payload?.length }),
+        ...(impersonatedNode && {
+          "impersonate-user": `system:node:${impersonatedNode}`,
+          "impersonate-group": "system:nodes",
+        }),
+      },
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_SECONDS * 1000),
     };
     const fail = (error: Error): void =>

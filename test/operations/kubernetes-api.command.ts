@@ -2,6 +2,8 @@ import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
+import { readConfiguredLabels, restoreWorkerLabels } from "../../operations/incidents/rebuild-labels";
 import {
   type KubernetesApiConnection,
   listKubernetesObjects,
@@ -39,6 +41,40 @@ test("the preconditions of a DELETE reach the server", async () => {
     (api) => sendKubernetesRequest(api, "DELETE", "/api/v1/nodes/a", { type: "application/json", content }),
   );
   expect(text).toBe(JSON.stringify(content));
+});
+
+describe("the labels of a worker that registers again after a restore", () => {
+  const worker = { id: "i-1", address: "10.0.0.1", identity: undefined, vpc: "", group: "", isIsolated: false };
+  const node = { metadata: { name: "ip-10-0-0-1" }, spec: { providerID: "aws:///eu-central-1a/i-1" } };
+
+  async function restore(status: number) {
+    const patches: object[] = [];
+    let lists = 0;
+    const answer: RequestListener = async (request, response) => {
+      if (request.method === "GET") return void response.end(JSON.stringify({ items: lists++ === 0 ? [] : [node] }));
+      const { "impersonate-user": user, "impersonate-group": group } = request.headers;
+      patches.push({ url: request.url, user, group, body: await json(request) });
+      response.writeHead(status).end("{}");
+    };
+    const labels = await readConfiguredLabels({ listResources: async () => [{ key: "pool", value: "web" }] });
+    await withServer(answer, (api) => restoreWorkerLabels(api, worker, labels));
+    return patches;
+  }
+
+  test("are set once its Node exists, with the permissions of that node", async () => {
+    expect(await restore(200)).toEqual([
+      {
+        url: "/api/v1/nodes/ip-10-0-0-1",
+        user: "system:node:ip-10-0-0-1",
+        group: "system:nodes",
+        body: { metadata: { labels: { pool: "web" } } },
+      },
+    ]);
+  });
+
+  test("cause an error if admission rejects them", async () => {
+    await expect(restore(403)).rejects.toThrow("setting its labels failed with status 403");
+  });
 });
 
 test("a list is repeated after status 429", async () => {
